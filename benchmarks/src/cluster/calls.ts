@@ -3,6 +3,7 @@
 import type { ReadConsistency } from 'helios-raft'
 import type { IoEvent } from '../measure/hops.js'
 import type { Load } from '../measure/load.js'
+import type { CodecName } from './codecs.js'
 import type { Credentials } from './protection.js'
 import type { Store } from './stores.js'
 
@@ -10,6 +11,9 @@ import type { Store } from './stores.js'
 export interface Setup {
   /** Ids of the nodes in this process. Several nodes communicate in memory; a single node listens on TCP. */
   readonly ids: readonly string[]
+  /** Folder of the built checkout whose library is measured. */
+  readonly checkout: string
+  readonly codec: CodecName
   readonly store: Store
   readonly directory: string
   /** The previous listen address, on a restart. @defaultValue a free port */

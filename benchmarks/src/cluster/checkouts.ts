@@ -18,7 +18,9 @@ interface Entries {
   readonly '.': typeof import('helios-raft')
   readonly './bullmq': typeof import('helios-raft/bullmq')
   readonly './cluster': typeof import('helios-raft/cluster')
+  readonly './level': typeof import('helios-raft/level')
   readonly './tcp': typeof import('helios-raft/tcp')
+  readonly './wal': typeof import('helios-raft/wal')
 }
 
 /**

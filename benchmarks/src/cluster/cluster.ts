@@ -2,8 +2,10 @@
 import { mkdirSync, rmSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
-import type { CallName, Calls, LoadRequest, NodeView, StateShape, Started, Usage } from './calls.js'
+import type { CallName, Calls, LoadRequest, NodeView, Setup, StateShape, Started, Usage } from './calls.js'
+import { THIS_CHECKOUT } from './checkouts.js'
 import { Child } from './child.js'
+import { type CodecName, MEASURED_CODEC } from './codecs.js'
 import { Links } from './links.js'
 import type { Load } from '../measure/load.js'
 import { busyText, readUsage, usagePerOperation } from '../measure/processes.js'
@@ -25,6 +27,10 @@ export interface ClusterOptions {
   readonly nodes: number
   readonly store: Store
   readonly directory: string
+  /** Folder of the built checkout whose library is measured. @defaultValue this one */
+  readonly checkout?: string
+  /** @defaultValue 'bytesCodec' */
+  readonly codec?: CodecName
   /** @defaultValue 'processes' */
   readonly placement?: Placement
   /** @defaultValue a counter */
@@ -235,7 +241,10 @@ export class Cluster implements AsyncDisposable {
   #fork(ids: readonly string[], listen?: string): Child {
     const { store, state = { keys: null, valueBytes: 0 }, takesSnapshots = true } = this.#options
     const credentials = this.#credentials(ids[0] ?? '')
-    return new Child({ ids, store, directory: this.#directory, listen, credentials, state, takesSnapshots })
+    const { checkout = THIS_CHECKOUT, codec = MEASURED_CODEC } = this.#options
+    const directory = this.#directory
+    const setup: Setup = { ids, checkout, codec, store, directory, listen, credentials, state, takesSnapshots }
+    return new Child(setup)
   }
 
   async #listen(): Promise<void> {

@@ -4,32 +4,19 @@ import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { type Codec, MemoryNetwork, memoryStorage, RaftNode, type RaftStorage } from 'helios-raft'
-import { levelStorage } from 'helios-raft/level'
-import { TcpTransport } from 'helios-raft/tcp'
-import { walStorage } from 'helios-raft/wal'
+import type { Codec, RaftNode } from 'helios-raft'
+import type { TcpTransport } from 'helios-raft/tcp'
 import type { Calls, HoldRequest, LoadRequest, NodeView, Setup, Started, StartRequest, Usage } from './calls.js'
 import { Counter } from './counter.js'
 import { KeyedState } from './keyed-state.js'
 import { IoRecorder } from '../measure/hops.js'
 import { closedLoop, type Load } from '../measure/load.js'
 import { Profiler } from '../measure/profiler.js'
-import type { Store } from './stores.js'
-
-/**
- * These state machines neither retain nor modify a command, so they can read it from the log without a copy, as with
- * the Go libraries. `bytesCodec` would make a copy for each node.
- */
-const ZERO_COPY_CODEC: Codec<Uint8Array> = { encode: (command) => command, decode: (data) => data }
+import type { Library } from './library.js'
 
 type Node = RaftNode<Uint8Array, number>
 type Handlers = { readonly [C in keyof Calls]: (request: Calls[C][0]) => Promise<Calls[C][1]> }
 
-export const STORAGE: { readonly [S in Store]: (directory: string) => RaftStorage } = {
-  memory: memoryStorage,
-  level: (directory) => levelStorage({ directory }),
-  wal: (directory) => walStorage({ directory }),
-}
 const DEFAULT_BYTES = 256
 const READY_MS = 300_000
 /** Batch size and number of concurrent calls used to fill a log quickly. */
@@ -46,6 +33,7 @@ const SETTLE_MS = 500
 
 export class Host {
   readonly #setup: Setup
+  readonly #library: Library
   readonly #nodes = new Map<string, Node>()
   readonly #tcp: TcpTransport | null
   readonly #counted = { logWrites: 0, messages: 0, receivingMs: 0 }
@@ -54,10 +42,13 @@ export class Host {
   readonly #profiler = new Profiler()
   readonly #moments = new IoRecorder()
 
-  constructor(setup: Setup) {
+  constructor(setup: Setup, library: Library) {
     this.#setup = setup
+    this.#library = library
     this.#tcp =
-      setup.ids.length === 1 ? new TcpTransport({ listen: setup.listen ?? '127.0.0.1:0', ...setup.credentials }) : null
+      setup.ids.length === 1
+        ? new library.TcpTransport({ listen: setup.listen ?? '127.0.0.1:0', ...setup.credentials })
+        : null
   }
 
   readonly calls: Handlers = {
@@ -84,11 +75,13 @@ export class Host {
   }
 
   async #start({ bootstrap, untilReady }: StartRequest): Promise<Started> {
+    const { MemoryNetwork, RaftNode, storages } = this.#library
+    const codec = this.#library[this.#setup.codec] as Codec<Uint8Array>
     const network = new MemoryNetwork()
     const { ids, store, directory, state, takesSnapshots } = this.#setup
     const never = Number.POSITIVE_INFINITY
     for (const id of ids) {
-      const storage = STORAGE[store](join(directory, id))
+      const storage = storages[store](join(directory, id))
       const transport = this.#tcp ?? network.transport(id)
       count(storage.logStore, 'write', () => (this.#counted.logWrites += 1))
       count(transport, 'send', () => (this.#counted.messages += 1))
@@ -102,7 +95,7 @@ export class Host {
       const node = new RaftNode({
         id,
         stateMachine,
-        codec: ZERO_COPY_CODEC,
+        codec,
         transport,
         bootstrap,
         snapshot,

@@ -2,8 +2,10 @@
 // when the parent does.
 import type { Setup } from './calls.js'
 import { Host } from './host.js'
+import { loadLibrary } from './library.js'
 import { serveCalls } from './serve-calls.js'
 
-const host = new Host(JSON.parse(process.argv[2] ?? '{}') as Setup)
+const setup = JSON.parse(process.argv[2] ?? '{}') as Setup
+const host = new Host(setup, await loadLibrary(setup.checkout))
 
 serveCalls(host.calls)

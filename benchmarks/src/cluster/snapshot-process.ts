@@ -6,7 +6,8 @@ import { RaftNode, recoverCluster, restoreBackup } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { PeakMemory } from '../measure/peak-memory.js'
 import { GeneratedState } from './generated-state.js'
-import { STORAGE } from './host.js'
+import { THIS_CHECKOUT } from './checkouts.js'
+import { loadLibrary } from './library.js'
 import type { SnapshotCalls, SnapshotSetup } from './snapshot-calls.js'
 import { serveCalls } from './serve-calls.js'
 
@@ -16,7 +17,7 @@ const { id, address, store, directory } = JSON.parse(process.argv[2] ?? '{}') as
 const member = { id, address }
 const memory = new PeakMemory()
 const stateMachine = new GeneratedState()
-const storage = STORAGE[store](directory)
+const storage = (await loadLibrary(THIS_CHECKOUT)).storages[store](directory)
 let started: RaftNode<number, void> | null = null
 
 function node(): RaftNode<number, void> {

@@ -7,6 +7,8 @@ import { Latencies, type Measured } from './samples.js'
 export interface Load extends Measured {
   /** Number of successful calls. */
   readonly operations: number
+  /** The 99.9th percentile of the latencies. */
+  readonly p999Us: number
   /** Longest event loop stall, in ms. NaN unless `watchesStalls` is set, because monitoring adds overhead. */
   readonly stallMs: number
   /** Number of failed calls, which are excluded from the other figures. */
@@ -54,7 +56,7 @@ export async function closedLoop(options: {
   delay?.disable()
   const stallMs = delay === null ? Number.NaN : Math.max(0, delay.max / 1e6 - RESOLUTION_MS)
   const measured = latencies.measured(performance.now() - began)
-  return { ...measured, operations: latencies.count, stallMs, failed, failure }
+  return { ...measured, p999Us: latencies.percentileUs(99.9), operations: latencies.count, stallMs, failed, failure }
 }
 
 /**

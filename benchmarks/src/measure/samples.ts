@@ -23,10 +23,12 @@ export class Latencies {
     return this.#histogram.count
   }
 
+  percentileUs(percent: number): number {
+    return this.#histogram.percentile(percent) / 1_000
+  }
+
   measured(elapsedMs: number): Measured {
-    const { count } = this.#histogram
-    const us = (percentile: number) => this.#histogram.percentile(percentile) / 1_000
-    return { perSecond: (count / elapsedMs) * 1_000, p50Us: us(50), p99Us: us(99) }
+    return { perSecond: (this.count / elapsedMs) * 1_000, p50Us: this.percentileUs(50), p99Us: this.percentileUs(99) }
   }
 }
 

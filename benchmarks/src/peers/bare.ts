@@ -13,7 +13,7 @@ export async function startBareNode({ directory }: SystemOptions): Promise<Syste
     pids: cluster.pids,
     pause: () => cluster.pause(),
     resume: () => cluster.resume(),
-    measure: ({ callers }, seconds) => cluster.load({ callers, seconds, commandBytes: COMMAND_BYTES }),
+    measure: ({ callers, commandBytes = COMMAND_BYTES }, seconds) => cluster.load({ callers, seconds, commandBytes }),
     [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
   }
 }

@@ -1,5 +1,6 @@
-// Defines the comparisons and their targets: three processes on one machine, 256 B per command. Each system is driven
-// with the kind of load that it handles fastest.
+// Defines the comparisons and their targets: three processes on one machine. Each system is driven with the kind of load
+// that it handles fastest.
+import { buildsOf } from '../cluster/checkouts.js'
 import type { Target } from '../report/targets.js'
 
 /**
@@ -11,7 +12,9 @@ export const SYSTEMS = [
   'helios-level',
   'hashicorp-boltdb',
   'bare-node',
+  'helios-wal-msgpack',
   'helios-wal',
+  'dragonboat',
   'hashicorp-wal',
   'etcd',
   'atlas',
@@ -19,6 +22,8 @@ export const SYSTEMS = [
   'redis',
 ] as const
 export type SystemName = (typeof SYSTEMS)[number]
+/** A system, followed by `@FOLDER` if it runs the library of another checkout. */
+export type BuildName = SystemName | `${SystemName}@${string}`
 
 /** `propose` is a call in the leader's process; the others come from clients over TCP. */
 export interface Workload {
@@ -27,36 +32,72 @@ export interface Workload {
   readonly callers: number
   /** Number of calls that each caller pipelines. */
   readonly pipeline: number
+  /** Size of a proposed command; a multiple of 1,024. @defaultValue 256 B */
+  readonly commandBytes?: number
 }
 
 export interface Comparison {
-  readonly ours: SystemName
-  readonly theirs: SystemName
+  readonly ours: BuildName
+  readonly theirs: BuildName
   readonly workload: Workload
-  /** Optional target for the ratio of our CPU time per operation, summed over all servers, to theirs. */
-  readonly costBounds?: readonly [floor: number, goal: number]
+  /** Optional target for the ratio of our throughput to theirs. */
+  readonly bounds?: readonly [floor: number, goal: number]
 }
 
+/** The part of the comparisons that a run measures. An empty list excludes nothing. */
+export interface Selection {
+  /** A comparison must involve one of these systems. */
+  readonly only: readonly SystemName[]
+  /** A comparison must involve no other systems than these. */
+  readonly systems: readonly SystemName[]
+  /** Names of workloads. */
+  readonly rows: readonly string[]
+  /** Folders of other built checkouts, in which the helios-* systems are measured too. */
+  readonly checkouts: readonly string[]
+}
+
+const KIB = 1_024
+
 const propose = (callers: number): Workload => ({ operation: 'propose', callers, pipeline: 1 })
+const large = (callers: number, kib: number): Workload => ({ ...propose(callers), commandBytes: kib * KIB })
 const client = (operation: 'set' | 'get', pipeline = 1): Workload => ({ operation, callers: 64, pipeline })
 
-/** Targets are set only against the Node baselines, because a ratio to Go or C measures Node as much as the library. */
+/**
+ * Targets are set only against dragonboat, the fastest peer. A system gets its workloads in this order. Large commands
+ * come last, because they leave compactions behind.
+ */
 export const COMPARISONS: readonly Comparison[] = [
+  { ours: 'helios-wal', theirs: 'dragonboat', workload: propose(1), bounds: [1.37, 2] },
+  { ours: 'helios-wal', theirs: 'dragonboat', workload: propose(16), bounds: [1.89, 2] },
+  { ours: 'helios-wal', theirs: 'dragonboat', workload: propose(64), bounds: [1.55, 2] },
+  { ours: 'helios-wal', theirs: 'dragonboat', workload: propose(256), bounds: [1.24, 2] },
+  { ours: 'helios-wal', theirs: 'dragonboat', workload: propose(1_024), bounds: [1.04, 1.3] },
+  { ours: 'helios-wal', theirs: 'dragonboat', workload: propose(4_096), bounds: [0.81, 1.3] },
+  { ours: 'helios-wal', theirs: 'dragonboat', workload: large(64, 16), bounds: [0.8, 1.2] },
+  { ours: 'helios-wal', theirs: 'dragonboat', workload: large(1_024, 16), bounds: [0.8, 1.2] },
+  { ours: 'helios-wal', theirs: 'dragonboat', workload: large(16, 256), bounds: [0.8, 1.2] },
+  ...[propose(1), propose(64), propose(1_024), large(64, 16)].flatMap((workload): Comparison[] => [
+    { ours: 'helios-wal-msgpack', theirs: 'dragonboat', workload },
+    { ours: 'helios-wal-msgpack', theirs: 'helios-wal', workload },
+  ]),
   { ours: 'helios-wal', theirs: 'bare-node', workload: propose(16) },
-  { ours: 'helios-wal', theirs: 'bare-node', workload: propose(64), costBounds: [2.7, 2.5] },
-  { ours: 'helios-wal', theirs: 'bare-node', workload: propose(256), costBounds: [4.9, 4] },
+  { ours: 'helios-wal', theirs: 'bare-node', workload: propose(64) },
+  { ours: 'helios-wal', theirs: 'bare-node', workload: propose(256) },
   { ours: 'helios-level', theirs: 'bare-node', workload: propose(64) },
   { ours: 'helios-memory', theirs: 'bare-node', workload: propose(64) },
   { ours: 'helios-memory', theirs: 'bare-node', workload: propose(256) },
-  { ours: 'atlas', theirs: 'bare-server', workload: client('get'), costBounds: [1.3, 1.3] },
+  { ours: 'atlas', theirs: 'bare-server', workload: client('get') },
   { ours: 'atlas', theirs: 'bare-server', workload: client('set') },
   { ours: 'atlas', theirs: 'bare-server', workload: client('set', 16) },
   { ours: 'helios-wal', theirs: 'hashicorp-boltdb', workload: propose(16) },
   { ours: 'helios-wal', theirs: 'hashicorp-boltdb', workload: propose(64) },
   { ours: 'helios-wal', theirs: 'hashicorp-boltdb', workload: propose(256) },
+  { ours: 'helios-wal', theirs: 'hashicorp-wal', workload: propose(1) },
   { ours: 'helios-wal', theirs: 'hashicorp-wal', workload: propose(16) },
   { ours: 'helios-wal', theirs: 'hashicorp-wal', workload: propose(64) },
   { ours: 'helios-wal', theirs: 'hashicorp-wal', workload: propose(256) },
+  { ours: 'helios-wal', theirs: 'hashicorp-wal', workload: propose(1_024) },
+  { ours: 'helios-wal', theirs: 'hashicorp-wal', workload: propose(4_096) },
   { ours: 'helios-level', theirs: 'hashicorp-boltdb', workload: propose(64) },
   { ours: 'helios-memory', theirs: 'hashicorp-memory', workload: propose(64) },
   { ours: 'helios-memory', theirs: 'hashicorp-memory', workload: propose(256) },
@@ -66,32 +107,66 @@ export const COMPARISONS: readonly Comparison[] = [
   { ours: 'atlas', theirs: 'redis', workload: client('set', 16) },
 ]
 
+/** The names of all workloads. */
+export const ROWS: readonly string[] = [...new Set(COMPARISONS.map(({ workload }) => workloadName(workload)))]
+
 /** Returns the baseline system for this kind of workload. */
 export function bareFor({ operation }: Workload): SystemName {
   return operation === 'propose' ? 'bare-node' : 'bare-server'
 }
 
-/** Returns the comparisons that involve a system in `only` (all, if it is empty) and no system in `missing`. */
-export function selected(only: readonly SystemName[], missing: readonly SystemName[]): readonly Comparison[] {
-  return COMPARISONS.filter(({ ours, theirs }) => {
-    const isWanted = only.length === 0 || only.includes(ours) || only.includes(theirs)
-    return isWanted && !missing.includes(ours) && !missing.includes(theirs)
-  })
+/**
+ * Returns the selected comparisons that involve no system in `missing`.
+ * @throws UsageError if one of the other checkouts isn't built
+ */
+export function selected(
+  { only, systems, rows, checkouts }: Selection,
+  missing: readonly BuildName[],
+): readonly Comparison[] {
+  const admits = (list: readonly string[], name: string) => list.length === 0 || list.includes(name)
+  const isAvailable = (name: BuildName) =>
+    admits(systems, systemOf(name)) && !missing.includes(name) && !missing.includes(systemOf(name))
+  const all = COMPARISONS.filter(({ ours, theirs }) => admits(only, ours) || admits(only, theirs))
+    .filter(({ workload }) => admits(rows, workloadName(workload)))
+    .flatMap((comparison) => [comparison, ...ofOtherCheckouts(comparison, checkouts)])
+    .filter(({ ours, theirs }) => isAvailable(ours) && isAvailable(theirs))
+  return [...new Map(all.map((comparison) => [comparisonName(comparison), comparison])).values()]
+}
+
+/** Compares our system in each other checkout with the same peer, and with itself in this checkout. */
+function ofOtherCheckouts({ ours, theirs, workload }: Comparison, checkouts: readonly string[]): readonly Comparison[] {
+  const [, ...others] = buildsIn(systemOf(ours), checkouts)
+  return others.flatMap(({ name }, at) => [
+    { ours: name, theirs: buildsIn(systemOf(theirs), checkouts)[at + 1]?.name ?? theirs, workload },
+    { ours, theirs: name, workload },
+  ])
+}
+
+/** Returns the system's build in this checkout and, if it is one of helios-*, in the others. */
+export function buildsIn(system: SystemName, checkouts: readonly string[]) {
+  const builds = buildsOf(system, system.startsWith('helios-') ? checkouts : [])
+  return builds.map(({ name, checkout }) => ({ name: name as BuildName, checkout }))
+}
+
+export function systemOf(name: BuildName): SystemName {
+  return name.split('@')[0] as SystemName
 }
 
 /** Returns the systems involved, in measurement order, which keeps compared systems adjacent. */
-export function systemsOf(comparisons: readonly Comparison[]): readonly SystemName[] {
-  return SYSTEMS.filter((name) => comparisons.some(({ ours, theirs }) => ours === name || theirs === name))
+export function systemsOf(comparisons: readonly Comparison[]): readonly BuildName[] {
+  const names = [...new Set(comparisons.flatMap(({ ours, theirs }) => [ours, theirs]))]
+  return SYSTEMS.flatMap((system) => names.filter((name) => systemOf(name) === system))
 }
 
 /** Returns the distinct workloads that a system is measured with. */
-export function workloadsOf(system: SystemName, comparisons: readonly Comparison[]): readonly Workload[] {
+export function workloadsOf(system: BuildName, comparisons: readonly Comparison[]): readonly Workload[] {
   const of = comparisons.filter(({ ours, theirs }) => ours === system || theirs === system)
   return [...new Map(of.map(({ workload }) => [workloadName(workload), workload])).values()]
 }
 
-export function workloadName({ operation, callers, pipeline }: Workload): string {
-  return `${operation}-at-${callers}${pipeline === 1 ? '' : `x${pipeline}`}`
+export function workloadName({ operation, callers, pipeline, commandBytes }: Workload): string {
+  const size = commandBytes === undefined ? '' : `-${commandBytes / KIB}KiB`
+  return `${operation}-at-${callers}${pipeline === 1 ? '' : `x${pipeline}`}${size}`
 }
 
 export function comparisonName({ ours, theirs, workload }: Comparison): string {
@@ -99,7 +174,7 @@ export function comparisonName({ ours, theirs, workload }: Comparison): string {
 }
 
 export function targetOf(comparison: Comparison): Target | null {
-  if (comparison.costBounds === undefined) return null
-  const [floor, goal] = comparison.costBounds
-  return { name: `processor-time-${comparisonName(comparison)}`, floor, goal, better: 'lower' }
+  if (comparison.bounds === undefined) return null
+  const [floor, goal] = comparison.bounds
+  return { name: `throughput-${comparisonName(comparison)}`, floor, goal, better: 'higher' }
 }

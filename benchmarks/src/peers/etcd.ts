@@ -1,19 +1,14 @@
 // Runs etcd with its defaults, and drives it through its own client.
-import type { Workload } from './comparisons.js'
 import { freePorts } from '../cluster/free-ports.js'
-import { goProgram } from './go-programs.js'
+import { goProgram, measureIn } from './go-programs.js'
 import type { Program } from './program.js'
 import { type ProgramGroup, startPrograms } from './program-group.js'
-import { COMMAND_BYTES, KEYS, type Measurement, NODES, type SystemOptions, type System } from './system.js'
+import { KEYS, NODES, type SystemOptions, type System } from './system.js'
 
 export function startEtcd(place: SystemOptions): Promise<System> {
   return startPrograms(place, async (group) => {
     const load = await startEtcdPrograms(group, [`-keys=${KEYS}`])
-    const measure = async ({ operation, callers }: Workload, seconds: number) => {
-      const request = { operation, callers, seconds, bytes: COMMAND_BYTES }
-      return JSON.parse(await load.request(JSON.stringify(request))) as Measurement
-    }
-    return { measure }
+    return { measure: measureIn(load) }
   })
 }
 

@@ -3,7 +3,7 @@
 import { median } from '../measure/samples.js'
 import { cellText } from '../report/report.js'
 import { type TargetResult, evaluateTarget } from '../report/targets.js'
-import { type Comparison, type SystemName, targetOf, type Workload, workloadName } from './comparisons.js'
+import { type Comparison, type BuildName, targetOf, type Workload, workloadName } from './comparisons.js'
 import type { Round, WorkloadResults } from './one-system.js'
 
 /** Our result divided by theirs, summarized over the rounds. */
@@ -53,9 +53,9 @@ function describeCpuCost(ours: WorkloadResults, theirs: WorkloadResults | undefi
 
 /** Evaluates each target against its measured value. */
 export function verdicts(of: readonly Compared[]): readonly TargetResult[] {
-  return of.flatMap(({ comparison, cost, why }) => {
+  return of.flatMap(({ comparison, throughput, why }) => {
     const target = targetOf(comparison)
-    return target === null ? [] : [evaluateTarget(target, cost.median, why)]
+    return target === null ? [] : [evaluateTarget(target, throughput.median, why)]
   })
 }
 
@@ -63,6 +63,6 @@ function spread(values: readonly number[]): Ratio {
   return { median: median(values), lowest: Math.min(...values), highest: Math.max(...values) }
 }
 
-function find(taken: readonly WorkloadResults[], system: SystemName, workload: Workload): WorkloadResults | undefined {
+function find(taken: readonly WorkloadResults[], system: BuildName, workload: Workload): WorkloadResults | undefined {
   return taken.find((each) => each.system === system && workloadName(each.workload) === workloadName(workload))
 }

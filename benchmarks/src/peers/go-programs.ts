@@ -4,15 +4,25 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import type { Program } from './program.js'
+import { COMMAND_BYTES, type Measurement, type System } from './system.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const sources = join(root, 'benchmarks/peers')
 const built = join(root, 'data/bench/peers')
 
-type GoProgram = 'hashicorp-raft' | 'etcd-member' | 'etcd-load'
+type GoProgram = 'dragonboat' | 'hashicorp-raft' | 'etcd-member' | 'etcd-load'
 
 export function goProgram(name: GoProgram): string {
   return join(built, process.platform === 'win32' ? `${name}.exe` : name)
+}
+
+/** Returns a function that runs a workload in a program that uses the Go package `load`. */
+export function measureIn(program: Program): System['measure'] {
+  return async ({ operation, callers, commandBytes = COMMAND_BYTES }, seconds) => {
+    const request = { operation, callers, seconds, bytes: commandBytes }
+    return JSON.parse(await program.request(JSON.stringify(request))) as Measurement
+  }
 }
 
 /** @throws Error with the message of the compiler or the module proxy */

@@ -1,9 +1,8 @@
 // hashicorp/raft, with the load in the leader's process, like ours. The first member bootstraps the cluster and leads it.
-import type { Workload } from './comparisons.js'
 import { freePorts } from '../cluster/free-ports.js'
-import { goProgram } from './go-programs.js'
+import { goProgram, measureIn } from './go-programs.js'
 import { startPrograms } from './program-group.js'
-import { COMMAND_BYTES, type Measurement, NODES, type SystemOptions, type System } from './system.js'
+import { NODES, type SystemOptions, type System } from './system.js'
 
 export function startHashicorp(store: 'boltdb' | 'wal' | 'memory', place: SystemOptions): Promise<System> {
   return startPrograms(place, async (group) => {
@@ -19,8 +18,6 @@ export function startHashicorp(store: 'boltdb' | 'wal' | 'memory', place: System
     await Promise.all([1, 2].map((id) => start(id).nextLine()))
     const leader = start(0)
     await leader.nextLine()
-    const measure = async ({ callers }: Workload, seconds: number) =>
-      JSON.parse(await leader.request(JSON.stringify({ callers, seconds, bytes: COMMAND_BYTES }))) as Measurement
-    return { measure }
+    return { measure: measureIn(leader) }
   })
 }

@@ -22,12 +22,12 @@ async function run(args: readonly string[]): Promise<number> {
   // Fail early, before spending minutes on the build.
   checkDirectory(options.directory)
   if (options.keys !== undefined) return runLevel({ ...options, keys: options.keys })
-  const missing = missingTools(systemsOf(selected(options.only, [])))
+  const missing = missingTools(systemsOf(selected(options, [])))
   const skipped = missing.map(skippedLine)
   const without = [...systemsWithout(missing)]
   for (const line of skipped) progress(line)
   const versions: string[] = []
-  if (systemsOf(selected(options.only, without)).some(needsGo)) {
+  if (systemsOf(selected(options, without)).some(needsGo)) {
     progress('building the programs in Go, which takes minutes the first time')
     const failure = await buildGoPrograms().then(() => null, errorText)
     if (failure === null) versions.push(...goVersions())
@@ -37,7 +37,7 @@ async function run(args: readonly string[]): Promise<number> {
     }
   }
   const hasBuilt = skipped.length === missing.length
-  const comparisons = selected(options.only, without)
+  const comparisons = selected(options, without)
   if (comparisons.length === 0) {
     console.log(`nothing is measured\n${skipped.join('\n')}`)
     return hasBuilt ? 0 : 1
@@ -46,7 +46,7 @@ async function run(args: readonly string[]): Promise<number> {
   const conditions = await machineConditions(options, progress)
   const { failures, ...measured } = await runRounds(options, comparisons, progress)
   for (const [name, why] of failures) skipped.push(`failed: ${name}: ${why}`)
-  const compared = compare(selected(options.only, [...without, ...failures.keys()]), measured.taken)
+  const compared = compare(selected(options, [...without, ...failures.keys()]), measured.taken)
   const report = peersReport({ conditions, versions, options, ...measured, compared })
   writeJson(options.json, report)
   progress(`written to ${options.json}`)

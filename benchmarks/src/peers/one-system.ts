@@ -8,7 +8,7 @@ import { profileSummary, readProfile } from '../measure/profile.js'
 import { median } from '../measure/samples.js'
 import { countSystemCalls } from '../measure/system-calls.js'
 import type { Table } from '../report/report.js'
-import { type SystemName, type Workload, workloadName } from './comparisons.js'
+import { type BuildName, type Workload, workloadName } from './comparisons.js'
 import { type Measurement, NODES, type System } from './system.js'
 
 /** Length of the cold-start measurement. */
@@ -33,7 +33,7 @@ export interface Round extends Measurement {
 }
 
 export interface WorkloadResults {
-  readonly system: SystemName
+  readonly system: BuildName
   readonly workload: Workload
   readonly rounds: Round[]
   /** System calls per operation; null if they can't be counted. */
@@ -46,7 +46,7 @@ export interface WorkloadResults {
 
 /** A system's cold-start performance, in its first seconds under load. */
 export interface ColdStart {
-  readonly system: SystemName
+  readonly system: BuildName
   readonly workload: Workload
   readonly perSecond: number
   readonly used: ProcessUsage
@@ -75,7 +75,7 @@ export async function systemCallsOf(system: System, workload: Workload): Promise
 
 /** Warms up the system and measures its first seconds. Starts with writes, so that reads have data. */
 export async function warmUp(
-  name: SystemName,
+  name: BuildName,
   system: System,
   workloads: readonly Workload[],
   seconds: number,

@@ -1,10 +1,10 @@
 // Parses the command line of `npm run bench:peers`.
 import { parseNumberFlag, parseFlags, UsageError } from '../base/command-line.js'
 import { MAX_KEYS, RANGE_ENTRIES } from '../cluster/level-load.js'
-import { SYSTEMS, type SystemName } from './comparisons.js'
+import { ROWS, type Selection, selected, SYSTEMS } from './comparisons.js'
 
 export const USAGE: string = `usage: npm run bench:peers [-- options]
-measures this library and other systems in turns, on this machine, in about ten minutes, and compares with what is expected
+measures this library and other systems in turns, on this machine, in about 17 minutes, and compares with what is expected
   --warm-up S         load on each system before the first measurement (default 25)
   --rounds N          times each system is measured then, in turns (default 5, at least 3)
   --seconds S         length of one measurement (default 1.5)
@@ -12,6 +12,11 @@ measures this library and other systems in turns, on this machine, in about ten 
   --only NAME         only what this system is compared with; several with commas or by several --only:
                       ${SYSTEMS.slice(0, 5).join(', ')},
                       ${SYSTEMS.slice(5).join(', ')}
+  --systems NAMES     only the comparisons among these systems, with commas
+  --rows LOADS        only these loads, with commas:
+                      ${ROWS.slice(0, 6).join(', ')},
+                      ${ROWS.slice(6).join(', ')}
+  --checkouts FOLDERS other built checkouts, with commas, whose helios-* systems take turns with those of this one
   --level             instead, a ReplicatedLevel next to etcd and classic-level, in under four minutes. Its defaults are
                       3 rounds of 1 s, a warm-up of 1.5 s with each load, and data/bench/peers-level.json
   --keys N            with --level, the keys that are loaded first (default 250000)
@@ -20,13 +25,11 @@ measures this library and other systems in turns, on this machine, in about ten 
   --strict            end with 1 when a floor is missed
 exit: 0, 1 when something failed, 2 for a wrong command line`
 
-export interface PeersOptions {
+export interface PeersOptions extends Selection {
   readonly rounds: number
   readonly seconds: number
   readonly warmUpSeconds: number
   readonly idleSeconds: number
-  /** The systems selected with --only; empty means all. */
-  readonly only: readonly SystemName[]
   /** The number of keys that `--level` uses; undefined without `--level`. */
   readonly keys?: number | undefined
   readonly directory: string
@@ -34,6 +37,7 @@ export interface PeersOptions {
   readonly strict: boolean
 }
 
+const SELECTING = ['only', 'systems', 'rows', 'checkouts'] as const
 const DEFAULTS = { rounds: '5', seconds: '1.5', warmUp: '25', json: 'peers.json' }
 const LEVEL_DEFAULTS = { rounds: '3', seconds: '1', warmUp: '1.5', json: 'peers-level.json', keys: '250000' }
 
@@ -42,7 +46,8 @@ export function parsePeersOptions(args: readonly string[]): PeersOptions {
   const values = parse(args)
   const directory = values.directory ?? 'data/bench'
   const isLevel = values.level === true
-  if (isLevel && values.only !== undefined) throw new UsageError('--level has its own systems: leave out --only')
+  const selecting = SELECTING.find((flag) => values[flag] !== undefined)
+  if (isLevel && selecting !== undefined) throw new UsageError(`--level has its own systems: leave out --${selecting}`)
   if (!isLevel && values.keys !== undefined) throw new UsageError('--keys works only with --level')
   const defaults = isLevel ? LEVEL_DEFAULTS : DEFAULTS
   const keysRange = { least: RANGE_ENTRIES, most: MAX_KEYS, isWhole: true }
@@ -60,7 +65,7 @@ export function parsePeersOptions(args: readonly string[]): PeersOptions {
       isWhole: false,
     }),
     idleSeconds: parseNumberFlag('idle', values.idle ?? '20', { least: 0, most: 3_600, isWhole: false }),
-    only: (values.only ?? []).flatMap((text) => text.split(',')).map(systemName),
+    ...selectionOf(values),
     directory,
     json: values.json ?? `${directory}/${defaults.json}`,
     strict: values.strict ?? false,
@@ -69,12 +74,16 @@ export function parsePeersOptions(args: readonly string[]): PeersOptions {
 
 function parse(args: readonly string[]) {
   const value = { type: 'string' } as const
+  const list = { type: 'string', multiple: true } as const
   const options = {
     rounds: value,
     seconds: value,
     'warm-up': value,
     idle: value,
-    only: { type: 'string', multiple: true },
+    only: list,
+    systems: list,
+    rows: list,
+    checkouts: list,
     level: { type: 'boolean' },
     keys: value,
     directory: value,
@@ -84,8 +93,21 @@ function parse(args: readonly string[]) {
   return parseFlags({ args: [...args], options }).values
 }
 
-function systemName(text: string): SystemName {
-  const name = SYSTEMS.find((system) => system === text)
-  if (name === undefined) throw new UsageError(`--only has '${text}': use ${SYSTEMS.join(', ')}`)
-  return name
+function selectionOf(values: ReturnType<typeof parse>): Selection {
+  const listOf = (flag: keyof Selection) => (values[flag] ?? []).flatMap((text) => text.split(','))
+  const wordsOf = <Word extends string>(flag: keyof Selection, words: readonly Word[]) =>
+    listOf(flag).map((text) => {
+      const word = words.find((each) => each === text)
+      if (word === undefined) throw new UsageError(`--${flag} has '${text}': use ${words.join(', ')}`)
+      return word
+    })
+  const selection = {
+    only: wordsOf('only', SYSTEMS),
+    systems: wordsOf('systems', SYSTEMS),
+    rows: wordsOf('rows', ROWS),
+    checkouts: listOf('checkouts'),
+  }
+  if (selected(selection, []).length === 0)
+    throw new UsageError('--only, --systems and --rows leave no two systems to compare: name more, or add --checkouts')
+  return selection
 }

@@ -5,7 +5,7 @@ import { resolve } from 'node:path'
 import { readUsage, readMainThreadUsage, usagePerOperation } from '../measure/processes.js'
 import { categoryShares, readProfile } from '../measure/profile.js'
 import type { Table } from '../report/report.js'
-import { type SystemName, type Workload, workloadName } from './comparisons.js'
+import { type BuildName, type Workload, workloadName } from './comparisons.js'
 import type { Member, System } from './system.js'
 
 const SECONDS = 3
@@ -17,7 +17,7 @@ const OTHER_THREADS = 'other threads: disk, garbage collection, compiler'
 /** Resolves with the breakdown, or null if the system can't be profiled or the kernel doesn't report CPU time. */
 export async function partsOf(
   system: System,
-  { name, workload, directory }: { readonly name: SystemName; readonly workload: Workload; readonly directory: string },
+  { name, workload, directory }: { readonly name: BuildName; readonly workload: Workload; readonly directory: string },
 ): Promise<Table | null> {
   const members = await system.leaderAndFollower?.()
   if (members === undefined) return null

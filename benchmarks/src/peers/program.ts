@@ -10,6 +10,8 @@ const PROFILED = new URL('./profiled.js', import.meta.url).href
 export interface ProgramOptions {
   readonly command: string
   readonly args: readonly string[]
+  /** @defaultValue the working directory of this process */
+  readonly cwd?: string
   /** Whether `command` is Node. If so, the program gets an IPC channel that closes when this process exits. */
   readonly isNode?: boolean
   /** Whether this is only a load generator, whose resource usage isn't charged to the system. */
@@ -28,8 +30,9 @@ export class Program {
   #waiting: Waiting | null = null
   #failure: Error | null = null
 
-  constructor({ command, args, isNode = false }: ProgramOptions) {
+  constructor({ command, args, cwd, isNode = false }: ProgramOptions) {
     this.#child = spawn(command, isNode ? ['--import', PROFILED, ...args] : [...args], {
+      cwd,
       stdio: ['pipe', 'pipe', 'pipe', ...(isNode ? ['ipc' as const] : [])],
     })
     this.#exited = new Promise((resolve) => {

@@ -1,8 +1,10 @@
 // How each system is started, and which tools it needs.
 import { spawnSync } from 'node:child_process'
+import { THIS_CHECKOUT } from '../cluster/checkouts.js'
 import { startAtlas } from './atlas.js'
 import { startBareNode, startBareServer } from './bare.js'
-import { SYSTEMS, type SystemName } from './comparisons.js'
+import { type BuildName, buildsIn, SYSTEMS, type SystemName, systemOf } from './comparisons.js'
+import { startDragonboat } from './dragonboat.js'
 import { startEtcd } from './etcd.js'
 import { startHashicorp } from './hashicorp.js'
 import { startHelios } from './helios.js'
@@ -19,34 +21,39 @@ const WHERE_TO_GET = {
 
 interface Entry {
   readonly tools: readonly Tool[]
-  readonly start: (place: SystemOptions) => Promise<System>
+  readonly start: (place: SystemOptions & { readonly checkout: string }) => Promise<System>
 }
 
 const ENTRIES: { readonly [N in SystemName]: Entry } = {
-  'helios-memory': { tools: [], start: (place) => startHelios('memory', place) },
-  'helios-level': { tools: [], start: (place) => startHelios('level', place) },
-  'helios-wal': { tools: [], start: (place) => startHelios('wal', place) },
+  'helios-memory': { tools: [], start: (place) => startHelios({ ...place, store: 'memory' }) },
+  'helios-level': { tools: [], start: (place) => startHelios({ ...place, store: 'level' }) },
+  'helios-wal': { tools: [], start: (place) => startHelios({ ...place, store: 'wal' }) },
+  'helios-wal-msgpack': { tools: [], start: (place) => startHelios({ ...place, store: 'wal', codec: 'msgpackCodec' }) },
   'bare-node': { tools: [], start: startBareNode },
   'bare-server': { tools: ['redis-benchmark'], start: startBareServer },
   'hashicorp-memory': { tools: ['go'], start: (place) => startHashicorp('memory', place) },
   'hashicorp-boltdb': { tools: ['go'], start: (place) => startHashicorp('boltdb', place) },
   'hashicorp-wal': { tools: ['go'], start: (place) => startHashicorp('wal', place) },
+  dragonboat: { tools: ['go'], start: startDragonboat },
   etcd: { tools: ['go'], start: startEtcd },
   atlas: { tools: ['redis-benchmark'], start: startAtlas },
   redis: { tools: ['redis-server', 'redis-benchmark'], start: startRedis },
 }
 
-export function startSystem(name: SystemName, place: SystemOptions): Promise<System> {
-  return ENTRIES[name].start(place)
+/** @param checkouts - the other checkouts of the run, one of which `name` may refer to */
+export function startSystem(name: BuildName, place: SystemOptions, checkouts: readonly string[]): Promise<System> {
+  const system = systemOf(name)
+  const checkout = buildsIn(system, checkouts).find((build) => build.name === name)?.checkout ?? THIS_CHECKOUT
+  return ENTRIES[system].start({ ...place, checkout })
 }
 
-export function needsGo(name: SystemName): boolean {
-  return ENTRIES[name].tools.includes('go')
+export function needsGo(name: BuildName): boolean {
+  return ENTRIES[systemOf(name)].tools.includes('go')
 }
 
 /** Returns the tools that these systems need and that aren't installed. */
-export function missingTools(names: readonly SystemName[]): readonly Tool[] {
-  const needed = new Set(names.flatMap((name) => ENTRIES[name].tools))
+export function missingTools(names: readonly BuildName[]): readonly Tool[] {
+  const needed = new Set(names.flatMap((name) => ENTRIES[systemOf(name)].tools))
   return [...needed].filter((tool) => spawnSync(tool, [tool === 'go' ? 'version' : '--version']).error !== undefined)
 }
 

@@ -4,7 +4,7 @@
 import { type Baselines, measureBaselines } from '../measure/baselines.js'
 import { orderForRound, type Progress } from '../measure/rounds.js'
 import { errorText } from '../base/error-text.js'
-import { type Comparison, type SystemName, systemsOf, workloadName, workloadsOf } from './comparisons.js'
+import { type Comparison, type BuildName, systemsOf, workloadName, workloadsOf } from './comparisons.js'
 import {
   COUNTED_SECONDS,
   type ColdStart,
@@ -33,7 +33,7 @@ interface Run {
   readonly fresh: readonly ColdStart[]
   readonly taken: readonly WorkloadResults[]
   /** Systems that failed, and why. */
-  readonly failures: ReadonlyMap<SystemName, string>
+  readonly failures: ReadonlyMap<BuildName, string>
 }
 
 export async function runRounds(
@@ -47,7 +47,7 @@ export async function runRounds(
   const left = new TimeLeft(planOf(options, names.length, taken.length))
   const [anchors, fresh]: [Baselines[], ColdStart[]] = [[], []]
   const attempts = new FailureTracker(progress)
-  await using systems = new Systems(startSystem)
+  await using systems = new Systems((name: BuildName, place) => startSystem(name, place, options.checkouts))
   for (const name of names) {
     progress(`${name} is started and gets its load for ${warmUpSeconds} s; ${left.text()}`)
     await attempts.make(name, async () => {
@@ -59,7 +59,7 @@ export async function runRounds(
   }
   /** Resumes each system in turn and measures all of its workloads. */
   const inOrder = async (
-    order: readonly SystemName[],
+    order: readonly BuildName[],
     measure: (system: System, each: WorkloadResults) => Promise<void>,
   ) => {
     for (const name of order)
@@ -92,11 +92,11 @@ export async function runRounds(
     if (workloadName(workload) === 'set-at-64') each.parts = await partsOf(system, { name, workload, directory })
   })
   const { failures } = attempts
-  const hasSucceeded = ({ system }: { readonly system: SystemName }) => !failures.has(system)
+  const hasSucceeded = ({ system }: { readonly system: BuildName }) => !failures.has(system)
   return { anchors, fresh: fresh.filter(hasSucceeded), taken: taken.filter(hasSucceeded), failures }
 }
 
-function emptyResultsOf(system: SystemName, comparisons: readonly Comparison[]): WorkloadResults[] {
+function emptyResultsOf(system: BuildName, comparisons: readonly Comparison[]): WorkloadResults[] {
   return workloadsOf(system, comparisons).map((workload) => ({
     system,
     workload,
@@ -116,7 +116,7 @@ function planOf({ rounds, seconds, warmUpSeconds }: PeersOptions, systems: numbe
 
 /** Isolates failures, so that one system failing minutes into a run doesn't discard the results of the others. */
 class FailureTracker {
-  readonly failures = new Map<SystemName, string>()
+  readonly failures = new Map<BuildName, string>()
   readonly #progress: Progress
 
   constructor(progress: Progress) {
@@ -124,7 +124,7 @@ class FailureTracker {
   }
 
   /** Runs `action` and records any failure. Skips a system that has already failed. */
-  async make(name: SystemName, action: () => Promise<void>): Promise<void> {
+  async make(name: BuildName, action: () => Promise<void>): Promise<void> {
     if (this.failures.has(name)) return
     try {
       await action()

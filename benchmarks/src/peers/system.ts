@@ -3,9 +3,13 @@ import type { Load } from '../measure/load.js'
 import type { Workload } from './comparisons.js'
 
 /** Throughput, latencies and failed calls. Failed calls are excluded from the other figures. */
-export type Measurement = Pick<Load, 'operations' | 'perSecond' | 'p50Us' | 'p99Us' | 'failed' | 'failure'>
+export interface Measurement extends Pick<Load, 'operations' | 'perSecond' | 'p50Us' | 'p99Us' | 'failed' | 'failure'> {
+  /** Missing if the load generator doesn't report it. */
+  readonly p999Us?: number
+}
 
 export const NODES = 3
+/** Size of a command, unless the workload names another. */
 export const COMMAND_BYTES = 256
 /** Size of the key space, small enough that nearly all keys exist by the time they are read. */
 export const KEYS = 10_000

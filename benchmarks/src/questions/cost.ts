@@ -7,6 +7,7 @@ import { Clusters } from '../cluster/clusters.js'
 import { closedLoop, type Load } from '../measure/load.js'
 import { readUsage, usagePerOperation } from '../measure/processes.js'
 import { earlySpeed, type FirstLoad, firstLoadTables, type Part, spansOf } from './first-seconds.js'
+import { CODEC_NOTE } from '../cluster/codecs.js'
 import type { OptionsOf } from './options.js'
 import { profileTables, readProfile } from '../measure/profile.js'
 import type { Cell } from '../report/report.js'
@@ -120,6 +121,7 @@ function result(options: OptionsOf<'cost'>, { costs, systemCalls, fresh, generat
   return {
     notes: [
       `Three processes on one machine, ${options.commandBytes} B a command. Of the leader's time ${generatorUs.toFixed(2)} µs are the load's own.`,
+      CODEC_NOTE,
       ...(areCounted ? [] : [UNCOUNTED]),
     ],
     tables: [{ title: 'What a proposal takes', columns, rows }, loads.table(), ...firstLoadTables(firstLoads)],

@@ -2,6 +2,7 @@
 // detect a killed leader from its closed connections, but get no such signal when it is paused or partitioned.
 import { join } from 'node:path'
 import { Cluster } from '../cluster/cluster.js'
+import { CODEC_NOTE } from '../cluster/codecs.js'
 import type { FaultName, OptionsOf } from './options.js'
 import { orderForRound, type Progress, type Result, spreadCells } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
@@ -50,7 +51,7 @@ export async function failoverBenchmark(options: OptionsOf<'failover'>, progress
   const killed = times.get('kill') ?? []
   const notes = ['Three processes on one machine, election timeout 500 ms, heartbeat 100 ms: the defaults.']
   return {
-    notes: [...notes, `Until the first write through another node is committed; ${rounds} rounds.`],
+    notes: [...notes, CODEC_NOTE, `Until the first write through another node is committed; ${rounds} rounds.`],
     tables: [{ title: 'Writes away, ms', columns: ['what happened', 'median', 'shortest', 'longest'], rows }],
     figures:
       killed.length === 0

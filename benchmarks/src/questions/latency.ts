@@ -8,6 +8,7 @@ import type { IoTraceCalls } from '../cluster/calls.js'
 import type { Child } from '../cluster/child.js'
 import { type Cluster, WARM } from '../cluster/cluster.js'
 import { Clusters } from '../cluster/clusters.js'
+import { CODEC_NOTE } from '../cluster/codecs.js'
 import type { OptionsOf } from './options.js'
 import { orderForRound, Loads, medianRatio, type Progress, type Result } from '../measure/rounds.js'
 import { HOPS, hopsOf } from '../measure/hops.js'
@@ -55,6 +56,7 @@ export async function latencyBenchmark(options: OptionsOf<'latency'>, progress: 
   return {
     notes: [
       `Three processes on one machine, ${commandBytes} B a command; medians of ${rounds} rounds of ${seconds} s.`,
+      CODEC_NOTE,
       `${BARE} is three processes without the library that only send, write with O_DSYNC and count a majority.`,
     ],
     tables: [

@@ -2,6 +2,7 @@
 // one process over the memory transport. Disk and loopback baselines are included for comparison.
 import { type Baselines, baselineTable, measureBaselines } from '../measure/baselines.js'
 import { Cluster, type Placement } from '../cluster/cluster.js'
+import { CODEC_NOTE } from '../cluster/codecs.js'
 import type { OptionsOf } from './options.js'
 import { orderForRound, Loads, type Progress, type Result } from '../measure/rounds.js'
 
@@ -30,6 +31,7 @@ export async function proposeBenchmark(options: OptionsOf<'propose'>, progress: 
   }
   const notes = [
     `Three nodes on one machine, the load in the leader's process; medians of ${rounds} rounds of ${seconds} s.`,
+    CODEC_NOTE,
     DURABILITY,
   ]
   return { notes, tables: [baselineTable(anchors), loads.table()] }

@@ -10,7 +10,7 @@ import { Latencies, median, summarize } from '../../../benchmarks/src/measure/sa
 import { soakFigures } from '../../../benchmarks/src/questions/soak.js'
 
 const load = (perSecond: number, failed = 0): Load => {
-  const latencies = { p50Us: perSecond * 2, p99Us: perSecond * 3 }
+  const latencies = { p50Us: perSecond * 2, p99Us: perSecond * 3, p999Us: perSecond * 4 }
   return { perSecond, ...latencies, operations: perSecond, stallMs: 0, failed, failure: null }
 }
 

@@ -23,7 +23,7 @@ export async function runLevel(options: PeersOptions & { readonly keys: number }
   const notes = [
     hasGo
       ? goVersions()
-          .filter((version) => !/hashicorp|^raft/.test(version))
+          .filter((version) => !/hashicorp|dragonboat|^raft/.test(version))
           .join(', ')
       : skipped,
     `${keys} keys with values of ${VALUE_BYTES} B, ${RANGE_ENTRIES} entries in a range; ${rounds} rounds of ${seconds} s. Every read is verified.`,

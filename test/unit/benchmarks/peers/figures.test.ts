@@ -1,10 +1,12 @@
 // Ratios and verdicts computed from fixed measurements. No system is started.
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import {
-  bareFor,
   COMPARISONS,
   type Comparison,
   comparisonName,
+  type Selection,
   selected,
   type SystemName,
   systemsOf,
@@ -18,9 +20,11 @@ import { peersReport } from '../../../../benchmarks/src/peers/report.js'
 import { targetLine } from '../../../../benchmarks/src/report/targets.js'
 import { markdown } from '../../../../benchmarks/src/report/report.js'
 import type { WorkloadResults } from '../../../../benchmarks/src/peers/one-system.js'
+import { tempDirectory } from '../../../support/temp-directory.js'
 
 const workload: Workload = { operation: 'set', callers: 64, pipeline: 1 }
-const comparison: Comparison = { ours: 'atlas', theirs: 'etcd', workload, costBounds: [1.5, 1.2] }
+const comparison: Comparison = { ours: 'atlas', theirs: 'etcd', workload, bounds: [1.2, 1.5] }
+const ALL: Selection = { only: [], systems: [], rows: [], checkouts: [] }
 
 function taken(system: SystemName, ...rates: readonly number[]): WorkloadResults {
   const rounds = rates.map((perSecond) => ({
@@ -28,6 +32,7 @@ function taken(system: SystemName, ...rates: readonly number[]): WorkloadResults
     perSecond,
     p50Us: 50,
     p99Us: 500,
+    p999Us: 900,
     failed: 1,
     failure: null,
     used: { cpuUs: 20, readsAndWrites: 0.25 },
@@ -46,16 +51,13 @@ describe('compare', () => {
     expect(compared?.throughput).toEqual({ median: 3, lowest: 1, highest: 5 })
   })
 
-  it('a benchmark comparison of two systems prints whether the CPU time goal was met, and explains a missed goal', () => {
-    const lines = (cpuUs: number) =>
-      verdicts(compare([comparison], [costing(cpuUs, taken('atlas', 10)), taken('etcd', 10)])).map(targetLine)
-    expect(lines(24)).toEqual(['GOAL processor-time-atlas-in-etcd-set-at-64 1.2 1.5 1.2'])
-    expect(lines(28)).toEqual([
-      'FLOOR processor-time-atlas-in-etcd-set-at-64 1.4 1.5 1.2 # an operation takes 28 µs of processor time on our servers and 20 µs on theirs; its leader hashes',
-    ])
-    expect(lines(32)).toEqual([
-      'MISS processor-time-atlas-in-etcd-set-at-64 1.6 1.5 1.2 # an operation takes 32 µs of processor time on our servers and 20 µs on theirs; its leader hashes',
-    ])
+  it('a benchmark comparison of two systems prints whether the throughput goal was met, and explains a missed goal', () => {
+    const lines = (rate: number) =>
+      verdicts(compare([comparison], [costing(28, taken('atlas', rate)), taken('etcd', 10)])).map(targetLine)
+    const why = '# an operation takes 28 µs of processor time on our servers and 20 µs on theirs; its leader hashes'
+    expect(lines(15)).toEqual(['GOAL throughput-atlas-in-etcd-set-at-64 1.5 1.2 1.5'])
+    expect(lines(14)).toEqual([`FLOOR throughput-atlas-in-etcd-set-at-64 1.4 1.2 1.5 ${why}`])
+    expect(lines(11)).toEqual([`MISS throughput-atlas-in-etcd-set-at-64 1.1 1.2 1.5 ${why}`])
   })
 
   it('a benchmark comparison that has no performance target is reported without a pass or fail verdict', () => {
@@ -75,30 +77,34 @@ describe('COMPARISONS', () => {
   })
 
   it('selecting a system by name selects every benchmark comparison that involves that system', () => {
-    expect(systemsOf(selected(['redis'], []))).toEqual(['atlas', 'redis'])
-    expect(systemsOf(selected(['atlas'], []))).toEqual(['etcd', 'atlas', 'bare-server', 'redis'])
-    expect(selected([], [])).toEqual(COMPARISONS)
+    expect(systemsOf(selected({ ...ALL, only: ['redis'] }, []))).toEqual(['atlas', 'redis'])
+    expect(systemsOf(selected({ ...ALL, only: ['atlas'] }, []))).toEqual(['etcd', 'atlas', 'bare-server', 'redis'])
+    expect(selected(ALL, [])).toEqual(COMPARISONS)
   })
 
   it('benchmark comparisons that involve an unavailable system are skipped', () => {
-    expect(systemsOf(selected(['etcd', 'redis'], ['etcd']))).toEqual(['atlas', 'redis'])
-    expect(systemsOf(selected(['helios-wal'], ['hashicorp-boltdb', 'hashicorp-wal']))).toEqual([
-      'bare-node',
-      'helios-wal',
+    expect(systemsOf(selected({ ...ALL, only: ['etcd', 'redis'] }, ['etcd']))).toEqual(['atlas', 'redis'])
+    expect(systemsOf(selected({ ...ALL, only: ['dragonboat'] }, ['dragonboat']))).toEqual([])
+  })
+
+  it("selecting systems, a load and another checkout compares that checkout with the peer and with this one, and only this checkout's ratio has a target", () => {
+    const other = join(tempDirectory('helios-checkout-'), 'old')
+    mkdirSync(join(other, 'dist'), { recursive: true })
+    writeFileSync(join(other, 'dist/index.js'), '')
+    const rows = ['propose-at-64-16KiB']
+    const chosen = selected({ only: [], systems: ['helios-wal', 'dragonboat'], rows, checkouts: [other] }, [])
+    expect(systemsOf(chosen)).toEqual(['helios-wal', 'helios-wal@old', 'dragonboat'])
+    expect(chosen.map((each) => [comparisonName(each), targetOf(each)?.floor])).toEqual([
+      ['helios-wal-in-dragonboat-propose-at-64-16KiB', 0.8],
+      ['helios-wal@old-in-dragonboat-propose-at-64-16KiB', undefined],
+      ['helios-wal-in-helios-wal@old-propose-at-64-16KiB', undefined],
     ])
   })
 
-  it('every benchmarked workload is also compared against a minimal baseline program', () => {
-    const bare = COMPARISONS.map((each) => comparisonName({ ...each, theirs: bareFor(each.workload) }))
-    expect(COMPARISONS.map(comparisonName)).toEqual(expect.arrayContaining(bare))
-  })
-
-  it('only benchmark comparisons against the minimal baseline programs have performance targets', () => {
-    expect(COMPARISONS.flatMap((each) => targetOf(each) ?? []).map(({ name, goal }) => [name, goal])).toEqual([
-      ['processor-time-helios-wal-in-bare-node-propose-at-64', 2.5],
-      ['processor-time-helios-wal-in-bare-node-propose-at-256', 4],
-      ['processor-time-atlas-in-bare-server-get-at-64', 1.3],
-    ])
+  it('the benchmark comparisons with a performance target are those of helios-wal with dragonboat, under every load of dragonboat', () => {
+    const judged = COMPARISONS.filter((each) => targetOf(each) !== null)
+    expect(systemsOf(judged)).toEqual(['helios-wal', 'dragonboat'])
+    expect(judged.map((each) => each.workload)).toEqual(workloadsOf('dragonboat', COMPARISONS))
   })
 
   it("a system's list of benchmark workloads contains each workload once, even if several comparisons use that workload", () => {
@@ -115,7 +121,7 @@ describe('peersReport', () => {
       seconds: 1,
       warmUpSeconds: 1,
       idleSeconds: 0,
-      only: [],
+      ...ALL,
       directory: 'd',
       json: 'j',
       strict: false,
@@ -123,6 +129,7 @@ describe('peersReport', () => {
     const all = [
       taken('atlas', 300, 310, 320),
       taken('etcd', 100, 100, 100),
+      taken('redis', 1_000, 1_000, 1_000),
       costing(5, taken('bare-server', 600, 620, 640)),
     ]
     const one = { perSecond: 4, p50Us: 5, p99Us: 6 }
@@ -141,8 +148,10 @@ describe('peersReport', () => {
     expect(text).toContain('m; Node v20; commit abc; 2026-01-02')
     expect(text).toContain('etcd 9')
     expect(text).toMatch(
-      /\| atlas +\| set-at-64 \| 310 +\| 50 +\| 500 +\| 300\.\.320 +\| 3 +\| 20 +\| 500 +\| 250 +\| 0\.5 +\| 4 +\|/,
+      /\| atlas +\| set-at-64 \| 310 +\| 50 +\| 500 +\| too few calls \| 300\.\.320 +\| 3 +\| 20 +\| 500 +\| 250 +\| 0\.5 +\| 4 +\|/,
     )
+    expect(text).toMatch(/\| redis +\| set-at-64 \| 1,000 +\| 50 +\| 500 +\| 900 +\|/)
+    expect(text).toContain('`bytesCodec`')
     expect(text).toContain('the processes of the others stand still')
     expect(text).toMatch(/\| atlas +\| set-at-64 \| 155 +\| 310 +\| 50 +\| 20 +\| 2\.5 +\|/)
     expect(text).toMatch(/\| atlas +\| etcd +\| set-at-64 \| 3\.1 +\| 3 +\| 3\.2 +\| 1 +\|/)

@@ -9,6 +9,9 @@ describe('parsePeersOptions', () => {
     expect(parsePeersOptions([])).toEqual({
       ...lengths,
       only: [],
+      systems: [],
+      rows: [],
+      checkouts: [],
       directory: 'data/bench',
       json: 'data/bench/peers.json',
       strict: false,
@@ -18,12 +21,16 @@ describe('parsePeersOptions', () => {
   it('parsePeersOptions parses every option, and accepts --only both comma-separated and repeated', () => {
     const given = ['--rounds', '3', '--seconds=0.5', '--warm-up', '1', '--idle', '0', '--directory', '/d']
     const named = ['--only', 'etcd,redis', '--only', 'hashicorp-wal', '--strict']
-    expect(parsePeersOptions([...given, ...named])).toEqual({
+    const part = ['--systems', 'atlas,etcd', '--rows', 'set-at-64,get-at-64', '--checkouts', '.']
+    expect(parsePeersOptions([...given, ...named, ...part])).toEqual({
       rounds: 3,
       seconds: 0.5,
       warmUpSeconds: 1,
       idleSeconds: 0,
       only: ['etcd', 'redis', 'hashicorp-wal'],
+      systems: ['atlas', 'etcd'],
+      rows: ['set-at-64', 'get-at-64'],
+      checkouts: ['.'],
       directory: '/d',
       json: '/d/peers.json',
       strict: true,
@@ -35,6 +42,10 @@ describe('parsePeersOptions', () => {
     { args: ['--seconds', ''], says: /--seconds is ''/ },
     { args: ['--only', 'consul'], says: /--only has 'consul': use .*etcd/ },
     { args: ['--only', ''], says: /--only has ''/ },
+    { args: ['--rows', '64'], says: /--rows has '64': use .*propose-at-64-16KiB/ },
+    { args: ['--systems', 'dragonboat'], says: /leave no two systems to compare/ },
+    { args: ['--checkouts', 'docs'], says: /has no dist\/index.js/ },
+    { args: ['--level', '--rows', 'get-at-64'], says: /leave out --rows/ },
     { args: ['--round', '3'], says: /--round/ },
     { args: ['etcd'], says: /etcd/ },
   ])('parsePeersOptions rejects $args with an explanation', ({ args, says }) => {
