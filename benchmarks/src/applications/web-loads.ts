@@ -2,7 +2,8 @@
 // process. A wrong response, a failed request or a lost broadcast fails the load, so that the results count only
 // completed work.
 import { Agent, type IncomingHttpHeaders, type RequestOptions, request } from 'node:http'
-import { io } from 'socket.io-client'
+import { io, type Socket } from 'socket.io-client'
+import { errorText } from '../base/error-text.js'
 
 export const FLOOD_LIMIT = 100
 const SAVE_EVERY = 10
@@ -48,16 +49,27 @@ export function webLoads(ports: readonly number[]): Readonly<Record<WebLoad, Ste
   }
 }
 
+/**
+ * Returns a function that makes a request over a pool of connections. It refuses a server that closes idle ones: now and
+ * then a request would be sent just as its connection is closed, and a retry would hide real failures.
+ */
 function createRequester(ports: readonly number[]): Ask {
   const agent = new Agent({ keepAlive: true })
   return (turn, options) =>
     new Promise((resolve, reject) => {
-      const asked = request({ agent, host: '127.0.0.1', port: ports[turn % ports.length], ...options }, (response) => {
+      const port = ports[turn % ports.length]
+      const fail = (cause: Error) =>
+        reject(new Error(`a request for ${options.path} to port ${port} failed: ${cause.message}`, { cause }))
+      const asked = request({ agent, host: '127.0.0.1', port, ...options }, (response) => {
+        const { statusCode: status, headers } = response
         let body = ''
         response.setEncoding('utf8').on('data', (text) => (body += text))
-        response.on('end', () => resolve({ status: response.statusCode, headers: response.headers, body }))
+        response.on('error', fail).on('end', () => {
+          if (headers['keep-alive'] === undefined) resolve({ status, headers, body })
+          else fail(new Error('the server closes idle connections: set its keepAliveTimeout to 0'))
+        })
       })
-      asked.on('error', reject).end()
+      asked.on('error', fail).end()
     })
 }
 
@@ -77,19 +89,35 @@ function createVisitor(ask: Ask): (visit: { caller: number; turn: number; saves:
   }
 }
 
-/** Opens a WebSocket to each server process. A broadcast is complete when every socket has received it. */
+/**
+ * Opens a WebSocket to each server process. A broadcast is complete when every socket has received it. Once a socket is
+ * lost, all broadcasts fail.
+ */
 async function createBroadcaster(ports: readonly number[]): Promise<Step> {
-  const sockets = ports.map((port) => io(`http://127.0.0.1:${port}`, { transports: ['websocket'], forceNew: true }))
-  await Promise.all(sockets.map((socket) => new Promise<void>((resolve) => socket.once('connect', resolve))))
-  const arrivals: (() => void)[] = []
-  for (const socket of sockets) socket.on('said', (caller: number) => arrivals[caller]?.())
+  const settings = { transports: ['websocket'], forceNew: true, reconnection: false }
+  const waiting: { readonly arrive: () => void; readonly reject: (error: Error) => void }[] = []
+  let loss: Error | null = null
+  const connect = (port: number) =>
+    new Promise<Socket>((resolve, reject) => {
+      const socket = io(`http://127.0.0.1:${port}`, settings)
+      const fail = (cause: unknown) => {
+        loss ??= new Error(`the WebSocket to port ${port} failed: ${errorText(cause)}`, { cause })
+        reject(loss)
+        for (const broadcast of waiting) broadcast?.reject(loss)
+      }
+      socket.on('connect_error', fail).on('disconnect', fail)
+      socket.on('said', (caller: number) => waiting[caller]?.arrive()).once('connect', () => resolve(socket))
+    })
+  const sockets = await Promise.all(ports.map(connect))
   return ({ caller, turn }) =>
-    new Promise((resolve) => {
+    new Promise((resolve, reject) => {
+      if (loss !== null) throw loss
       let missing = sockets.length
-      arrivals[caller] = () => {
+      const arrive = () => {
         missing -= 1
         if (missing === 0) resolve()
       }
+      waiting[caller] = { arrive, reject }
       sockets[(caller + turn) % sockets.length]?.emit('say', caller, TEXT)
     })
 }

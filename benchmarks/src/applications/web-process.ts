@@ -48,7 +48,10 @@ async function storesOf({ checkout, packages, store }: Connection): Promise<Stor
 async function redisStores(socket: object, packages: string | undefined): Promise<Stores> {
   const names = ['redis', 'connect-redis', 'rate-limit-redis', '@socket.io/redis-adapter']
   const [redis, ofSessions, ofLimits, ofSockets] = await Promise.all(names.map((name) => importPackage(packages, name)))
-  const connect = () => redis.createClient({ socket }).connect()
+  // Without Redis, the requests fail. They must not wait for a new connection, whose pause would be measured.
+  const settings = { socket: { ...socket, reconnectStrategy: false } }
+  const logError = (error: unknown) => console.error('the connection to Redis failed:', error)
+  const connect = () => redis.createClient(settings).on('error', logError).connect()
   const [client, publisher, subscriber] = await Promise.all([connect(), connect(), connect()])
   const sendCommand = (...words: readonly string[]) => client.sendCommand(words)
   return {
@@ -76,6 +79,8 @@ async function listen(connection: Connection): Promise<number> {
     app.get(`/${name}`, limiter, (_, response) => void response.end('ok'))
   }
   const http = app.listen(0, '127.0.0.1')
+  // The clients reuse connections after pauses of any length, and would race with a timer that closes idle ones.
+  http.keepAliveTimeout = 0
   const io = new Server(http, { adapter })
   io.on('connection', (socket) => socket.on('say', (...values: unknown[]) => io.emit('said', ...values)))
   await once(http, 'listening')

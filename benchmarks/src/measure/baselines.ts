@@ -120,7 +120,8 @@ async function roundTrips({ sizeBytes, seconds }: Options): Promise<Measured> {
     const [port] = (await once(echo, 'message')) as [number]
     const socket = connect({ port, host: '127.0.0.1', noDelay: true })
     await once(socket, 'connect')
-    const measured = await closedLoop({ callers: 1, seconds, call: echoCall(socket, sizeBytes) })
+    const lost = once(socket, 'close').then(() => Promise.reject(new Error('the echo server closed its connection')))
+    const measured = await Promise.race([closedLoop({ callers: 1, seconds, call: echoCall(socket, sizeBytes) }), lost])
     socket.destroy()
     return measured
   } finally {
