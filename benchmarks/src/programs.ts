@@ -4,6 +4,7 @@ import { coreBenchmark } from './questions/core.js'
 import { costBenchmark } from './questions/cost.js'
 import { failoverBenchmark } from './questions/failover.js'
 import { instrumentationBenchmark } from './questions/instrumentation.js'
+import { largeCommandsBenchmark } from './questions/large-commands.js'
 import { largeStateBenchmark } from './questions/large-state.js'
 import { latencyBenchmark } from './questions/latency.js'
 import { learnersBenchmark } from './questions/learners.js'
@@ -28,6 +29,7 @@ import { snapshotBenchmark } from './questions/snapshot.js'
 import { snapshotMemoryBenchmark } from './questions/snapshot-memory.js'
 import { soakBenchmark } from './questions/soak.js'
 import { startBenchmark } from './questions/start.js'
+import { threadPoolBenchmark } from './questions/thread-pool.js'
 import { tuningBenchmark } from './questions/tuning.js'
 import { webBenchmark } from './questions/web.js'
 
@@ -40,6 +42,8 @@ type Programs = {
 const PROGRAMS: Programs = {
   propose: proposeBenchmark,
   latency: latencyBenchmark,
+  'thread-pool': threadPoolBenchmark,
+  'large-commands': largeCommandsBenchmark,
   reads: readsBenchmark,
   cost: costBenchmark,
   memory: memoryBenchmark,

@@ -30,6 +30,8 @@ const part = <N extends ProgramName>(
 
 const SHORT: readonly Part[] = [
   part('latency', { stores: [BEST_STORE] }, ['one-proposer-p50-in-A+R', 'one-proposer-p99-in-A+R']),
+  part('thread-pool', {}, ['one-write-beside-8-hashes-in-that-without']),
+  part('large-commands', {}, ['longest-turn-with-15-MiB-commands-ms']),
   part('core', {}, ['core-alone-µs-a-proposal']),
   part('cost', { stores: [BEST_STORE], proposers: [64] }, [
     'proposals/s-at-64',

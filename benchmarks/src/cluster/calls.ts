@@ -23,6 +23,8 @@ export interface Setup {
   readonly state: StateShape
   /** Whether nodes take snapshots automatically, which is the library's default. */
   readonly takesSnapshots: boolean
+  /** Raises the limits of the nodes and their transport to admit such a command. @defaultValue the library's limits */
+  readonly largestCommandBytes?: number | undefined
 }
 
 /**
@@ -50,6 +52,11 @@ export interface Calls extends IoTraceCalls {
   readonly load: [request: LoadRequest, reply: Load]
   /** Stops the load that is in progress. */
   readonly endLoad: [request: object, reply: null]
+  /** Keeps this many password hashes in flight, until the next call. */
+  readonly hash: [request: { readonly count: number }, reply: null]
+  readonly watchStalls: [request: object, reply: null]
+  /** Ends `watchStalls`, and resolves with the longest turn of the event loop since then. */
+  readonly longestStallMs: [request: object, reply: number]
   /** Writes the given number of entries as fast as possible. */
   readonly fill: [request: OnNode & { readonly entries: number; readonly commandBytes: number }, reply: null]
   /** Resolves when a write that begins after this call is committed. */

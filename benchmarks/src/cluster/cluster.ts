@@ -37,6 +37,8 @@ export interface ClusterOptions {
   readonly state?: StateShape
   /** @defaultValue true */
   readonly takesSnapshots?: boolean
+  /** Raises the limits to admit such a command, at most 15 MiB. @defaultValue the library's limits */
+  readonly largestCommandBytes?: number
   /** Whether traffic goes through links that can be cut. @defaultValue false */
   readonly hasLinks?: boolean
   /** @defaultValue 'plain' */
@@ -241,9 +243,20 @@ export class Cluster implements AsyncDisposable {
   #fork(ids: readonly string[], listen?: string): Child {
     const { store, state = { keys: null, valueBytes: 0 }, takesSnapshots = true } = this.#options
     const credentials = this.#credentials(ids[0] ?? '')
-    const { checkout = THIS_CHECKOUT, codec = MEASURED_CODEC } = this.#options
+    const { checkout = THIS_CHECKOUT, codec = MEASURED_CODEC, largestCommandBytes } = this.#options
     const directory = this.#directory
-    const setup: Setup = { ids, checkout, codec, store, directory, listen, credentials, state, takesSnapshots }
+    const setup: Setup = {
+      ids,
+      checkout,
+      codec,
+      store,
+      directory,
+      listen,
+      credentials,
+      state,
+      takesSnapshots,
+      largestCommandBytes,
+    }
     return new Child(setup)
   }
 

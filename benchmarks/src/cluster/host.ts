@@ -8,16 +8,20 @@ import type { Codec, RaftNode } from 'helios-raft'
 import type { TcpTransport } from 'helios-raft/tcp'
 import type { Calls, HoldRequest, LoadRequest, NodeView, Setup, Started, StartRequest, Usage } from './calls.js'
 import { Counter } from './counter.js'
+import { Hashes } from './hashes.js'
 import { KeyedState } from './keyed-state.js'
 import { IoRecorder } from '../measure/hops.js'
 import { closedLoop, type Load } from '../measure/load.js'
 import { Profiler } from '../measure/profiler.js'
+import { watchStalls } from '../measure/stalls.js'
 import type { Library } from './library.js'
 
 type Node = RaftNode<Uint8Array, number>
 type Handlers = { readonly [C in keyof Calls]: (request: Calls[C][0]) => Promise<Calls[C][1]> }
 
 const DEFAULT_BYTES = 256
+/** The most that `TcpTransport` allows. */
+const LARGEST_FRAME_BYTES = 16 * 1024 * 1024
 const READY_MS = 300_000
 /** Batch size and number of concurrent calls used to fill a log quickly. */
 const FILL = { entries: 500, calls: 16 }
@@ -41,14 +45,15 @@ export class Host {
   #loadEnd: AbortController | null = null
   readonly #profiler = new Profiler()
   readonly #moments = new IoRecorder()
+  readonly #hashes = new Hashes()
+  #longestStallMs = (): number => Number.NaN
 
   constructor(setup: Setup, library: Library) {
     this.#setup = setup
     this.#library = library
-    this.#tcp =
-      setup.ids.length === 1
-        ? new library.TcpTransport({ listen: setup.listen ?? '127.0.0.1:0', ...setup.credentials })
-        : null
+    const { ids, listen = '127.0.0.1:0', credentials, largestCommandBytes } = setup
+    const frames = largestCommandBytes === undefined ? {} : { maxFrameBytes: LARGEST_FRAME_BYTES }
+    this.#tcp = ids.length === 1 ? new library.TcpTransport({ listen, ...credentials, ...frames }) : null
   }
 
   readonly calls: Handlers = {
@@ -61,6 +66,12 @@ export class Host {
       this.#loadEnd?.abort()
       return null
     },
+    hash: ({ count }) => this.#hashes.keepRunning(count),
+    watchStalls: async () => {
+      this.#longestStallMs = watchStalls()
+      return null
+    },
+    longestStallMs: async () => this.#longestStallMs(),
     fill: ({ on, entries, commandBytes }) => fill(this.#node(on), entries, commandBytes),
     firstCommit: ({ on }) => firstCommit(this.#node(on)),
     snapshot: ({ on }) => this.#snapshot(this.#node(on)),
@@ -78,7 +89,8 @@ export class Host {
     const { MemoryNetwork, RaftNode, storages } = this.#library
     const codec = this.#library[this.#setup.codec] as Codec<Uint8Array>
     const network = new MemoryNetwork()
-    const { ids, store, directory, state, takesSnapshots } = this.#setup
+    const { ids, store, directory, state, takesSnapshots, largestCommandBytes } = this.#setup
+    const limits = largestCommandBytes === undefined ? {} : { commandBytes: largestCommandBytes }
     const never = Number.POSITIVE_INFINITY
     for (const id of ids) {
       const storage = storages[store](join(directory, id))
@@ -99,6 +111,7 @@ export class Host {
         transport,
         bootstrap,
         snapshot,
+        limits,
         ...storage,
       })
       this.#nodes.set(id, node)

@@ -1,8 +1,8 @@
 // A closed-loop load generator: each caller makes its next call as soon as its previous one completes.
-import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { setTimeout as wait } from 'node:timers/promises'
 import { errorText } from '../base/error-text.js'
 import { Latencies, type Measured } from './samples.js'
+import { watchStalls } from './stalls.js'
 
 export interface Load extends Measured {
   /** Number of successful calls. */
@@ -17,9 +17,6 @@ export interface Load extends Measured {
   readonly failure: string | null
 }
 
-/** Sampling interval of the event loop monitor, in ms. */
-const RESOLUTION_MS = 1
-
 /** Runs the load. Calls still in flight at the deadline are awaited, and their latency is included. */
 export async function closedLoop(options: {
   readonly callers: number
@@ -31,8 +28,7 @@ export async function closedLoop(options: {
   readonly signal?: AbortSignal
 }): Promise<Load> {
   const latencies = new Latencies()
-  const delay = options.watchesStalls === true ? monitorEventLoopDelay({ resolution: RESOLUTION_MS }) : null
-  delay?.enable()
+  const longestStallMs = options.watchesStalls === true ? watchStalls() : null
   const began = performance.now()
   const end = began + options.seconds * 1_000
   let failed = 0
@@ -53,8 +49,7 @@ export async function closedLoop(options: {
     }
   }
   await Promise.all(Array.from({ length: options.callers }, caller))
-  delay?.disable()
-  const stallMs = delay === null ? Number.NaN : Math.max(0, delay.max / 1e6 - RESOLUTION_MS)
+  const stallMs = longestStallMs?.() ?? Number.NaN
   const measured = latencies.measured(performance.now() - began)
   return { ...measured, p999Us: latencies.percentileUs(99.9), operations: latencies.count, stallMs, failed, failure }
 }

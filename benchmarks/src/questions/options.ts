@@ -50,6 +50,14 @@ export const BENCHMARKS = {
     question: 'how long does one proposer wait, compared with a durable write, a round trip and bare Node?',
     defaults: { ...COMMON, ...ROUNDS, stores: DURABLE_STORES, commandBytes: 256 },
   },
+  'thread-pool': {
+    question: "how much do the application's password hashes delay a write?",
+    defaults: { ...COMMON, ...CHECKOUTS, rounds: 3, seconds: 2, warmUpSeconds: 10, hashes: 8 },
+  },
+  'large-commands': {
+    question: 'how long do commands of many MiB block the event loop, and do they cause elections?',
+    defaults: { ...COMMON, ...CHECKOUTS, rounds: 5, seconds: 3, warmUpSeconds: 3, commandMebibytes: 15, proposers: 1 },
+  },
   reads: {
     question: 'what does a read cost at each consistency, on the leader and on a follower?',
     defaults: { ...COMMON, ...ROUNDS, seconds: 1, store: BEST_STORE, readers: [1, 64] },
@@ -262,6 +270,8 @@ const FLAGS: { readonly [field: string]: Flag } = {
   batches: { flag: 'batches', help: 'proposals that are stepped together', range: CALLERS },
   commandBytes: { flag: 'bytes', help: 'size of a command, and of a value, bytes', range: BYTES },
   sizes: { flag: 'bytes', help: 'sizes of a command, bytes', range: BYTES },
+  commandMebibytes: { flag: 'mib', help: 'size of a command, MiB', range: count(1, 15) },
+  hashes: { flag: 'hashes', help: 'calls of scrypt in flight in a process', range: count(1, 1_000) },
   waiters: { flag: 'waiters', help: 'calls that want one lock at once', range: CALLERS },
   locks: { flag: 'locks', help: 'locks that all processes want', range: count(1, 10_000) },
   kills: { flag: 'kills', help: 'leaders that are killed meanwhile', range: count(0, 1_000) },

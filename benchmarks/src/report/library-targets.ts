@@ -26,6 +26,8 @@ const BOUNDS = {
     ...lower(10, 5),
     known: { at: 8.46, why: 'three logs share one disk, which now and then keeps all of them waiting for 2 to 5 ms' },
   },
+  'one-write-beside-8-hashes-in-that-without': lower(15, 5),
+  'longest-turn-with-15-MiB-commands-ms': lower(80, 30),
   'core-alone-µs-a-proposal': lower(7.5, 4),
   'processor-µs-a-proposal-at-64': lower(25, 16),
   'speed-after-3-s-in-that-when-warm': higher(0.8, 0.8),

@@ -1,4 +1,4 @@
-// Runs the benchmarks of `helios-raft/cluster` with small counts, on real processes, without asserting on their speed.
+// Runs the benchmarks of applications with small counts, on real processes, without asserting on their speed.
 import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
@@ -60,6 +60,14 @@ describe.runIf(process.platform === 'linux')('the benchmarks of applications', {
       ['helios', 64, 1],
     ])
     for (const row of ratios?.rows ?? []) expect(row[4]).toBeGreaterThan(0)
+  })
+
+  it.each([
+    ['thread-pool', '--hashes 1', 'hashes on all: p50 in that without'],
+    ['large-commands', '--mib 9', 'longest turn in the others, ms'],
+  ])('the %s benchmark with %s measures "%s"', async (name, flags, row) => {
+    const [figures] = await bench(name, `${flags} --rounds 3 --seconds 0.1 --warm-up 0`)
+    expect(measuredRows(figures)).toContain(row)
   })
 
   it('a benchmark refuses to compare against a checkout that is not built', async () => {
