@@ -7,17 +7,25 @@ import { fileURLToPath } from 'node:url'
 const MEASUREMENTS = 'benchmarks/measurements.md'
 const BLOCK = /(<!-- figures: node scripts\/readme-figures\.mjs -->\n)[^]*?(<!-- end of figures -->)/
 
+/** The other Raft libraries that write durably, by their names in the measurements. */
+const PEERS = {
+  dragonboat: 'dragonboat',
+  'hashicorp-wal': 'hashicorp/raft with raft-wal',
+  'hashicorp-boltdb': 'hashicorp/raft with BoltDB',
+}
+const WRITERS = { 'helios-wal': 'helios-raft', 'helios-wal-msgpack': 'helios-raft, default codec', ...PEERS }
+
 /**
  * Each row: the workload's label, the other system's label, and the lookup key in the measurements (our system, theirs,
  * workload).
  */
 const COMPARISONS = [
-  ['Writes, 16 callers', 'hashicorp/raft with raft-wal', 'helios-wal hashicorp-wal propose-at-16'],
-  ['Writes, 64 callers', 'hashicorp/raft with raft-wal', 'helios-wal hashicorp-wal propose-at-64'],
-  ['Writes, 256 callers', 'hashicorp/raft with raft-wal', 'helios-wal hashicorp-wal propose-at-256'],
-  ['Writes, 64 callers', 'hashicorp/raft with BoltDB', 'helios-wal hashicorp-boltdb propose-at-64'],
-  ['The same with our LevelDB store', 'hashicorp/raft with BoltDB', 'helios-level hashicorp-boltdb propose-at-64'],
-  ['The same without disks', 'hashicorp/raft in memory', 'helios-memory hashicorp-memory propose-at-64'],
+  [
+    'Writes with our LevelDB store, 64 callers',
+    'hashicorp/raft with BoltDB',
+    'helios-level hashicorp-boltdb propose-at-64',
+  ],
+  ['Writes without disks, 64 callers', 'hashicorp/raft in memory', 'helios-memory hashicorp-memory propose-at-64'],
   ['Atlas KV `GET`, 64 clients', 'etcd', 'atlas etcd get-at-64'],
   ['Atlas KV `SET`, 64 clients', 'etcd', 'atlas etcd set-at-64'],
   ['Atlas KV `SET`, 64 clients', 'Redis, which waits for no replica', 'atlas redis set-at-64'],
@@ -37,15 +45,19 @@ const TIMES = [
 ]
 
 function headlines(measurements) {
-  const peers = (...row) => valueIn(measurements, 'peers', row, 'operations/s')
-  const ratio = (...row) => rounded(valueIn(measurements, 'peers', row, 'throughput'))
+  const command = '`npm run bench:peers`'
+  const rate = rounded(valueIn(measurements, 'peers', ['helios-wal', 'propose-at-64'], 'operations/s'))
   const [latency, , , failover] = TIMES.map((time) => timeOf(measurements, time))
-  const overWal = ratio('helios-wal', 'hashicorp-wal', 'propose-at-64')
+  const usual = fastestPeer(measurements, 'propose-at-64')
+  const worst = writeLoads(measurements)
+    .map((load) => fastestPeer(measurements, load))
+    .reduce(lowerRatio)
   return table(
     ['', '', 'command'],
     [
-      ['Writes, 64 callers', `${rounded(peers('helios-wal', 'propose-at-64'))} a second`, '`npm run bench:peers`'],
-      ['Compared with hashicorp/raft and its fastest durable store', `${overWal} ×`, '`npm run bench:peers`'],
+      [`Writes, 64 callers${codecOf(measurements, 'peers')}`, `${rate} a second`, command],
+      [`Compared with the fastest peer, ${usual.peer}`, `${rounded(usual.ratio)} ×`, command],
+      [`The same at worst: ${loadLabel(worst.load)}, ${worst.peer}`, `${rounded(worst.ratio)} ×`, command],
       latency,
       failover,
     ],
@@ -58,21 +70,76 @@ function summary(measurements) {
     const [ours, theirs, load] = names.split(' ')
     const rate = (system) => rounded(valueIn(measurements, 'peers', [system, load], 'operations/s'))
     const ratio = valueIn(measurements, 'peers', [ours, theirs, load], 'throughput')
-    const verdict = ratio >= 1 ? `helios-raft, ${rounded(ratio)} ×` : `**theirs, ${rounded(1 / ratio)} ×**`
-    return [what, whom, rate(ours), rate(theirs), verdict]
+    return [what, whom, rate(ours), rate(theirs), winner(ratio)]
   })
   const fresh = (seconds) => rounded(valueIn(measurements, 'cost', ['wal', seconds], 'proposals/s'))
   const times = TIMES.map((time) => timeOf(measurements, time))
   return [
     `Measured on ${machine.trim()}.`,
     '## Which is faster',
-    '`npm run bench:peers`, in operations per second. The factor is the median of the ratios within each round.',
+    `\`npm run bench:peers\`${codecOf(measurements, 'peers')}, in operations per second. The factor is the median of the ratios within each round.`,
+    writes(measurements),
     table(['load', 'compared with', 'helios-raft', 'theirs', 'faster'], comparisons),
     `A new cluster is slower while V8 compiles its code: ${fresh('0 to 5')} writes a second in its first 5 seconds, ` +
       `${fresh('20 to 25')} after 20 (\`npm run bench -- cost\`).`,
     '## How long things take',
     table(['', '', 'command'], times),
   ].join('\n\n')
+}
+
+/** Returns the table of durable writes: under each load, every library that was measured with it. */
+function writes(measurements) {
+  const rows = writeLoads(measurements).flatMap((load) =>
+    measuredWith(measurements, load, WRITERS).map((system, at) => {
+      const cells = rowIn(measurements, 'peers', [system, load], 'operations/s')
+      const ms = ['p50 µs', 'p99 µs', 'p99.9 µs'].map((column) => {
+        const us = numberOf(cells[column] ?? '–')
+        return Number.isNaN(us) ? (cells[column] ?? '–') : rounded(us / 1000)
+      })
+      const faster = system in PEERS ? winner(ratioTo(measurements, system, load)) : ''
+      return [at === 0 ? loadLabel(load) : '', WRITERS[system], rounded(numberOf(cells['operations/s'])), faster, ...ms]
+    }),
+  )
+  return table(['callers × command', 'library', 'writes', 'faster', 'p50, ms', 'p99', 'p99.9'], rows)
+}
+
+function writeLoads(measurements) {
+  const rows = rowsIn(measurements, 'peers', 'p50 µs').filter(({ system }) => system === 'helios-wal')
+  return rows.map(({ load }) => load)
+}
+
+/** Returns the keys of `systems` that were measured with the load. */
+function measuredWith(measurements, load, systems) {
+  const rows = rowsIn(measurements, 'peers', 'p50 µs').filter((row) => row.load === load)
+  return Object.keys(systems).filter((system) => rows.some((row) => row.system === system))
+}
+
+function ratioTo(measurements, peer, load) {
+  return valueIn(measurements, 'peers', ['helios-wal', peer, load], 'throughput')
+}
+
+/** Returns the peer against which we do worst under the load, and the ratio of our throughput to that peer's. */
+function fastestPeer(measurements, load) {
+  const peers = measuredWith(measurements, load, PEERS)
+  const ratios = peers.map((peer) => ({ peer: PEERS[peer], load, ratio: ratioTo(measurements, peer, load) }))
+  return ratios.reduce(lowerRatio)
+}
+
+const lowerRatio = (one, other) => (other.ratio < one.ratio ? other : one)
+
+function loadLabel(load) {
+  const [, callers, kib] = /^propose-at-(\d+)(?:-(\d+)KiB)?$/.exec(load)
+  return `${Number(callers).toLocaleString('en-US')} × ${kib === undefined ? '256 B' : `${kib} KiB`}`
+}
+
+function winner(ratio) {
+  return ratio >= 1 ? `helios-raft, ${rounded(ratio)} ×` : `**theirs, ${rounded(1 / ratio)} ×**`
+}
+
+/** Returns a suffix with the codec that the benchmark's notes name, if they name one. */
+function codecOf(measurements, benchmark) {
+  const [codec] = /`\w+Codec`/.exec(sectionOf(measurements, benchmark)) ?? []
+  return codec === undefined ? '' : `, with ${codec}`
 }
 
 const PAGES = { 'README.md': headlines, 'docs/reference/benchmark-results.md': summary }
@@ -85,7 +152,11 @@ export function withFigures(root, page) {
 
 function timeOf(measurements, [what, benchmark, row, column, unit, divisor]) {
   const value = valueIn(measurements, benchmark, row, column) / divisor
-  return [what, `${rounded(value)} ${unit}`, `\`npm run bench -- ${benchmark}\``]
+  return [
+    `${what}${codecOf(measurements, benchmark)}`,
+    `${rounded(value)} ${unit}`,
+    `\`npm run bench -- ${benchmark}\``,
+  ]
 }
 
 function table(head, rows) {
@@ -97,16 +168,30 @@ function sectionOf(measurements, benchmark) {
   return section.split(/^### /m)[0]
 }
 
-function valueIn(measurements, benchmark, row, column) {
-  for (const text of sectionOf(measurements, benchmark).match(/(?:^\|.*\|\n)+/gm) ?? []) {
+/** Returns the rows of all the benchmark's tables that have the column. A row maps each column to its cell. */
+function rowsIn(measurements, benchmark, column) {
+  return (sectionOf(measurements, benchmark).match(/(?:^\|.*\|\n)+/gm) ?? []).flatMap((text) => {
     const [head, , ...rows] = text.trimEnd().split('\n').map(cellsOf)
-    const at = head.indexOf(column)
-    const found = rows.find((cells) => row.every((cell, index) => cells[index] === cell))
-    if (at >= 0 && found !== undefined) return Number(found[at].replaceAll(',', ''))
-  }
+    if (!head.includes(column)) return []
+    return rows.map((cells) => ({ ...Object.fromEntries(head.map((name, at) => [name, cells[at]])), cells }))
+  })
+}
+
+/** Returns the first row that has the column and begins with the cells of `row`. */
+function rowIn(measurements, benchmark, row, column) {
+  const found = rowsIn(measurements, benchmark, column).find(({ cells }) => row.every((cell, at) => cells[at] === cell))
+  if (found !== undefined) return found
   throw new Error(
     `${MEASUREMENTS} has no ${column} for ${row.join(', ')} under ${benchmark}: correct scripts/readme-figures.mjs`,
   )
+}
+
+function valueIn(measurements, benchmark, row, column) {
+  return numberOf(rowIn(measurements, benchmark, row, column)[column])
+}
+
+function numberOf(cell) {
+  return Number(cell.replaceAll(',', ''))
 }
 
 function cellsOf(line) {

@@ -5,7 +5,7 @@ import { basename, dirname, join } from 'node:path'
 import { chartOf } from './report/chart.js'
 import { UsageError } from './base/command-line.js'
 import { BENCHMARKS, type OptionsOf } from './questions/options.js'
-import { type Report, tableLines, describeConditions } from './report/report.js'
+import { type Report, type Table, tableLines, describeConditions } from './report/report.js'
 
 const BEGIN = '<!-- results: npm run bench -- render -->'
 const END = '<!-- end of results -->'
@@ -16,36 +16,76 @@ const OTHERS: Readonly<Record<string, string>> = {
   peers: 'npm run bench:peers',
   'peers-level': 'npm run bench:peers -- --level',
 }
+/** All reports, in the order of the page. */
+const NAMES = [...Object.keys(OTHERS), ...Object.keys(BENCHMARKS)].filter((name) => name !== 'targets')
+
+/** What the page shows of one benchmark: its rows in the table of targets, and its section. */
+interface Part {
+  readonly targets: Table['rows']
+  readonly lines: readonly string[]
+}
 
 /**
- * Renders the results and returns the files written.
+ * Renders the results and returns the files written. With `sections`, only those benchmarks are replaced, and the page
+ * keeps its other results.
  * @throws UsageError if there are no results, or the page has no markers
  */
-export function renderResults({ directory, page }: OptionsOf<'render'>): readonly string[] {
-  const reports = [...Object.keys(OTHERS), ...Object.keys(BENCHMARKS)].flatMap((name) => {
-    const file = join(directory, `${name}.json`)
-    return name === 'targets' || !existsSync(file) ? [] : [JSON.parse(readFileSync(file, 'utf8')) as Report]
-  })
-  if (reports.length === 0) throw new UsageError(`there are no results in ${directory}: run a benchmark first`)
+export function renderResults({ directory, page, sections }: OptionsOf<'render'>): readonly string[] {
+  const fileOf = (name: string) => join(directory, `${name}.json`)
+  const names = sections.length > 0 ? sections : NAMES.filter((name) => existsSync(fileOf(name)))
+  const missing = names.find((name) => !NAMES.includes(name) || !existsSync(fileOf(name)))
+  if (names.length === 0 || missing !== undefined)
+    throw new UsageError(
+      `there are no results${missing ? ` of '${missing}'` : ''} in ${directory}: run a benchmark first`,
+    )
+  const before = readFileSync(page, 'utf8')
   const folder = page.replace(/\.md$/, '')
   const charts = new Map<string, string>()
-  const measured = reports.flatMap((report) => reportLines(report, basename(folder), charts))
-  const text = [...targetLines(reports), '', '## What was measured', ...measured].join('\n')
-  writeFileSync(page, replaceResults(readFileSync(page, 'utf8'), text))
+  const parts = NAMES.flatMap((name): readonly Part[] => {
+    if (!names.includes(name)) return sections.length > 0 ? [partOnPage(before, name)] : []
+    const report = JSON.parse(readFileSync(fileOf(name), 'utf8')) as Report
+    return [{ targets: targetRows(report), lines: reportLines(report, basename(folder), charts) }]
+  })
+  const columns = ['', 'target', 'figure', 'floor', 'goal', 'measured by', 'why not the goal']
+  const targets = tableLines({
+    title: 'Figures, floors and goals',
+    columns,
+    rows: parts.flatMap((part) => part.targets),
+  })
+  const text = [
+    '## Against the targets',
+    ...targets,
+    '',
+    '## What was measured',
+    ...parts.flatMap(({ lines }) => lines),
+  ]
+  writeFileSync(page, replaceResults(before, text.join('\n')))
   if (charts.size > 0) mkdirSync(folder, { recursive: true })
   for (const [file, svg] of charts) writeFileSync(join(dirname(page), file), svg)
   return [page, ...[...charts.keys()].map((file) => join(dirname(page), file))]
 }
 
-/** Returns the table of performance targets, with a reason for each missed goal. */
-export function targetLines(reports: readonly Report[]): readonly string[] {
-  const rows = reports.flatMap(({ benchmark, targets = [] }) =>
-    targets.map(({ name, figure, floor, goal, verdict, reason }) => {
-      return [verdict, name, figure, floor, goal, commandOf(benchmark), reason ?? '']
-    }),
+/** Returns a report's rows in the table of performance targets, with a reason for each missed goal. */
+function targetRows({ benchmark, targets = [] }: Report): Table['rows'] {
+  return targets.map(({ name, figure, floor, goal, verdict, reason }) => {
+    return [verdict, name, figure, floor, goal, commandOf(benchmark), reason ?? '']
+  })
+}
+
+/** Reads back what the page shows of a benchmark, which may be nothing. */
+function partOnPage(page: string, benchmark: string): Part {
+  const [head = '', ...sections] = page.slice(page.indexOf(BEGIN), page.indexOf(END)).split(/^(?=### )/m)
+  const rows = head.split('\n').map((line) =>
+    line
+      .split('|')
+      .slice(1, -1)
+      .map((cell) => cell.trim()),
   )
-  const columns = ['', 'target', 'figure', 'floor', 'goal', 'measured by', 'why not the goal']
-  return ['## Against the targets', ...tableLines({ title: 'Figures, floors and goals', columns, rows })]
+  const section = sections.find((text) => text.startsWith(`### ${benchmark}\n`))
+  return {
+    targets: rows.filter((cells) => cells.includes(commandOf(benchmark))),
+    lines: section === undefined ? [] : ['', section.trimEnd(), ''],
+  }
 }
 
 function commandOf(benchmark: string): string {

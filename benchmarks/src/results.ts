@@ -3,27 +3,28 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
-import { progress, runProgram, UsageError } from './base/command-line.js'
+import { parseFlags, progress, runProgram } from './base/command-line.js'
+import { chosen } from './targets-run.js'
 
-const USAGE = `usage: npm run bench:results [-- --long]
+const USAGE = `usage: npm run bench:results [-- options]
 measures the stores, the targets, a start and other systems, and writes benchmarks/measurements.md
-and its summaries in docs/reference/benchmark-results.md and the README, in about 30 minutes
-  --long   also what takes many minutes more
+and its summaries in docs/reference/benchmark-results.md and the README, in about 40 minutes
+  --long         also what takes many minutes more
+  --only NAMES   measures and replaces these sections alone, with commas: store, start, peers (about 17 minutes),
+                 or benchmarks that have a target, such as latency and failover
 exit: 0, 1 when something failed, 2 for a wrong command line`
+
+/** The steps that measure a section of their own. All other sections come from the run of the targets. */
+const STEPS: Readonly<Record<string, readonly string[]>> = {
+  store: ['store'],
+  start: ['main', 'start'],
+  peers: ['peers'],
+}
 
 let signalled: NodeJS.Signals | null = null
 
 async function run(args: readonly string[]): Promise<number> {
-  const unknownArg = args.find((arg) => arg !== '--long')
-  if (unknownArg !== undefined) throw new UsageError(`unexpected argument '${unknownArg}'`)
-  const steps = [
-    ['store'],
-    ['main', ...args],
-    ['main', 'start'],
-    ['peers'],
-    ['main', 'render'],
-    ['../scripts/readme-figures'],
-  ]
+  const steps = stepsOf(args)
   const began = performance.now()
   let hasFailed = false
   for (const [position, step] of steps.entries()) {
@@ -33,6 +34,20 @@ async function run(args: readonly string[]): Promise<number> {
     if (signalled !== null) break
   }
   return hasFailed ? 1 : 0
+}
+
+/** @throws UsageError naming an unknown argument or section */
+function stepsOf(args: readonly string[]): readonly (readonly string[])[] {
+  const { values } = parseFlags({ args: [...args], options: { long: { type: 'boolean' }, only: { type: 'string' } } })
+  const figures = ['../scripts/readme-figures']
+  if (values.only === undefined) return [['main', ...args], ...Object.values(STEPS), ['main', 'render'], figures]
+  const names = values.only.split(',')
+  const only = names.filter((name) => !Object.hasOwn(STEPS, name))
+  // Reject an unknown name now, not after minutes of measuring.
+  chosen({ long: false, only })
+  const own = Object.entries(STEPS).flatMap(([name, step]) => (names.includes(name) ? [step] : []))
+  const targets = only.length === 0 ? [] : [['main', '--only', only.join(',')]]
+  return [...targets, ...own, ['main', 'render', '--only', values.only], figures]
 }
 
 /** Runs a program, forwarding signals to it. Resolves with its exit code, or null if it was killed by a signal. */

@@ -223,7 +223,7 @@ export const BENCHMARKS = {
   },
   render: {
     question: 'writes the results into the documentation, with charts',
-    defaults: { directory: 'data/bench', page: 'benchmarks/measurements.md' },
+    defaults: { directory: 'data/bench', page: 'benchmarks/measurements.md', sections: [] as readonly string[] },
   },
 }
 
@@ -314,6 +314,7 @@ const FLAGS: { readonly [field: string]: Flag } = {
     help: 'file for the CPU profile of the leader (default DIRECTORY/profiles/cost.cpuprofile)',
   },
   package: { flag: 'package', help: 'folder of the unpacked package that is started (default: this checkout)' },
+  sections: { flag: 'only', help: 'replace the results of these benchmarks alone, and keep the others' },
   page: { flag: 'page', help: 'page that holds the results' },
   directory: { flag: 'directory', help: 'where the durable files lie: the disk that is measured' },
   json: { flag: 'json', help: 'where the result goes (default DIRECTORY/NAME.json)' },

@@ -1,13 +1,16 @@
 // Turning benchmark rounds into tables, charts and the documentation page. The library's performance is not tested.
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { chartOf } from '../../../benchmarks/src/report/chart.js'
 import type { Load } from '../../../benchmarks/src/measure/load.js'
 import { libraryTarget } from '../../../benchmarks/src/report/library-targets.js'
-import { replaceResults, reportLines, targetLines } from '../../../benchmarks/src/render.js'
-import { cellText, markdown, type Report, type Table } from '../../../benchmarks/src/report/report.js'
+import { renderResults, replaceResults, reportLines } from '../../../benchmarks/src/render.js'
+import { cellText, markdown, type Report, type Table, writeJson } from '../../../benchmarks/src/report/report.js'
 import { orderForRound, Loads, medianRatio } from '../../../benchmarks/src/measure/rounds.js'
 import { Latencies, median, summarize } from '../../../benchmarks/src/measure/samples.js'
 import { soakFigures } from '../../../benchmarks/src/questions/soak.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const load = (perSecond: number, failed = 0): Load => {
   const latencies = { p50Us: perSecond * 2, p99Us: perSecond * 3, p999Us: perSecond * 4 }
@@ -148,13 +151,34 @@ describe('benchmark reports', () => {
     expect(() => replaceResults('nothing', text)).toThrow(/the page has no/)
   })
 
+  /** Returns a function that stores results with a target each, renders them onto the same page, and returns the page. */
+  function renderer(): (figures: Record<string, number>, ...sections: readonly string[]) => string {
+    const directory = tempDirectory('helios-results-')
+    const page = join(directory, 'page.md')
+    writeFileSync(page, '<!-- results: npm run bench -- render -->\n<!-- end of results -->\n### mine\n')
+    return (figures, ...sections) => {
+      const fileOf = (benchmark: string) => join(directory, `${benchmark}.json`)
+      for (const [benchmark, figure] of Object.entries(figures)) {
+        const targets = [{ name: 'rate', figure, floor: 4, goal: 6_000, verdict: 'FLOOR', reason: 'a busy disk' }]
+        writeJson(fileOf(benchmark), { ...report, benchmark, notes: [`measured ${figure}`], targets })
+      }
+      renderResults({ directory, page, sections, json: '' })
+      for (const benchmark of Object.keys(figures)) rmSync(fileOf(benchmark))
+      return readFileSync(page, 'utf8')
+    }
+  }
+
   it('the benchmark docs page lists performance targets in a separate table, with the reason for each missed goal', () => {
-    const target = { name: 'rate', figure: 5, floor: 4, goal: 6, verdict: 'FLOOR' as const, reason: 'a busy disk' }
-    const [, ...lines] = targetLines([{ ...report, targets: [target] }, report])
-    const rows = lines.filter((line) => line.startsWith('| FLOOR'))
-    expect(rows).toEqual([
-      expect.stringMatching(/\| rate +\| 5 +\| 4 +\| 6 +\| `npm run bench -- propose` +\| a busy disk +\|/),
+    expect(renderer()({ propose: 5 }).match(/^\| FLOOR.*/gm)).toEqual([
+      expect.stringMatching(/\| rate +\| 5 +\| 4 +\| 6,000 +\| `npm run bench -- propose` +\| a busy disk +\|/),
     ])
+  })
+
+  it('rendering one benchmark replaces its section and targets, and keeps those of the others even if other results lie beside it', () => {
+    const render = renderer()
+    render({ store: 10, peers: 20, latency: 30 })
+    expect(render({ peers: 21, latency: 31 }, 'peers')).toBe(renderer()({ store: 10, peers: 21, latency: 30 }))
+    expect(() => render({}, 'peers')).toThrow("there are no results of 'peers'")
   })
 })
 
