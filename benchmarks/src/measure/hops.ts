@@ -4,6 +4,7 @@
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { Socket } from 'node:net'
+import { Worker } from 'node:worker_threads'
 
 type Kind = 'call' | 'answer' | 'sent' | 'received' | 'writing' | 'written'
 
@@ -52,6 +53,9 @@ export class IoRecorder {
         done(...results)
       })
     })
+    // A thread of the log is woken for each call, and answers a write with its size.
+    this.#before(Atomics, 'notify', () => this.#record('writing', Number.MAX_SAFE_INTEGER))
+    this.#before(Worker.prototype, 'emit', ([, reply]) => this.#record('written', reply))
     syncBuiltinESMExports()
     return null
   }
@@ -64,9 +68,10 @@ export class IoRecorder {
     return noted
   }
 
-  #record(kind: Kind, bytes?: unknown): void {
+  #record(kind: Kind, data?: unknown): void {
     const atUs = Number(process.hrtime.bigint()) / 1_000
-    this.#events?.push({ kind, atUs, bytes: bytes instanceof Uint8Array ? bytes.length : 0 })
+    const bytes = data instanceof Uint8Array ? data.length : typeof data === 'number' ? data : 0
+    this.#events?.push({ kind, atUs, bytes })
   }
 
   #before(target: object, name: string, onCall: (args: unknown[]) => void): void {

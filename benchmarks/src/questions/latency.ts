@@ -74,7 +74,7 @@ export async function latencyBenchmark(options: OptionsOf<'latency'>, progress: 
   }
 }
 
-/** Builds the hop-by-hop latency table. Works only for logs that write through `fs.write`. */
+/** Builds the hop-by-hop latency table. Works only for logs that write through `node:fs`. */
 async function hopsTable(
   all: readonly { readonly variant: string; readonly cluster: Cluster | BareCluster }[],
   { seconds, commandBytes }: OptionsOf<'latency'>,
