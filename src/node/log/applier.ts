@@ -3,12 +3,14 @@
 // state machine stops the node (H75).
 import type { LogEntry, LogIndex, Term } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
+import type { Clock } from '../../interfaces/clock.js'
 import type { ApplyWatch } from './apply-watch.js'
 import type { EntryCache } from './entry-cache.js'
 import { CORRUPTION_ADVICE, storeError } from '../failures/failures.js'
 import type { LogReader } from './log-reader.js'
 import type { ApplierWork } from '../rules/node-rules.js'
 import { isThenable } from '../platform/promises.js'
+import { sliceClockOf } from '../platform/system-clock.js'
 import { SLICE_MS } from '../platform/time-slices.js'
 import type { LogRuntime } from '../runtime/runtime.js'
 import type { LogBudget } from './log-budget.js'
@@ -29,6 +31,7 @@ type Mutable<T> = { -readonly [Key in keyof T]: T[Key] }
 export class Applier {
   readonly #runtime: LogRuntime
   readonly #context: ApplierContext
+  readonly #sliceClock: Pick<Clock, 'now'>
   #appliedIndex: LogIndex
   #appliedTimestamp: number
   #appliedTerm: Term | null = null
@@ -53,6 +56,7 @@ export class Applier {
     const { lastApplied } = runtime.state
     this.#runtime = runtime
     this.#context = context
+    this.#sliceClock = sliceClockOf(runtime.clock)
     this.#appliedIndex = lastApplied
     this.#appliedTimestamp = appliedTimestamp
     this.#target = lastApplied
@@ -89,7 +93,7 @@ export class Applier {
     if (this.#work.isApplying) return this.#runReads()
     // Avoid reading the clock in the common case of a turn with nothing to apply.
     if (this.#appliedIndex < this.#target || this.#isReadDue()) {
-      this.#sliceEndsAt = this.#runtime.clock.now() + SLICE_MS
+      this.#sliceEndsAt = this.#sliceClock.now() + SLICE_MS
     }
     this.#runSlice()
   }
@@ -140,7 +144,7 @@ export class Applier {
       // Read the clock for every entry, although that may cost as much as applying a small one. We can't predict which
       // entries are slow, and a few slow ones in a row would delay a leader's heartbeats past its followers' election
       // timeout.
-      while (this.#mayApply() && this.#runtime.clock.now() < this.#sliceEndsAt && this.#step());
+      while (this.#mayApply() && this.#sliceClock.now() < this.#sliceEndsAt && this.#step());
     } catch (error) {
       this.#fail(error)
     }

@@ -22,6 +22,11 @@ export const systemClock: Clock = Object.freeze({
   },
 })
 
+/** Returns a cheaper `now` for measuring a time slice, which needn't count the time that the machine slept. */
+export function sliceClockOf(clock: Clock): Pick<Clock, 'now'> {
+  return clock === systemClock ? { now: monotonicNow } : clock
+}
+
 /** Waits in steps that are short enough for setTimeout, and waits again if it fired a fraction of a millisecond too early. */
 class SystemTimer {
   readonly #atMs: number

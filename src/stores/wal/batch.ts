@@ -20,8 +20,11 @@ const CRC_OFFSET = 20
 const HALF = 0x1_0000_0000
 /** Maximum size of the metadata and entries in one batch. Node can read or write less than 2 GiB per call. */
 const MAX_CONTENT_BYTES = 1024 * 1024 * 1024
-/** Maximum size of the encode buffer that is reused. A larger one, needed for a single big batch, is discarded. */
-const KEPT_BUFFER_BYTES = 4 * 1024 * 1024
+/**
+ * Maximum size of the encode buffer that is reused. It holds the largest batch that a node on TCP writes, because the
+ * page faults of a new buffer take longer than the copy.
+ */
+const KEPT_BUFFER_BYTES = 18 * 1024 * 1024
 
 /** A validated batch and its position in the segment. */
 export interface Batch {
