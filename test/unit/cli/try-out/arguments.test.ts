@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { argumentsOf } from '../../../src/try-out/arguments.js'
+import { argumentsOf } from '../../../../src/cli/try-out/arguments.js'
 
 describe('the command line of helios-raft', () => {
   it("helios-raft try parses --ids, the program and the program's arguments", () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { voteArgumentsOf } from '../../../src/try-out/vote-arguments.js'
+import { voteArgumentsOf } from '../../../../src/cli/try-out/vote-arguments.js'
 
 const of = (line: string) => voteArgumentsOf(line.split(' '))
 

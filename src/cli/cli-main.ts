@@ -1,0 +1,65 @@
+// `helios-raft try PROGRAM`: several copies of a program as one cluster on this machine, to see what happens when one is killed.
+// `helios-raft vote`: the third member of a cluster of two servers.
+import { createInterface } from 'node:readline'
+import { textOf } from '../errors.js'
+import { argumentsOf, HELP, type TryArguments } from './try-out/arguments.js'
+import { ChildProcesses } from './try-out/child-processes.js'
+import { VOTE_HELP, type VoteArguments, voteArgumentsOf } from './try-out/vote-arguments.js'
+
+const PARENT_POLL_MS = 250
+
+const given = process.argv.slice(2)
+const [help, asked] = given[0] === 'vote' ? [VOTE_HELP, voteArgumentsOf(given.slice(1))] : [HELP, argumentsOf(given)]
+if ('problem' in asked) {
+  console.error(`${asked.problem}\n\n${help}`)
+  process.exitCode = 2
+} else if ('help' in asked) {
+  console.log(help)
+} else {
+  try {
+    if ('options' in asked) await vote(asked)
+    else process.exitCode = await tryOut(asked)
+  } catch (error) {
+    console.error(textOf(error))
+    process.exitCode = 1
+  }
+}
+
+async function tryOut(options: TryArguments): Promise<number> {
+  const copies = new ChildProcesses(options)
+  const end = (): void => void copies.end()
+  process.on('SIGINT', end)
+  process.on('SIGTERM', end)
+  // Also shut down on SIGHUP, which is sent when the terminal is closed.
+  process.on('SIGHUP', end)
+  onShellGone(end)
+  const input = createInterface({ input: process.stdin })
+  input.on('line', (line) => copies.runCommand(line.trim()))
+  try {
+    return await copies.run()
+  } finally {
+    input.close()
+  }
+}
+
+async function vote({ options }: VoteArguments): Promise<void> {
+  // Import lazily, because only the `vote` command needs to load the Raft library.
+  const { runTiebreaker } = await import('../cluster/tiebreaker.js')
+  onShellGone(() => process.kill(process.pid, 'SIGTERM'))
+  await runTiebreaker(options, (line) => console.log(line))
+}
+
+/**
+ * Calls `then` when the parent shell exits. npx and npm run commands in a shell that exits on a signal without
+ * forwarding it, which would leave this process orphaned.
+ */
+function onShellGone(then: () => void): void {
+  if (process.env['npm_lifecycle_event'] === undefined) return
+  const parent = process.ppid
+  const timer = setInterval(() => {
+    if (process.ppid === parent) return
+    clearInterval(timer)
+    then()
+  }, PARENT_POLL_MS)
+  timer.unref()
+}
