@@ -1,27 +1,55 @@
-// `helios-raft try PROGRAM`: several copies of a program as one cluster on this machine, to see what happens when one is killed.
-// `helios-raft vote`: the third member of a cluster of two servers.
+// The `helios-raft` program. `try` runs several copies of a program as one cluster on this machine, and `vote` the third
+// member of a cluster of two servers. The other commands are for operators.
 import { createInterface } from 'node:readline'
 import { textOf } from '../errors.js'
+import { isCommand, runCommand } from './run-command.js'
 import { argumentsOf, HELP, type TryArguments } from './try-out/arguments.js'
 import { ChildProcesses } from './try-out/child-processes.js'
 import { VOTE_HELP, type VoteArguments, voteArgumentsOf } from './try-out/vote-arguments.js'
 
 const PARENT_POLL_MS = 250
 
+const OVERVIEW = `Usage: helios-raft COMMAND [ARGUMENT...]
+
+  try PROGRAM          run three copies of a program as one cluster on this machine
+  vote                 run a third voter for two servers
+  certs                create or renew the certificates of a cluster
+
+Each command has --help.`
+
 const given = process.argv.slice(2)
-const [help, asked] = given[0] === 'vote' ? [VOTE_HELP, voteArgumentsOf(given.slice(1))] : [HELP, argumentsOf(given)]
-if ('problem' in asked) {
-  console.error(`${asked.problem}\n\n${help}`)
-  process.exitCode = 2
-} else if ('help' in asked) {
-  console.log(help)
+const [name, ...args] = given
+if (isCommand(name)) {
+  const { stdout, stderr } = process
+  process.exitCode = await runCommand(name, args, { stdout, stderr, signal: untilSignal() })
 } else {
-  try {
-    if ('options' in asked) await vote(asked)
-    else process.exitCode = await tryOut(asked)
-  } catch (error) {
-    console.error(textOf(error))
-    process.exitCode = 1
+  await runMembers()
+}
+
+/** Returns a signal that lets a command remove its temporary files. A second Ctrl+C ends the process immediately. */
+function untilSignal(): AbortSignal {
+  const abort = new AbortController()
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => abort.abort())
+  onShellGone(() => abort.abort())
+  return abort.signal
+}
+
+async function runMembers(): Promise<void> {
+  const [help, asked] =
+    name === 'vote' ? [VOTE_HELP, voteArgumentsOf(args)] : [name === 'try' ? HELP : OVERVIEW, argumentsOf(given)]
+  if ('problem' in asked) {
+    console.error(`${asked.problem}\n\n${help}`)
+    process.exitCode = 2
+  } else if ('help' in asked) {
+    console.log(help)
+  } else {
+    try {
+      if ('options' in asked) await vote(asked)
+      else process.exitCode = await tryOut(asked)
+    } catch (error) {
+      console.error(textOf(error))
+      process.exitCode = 1
+    }
   }
 }
 

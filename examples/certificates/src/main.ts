@@ -1,23 +1,32 @@
-// helios-certs: creates the certificates for a cluster with one command.
+// helios-certs: runs `helios-raft certs`, and prints how a program and Atlas KV use the certificates.
+import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { AUTHORITY, fillDirectory, type CertificateResult, type CertificateRequest, UsageError } from './directory.js'
-import { HELP, resolveOptions } from './options.js'
+import { fileURLToPath } from 'node:url'
 
-try {
-  const order = resolveOptions(process.argv.slice(2))
-  process.stdout.write(order === 'help' ? HELP : report(order, await fillDirectory(order)))
-} catch (error) {
-  process.stderr.write(`helios-certs: ${error instanceof Error ? error.message : error}\n`)
-  process.exitCode = error instanceof UsageError ? 2 : 1
+interface Report {
+  readonly directory: string
+  readonly certificates: readonly { readonly name: string; readonly what: string; readonly until: string }[]
 }
 
-function report({ directory }: CertificateRequest, made: readonly CertificateResult[]): string {
+const PROGRAM = fileURLToPath(new URL('../../../dist/try-out/try-main.js', import.meta.url))
+
+const args = process.argv.slice(2)
+const { status, stdout, stderr, error } = spawnSync(process.execPath, [PROGRAM, 'certs', '--json', ...args], {
+  encoding: 'utf8',
+})
+if (error !== undefined) throw error
+const renamed = (text: string): string => text.replace('helios-raft certs', 'helios-certs')
+const isReport = stdout.startsWith('{') && !args.includes('--json')
+process.stdout.write(isReport ? report(JSON.parse(stdout) as Report) : renamed(stdout))
+process.stderr.write(renamed(stderr))
+process.exitCode = status ?? 1
+
+function report({ directory, certificates: made }: Report): string {
   const width = Math.max(...made.map(({ name }) => name.length))
   const lines = made.map(
-    ({ name, what, until }) =>
-      `  ${name.padEnd(width)}  ${what.padEnd(7)}  valid until ${until.toISOString().slice(0, 10)}`,
+    ({ name, what, until }) => `  ${name.padEnd(width)}  ${what.padEnd(7)}  valid until ${until.slice(0, 10)}`,
   )
-  const nodes = made.map(({ name }) => name).filter((name) => name !== AUTHORITY)
+  const nodes = made.map(({ name }) => name).filter((name) => name !== 'ca')
   const file = (name: string) => join(directory, name)
   const starts = nodes.map(
     (node) =>

@@ -1,7 +1,6 @@
 // The command line of `helios-raft try`.
 
 export const HELP: string = `Usage: helios-raft try [--ids a,b,c] PROGRAM [ARGUMENT...]
-       helios-raft vote --help    a third vote for two servers
 
 Runs three copies of a program that calls openCluster, as one cluster on this machine: with loopback addresses, whatever members the
 program has, and with directories that are removed at the end. INSTANCE is each copy's id, and PORT a free port.

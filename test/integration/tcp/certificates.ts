@@ -1,12 +1,8 @@
 // Certificate helpers for the tests of TLS between nodes.
 import type { TcpTlsOptions } from 'helios-raft/tcp'
-import {
-  type CertificateOptions,
-  issueCertificate,
-  type KeyAndCertificate,
-} from '../../../examples/certificates/src/certificates.js'
+import { type CertificateOptions, issueCertificate, type KeyAndCertificate } from '../../support/certificates.js'
 
-export { makeAuthority } from '../../../examples/certificates/src/certificates.js'
+export { makeAuthority } from '../../support/certificates.js'
 
 type Pems = Record<'key' | 'cert' | 'ca', string>
 

@@ -2,7 +2,7 @@
 import { connect as connectPlain, type Socket } from 'node:net'
 import { connect, type ConnectionOptions, createSecureContext } from 'node:tls'
 import type { TcpCounters } from 'helios-raft/tcp'
-import type { KeyAndCertificate } from '../../../examples/certificates/src/certificates.js'
+import type { KeyAndCertificate } from '../../support/certificates.js'
 import { makeAuthority, tlsFor } from './certificates.js'
 import { helloWithBootCount } from './support.js'
 

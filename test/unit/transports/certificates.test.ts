@@ -1,7 +1,7 @@
 // Certificate chain validation: every link up to the CA must be signed, and none may be revoked.
 import { X509Certificate } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
-import { issueCertificate, makeAuthority } from '../../../examples/certificates/src/certificates.js'
+import { issueCertificate, makeAuthority } from '../../../src/cli/certs/certificates.js'
 import { Certificates } from '../../../src/transports/tcp/security/certificates.js'
 
 const ROOT = `-----BEGIN CERTIFICATE-----

@@ -8,7 +8,7 @@ import { connect as connectTls } from 'node:tls'
 import { Redis } from 'ioredis'
 import { createClient } from 'redis'
 import { afterEach, describe, expect, it } from 'vitest'
-import { fillDirectory } from '../../../certificates/src/directory.js'
+import { fillDirectory } from '../../../../test/support/certificates.js'
 import { AtlasCluster, cleanUp, type SecuritySettings, createSecuritySettings } from './atlas-process.js'
 
 const hasTools = ['redis-cli', 'curl'].every((program) => spawnSync(program, ['--version']).status === 0)

@@ -8,7 +8,7 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { join } from 'node:path'
 import { connect as connectTls, type TLSSocket } from 'node:tls'
 import { afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { fillDirectory } from '../../../certificates/src/directory.js'
+import { fillDirectory } from '../../../../test/support/certificates.js'
 import { Certificates } from '../../src/net/certificates.js'
 import { certificateExpiry } from '../../src/net/certificate-expiry.js'
 import { ClientFaults } from '../../src/net/client-faults.js'

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TLSSocket } from 'node:tls'
-import { fillDirectory } from '../../../../../certificates/dist/directory.js'
+import { fillDirectory } from '../../../../../../dist/cli/certs/directory.js'
 import { dial, type Trust } from '../../../../dist/net/outbound.js'
 import type { Member } from './member.js'
 

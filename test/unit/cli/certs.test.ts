@@ -1,18 +1,13 @@
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import { readFileSync, rmSync, statSync } from 'node:fs'
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { connect, createServer, type TLSSocket } from 'node:tls'
 import { beforeEach, describe, expect, it } from 'vitest'
-import {
-  issueCertificate,
-  type KeyAndCertificate,
-  makeAuthority,
-} from '../../../examples/certificates/src/certificates.js'
-import { fillDirectory } from '../../../examples/certificates/src/directory.js'
-import { resolveOptions } from '../../../examples/certificates/src/options.js'
+import { issueCertificate, type KeyAndCertificate, makeAuthority } from '../../../src/cli/certs/certificates.js'
 import { tempDirectory } from '../../support/temp-directory.js'
+import { helios } from './helios.js'
 
 const DAY_MS = 86_400_000
 
@@ -56,6 +51,11 @@ describe('test certificates', () => {
     ])
   })
 
+  it('a certificate that expires after 2049, when its time format changes, keeps its date', async () => {
+    const notAfter = new Date('2051-02-03T04:05:06Z')
+    expect(new Date(new X509Certificate((await makeAuthority({ notAfter })).cert).validTo)).toEqual(notAfter)
+  })
+
   it('the TLS handshake fails with an expired certificate or one from another CA', async () => {
     const [authority, stranger] = [await makeAuthority(), await makeAuthority()]
     const node = await issueCertificate(authority, 'node-1')
@@ -67,19 +67,20 @@ describe('test certificates', () => {
   })
 })
 
-describe('helios-certs', () => {
+describe('helios-raft certs', () => {
   let directory: string
   const read = (name: string) => readFileSync(join(directory, name), 'utf8')
   const run = async (...args: readonly string[]) => {
-    const order = resolveOptions(['--out', directory, ...args])
-    if (order === 'help') throw new Error('asked for help')
-    return (await fillDirectory(order)).map(({ name, what }) => `${name} ${what}`)
+    const { code, stdout, stderr } = await helios('certs', '--json', '--out', directory, ...args)
+    if (code !== 0) throw new Error(`exit ${code}: ${stderr}`)
+    const { certificates } = JSON.parse(stdout) as { certificates: { name: string; what: string }[] }
+    return certificates.map(({ name, what }) => `${name} ${what}`)
   }
   beforeEach(() => {
-    directory = join(tempDirectory('helios-certs-'), 'certs')
+    directory = join(tempDirectory(), 'certs')
   })
 
-  it("helios-certs creates a CA and each node's key and certificate with owner-only permissions", async () => {
+  it("helios-raft certs creates a CA and each node's key and certificate with owner-only permissions", async () => {
     expect(await run('--nodes', 'node-1,node-2')).toEqual(['ca made', 'node-1 made', 'node-2 made'])
     const modes = ['.', 'ca.crt', 'ca.key', 'node-1.crt', 'node-1.key', 'node-2.key'].map(
       (name) => statSync(join(directory, name)).mode & 0o777,
@@ -87,8 +88,15 @@ describe('helios-certs', () => {
     expect(modes).toEqual([0o700, 0o600, 0o600, 0o600, 0o600, 0o600])
   })
 
-  it('helios-certs adds nodes and renews certificates with the existing CA, and keeps keys unless --new-keys is set', async () => {
-    await run('--nodes', 'node-1', '--hosts', 'db.example.com,10.0.0.1', '--cluster', 'shop')
+  it('helios-raft certs adds nodes and renews certificates with the existing CA, and keeps keys unless --new-keys is set', async () => {
+    await run(
+      '--nodes',
+      'node-1',
+      '--hosts',
+      'db.example.com,10.0.0.1,fd00::a:1,::ffff:1.2.3.4,1:2:3:4:5:6:7:8',
+      '--cluster',
+      'shop',
+    )
     const [authority, key, cert] = [read('ca.crt'), read('node-1.key'), read('node-1.crt')]
     expect(await run('--nodes', 'node-2')).toEqual(['ca kept', 'node-2 made'])
     expect(read('node-1.crt')).toBe(cert)
@@ -98,17 +106,31 @@ describe('helios-certs', () => {
     expect(renewed.serialNumber).not.toBe(former.serialNumber)
     expect(renewed.subjectAltName).toBe(former.subjectAltName)
     expect(renewed.subjectAltName).toContain('DNS:db.example.com')
+    for (const address of ['10.0.0.1', '::1', 'fd00::a:1', '::ffff:1.2.3.4', '1:2:3:4:5:6:7:8'])
+      expect(renewed.checkIP(address)).toBe(address)
     await run('--nodes', 'node-1', '--new-keys')
     expect(read('node-1.key')).not.toBe(key)
   })
 
-  it("helios-certs refuses to use one node's id as a host name in another node's certificate", async () => {
+  it('helios-raft certs --new-keys keeps every previous key, and all keys are owner-only despite a readable leftover file', async () => {
+    await run('--nodes', 'a')
+    const keys: string[] = []
+    for (let round = 0; round < 2; round++) {
+      keys.push(read('a.key'))
+      writeFileSync(join(directory, 'a.key.new'), '', { mode: 0o644 })
+      await run('--new-keys')
+    }
+    expect([read('a.key.old-1'), read('a.key.old-2')]).toEqual(keys)
+    for (const name of ['a.key', 'a.key.old-1']) expect(statSync(join(directory, name)).mode & 0o777).toBe(0o600)
+  })
+
+  it("helios-raft certs refuses to use one node's id as a host name in another node's certificate", async () => {
     await expect(run('--nodes', 'node-1,node-2', '--hosts', 'node-2')).rejects.toThrow('node-2 is a node')
     await run('--nodes', 'node-1', '--hosts', 'node-2')
     await expect(run('--nodes', 'node-2')).rejects.toThrow("can't be a host of node-1")
   })
 
-  it('helios-certs refuses a CA that belongs to another cluster or whose key is missing', async () => {
+  it('helios-raft certs refuses a CA that belongs to another cluster or whose key is missing', async () => {
     await run('--nodes', 'node-1', '--cluster', 'shop')
     await expect(run('--nodes', 'node-2', '--cluster', 'bank')).rejects.toThrow('is for cluster shop')
     rmSync(join(directory, 'ca.key'))
@@ -117,13 +139,13 @@ describe('helios-certs', () => {
 
   it.each([
     [['--nodes', '../node'], `"../node" can't be the id of a node`],
-    [['--nodes', 'ca'], `a node called ca can't`],
+    [['--nodes', 'CA'], `a node called CA can't`],
     [['--nodes', 'a', '--hosts', 'b:80'], '"b:80" is not a host'],
     [['--nodes', 'a', '--days', '0'], '--days is "0"'],
     [['--nodes', 'a', '--cluster', 'a/b'], '--cluster is "a/b"'],
     [['--node', 'a'], "Unknown option '--node'"],
     [[], '--nodes is needed'],
-  ])('helios-certs rejects the arguments %j', async (args, message) => {
+  ])('helios-raft certs rejects the arguments %j', async (args, message) => {
     await expect(run(...args)).rejects.toThrow(message)
   })
 })

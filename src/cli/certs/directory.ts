@@ -1,15 +1,21 @@
-// Manages the certificate directory: ca.crt, ca.key, and a .crt and a .key per node. Existing keys are kept by default.
+// Manages the certificate directory: ca.crt, ca.key, and a .crt and a .key per node. No key is ever overwritten.
 // Certificates are replaced atomically, because running nodes may read them at any time.
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { clusterOf, DAY_MS, hostsOf, issueCertificate, type KeyAndCertificate, makeAuthority } from './certificates.js'
+import { UsageError } from '../command.js'
+import {
+  clusterOf,
+  DAY_MS,
+  expiryOf,
+  hostsOf,
+  issueCertificate,
+  type KeyAndCertificate,
+  makeAuthority,
+} from './certificates.js'
 
 /** Base name of the authority's files, ca.crt and ca.key. */
 export const AUTHORITY = 'ca'
-
-/** The request can't be carried out as given; the message says what to do instead. */
-export class UsageError extends Error {}
 
 export interface CertificateRequest {
   readonly directory: string
@@ -19,7 +25,7 @@ export interface CertificateRequest {
   /** @defaultValue the hosts in the node's existing certificate, if any */
   readonly hosts?: readonly string[] | undefined
   readonly days: number
-  /** Whether to replace the keys of these nodes as well. */
+  /** Whether to give these nodes new keys as well. Each previous key is kept as `ID.key.old-N`. */
   readonly newKeys: boolean
 }
 
@@ -47,7 +53,7 @@ export async function fillDirectory(order: CertificateRequest): Promise<readonly
   const authority = former ?? (await makeAuthority({ cluster }))
   if (former === null) {
     mkdirSync(directory, { recursive: true, mode: 0o700 })
-    writeKey(fileOf(directory, AUTHORITY, 'key'), authority.key)
+    create(fileOf(directory, AUTHORITY, 'key'), authority.key)
     replace(fileOf(directory, AUTHORITY, 'crt'), authority.cert)
   }
   const made: CertificateResult[] = [
@@ -102,8 +108,8 @@ async function makeNode(
     notAfter: new Date(Date.now() + days * DAY_MS),
     key: hasKey && !newKeys ? readFileSync(keyFile, 'utf8') : undefined,
   })
-  if (!hasKey) writeKey(keyFile, key)
-  else if (newKeys) replace(keyFile, key)
+  if (!hasKey) create(keyFile, key)
+  else if (newKeys) replaceKey(keyFile, key)
   replace(fileOf(directory, node, 'crt'), cert)
   return expiryOf(cert)
 }
@@ -132,17 +138,22 @@ function fileOf(directory: string, name: string, kind: 'crt' | 'key'): string {
   return join(directory, `${name}.${kind}`)
 }
 
-function expiryOf(certificate: string): Date {
-  return new Date(new X509Certificate(certificate).validTo)
+/** Creates an owner-only file durably. Fails if it exists. */
+function create(file: string, text: string): void {
+  writeFileSync(file, text, { mode: 0o600, flag: 'wx', flush: true })
 }
 
-/** Fails if the file exists. */
-function writeKey(file: string, text: string): void {
-  writeFileSync(file, text, { mode: 0o600, flag: 'wx' })
+function replaceKey(file: string, key: string): void {
+  let number = 1
+  while (existsSync(`${file}.old-${number}`)) number += 1
+  create(`${file}.old-${number}`, readFileSync(file, 'utf8'))
+  replace(file, key)
 }
 
 function replace(file: string, text: string): void {
   const next = `${file}.new`
-  writeFileSync(next, text, { mode: 0o600 })
+  // A leftover file would keep its permissions.
+  rmSync(next, { force: true })
+  create(next, text)
   renameSync(next, file)
 }

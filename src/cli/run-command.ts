@@ -1,0 +1,42 @@
+// Runs an operator command, and turns its failure into a message and an exit code. Each command is loaded on demand, so
+// that `try` and `vote` start without them, and only the commands that need LevelDB load it.
+import { isRaftError, textOf } from '../errors.js'
+import { hasCode } from '../values.js'
+import { type Command, CommandError, EXIT } from './command.js'
+import { type Streams, Terminal } from './terminal.js'
+
+export type CommandName = 'certs'
+
+const COMMANDS: Readonly<Record<CommandName, () => Promise<Command>>> = {
+  certs: () => import('./certs/certs.js'),
+}
+
+const EXIT_CODES = `Exit codes: 0 success, 1 failed or refused, 2 wrong arguments, 3 damage found, 4 directory in use, 130 interrupted.`
+
+export function isCommand(name: string | undefined): name is CommandName {
+  return name !== undefined && Object.hasOwn(COMMANDS, name)
+}
+
+/** Resolves with the exit code. Never rejects. */
+export async function runCommand(name: CommandName, args: readonly string[], streams: Streams): Promise<number> {
+  const terminal = new Terminal(`helios-raft ${name}`, streams)
+  try {
+    const command = await COMMANDS[name]()
+    if (!args.includes('--help') && !args.includes('-h')) return await command.run(args, terminal)
+    await terminal.print([...command.HELP.split('\n'), '', EXIT_CODES])
+    return EXIT.ok
+  } catch (error) {
+    const isInterrupted = streams.signal?.aborted === true
+    terminal.warn(isInterrupted ? 'interrupted' : textOf(error))
+    return isInterrupted ? EXIT.interrupted : exitCodeOf(error)
+  } finally {
+    terminal.endStep()
+  }
+}
+
+function exitCodeOf(error: unknown): number {
+  if (error instanceof CommandError) return error.exitCode
+  if (isRaftError(error, 'RAFT_INVALID_OPTION')) return EXIT.usage
+  if (isRaftError(error, 'RAFT_LOCKED')) return EXIT.inUse
+  return hasCode(error, 'RAFT_CORRUPTION', 'LEVEL_CORRUPTION') ? EXIT.damaged : EXIT.failed
+}

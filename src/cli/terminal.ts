@@ -1,0 +1,105 @@
+// The output of a command: results on stdout, and warnings and progress on stderr. Everything is escaped, so that
+// stored data can't start a line or control the terminal.
+import type { Writable } from 'node:stream'
+import { ignore } from '../node/platform/promises.js'
+import { hasCode, oneLine } from '../values.js'
+
+/** Interval between progress reports. */
+const PROGRESS_MS = 2_000
+/** The control characters that `JSON.stringify` leaves unescaped. */
+const UNSEEN_IN_JSON = /[\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
+
+export interface Streams {
+  readonly stdout: Writable & { readonly isTTY?: boolean }
+  readonly stderr: Writable
+  /** Interrupts the command the next time that it reports progress. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** The size of a step. */
+interface Amount {
+  readonly unit: string
+  readonly total?: number | undefined
+}
+
+export class Terminal {
+  readonly #name: string
+  readonly #streams: Streams
+  #timer: NodeJS.Timeout | undefined
+  #doneCount = 0
+  #isPipeClosed = false
+
+  /** @param name - the prefix of warnings */
+  constructor(name: string, streams: Streams) {
+    this.#name = name
+    this.#streams = streams
+    // A failed write is also emitted as an 'error' event, which must be handled.
+    for (const stream of [streams.stdout, streams.stderr]) stream.on('error', ignore)
+  }
+
+  /** Whether a person reads stdout directly. */
+  get isInteractive(): boolean {
+    return this.#streams.stdout.isTTY === true
+  }
+
+  /**
+   * Prints lines at the pace of the reader. Resolves to false if the reader has closed the pipe, as `head` does.
+   * @throws any other error of the write, such as a full disk
+   */
+  print(lines: readonly string[]): Promise<boolean> {
+    return this.#write(lines.map(oneLine))
+  }
+
+  /** Like `print`, with one line of JSON for each value. */
+  printJson(values: readonly unknown[]): Promise<boolean> {
+    const escaped = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
+    return this.#write(values.map((value) => JSON.stringify(value).replace(UNSEEN_IN_JSON, escaped)))
+  }
+
+  warn(text: string): void {
+    this.#streams.stderr.write(`${this.#name}: ${oneLine(text)}\n`)
+  }
+
+  /** Begins a step, which is reported periodically until the next one. @throws the signal's reason */
+  begin(step: string, amount?: Amount): void {
+    this.endStep()
+    this.advance(0)
+    let reportedCount = -1
+    this.#timer = setInterval(() => {
+      if (amount === undefined) return this.warn(`${step} ...`)
+      // Stay silent while a pager holds the output back.
+      if (this.#doneCount === reportedCount) return
+      reportedCount = this.#doneCount
+      this.warn(`${step}: ${reportedCount}${amount.total === undefined ? '' : ` of ${amount.total}`} ${amount.unit}`)
+    }, PROGRESS_MS).unref()
+  }
+
+  /** Adds to the progress of the current step. @throws the signal's reason */
+  advance(count: number): void {
+    this.#streams.signal?.throwIfAborted()
+    this.#doneCount += count
+  }
+
+  /** Passes on a stream of `total` bytes, as a step. */
+  async *reading(step: string, chunks: AsyncIterable<Uint8Array>, total: number): AsyncGenerator<Uint8Array> {
+    this.begin(step, { unit: 'bytes', total })
+    for await (const chunk of chunks) {
+      this.advance(chunk.byteLength)
+      yield chunk
+    }
+  }
+
+  endStep(): void {
+    clearInterval(this.#timer)
+    this.#doneCount = 0
+  }
+
+  async #write(lines: readonly string[]): Promise<boolean> {
+    if (this.#isPipeClosed) return false
+    const text = lines.map((line) => `${line}\n`).join('')
+    const error = await new Promise<unknown>((resolve) => this.#streams.stdout.write(text, resolve))
+    this.#isPipeClosed = hasCode(error, 'EPIPE', 'ECONNRESET')
+    if (error && !this.#isPipeClosed) throw error
+    return !this.#isPipeClosed
+  }
+}
