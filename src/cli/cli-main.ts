@@ -11,9 +11,17 @@ const PARENT_POLL_MS = 250
 
 const OVERVIEW = `Usage: helios-raft COMMAND [ARGUMENT...]
 
-  try PROGRAM          run three copies of a program as one cluster on this machine
-  vote                 run a third voter for two servers
-  certs                create or renew the certificates of a cluster
+  try PROGRAM               run three copies of a program as one cluster on this machine
+  vote                      run a third voter for two servers
+  certs                     create or renew the certificates of a cluster
+
+For a stopped node or a backup:
+  inspect DIRECTORY         show what a node has stored
+  verify DIRECTORY|BACKUP   look for damage
+  dump DIRECTORY            print log entries
+  export DIRECTORY|BACKUP   print the keys and values of a Level database
+  restore BACKUP DIRECTORY  create a new cluster from a backup
+  recover DIRECTORY         continue with one survivor after a majority is lost
 
 Each command has --help.`
 

@@ -1,13 +1,19 @@
 // Runs an operator command, and turns its failure into a message and an exit code. Each command is loaded on demand, so
-// that `try` and `vote` start without them, and only the commands that need LevelDB load it.
+// that `try` and `vote` start without them.
 import { isRaftError, textOf } from '../errors.js'
 import { hasCode } from '../values.js'
 import { type Command, CommandError, EXIT } from './command.js'
 import { type Streams, Terminal } from './terminal.js'
 
-export type CommandName = 'certs'
+export type CommandName = 'inspect' | 'verify' | 'dump' | 'restore' | 'recover' | 'export' | 'certs'
 
 const COMMANDS: Readonly<Record<CommandName, () => Promise<Command>>> = {
+  inspect: () => import('./offline/inspect.js'),
+  verify: () => import('./offline/verify.js'),
+  dump: () => import('./offline/dump.js'),
+  restore: () => import('./offline/restore.js'),
+  recover: () => import('./offline/recover.js'),
+  export: () => import('./offline/export.js'),
   certs: () => import('./certs/certs.js'),
 }
 

@@ -44,14 +44,12 @@ async function main(): Promise<void> {
       const { recoverDirectory } = await import('./tools/recover-directory.js')
       return print(await recoverDirectory(command))
     }
-    case 'log verify': {
-      const { verifyLog } = await import('./tools/log-verify.js')
-      const { text, isHealthy } = await verifyLog(command.directory)
-      return printResult(text, isHealthy)
-    }
+    case 'log verify':
     case 'log dump': {
-      const { dumpLog } = await import('./tools/log-dump.js')
-      return dumpLog(command, { write: writeOutput, warn: (line) => process.stderr.write(`${NAME}: ${line}\n`) })
+      const { runLogCommand } = await import('./tools/log-commands.js')
+      const warn = (line: string): void => void process.stderr.write(`${NAME}: ${line}\n`)
+      process.exitCode = (await runLogCommand(command, { write: writeOutput, warn })) ? 0 : 1
+      return
     }
     case 'get':
     case 'put':

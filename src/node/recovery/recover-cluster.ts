@@ -10,10 +10,8 @@ import type { RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 import type { RaftStorage, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
-import { takeCheckpointHeader } from '../disks/checkpoint-header.js'
 import { DiskStates } from '../disks/disk-states.js'
 import { findDisks } from '../disks/find-disks.js'
-import { ChunkBuffer } from '../platform/chunk-buffer.js'
 import { DISK_RULES } from '../rules/disk-rules.js'
 import { randomId } from '../identity/store-identity.js'
 import { resolveMember } from '../options/member-spec.js'
@@ -36,7 +34,7 @@ import {
   positionOf,
   storedConfiguration,
 } from './stored-log.js'
-import { checkStates, openStates, refuseDamagedState } from './stored-states.js'
+import { checkStates, omittedFrom, openStates, refuseDamagedState } from './stored-states.js'
 
 /** Options of `recoverCluster`. */
 export interface RecoverClusterOptions extends RaftStorage {
@@ -178,7 +176,7 @@ async function surveyStates(
     await refuseDamagedState(logStore)
     if (omitted.length === 0) return
     refuse(
-      `this node keeps the state '${omitted[0]}' on disk, which must be checked too: give a new instance as the option stateMachine`,
+      `this node keeps the state '${omitted[0]}' on disk, which must be checked too: give a new instance as the option stateMachine; for a LevelState, the command 'helios-raft recover' needs none`,
     )
   }
   try {
@@ -199,16 +197,6 @@ async function surveyStates(
     throw error
   }
   await disks.close()
-}
-
-/** Returns the names of the states on disk that a checkpoint omits; none for a full snapshot. */
-async function omittedFrom(snapshot: StoredSnapshot): Promise<readonly string[]> {
-  const pieces = new ChunkBuffer(snapshot.read(), 'the snapshot')
-  try {
-    return await takeCheckpointHeader(pieces)
-  } finally {
-    await pieces.close()
-  }
 }
 
 function identityOf({ identity, hardState }: RestoredLog, id: string): StoreIdentity {

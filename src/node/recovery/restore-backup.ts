@@ -131,7 +131,7 @@ function resolveTarget(options: RestoreBackupOptions): Target {
 }
 
 /** Checks that no node was ever started on this log, and that there is no snapshot. @throws RaftError RAFT_IDENTITY */
-async function requireEmpty({ snapshotStore }: RestoreBackupOptions, log: RestoredLog): Promise<void> {
+export async function requireEmpty({ snapshotStore }: RaftStorage, log: RestoredLog): Promise<void> {
   const { identity, lastIndex, firstIndex, hardState } = log
   const isUnused = identity === null ? hardState.currentTerm === 0 && firstIndex === 1 : identity.bootCount === 0
   if (!isUnused || lastIndex >= firstIndex) {

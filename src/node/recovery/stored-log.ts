@@ -122,7 +122,7 @@ export function checkRestoreEnded({ identity }: RestoredLog): void {
   if (identity === null || identity.bootCount > 0) return
   throw new RaftError(
     'RAFT_IDENTITY',
-    'restoring a backup into these stores was interrupted, and its state is not there: restore it again, then start',
+    'restoring a backup into these stores was interrupted, and its state is not there: run helios-raft restore again, then start',
   )
 }
 

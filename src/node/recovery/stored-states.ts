@@ -2,12 +2,15 @@
 // Also manages the persistent marker that stops a damaged state from being used again.
 import { RaftError, textOf } from '../../errors.js'
 import type { LogStore, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
+import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
+import { takeCheckpointHeader } from '../disks/checkpoint-header.js'
 import { StateCorruption } from '../disks/disk-errors.js'
 import type { DiskStates } from '../disks/disk-states.js'
 import type { FixedOptions } from '../options/options.js'
 import { CORRUPTION_ADVICE, damageText } from '../failures/failures.js'
 import { DAMAGED_STATE_MARKER } from '../failures/markers.js'
+import { ChunkBuffer } from '../platform/chunk-buffer.js'
 import { holds, positionOf } from './stored-log.js'
 
 /**
@@ -17,6 +20,16 @@ import { holds, positionOf } from './stored-log.js'
 export async function openStates(disks: DiskStates, logStore: LogStore, log: RestoredLog): Promise<void> {
   await refuseDamagedState(logStore)
   await disks.open({ storeId: log.identity?.storeId ?? null, folders: logStore.stateFolders })
+}
+
+/** Returns the names of the states on disk that a checkpoint omits; none for a full snapshot. */
+export async function omittedFrom(snapshot: StoredSnapshot): Promise<readonly string[]> {
+  const pieces = new ChunkBuffer(snapshot.read(), 'the snapshot')
+  try {
+    return await takeCheckpointHeader(pieces)
+  } finally {
+    await pieces.close()
+  }
 }
 
 /** Checks the states on disk against the log that follows `snapshot`. @throws RaftError RAFT_CORRUPTION */

@@ -1,4 +1,7 @@
-// Runs the operator commands in this process, and collects their output.
+// Runs the operator commands in this process, and collects their output. Also hashes and damages files.
+import { createHash } from 'node:crypto'
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { Writable } from 'node:stream'
 import { type CommandName, runCommand } from '../../../src/cli/run-command.js'
 
@@ -21,4 +24,26 @@ export class Collector extends Writable {
     this.text += chunk.toString()
     done()
   }
+}
+
+/** Returns the SHA-256 of every file below a directory, by path. Folders are listed too. */
+export function hashesOf(directory: string): Record<string, string> {
+  const hashOf = (path: string): string =>
+    statSync(path).isFile() ? createHash('sha256').update(readFileSync(path)).digest('hex') : ''
+  const names = readdirSync(directory, { recursive: true, encoding: 'utf8' })
+  return Object.fromEntries(names.map((name) => [name, hashOf(join(directory, name))]))
+}
+
+/** Flips a bit of `text` in the first file below `directory` that contains it, and returns that file's path. */
+export function flipBit(directory: string, text: string): string {
+  for (const name of readdirSync(directory, { recursive: true, encoding: 'utf8' }).sort()) {
+    const path = join(directory, name)
+    const bytes = statSync(path).isFile() ? readFileSync(path) : Buffer.alloc(0)
+    const at = bytes.indexOf(text)
+    if (at === -1) continue
+    bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at)
+    writeFileSync(path, bytes)
+    return path
+  }
+  throw new Error(`no file contains '${text}'`)
 }

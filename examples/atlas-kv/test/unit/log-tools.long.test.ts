@@ -1,17 +1,14 @@
-// `atlasctl log verify` and `log dump` on both stores: their output, and how they locate corruption.
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+// `atlasctl log verify` and `log dump` on both stores: their output. The library tests how damage is found.
 import { join } from 'node:path'
 import type { LogEntry } from 'helios-raft'
 import { encodeConfiguration } from 'helios-raft/core'
 import { beforeEach, describe, expect, it } from 'vitest'
-import type { DumpCommand } from '../../src/config/log-options.js'
+import type { DumpCommand, VerifyCommand } from '../../src/config/log-options.js'
 import { storageFor } from '../../src/node/storage.js'
 import type { KvCommand } from '../../src/state-machine/command.js'
 import { kvCommandCodec } from '../../src/state-machine/command-codec.js'
 import { entryLine } from '../../src/tools/entry-line.js'
-import { dumpLog } from '../../src/tools/log-dump.js'
-import { Progress } from '../../src/tools/log-reader.js'
-import { verifyLog } from '../../src/tools/log-verify.js'
+import { runLogCommand } from '../../src/tools/log-commands.js'
 import { encodeSessionEntry } from '../../../../src/node/replicated/session-entry.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
@@ -59,30 +56,29 @@ async function write(store: 'wal' | 'level', count = 5): Promise<void> {
   await logStore.close()
 }
 
-async function dump(
-  options: Partial<DumpCommand> = {},
-  isRead = true,
-): Promise<{ lines: string[]; warnings: string[] }> {
+async function run(wanted: VerifyCommand | DumpCommand, isRead = true) {
   const lines: string[] = []
   const warnings: string[] = []
-  const wanted = { command: 'log dump', directory: data, from: null, to: null, values: false, ...options } as const
-  await dumpLog(wanted, {
+  const isGood = await runLogCommand(wanted, {
     write: async (text) => {
-      lines.push(...text.trimEnd().split('\n'))
+      lines.push(...text.split('\n').slice(0, -1))
       return isRead
     },
     warn: (line) => warnings.push(line),
   })
-  return { lines, warnings }
+  return { lines, warnings, isGood }
 }
+
+const dump = (options: Partial<DumpCommand> = {}, isRead = true) =>
+  run({ command: 'log dump', directory: data, from: null, to: null, values: false, ...options }, isRead)
 
 describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
   it("'atlasctl log verify' accepts either the data directory or the Raft log directory, and gives the same result when run again", async () => {
     await write(store)
     for (const directory of [data, join(data, 'raft'), data]) {
-      const { text, isHealthy } = await verifyLog(directory)
-      expect(isHealthy).toBe(true)
-      expect(text.split('\n')).toEqual([
+      const { lines, isGood } = await run({ command: 'log verify', directory })
+      expect(isGood).toBe(true)
+      expect(lines).toEqual([
         `${join(data, 'raft')}: store ${store}`,
         expect.stringMatching(/^entries: 1\.\.6 of terms 3\.\.3, \d+ bytes of payload$/),
         'configurations: 1, the last one at 1: node-1, node-2 (learner)',
@@ -92,31 +88,6 @@ describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
         'The log is intact.',
       ])
     }
-  })
-
-  it("'atlasctl log verify' and 'atlasctl log dump' refuse to read a Raft log that a running process has open", async () => {
-    await write(store)
-    const { logStore } = await storageFor(join(data, 'raft'), null, '--data-dir')
-    await logStore.open()
-    const owner = `in use by process ${process.pid}`
-    await expect(verifyLog(data)).rejects.toThrow(owner)
-    await expect(dump()).rejects.toThrow(owner)
-    await logStore.close()
-  })
-
-  it("'atlasctl log verify' reports a Raft log as damaged if the log was compacted but there is no snapshot", async () => {
-    await write(store)
-    const { logStore } = await storageFor(join(data, 'raft'), null, '--data-dir')
-    await logStore.open()
-    await logStore.compact(3)
-    await logStore.close()
-    const { text, isHealthy } = await verifyLog(data)
-    expect(isHealthy).toBe(false)
-    expect(text).toMatch(/entries: 4\.\.6 .*\nDAMAGED: the log begins at entry 4, and there is no snapshot/s)
-    const { lines, warnings } = await dump({ from: 1 })
-    expect(lines).toHaveLength(3)
-    expect(warnings).toEqual(['the log begins at entry 4; a snapshot holds what came before'])
-    await expect(dump({ to: 3 })).rejects.toThrow('holds the entries 4..6, and none in the requested range')
   })
 
   it('log dump prints one line per entry, with values only on request', async () => {
@@ -129,99 +100,9 @@ describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
     expect((await dump({ from: 6, to: 9, values: true })).lines).toEqual([
       expect.stringMatching(/ set "k6" "secret 6"$/),
     ])
-    expect((await dump()).lines).toHaveLength(6)
+    const refusal = expect.stringMatching(/^the log in .* holds the entries 1\.\.6, and none in the requested range$/)
+    expect(await dump({ from: 7 })).toEqual({ lines: [], warnings: [refusal], isGood: false })
   })
-})
-
-it('log verify reports the file and byte offset of a corrupt entry', async () => {
-  await write('wal', 40)
-  const folder = join(data, 'raft', 'wal')
-  const [name = ''] = readdirSync(folder).filter((each) => each.endsWith('.wal'))
-  const bytes = readFileSync(join(folder, name))
-  const at = bytes.indexOf('secret 20')
-  bytes[at] = 0
-  writeFileSync(join(folder, name), bytes)
-  const failure = await verifyLog(data).then(({ text, isHealthy }) => (isHealthy ? 'healthy' : text), String)
-  expect(failure).toMatch(/damaged: .*byte \d+.*Leave this node off/)
-  expect(failure).toContain(name)
-})
-
-it("'atlasctl log verify' finds corruption in an older log segment file that a server would not read at startup", async () => {
-  await write('wal', 1)
-  const { logStore } = await storageFor(join(data, 'raft'), null, '--data-dir')
-  await logStore.open()
-  // More than fits into one segment file.
-  for (let index = 3; index <= 27; index++) {
-    await logStore.write({ entries: [command(index, set(`large ${index}`, 'x'.repeat(700_000)))] })
-  }
-  await logStore.close()
-  const path = join(data, 'raft', 'wal', '0000000001.wal')
-  const bytes = readFileSync(path)
-  const at = bytes.indexOf('large 12') + 1000
-  bytes[at] = 0
-  writeFileSync(path, bytes)
-  const { text, isHealthy } = await verifyLog(data)
-  expect(isHealthy).toBe(false)
-  // Nothing in that segment is trusted, because the damaged part may have replaced earlier entries.
-  expect(text).toMatch(/^entries: 1\.\.27 .*, of which 0 could be read$/m)
-  expect(text).toMatch(
-    /^DAMAGED: the log can't be read at its first entry: .*0000000001\.wal.*byte \d+.*Leave this node off/m,
-  )
-})
-
-describe('damage in an older segment, with a snapshot', () => {
-  const segment = () => join(data, 'raft', 'wal', '0000000001.wal')
-  const flip = (text: string): void => {
-    const bytes = readFileSync(segment())
-    bytes[bytes.indexOf(text) + 1000] = 0
-    writeFileSync(segment(), bytes)
-  }
-
-  async function writeWithSnapshot(lastIncludedIndex: number): Promise<void> {
-    await write('wal', 1)
-    const { logStore, snapshotStore } = await storageFor(join(data, 'raft'), null, '--data-dir')
-    await logStore.open()
-    for (let index = 3; index <= 27; index++) {
-      await logStore.write({ entries: [command(index, set(`large ${index}`, 'x'.repeat(700_000)))] })
-    }
-    const meta = { lastIncludedIndex, lastIncludedTerm: 3, lastIncludedTimestamp: AT }
-    const sink = await snapshotStore.create({ ...meta, configuration, configurationIndex: 1 })
-    await sink.write(Uint8Array.of(1))
-    await sink.commit()
-    await snapshotStore.close()
-    await logStore.close()
-  }
-
-  it.each([
-    ['a damaged entry', 15, () => flip('large 12')],
-    ['a missing segment', 27, () => rmSync(segment())],
-  ])(
-    'the `log verify` command advises starting the node if the snapshot covers the damaged entries (%s)',
-    async (_, snapshotIndex, damage) => {
-      await writeWithSnapshot(snapshotIndex)
-      damage()
-      const { text, isHealthy } = await verifyLog(data)
-      expect(isHealthy).toBe(false)
-      expect(text).toMatch(/^DAMAGED: .*0000000001\.wal.*nothing is lost.*start the node/m)
-      expect(text).not.toContain('Leave this node off')
-    },
-  )
-
-  it('the `log verify` command advises replacing the node if a damaged entry comes after the snapshot', async () => {
-    await writeWithSnapshot(10)
-    flip('large 12')
-    const { text } = await verifyLog(data)
-    expect(text).toMatch(/^DAMAGED: the log can't be read after entry 10: .*Leave this node off/m)
-    expect(text).not.toContain('snapshot covers')
-  })
-})
-
-it('log verify and log dump do not create a log where there is none', async () => {
-  await expect(verifyLog(join(data, 'none'))).rejects.toThrow(/there is no such file or directory/)
-  mkdirSync(join(data, 'raft'))
-  await expect(verifyLog(data)).rejects.toThrow(/no node has a log there/)
-  await expect(dump()).rejects.toThrow(/no node has a log there/)
-  expect(readdirSync(data, { recursive: true })).toEqual(['raft'])
 })
 
 it("'atlasctl log dump' stops early when nothing is reading its output any more", async () => {
@@ -234,7 +115,9 @@ it("'atlasctl log dump' stops early when nothing is reading its output any more"
   await logStore.close()
   const all = await dump()
   expect(all.lines).toHaveLength(6)
-  expect((await dump({}, false)).lines.length).toBeLessThan(6)
+  const cutOff = await dump({}, false)
+  expect(cutOff).toMatchObject({ isGood: true, warnings: [] })
+  expect(cutOff.lines.length).toBeLessThan(6)
 })
 
 describe('entryLine', () => {
@@ -274,19 +157,4 @@ describe('entryLine', () => {
     expect(entryLine(entry(9, 'command', Buffer.from('other')), false)).toMatch(/ 5 \(not a command of Atlas KV\)$/)
     expect(entryLine(entry(9, 'noop', new Uint8Array()), false)).toBe('9 3 noop 2026-01-15T10:00:00.009Z 0')
   })
-})
-
-it("the progress reporter of atlasctl's log commands prints the number of entries processed only after two seconds have passed", () => {
-  let now = 0
-  const said: string[] = []
-  const progress = new Progress(
-    10,
-    () => now,
-    (line) => said.push(line),
-  )
-  for (let count = 1; count <= 5; count++) {
-    now += 900
-    progress.reached(count)
-  }
-  expect(said).toEqual(['3 of 10 entries\n'])
 })

@@ -1,0 +1,154 @@
+// Opens one LevelState for reading: from a backup, from a stopped node's folder for it, or from that node's snapshot if
+// the snapshot is newer. Log entries are never applied, because that takes the application's state machine.
+import type { LevelStore } from '../../abstract-level/state/level-store.js'
+import type { LogEntry, LogIndex } from '../../core/types.js'
+import { isRaftError } from '../../errors.js'
+import type { DiskStates } from '../../node/disks/disk-states.js'
+import { damageText } from '../../node/failures/failures.js'
+import { ignore } from '../../node/platform/promises.js'
+import { lastTimestamp } from '../../node/recovery/stored-log.js'
+import { CommandError, UsageError } from '../command.js'
+import type { Terminal } from '../terminal.js'
+import { isFile, readBackup } from './backup-file.js'
+import { commandsIn, decoded } from './entry-text.js'
+import { LevelCopy } from './level-copy.js'
+import { type LevelVisitor, MAIN, type SnapshotParts, walkSnapshot } from './snapshot-parts.js'
+import { statesIn, withState } from './states.js'
+import { asDamage, entriesOf, findNode, snapshotOf, type StoppedNode, withNode } from './stopped-node.js'
+
+export interface LevelSource {
+  readonly store: LevelStore
+  /** The last entry that the state holds. */
+  readonly index: LogIndex
+  /** The log time at which the source was last written. */
+  readonly timestamp: number
+}
+
+interface SourceRequest {
+  readonly state: string | undefined
+  readonly allowsStale: boolean
+  readonly terminal: Terminal
+}
+
+type Use = (source: LevelSource) => Promise<void>
+
+/** @throws CommandError; RaftError */
+export async function withLevelSource(path: string, request: SourceRequest, use: Use): Promise<void> {
+  const { terminal } = request
+  if (!(await isFile(path)))
+    return await withNode(await findNode(path), terminal, (node) => fromNode(node, request, use))
+  const { levelStates, index, timestamp } = await readBackup(path, terminal)
+  const name = choose(levelStates, { flag: 'state', given: request.state })
+  const read = (onLevel: LevelVisitor): Promise<SnapshotParts> => readBackup(path, terminal, onLevel)
+  await withRestored(name, read, (store) => use({ store, index, timestamp }))
+}
+
+/** Returns the name that a flag gives, or the only one. @throws CommandError */
+export function choose(
+  names: readonly string[],
+  { flag, given }: { readonly flag: 'state' | 'database'; readonly given: string | undefined },
+): string {
+  const [first] = names
+  if (first === undefined)
+    throw new CommandError(flag === 'state' ? 'there is no LevelState here' : 'this LevelState has no keys')
+  if (given === undefined ? names.length === 1 : names.includes(given)) return given ?? first
+  const problem = given === undefined ? `Which ${flag}?` : `There is no ${flag} '${given}' with data.`
+  throw new UsageError(`${problem} Give --${flag} with one of: ${names.join(', ')}`)
+}
+
+async function fromNode(node: StoppedNode, request: SourceRequest, use: Use): Promise<void> {
+  const { terminal } = request
+  // A state's folder is worth exporting even if the snapshot is damaged.
+  const found = await snapshotOf(node).catch(asDamage)
+  const snapshot = isRaftError(found) ? null : found
+  const meta = snapshot?.stored.meta ?? null
+  const snapshotIndex = meta?.lastIncludedIndex ?? 0
+  const read = async (onLevel?: LevelVisitor): Promise<SnapshotParts> => {
+    if (isRaftError(found)) throw found
+    if (found === null) return { parts: [], levelStates: [] }
+    const { stored } = found
+    return await walkSnapshot(terminal.reading('reading the snapshot', stored.read(), stored.sizeBytes), onLevel)
+  }
+  const onDisk = (await statesIn(node.directory)).filter(({ isLevel }) => isLevel).map(({ name }) => name)
+  const name = choose(onDisk.length > 0 ? onDisk : (await read()).levelStates, { flag: 'state', given: request.state })
+  const useAt = async (store: LevelStore, index: LogIndex): Promise<void> => {
+    await checkCurrent(node, { name, index }, request)
+    await use({ store, index, timestamp: await lastTimestamp(node, node.log, meta) })
+  }
+  if (onDisk.includes(name)) {
+    terminal.begin(`opening the state '${name}'`)
+    const copy = new LevelCopy({ verifiesTables: true })
+    const useIfNewest = async ({ disks }: { disks: DiskStates }): Promise<boolean> => {
+      if (snapshot?.omitted.includes(name) !== true && disks.index < snapshotIndex) return false
+      await useAt(copy.store, disks.index)
+      return true
+    }
+    if (await withState(node, name, useIfNewest, copy)) return
+  }
+  await withRestored(name, read, (store) => useAt(store, snapshotIndex))
+}
+
+/** Restores one LevelState from a snapshot into a temporary folder. `use` is called once all of it is verified. */
+async function withRestored(
+  name: string,
+  read: (onLevel: LevelVisitor) => Promise<SnapshotParts>,
+  use: (store: LevelStore) => Promise<void>,
+): Promise<void> {
+  const copy = new LevelCopy()
+  try {
+    await copy.open({ folder: undefined, reportCorruption: ignore })
+    const { levelStates } = await read(async (found, chunks) => {
+      if (found === name) await copy.state.restore(chunks)
+    })
+    if (!levelStates.includes(name))
+      throw new CommandError(`the snapshot is newer than the state '${name}', and doesn't name it: export a backup`)
+    await use(copy.store)
+  } finally {
+    await copy.close()
+  }
+}
+
+/** Refuses a state that may lack writes, or only warns of that if the operator allows it. */
+async function checkCurrent(
+  node: StoppedNode,
+  { name, index }: { readonly name: string; readonly index: LogIndex },
+  { allowsStale, terminal }: SourceRequest,
+): Promise<void> {
+  const later = await laterEntries(node, { name, index }, terminal)
+  if (later === null) return
+  const text = `the state '${name}' ends at entry ${index}, and may lack acknowledged writes: ${later}`
+  if (allowsStale) return terminal.warn(text)
+  throw new CommandError(`${text}. Export a backup or a node that was stopped cleanly, or add --allow-stale`)
+}
+
+/** Describes the entries after `index` that could change the state; null if there are none. */
+async function laterEntries(
+  node: StoppedNode,
+  { name, index }: { readonly name: string; readonly index: LogIndex },
+  terminal: Terminal,
+): Promise<string | null> {
+  const { firstIndex, lastIndex } = node.log
+  if (index < firstIndex - 1) return `the entries up to ${firstIndex - 1} are compacted`
+  terminal.begin('reading the log', { unit: 'entries', total: lastIndex - index })
+  try {
+    for await (const page of entriesOf(node, { first: index + 1, last: lastIndex })) {
+      const entry = page.find((each) => mayChange(each, name))
+      if (entry !== undefined) return `the log has commands for it from entry ${entry.index} on`
+      terminal.advance(page.length)
+    }
+    return null
+  } catch (error) {
+    return `the log after it is damaged (${damageText(asDamage(error))})`
+  }
+}
+
+/** Returns false only if every command of the entry is known to be for another part. */
+function mayChange(entry: LogEntry, name: string): boolean {
+  const [top] = name.split('/')
+  const isForState = (command: Uint8Array): boolean => {
+    const { part, $part } = (decoded(command) ?? {}) as { readonly part?: unknown; readonly $part?: unknown }
+    // The commands of a lone or adopted state machine have no envelope, and its folder doesn't reveal its part's name.
+    return top === MAIN || typeof ($part ?? part) !== 'string' || ($part ?? part) === top
+  }
+  return commandsIn(entry)?.some(isForState) ?? true
+}

@@ -1,0 +1,230 @@
+// `helios-raft restore`, `recover` and `export`, on what real nodes with a Level database have stored.
+import {
+  cpSync,
+  createWriteStream,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
+import { join } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { LevelState, ReplicatedLevel } from '../../../src/abstract-level/index.js'
+import { decodeConfiguration, encodeConfiguration } from '../../../src/core/configuration-codec.js'
+import { combine, type LogStore, createStateMachine, MemoryNetwork, RaftNode } from '../../../src/index.js'
+import { levelStorage } from '../../../src/stores/level/index.js'
+import { walStorage } from '../../../src/stores/wal/index.js'
+import { tempDirectory } from '../../support/temp-directory.js'
+import { flipBit, hashesOf, helios } from './helios.js'
+
+type Store = 'wal' | 'level'
+
+const BINARY = { keyEncoding: 'buffer', valueEncoding: 'buffer' } as const
+const ENTRIES: readonly [Buffer, Buffer][] = [
+  [Buffer.of(0, 0xff), Buffer.of(0xc1)],
+  [Buffer.from('!sub!key'), Buffer.alloc(0)],
+  [Buffer.from('text'), Buffer.from('\ufeffQuixotic\n\u009bé')],
+]
+
+let root = ''
+let data = ''
+let backup = ''
+let scratch = ''
+beforeEach(() => {
+  root = tempDirectory()
+  ;[data, backup, scratch] = [join(root, 'data'), join(root, 'backup'), tempDirectory()]
+  vi.stubEnv('TMPDIR', scratch)
+})
+afterEach(() => {
+  vi.unstubAllEnvs()
+  expect(readdirSync(scratch)).toEqual([])
+})
+
+/** Starts the node 'a' with the LevelState `shop/data`, and a part in memory. */
+async function start(directory: string, { store = 'wal' as Store, isNew = false, other = 'memory' } = {}) {
+  const state = new LevelState()
+  const memory = createStateMachine({ initialState: {}, apply: () => null })
+  const stateMachine = combine({ shop: combine({ data: state }), [other]: memory })
+  const storage = store === 'wal' ? walStorage({ directory, segmentBytes: 65_536 }) : levelStorage({ directory })
+  const node = new RaftNode({
+    ...{ id: 'a', stateMachine, transport: new MemoryNetwork().transport('a'), ...storage },
+    ...(isNew && { bootstrap: [{ id: 'a', address: 'a', metadata: { rack: '7' } }] }),
+  })
+  onTestFinished(() => node.stop())
+  await node.start()
+  await node.ready()
+  const propose = async (command: unknown) =>
+    (await node.propose({ part: 'shop', command: { part: 'data', command } } as never)).result
+  const open = (name: string) => new ReplicatedLevel<Buffer, Buffer>({ node, machine: state, propose }, name, BINARY)
+  return { node, db: open('main'), open }
+}
+
+/** Leaves a stopped node in `data` whose state is only on disk, and a backup of it. */
+async function fill(options: { store?: Store; other?: string } = {}): Promise<void> {
+  const { node, db } = await start(data, { ...options, isNew: true })
+  await db.batch(ENTRIES.map(([key, value]) => ({ type: 'put', key, value })))
+  await pipeline(node.backup(), createWriteStream(backup))
+  await node.takeSnapshot()
+  await node.stop()
+}
+
+const putsIn = (stdout: string) =>
+  stdout
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line))
+
+describe.each(['wal', 'level'] as const)('a node with the %s store', (store) => {
+  it('restore creates nothing without --yes, then a cluster with the backed-up state, and never overwrites it', async () => {
+    await fill({ store })
+    const target = join(root, 'restored')
+    const args = [backup, target, '--store', store]
+    const stdout = expect.stringMatching(
+      /a=a as its only voter.\nLOST: every write after entry \d+[^]*Nothing was changed/,
+    )
+    expect(await helios('restore', ...args)).toMatchObject({ code: 0, stdout })
+    expect(existsSync(target)).toBe(false)
+    expect(JSON.parse((await helios('restore', ...args, '--yes', '--json')).stdout)).toMatchObject({ isDone: true })
+    expect(putsIn((await helios('export', target)).stdout)).toHaveLength(ENTRIES.length)
+    const { node, db } = await start(target, { store })
+    expect(await db.iterator().all()).toEqual(ENTRIES)
+    await node.stop()
+    const before = hashesOf(target)
+    const stderr = expect.stringContaining('never restored over data')
+    expect(await helios('restore', ...args, '--yes')).toMatchObject({ code: 1, stdout: '', stderr })
+    expect(hashesOf(target)).toEqual(before)
+  })
+
+  it('recover changes nothing without --yes, and then makes a survivor that lost its majority the only voter', async () => {
+    await fill({ store })
+    const { logStore } = store === 'wal' ? walStorage({ directory: data }) : levelStorage({ directory: data })
+    await addLostVoters(logStore)
+    await logStore.close()
+    writeFileSync(join(data, store === 'wal' ? 'wal' : 'log', 'known-commit'), '{"index":99,"term":1,"toldBy":"b"}')
+    const before = hashesOf(data)
+    const { stdout } = await helios('recover', data)
+    expect(stdout).toMatch(/members: a=a, b=b, c=c\n[^]*LOST: for certain, committed entries up to 99[^]*Nothing was/)
+    for (const name of ['inspect', 'verify', 'export'] as const)
+      expect(await helios(name, data)).toMatchObject({ code: 0 })
+    expect(hashesOf(data)).toEqual(before)
+    expect(await helios('recover', data, '--yes')).toMatchObject({ code: 0 })
+    const { node, db } = await start(data, { store })
+    expect(node.status().configuration.members).toMatchObject([{ id: 'a', metadata: { rack: '7' } }])
+    expect(await db.iterator().all()).toEqual(ENTRIES)
+  })
+})
+
+/** Appends a configuration with two more voters. */
+async function addLostVoters(logStore: LogStore): Promise<void> {
+  const { lastIndex, hardState, configurations } = await logStore.open()
+  const current = decodeConfiguration(configurations.at(-1)!.data)!
+  const lost = ['b', 'c'].map((id) => ({ id, address: id, suffrage: 'voter' }) as const)
+  const data = encodeConfiguration({ ...current, members: [...current.members, ...lost] })
+  const [last] = await logStore.read(lastIndex, lastIndex, 1)
+  await logStore.write({
+    entries: [{ ...last!, index: lastIndex + 1, term: hardState.currentTerm, type: 'configuration', data }],
+  })
+}
+
+it('restore puts a backup of openCluster into the folder node-ID, unless --exact is given', async () => {
+  await fill({ other: 'cluster' })
+  const targetOf = async (...args: string[]) =>
+    JSON.parse((await helios('restore', backup, '--json', ...args)).stdout).directory
+  const [parent, folder] = [join(root, 'new'), join(root, 'new', 'node-a')]
+  expect([await targetOf(parent), await targetOf(folder), await targetOf(parent, '--exact')]).toEqual([
+    folder,
+    folder,
+    parent,
+  ])
+  cpSync(join(data, 'states'), join(folder, 'states'), { recursive: true })
+  expect((await helios('restore', backup, parent, '--yes')).stderr).toContain("holds the state 'shop/data'")
+  expect(await helios('restore', backup, parent, '--id=z')).toMatchObject({
+    code: 2,
+    stderr: expect.stringContaining('--address'),
+  })
+})
+
+it.each([
+  ['a flipped bit', () => flipBit(root, 'Quixotic')],
+  ['a lost end', () => truncateSync(backup, 300)],
+])('verify, restore and export refuse a backup with %s', async (_, damage) => {
+  await fill()
+  expect((await helios('verify', backup)).stdout).toMatch(/^LevelStates: shop\/data\nThe backup is intact/m)
+  damage()
+  expect(await helios('verify', backup)).toMatchObject({ code: 3, stdout: expect.stringMatching(/^DAMAGED: /) })
+  expect(await helios('export', backup)).toMatchObject({ code: 3, stdout: '' })
+  expect(await helios('restore', backup, join(root, 'new'), '--yes')).toMatchObject({ code: 3, stdout: '' })
+  expect(existsSync(join(root, 'new'))).toBe(false)
+})
+
+it.each([
+  ['a flipped bit in a table', 3, /states.shop.data.db-0.\d+\.ldb/, () => flipBit(join(data, 'states'), 'Quixotic')],
+  ['no folder', 3, /has lost its folder/, () => rmSync(join(data, 'states'), { recursive: true })],
+  ['an unknown format', 1, /'own'.*call recoverCluster/, () => mkdirSync(join(data, 'states', 'own'))],
+])('recover refuses a survivor whose state on disk has %s', async (_, code, message, damage) => {
+  await fill()
+  // A restart turns LevelDB's journal into a table.
+  await (await start(data)).node.stop()
+  damage()
+  const before = hashesOf(data)
+  expect(await helios('recover', data, '--yes')).toEqual({ code, stdout: '', stderr: expect.stringMatching(message) })
+  expect(await helios('verify', data)).toMatchObject({ code: code === 3 ? 3 : 0 })
+  expect(hashesOf(data)).toEqual(before)
+})
+
+describe('a log and a state from different moments', () => {
+  /** Writes one more key, and then puts the earlier copy of these folders back. */
+  async function rollBack(...folders: string[]): Promise<void> {
+    await fill()
+    cpSync(data, join(root, 'old'), { recursive: true })
+    const { node, db } = await start(data)
+    await db.put(Buffer.from('later'), Buffer.from('value'))
+    await node.stop()
+    for (const folder of folders) {
+      rmSync(join(data, folder), { recursive: true })
+      cpSync(join(root, 'old', folder), join(data, folder), { recursive: true })
+    }
+  }
+
+  it('recover refuses a survivor whose state is ahead of its log', async () => {
+    await rollBack('wal', 'snapshots')
+    const stderr = expect.stringMatching(/holds entry \d+ .*but the log ends/)
+    expect(await helios('recover', data, '--yes')).toMatchObject({ code: 3, stderr })
+  })
+
+  it('export refuses a state that lacks commands from its log, unless --allow-stale is given', async () => {
+    await rollBack('states')
+    const stderr = expect.stringContaining('may lack acknowledged writes')
+    expect(await helios('export', data)).toEqual({ code: 1, stdout: '', stderr })
+    expect(await helios('export', data, '--allow-stale')).toMatchObject({ code: 0, stderr })
+    expect((await helios('dump', data, '--values')).stdout).toContain(
+      '{"database":"main","put":"later","value":"value"}',
+    )
+  })
+})
+
+it('the export of a node or its backup can be imported with batch, with binary, large and expiring values', async () => {
+  const { node, db, open } = await start(data, { isNew: true })
+  const large: [Buffer, Buffer] = [Buffer.from('very large'), Buffer.alloc(1_100_000, 0xfe)]
+  await db.batch(ENTRIES.map(([key, value]) => ({ type: 'put', key, value })))
+  await db.put(...large)
+  await open('expiring').put(Buffer.from('key'), Buffer.from('value'), { ttlMs: 3_600_000 })
+  await pipeline(node.backup(), createWriteStream(backup))
+  await node.stop()
+  const importer = await start(join(root, 'other'), { isNew: true })
+  for (const source of [data, backup]) {
+    const stderr = expect.stringContaining('Give --database with one of: expiring, main\n')
+    expect(await helios('export', source)).toEqual({ code: 2, stdout: '', stderr })
+    const imported = importer.open(source)
+    await imported.batch(putsIn((await helios('export', source, '--database=main')).stdout))
+    const base64 = (entries: readonly Buffer[][]) => entries.flat().map((bytes) => bytes.toString('base64'))
+    expect(base64(await imported.iterator().all())).toEqual(base64([...ENTRIES, large]))
+    const ttlMs = expect.toSatisfy((ms) => ms > 0 && ms <= 3_600_001)
+    expect(putsIn((await helios('export', source, '--database=expiring')).stdout)).toMatchObject([
+      { key: 'key', ttlMs },
+    ])
+  }
+})
