@@ -98,14 +98,15 @@ export class Quarantine {
     if (membership.join === undefined) {
       await node.stop()
       const text = `${aside} was set aside as damaged, and this process knows no other that has its data`
-      const advice = 'Give it join, or restore a backup. To start an empty cluster, move that folder elsewhere'
+      const advice =
+        'Give it join, or restore a backup with helios-raft restore. To start an empty cluster, move that folder elsewhere'
       throw new RaftError('RAFT_CORRUPTION', `${text}. ${advice}.`)
     }
     logger.warn(
       { node: node.id },
       `The damaged data of this process is in ${aside}. It starts empty, creates no cluster, and waits until a majority of the ` +
         `others admits it: with such a majority nothing needs to be done. To go back, stop it and move that folder back to ${folder}. If that majority is lost, use ` +
-        'recoverCluster on a process whose log is intact, or restore a backup',
+        'helios-raft recover on a process whose log is intact, or helios-raft restore on a backup',
     )
   }
 

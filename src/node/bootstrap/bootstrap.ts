@@ -362,7 +362,7 @@ function mayBeDialled(transport: Transport): boolean {
 export function rejoinAdvice({ id, joinAs }: Pick<FixedOptions, 'id' | 'joinAs'>): string {
   const votes = tagsOf(joinAs)?.votes
   const condition =
-    'That takes a majority of voters that still have their disks: without one, use recoverCluster on a survivor'
+    'That takes a majority of voters that still have their disks: without one, use helios-raft recover on a survivor'
   if (votes === 'may')
     return `If '${id}' was a member with another disk, the leader replaces the old member automatically. ${condition}`
   if (votes !== undefined)

@@ -73,7 +73,7 @@ export function lostDiskError(name: string): RaftError {
   return new RaftError(
     'RAFT_VERSION',
     `the state '${name}' is kept on disk, and this program has no state machine of that name with a \`disk\`: start the program that ` +
-      'has one; its data is intact. To continue without, remove the member and add it again with an empty directory, or restore a backup',
+      'has one; its data is intact. To continue without, remove the member and add it again with an empty directory, or restore a backup with helios-raft restore',
   )
 }
 

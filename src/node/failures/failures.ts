@@ -7,14 +7,14 @@ import { isError } from '../../values.js'
 /** Advice for a node whose directory can't be trusted. Worded to follow a colon. */
 export const CORRUPTION_ADVICE: string =
   'leave this node off and its directory as it is; once the other voters have a leader, remove the member, and add it again with a new, ' +
-  "empty directory; if they can't elect one, start the missing voters, or else use recoverCluster on an intact node, or restore a backup"
+  "empty directory; if they can't elect one, start the missing voters, or else use helios-raft recover on an intact node, or helios-raft restore on a backup"
 
 /**
  * Advice for a node whose committed entries conflict with its cluster's log. It follows a colon in the error message.
  */
 export const CONFLICT_ADVICE: string =
   'keep its directory, and report this unless a disk was rolled back or cloned; to continue without those entries, remove the member, ' +
-  "and add it again with a new, empty directory; to continue with this node's history instead, use recoverCluster on it"
+  "and add it again with a new, empty directory; to continue with this node's history instead, use helios-raft recover on it"
 
 /** Wraps a store failure. A RaftError is passed through, because it is more specific. */
 export function storeError(error: unknown): RaftError {

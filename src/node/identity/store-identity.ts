@@ -122,7 +122,7 @@ export function checkNotAbandoned(identity: StoreIdentity | null, options: Fixed
 export function abandonedError(cause: string, { selfRepair }: Pick<FixedOptions, 'selfRepair'>): RaftError {
   return identityError(
     `${cause}. It has stopped serving the second one, whose writes remain in its store, and won't start until you choose. ` +
-      'To keep this cluster, stop the nodes of the older one and run recoverCluster on this store. ' +
+      'To keep this cluster, stop the nodes of the older one and run helios-raft recover on this store. ' +
       `To join the older one without those writes, ${selfRepair.rejoinSteps}`,
   )
 }

@@ -176,7 +176,7 @@ async function surveyStates(
     await refuseDamagedState(logStore)
     if (omitted.length === 0) return
     refuse(
-      `this node keeps the state '${omitted[0]}' on disk, which must be checked too: give a new instance as the option stateMachine; for a LevelState, the command 'helios-raft recover' needs none`,
+      `this node keeps the state '${omitted[0]}' on disk, which must be checked too: give a new instance as the option stateMachine; for a LevelState, helios-raft recover needs none`,
     )
   }
   try {

@@ -12,7 +12,7 @@ export function standstillText({ commitIndex, toldBy, recordedIn }: Standstill):
   const restart =
     recordedIn === undefined
       ? "Don't restart this node meanwhile: it would lose the record that they were committed"
-      : `A restart keeps this record. To accept the loss without recoverCluster, stop this node and delete ${recordedIn}`
+      : `A restart keeps this record. To accept the loss without helios-raft recover, stop this node and delete ${recordedIn}`
   return (
     `Entries up to ${commitIndex} were committed, and this node lacks some of them: it waits for a leader that has them. ` +
     `${standstillAdvice(toldBy)} ${restart}`
@@ -26,7 +26,7 @@ export function standstillText({ commitIndex, toldBy, recordedIn }: Standstill):
 export function standstillAdvice(toldBy: NodeId): string {
   return (
     `Start or reconnect '${toldBy}', or another voter that has them. Only if all of those are permanently lost, accept the loss ` +
-    'with recoverCluster.'
+    'with helios-raft recover.'
   )
 }
 

@@ -3,7 +3,7 @@ import { RaftError } from '../../errors.js'
 
 /** Advice after corruption: a node that lost a vote or an entry must not rejoin with that store. */
 export const CORRUPTION_ADVICE =
-  "Leave this node off, and keep its directory. Once the other voters have a leader, remove the member, and add it again with an empty directory. If they can't elect one, start the missing voters, or else use recoverCluster on an intact node, or restore a backup"
+  "Leave this node off, and keep its directory. Once the other voters have a leader, remove the member, and add it again with an empty directory. If they can't elect one, start the missing voters, or else use helios-raft recover on an intact node, or helios-raft restore on a backup"
 
 /**
  * Builds the RAFT_CORRUPTION error for a stored record that fails validation. `place` is the store's directory, and

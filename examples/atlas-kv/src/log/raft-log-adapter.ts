@@ -8,7 +8,7 @@ export function toAtlasTerms(text: string): string {
   return text
     .replace(/\b(?:the|a) bootstrap lists?\b/gi, '--raft-peers')
     .replace('addMember and removeMember', 'atlasctl members add and remove')
-    .replace('with recoverCluster', 'with atlasctl recover')
+    .replace(/\bhelios-raft (?=recover|restore)/g, 'atlasctl ')
 }
 
 /**

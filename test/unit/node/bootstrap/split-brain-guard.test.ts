@@ -114,7 +114,7 @@ describe('SplitBrainGuard', () => {
     const a = await startAlone(storage)
     await a.meet(OLD_MEMBER)
     await a.node.stop()
-    const ways = /To keep this cluster, .* recoverCluster .* To join the older one .* move its directory elsewhere/
+    const ways = /To keep this cluster, .* helios-raft recover .* To join the older one .* move its directory elsewhere/
     expect(a.failures[0]?.message).toMatch(ways)
     await expect(startAlone(storage)).rejects.toThrow(ways)
   })

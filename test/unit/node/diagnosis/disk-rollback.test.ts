@@ -138,7 +138,7 @@ describe('a voter that lacks committed entries', () => {
     expect(said('c', WAITS)).toEqual([expect.stringMatching(/^warn .* Start or reconnect 'a', .* Don't restart this/)])
     expect(c.status()).toMatchObject({ standstill: { commitIndex: 6, toldBy: 'a' } })
     expect(c.status().explanation).toMatch(WAITS)
-    expect(c.status().explanation).toContain('accept the loss with recoverCluster.')
+    expect(c.status().explanation).toContain('accept the loss with helios-raft recover.')
     expect(cluster.node('b').status().standstill).toBeNull()
     expect([await standstillAt('b'), await standstillAt('c')]).toEqual([0, 1])
     const error = await cluster.settled(errorOf(c.propose(bytes(1), { timeoutMs: 10 })))
@@ -167,7 +167,7 @@ describe('a voter that lacks committed entries', () => {
         },
       ])
     }
-    expect(diagnose(connected)[0]!.fix).toContain('accept the loss with recoverCluster.')
+    expect(diagnose(connected)[0]!.fix).toContain('accept the loss with helios-raft recover.')
     const { words } = await renderPage(cluster.node('b'), { others: (): RaftStatus[] => [c] })
     expect(words).toMatch(/ c c:1 State Waiting for a leader voter /)
   })
