@@ -71,18 +71,6 @@ console.log(await placeOrder(cluster, order), await placeOrder(cluster, order), 
     printed: /^true false 1\n$/,
   },
   {
-    page: 'docs/how-to/back-up-and-restore.md',
-    part: 'dryRun: true',
-    before: `${NODES}
-import { walStorage as storageOf } from 'helios-raft/wal'
-const [lone] = founders
-const survivor = await start(lone, { bootstrap: [lone], ...storageOf({ directory: './data' }) })
-await survivor.propose(1)
-await survivor.stop()`,
-    after: '',
-    printed: /clusterId: '.+'[^]*lastIndex: \d+[^]*lastTerm: \d+[^]*snapshotIndex: \d+[^]*previous: /,
-  },
-  {
     page: 'docs/how-to/change-the-members.md',
     part: 'node.updateMember(',
     before: `${NODES}

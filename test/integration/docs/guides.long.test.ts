@@ -123,13 +123,10 @@ describe('documentation samples', () => {
     expect(await run(directory, ['drill.mjs'])).toEqual({ code: 0, printed })
   })
 
-  it('the check-log.mjs script in the backup guide lists the entries of a write-ahead log on disk', async () => {
-    const directory = copyOfExamples('operations')
-    expect(await run(directory, ['check-log.mjs', 'none'])).toMatchObject({ code: 1 })
-    writeFileSync(join(directory, 'write.mjs'), WRITTEN)
-    expect(await run(directory, ['write.mjs'])).toEqual({ code: 0, printed: '' })
-    const printed = '1 noop 0\n2 command 5\n'
-    expect(await run(directory, ['check-log.mjs', 'data'])).toEqual({ code: 0, printed })
+  it('the import sample stores what the export command of the backup guide prints', async () => {
+    const directory = samplesOf('docs/how-to/back-up-and-restore.md')
+    writeFileSync(join(directory, 'main.mjs'), EXPORT)
+    expect(await run(directory, ['main.mjs'])).toEqual({ code: 0, printed: '300 keys, the last of 1000 bytes\n' })
   })
 
   it('the exactly-once sample completes an in-doubt request on another node, applying it once', async () => {
@@ -165,11 +162,12 @@ describe('documentation samples', () => {
   })
 })
 
-/** Backs a node up with the functions of the guide, restores it, and adds a second member. */
+/** Backs a node up and restores it as the guide says, and adds a second member. */
 const DRILL = `
+import { execSync } from 'node:child_process'
 import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { walStorage } from 'helios-raft/wal'
-import { backUp, restore } from './backup.mjs'
+import { backUp } from './backup.mjs'
 
 const start = async (id, network, options) => {
   let sum = 0
@@ -189,10 +187,10 @@ const { index } = await old.propose(4)
 await backUp(old, 'state.backup')
 await old.stop()
 
-const { lastIncludedIndex } = await restore('state.backup', './restored', member)
-console.log('restored index ' + lastIncludedIndex + ', acknowledged ' + index)
+const { backup } = JSON.parse(execSync(${JSON.stringify(`${backupCommand('restore')} --yes --json`)}, { stdio: 'pipe' }))
+console.log('restored index ' + backup.index + ', acknowledged ' + index)
 const network = new MemoryNetwork()
-const [a, sumOfA] = await start('a', network, walStorage({ directory: './restored' }))
+const [a, sumOfA] = await start('a', network, walStorage({ directory: './data' }))
 const [b, sumOfB] = await start('b', network, memoryStorage())
 await a.ready()
 console.log('sum', await sumOfA())
@@ -202,15 +200,36 @@ await a.stop()
 await b.stop()
 `
 
-/** A log of two entries, one of them a command. */
-const WRITTEN = `
+/** Exports a backup of a Level database, and imports it into another kind of database. */
+const EXPORT = `
+import { execSync } from 'node:child_process'
+import { MemoryNetwork, RaftNode } from 'helios-raft'
+import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'
 import { walStorage } from 'helios-raft/wal'
-const { logStore } = walStorage({ directory: 'data' })
-const entry = (index, type, size) => ({ index, term: 3, type, timestamp: 0, data: new Uint8Array(size) })
-await logStore.open()
-await logStore.write({ hardState: { currentTerm: 3, votedFor: null }, entries: [entry(1, 'noop', 0), entry(2, 'command', 5)] })
-await logStore.close()
+import { MemoryLevel } from 'memory-level'
+import { backUp } from './backup.mjs'
+import { importLines } from './import-lines.mjs'
+
+const machine = new LevelState()
+const options = { transport: new MemoryNetwork().transport('a'), bootstrap: [{ id: 'a', address: 'a' }] }
+const node = new RaftNode({ id: 'a', stateMachine: machine, ...options, ...walStorage({ directory: 'data' }) })
+await node.start()
+const puts = Array.from({ length: 300 }, (_, key) => ({ type: 'put', key, value: 'x'.repeat(1000) }))
+await new ReplicatedLevel({ node, machine }, 'shop').batch(puts)
+await backUp(node, 'state.backup')
+await node.stop()
+execSync(${JSON.stringify(backupCommand('export'))}, { stdio: 'pipe' })
+const copy = new MemoryLevel()
+await importLines('shop.jsonl', copy)
+console.log((await copy.keys().all()).length + ' keys, the last of ' + (await copy.get('299')).length + ' bytes')
 `
+
+/** Returns a command line of the backup guide, with the built program in place of `npx`. */
+function backupCommand(name: string): string {
+  const page = readFileSync(join(root, 'docs/how-to/back-up-and-restore.md'), 'utf8')
+  const [, args] = new RegExp(`npx helios-raft (${name} [^\`\n]+)`).exec(page) ?? []
+  return `"${process.execPath}" "${join(root, 'dist/try-out/try-main.js')}" ${args}`
+}
 
 /**
  * Runs the guide's functions on two clusters: one with the built-in stores and transports, one with those from the
