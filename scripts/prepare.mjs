@@ -1,6 +1,7 @@
-// The `prepare` script: compiles src into dist if dist is missing or stale. Package managers run it in a checkout
-// (after install and before pack), and when a project installs this package from git or links its folder. It never runs
-// for a package from the registry or a tarball. It installs nothing, because `npm ci` would run it again.
+// Compiles src into dist if dist is missing or stale, after `npm ci` or `npm install` in a checkout. That includes the
+// temporary checkout from which npm installs a git dependency. It installs nothing, because `npm ci` would run it again.
+// It is the `postprepare` script, because npm asks users to approve a `prepare` script even for a tarball, where it
+// never runs (install-scripts.js in @npmcli/arborist).
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -9,9 +10,8 @@ import { COMPILER, isCommonJsStale } from './build/compiler.mjs'
 import { markInstalled } from './build/installed.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
-const { npm_command: command, npm_config_local_prefix: project, HELIOS_RAFT_BUILDS_LATER: buildsLater } = process.env
+const { npm_config_local_prefix: project, HELIOS_RAFT_BUILDS_LATER: buildsLater } = process.env
 const isProjectOfNpm = project !== undefined && relative(root, project) === ''
-const isLinkedByNpm = project !== undefined && !isProjectOfNpm
 
 /**
  * Compiles without type checking: a package manager that ignores our lockfile may install other type versions, which
@@ -29,10 +29,7 @@ function run(args) {
 }
 
 if (existsSync(COMPILER)) {
-  if (isProjectOfNpm && ['ci', 'install'].includes(command)) markInstalled()
+  if (isProjectOfNpm) markInstalled()
   // scripts/ensure.mjs compiles after its install, and checks the types.
   if (buildsLater === undefined) process.exitCode = compile()
-} else if (isLinkedByNpm && !existsSync(join(root, 'dist/index.js'))) {
-  console.error(`helios-raft is not built in ${root}\nRun 'npm ci' in that folder, then install it again.`)
-  process.exitCode = 1
 }

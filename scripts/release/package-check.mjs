@@ -14,6 +14,8 @@ import { LINK, packLibrary, unpack } from './packed-library.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const DEPENDENCIES_MAX = 4
+/** What npm counts as install scripts of a package that doesn't come from a registry. */
+const INSTALL_SCRIPTS = ['preinstall', 'install', 'postinstall', 'prepare']
 /** Allowlist of the package's files. Anything else was included by mistake. */
 const WANTED = [
   /^(package\.json|LICENSE|[A-Z]+\.md)$/,
@@ -91,12 +93,11 @@ function problemsOfManifest(manifest) {
   const names = Object.keys(manifest.dependencies ?? {})
   const loose = names.filter((name) => !/^\d+\.\d+\.\d+$/.test(manifest.dependencies[name]))
   const tooMany = names.length > DEPENDENCIES_MAX ? [`${names.length} dependencies, at most ${DEPENDENCIES_MAX}`] : []
-  // `prepare` is allowed, because it runs only when building from source, never for a registry install.
-  const hooks = ['preinstall', 'install', 'postinstall'].filter((name) => manifest.scripts?.[name])
+  const hooks = INSTALL_SCRIPTS.filter((name) => manifest.scripts?.[name])
   return [
     ...tooMany,
     ...loose.map((name) => `dependency ${name} is not pinned: ${manifest.dependencies[name]}`),
-    ...hooks.map((name) => `the script '${name}' would run on the machines of users`),
+    ...hooks.map((name) => `npm would ask users to approve the script '${name}'`),
   ]
 }
 
@@ -117,7 +118,7 @@ const directory = mkdtempSync(join(tmpdir(), 'helios-raft-package-'))
 try {
   const { tarball, paths, sizeBytes } = await packLibrary(directory)
   const contents = unpack(tarball, directory)
-  const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+  const manifest = JSON.parse(readFileSync(join(contents, 'package.json'), 'utf8'))
   const problems = [
     ...problemsOfContents(contents, paths),
     ...problemsOfImports(contents, paths),

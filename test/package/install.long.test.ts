@@ -126,8 +126,4 @@ describe('installing the package', () => {
     },
     600_000,
   )
-
-  it("installing from a folder without dependencies fails with advice to run 'npm ci'", async () => {
-    await expect(npm(['install', sources], copyProject())).rejects.toThrow(/Run 'npm ci' in that folder/)
-  }, 180_000)
 })

@@ -26,8 +26,8 @@ function installFakeCompiler(): void {
 }
 
 /** Runs prepare.mjs. `project` is the folder in which npm was invoked. */
-function prepare(command: string, project: string, more: Readonly<Record<string, string>> = {}) {
-  const env = { PATH: process.env['PATH'], npm_command: command, npm_config_local_prefix: project, ...more }
+function prepare(project: string, more: Readonly<Record<string, string>> = {}) {
+  const env = { PATH: process.env['PATH'], npm_config_local_prefix: project, ...more }
   const { status, stderr } = spawnSync(process.execPath, ['scripts/prepare.mjs'], { cwd: tree, env, encoding: 'utf8' })
   return { status, stderr }
 }
@@ -35,38 +35,27 @@ function prepare(command: string, project: string, more: Readonly<Record<string,
 const isInstallNoted = () => existsSync(join(tree, 'node_modules/.helios-lock'))
 
 describe('prepare.mjs', () => {
-  it('after npm ci in the repository, the npm prepare script compiles only src and records that dependencies are installed', () => {
+  it('after npm ci in the repository, the npm postprepare script compiles only src and records that dependencies are installed', () => {
     installFakeCompiler()
-    expect(prepare('ci', tree)).toEqual({ status: 0, stderr: '' })
+    expect(prepare(tree)).toEqual({ status: 0, stderr: '' })
     expect(readFileSync(join(tree, 'compiled'), 'utf8')).toBe('-b src --noCheck')
     expect(isInstallNoted()).toBe(true)
   })
 
-  it('the npm prepare script skips compiling if the environment variable HELIOS_RAFT_BUILDS_LATER is set', () => {
+  it('the npm postprepare script skips compiling if the environment variable HELIOS_RAFT_BUILDS_LATER is set', () => {
     installFakeCompiler()
-    expect(prepare('ci', tree, { HELIOS_RAFT_BUILDS_LATER: 'yes' })).toEqual({ status: 0, stderr: '' })
+    expect(prepare(tree, { HELIOS_RAFT_BUILDS_LATER: 'yes' })).toEqual({ status: 0, stderr: '' })
     expect(existsSync(join(tree, 'compiled'))).toBe(false)
   })
 
-  it('the npm prepare script compiles but does not mark dependencies as installed during npm pack or an install from another project', () => {
+  it('the npm postprepare script compiles but does not mark dependencies as installed during an install from another project', () => {
     installFakeCompiler()
-    expect(prepare('pack', tree).status).toBe(0)
-    expect(prepare('install', tmpdir()).status).toBe(0)
+    expect(prepare(tmpdir()).status).toBe(0)
     expect(existsSync(join(tree, 'compiled'))).toBe(true)
     expect(isInstallNoted()).toBe(false)
   })
 
-  it('the npm prepare script fails and advises npm ci when another project links a checkout that has neither a compiler nor build output', () => {
-    const { status, stderr } = prepare('install', tmpdir())
-    expect(status).toBe(1)
-    expect(stderr).toContain(tree)
-    expect(stderr).toContain("Run 'npm ci' in that folder")
-  })
-
-  it('the npm prepare script succeeds without a compiler if build output already exists or dev dependencies were omitted', () => {
-    expect(prepare('ci', tree)).toEqual({ status: 0, stderr: '' })
-    mkdirSync(join(tree, 'dist'))
-    writeFileSync(join(tree, 'dist/index.js'), '')
-    expect(prepare('install', tmpdir())).toEqual({ status: 0, stderr: '' })
+  it('the npm postprepare script succeeds without a compiler if dev dependencies were omitted', () => {
+    expect(prepare(tree)).toEqual({ status: 0, stderr: '' })
   })
 })
