@@ -10,7 +10,8 @@ import { formatMessage } from 'publint/utils'
 import { COMMONJS } from '../build/compiler.mjs'
 import { problemsOfSize } from './package-size.mjs'
 import { JOINED } from '../build/bundle-library.mjs'
-import { LINK, packLibrary, unpack } from './packed-library.mjs'
+import { isAlive, linksIn } from '../docs/links.mjs'
+import { packLibrary, unpack } from './packed-library.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const DEPENDENCIES_MAX = 4
@@ -19,18 +20,18 @@ const INSTALL_SCRIPTS = ['preinstall', 'install', 'postinstall', 'prepare']
 /** Allowlist of the package's files. Anything else was included by mistake. */
 const WANTED = [
   /^(package\.json|LICENSE|[A-Z]+\.md)$/,
-  /^docs\/.+\.(md|svg)$/,
-  /^examples\/[\w-]+\/README\.md$/,
-  /^examples\/quickstart\/src\/\w+\.ts$/,
+  /^docs\/.+\.(md|svg|webp)$/,
+  /^examples\/[\w-]+\/(README\.md|src\/[\w.-]+\.ts|[\w-]+\.mjs)$/,
+  /^examples\/atlas-kv\/(docs\/.+\.md|deploy\/.+\.(cfg|json|ya?ml))$/,
+  /^examples\/guides\/.+\.(mjs|yaml)$/,
   /^dist\/.+\.(js|d\.ts)(\.map)?$/,
   /^dist\/commonjs\/[\w-]+\.(cjs|d\.cts)$/,
   /^src\/.+\.ts$/,
   /^src\/.*(tsconfig\.json|README\.md)$/,
 ]
-const UNWANTED = [/\.(test|spec)\./, /tsbuildinfo/, /(^|\/)(test|node_modules|coverage|data)\//]
+const UNWANTED = [/^(dist|src)\/.*\.(test|spec)\./, /tsbuildinfo/, /(^|\/)(test|node_modules|coverage|data)\//]
 const NEEDED = ['package.json', 'README.md', 'LICENSE', 'CHANGELOG.md', 'UPGRADING.md']
-/** Paths that exist only in a clone, but that packaged pages may still link to. The README may not link to them. */
-const IN_CLONES = /^(test|scripts|benchmarks|examples|\.github)\/|^docs\/images\/.+\.webp$/
+const ALERTS = 'examples/atlas-kv/deploy/monitoring/alerts.yml'
 
 function run(command, args) {
   const isScript = process.platform === 'win32'
@@ -58,35 +59,35 @@ function problemsOfContents(contents, paths) {
   ]
 }
 
-/** Checks that no packaged file imports a file that `files` in package.json excludes. */
+/** Checks that no packaged file imports a file that was left out. */
 function problemsOfImports(contents, paths) {
   const held = new Set(paths)
   return paths.flatMap((path) => {
-    if (!/^dist\/.+(\.js|\.d\.ts)$/.test(path)) return []
+    if (!/^dist\/.+\.(js|d\.c?ts)$/.test(path)) return []
     const imports = readFileSync(join(contents, path), 'utf8').matchAll(/\b(?:from |import\()['"](\.[^'"\n]+\.js)['"]/g)
+    const extension = path.endsWith('.js') ? '.js' : '.d.ts'
     return [...imports]
-      .map(([, target]) => posix.join(posix.dirname(path), target))
+      .map(([, target]) => posix.join(posix.dirname(path), target).replace(/\.js$/, extension))
       .filter((target) => !held.has(target))
       .map((target) => `${path} imports ${target}, which is not in the package`)
   })
 }
 
-/** Checks that links in the packaged pages still resolve when read from node_modules. */
-function problemsOfLinks(paths) {
-  const places = new Set(paths.flatMap((path) => [path, ...foldersOf(path)]))
-  return paths.flatMap((page) => {
-    if (!page.endsWith('.md')) return []
-    const text = readFileSync(join(root, page), 'utf8').replace(/```[^]*?```/g, '')
-    const targets = [...text.matchAll(LINK)].map(([, , , target]) => posix.join(posix.dirname(page), target))
-    return targets
-      .filter((target) => !places.has(target.replace(/\/$/, '')) && (page === 'README.md' || !IN_CLONES.test(target)))
-      .map((target) => `${page} leads to ${target}, which is not in the package: add it to files in package.json`)
-  })
-}
-
-function foldersOf(path) {
-  const parts = path.split('/').slice(0, -1)
-  return parts.map((_, at) => parts.slice(0, at + 1).join('/'))
+/** Checks that the links of the packaged pages, and the pages that the alerts name, resolve within the package. */
+function problemsOfLinks(contents, paths) {
+  const read = (path) => readFileSync(join(contents, path), 'utf8')
+  const links = [
+    ...paths
+      .filter((path) => path.endsWith('.md'))
+      .flatMap((page) => linksIn(read(page)).map((link) => [page, link, page])),
+    ...Array.from(read(ALERTS).matchAll(/^ +page: (\S+)$/gm), ([, link]) => [ALERTS, link, 'README.md']),
+  ]
+  return links
+    .filter(([, link, page]) => !isAlive(contents, { page, link }))
+    .map(
+      ([file, link]) =>
+        `${file} links to ${link}, which is not in the package: add it to files in package.json, or write that it is in a clone`,
+    )
 }
 
 function problemsOfManifest(manifest) {
@@ -122,7 +123,7 @@ try {
   const problems = [
     ...problemsOfContents(contents, paths),
     ...problemsOfImports(contents, paths),
-    ...problemsOfLinks(paths),
+    ...problemsOfLinks(contents, paths),
     ...problemsOfManifest(manifest),
     ...problemsOfSize({ contents, manifest, packedBytes: sizeBytes }),
     ...(await problemsByPublint(tarball)),

@@ -1,11 +1,12 @@
-// Builds the package as it is published, with bundled modules. A plain `npm pack` gives an equivalent package that
-// starts more slowly.
+// Builds the package as it is published, with bundled modules and only the declarations that users can reach. A plain
+// `npm pack` gives an equivalent package that is larger and starts more slowly.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { bundleLibrary } from '../build/bundle-library.mjs'
+import { removeUnusedDeclarations } from './unused-declarations.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -41,6 +42,7 @@ export async function packLibrary(directory) {
   try {
     const contents = unpack(pack(root, stage).tarball, stage)
     await bundleLibrary(contents)
+    removeUnusedDeclarations(contents)
     mkdirSync(directory, { recursive: true })
     return pack(contents, directory)
   } finally {

@@ -1,16 +1,23 @@
 // Checks the documentation against the files and code that it refers to: every relative link resolves, and every error
 // code, option, event, status field and fault has a row in the reference. Reads sources as text, because types don't
 // exist at run time.
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
-import { dirname, join, relative, resolve } from 'node:path'
+import { readdirSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { DEFAULTS } from '../../../src/node/options/options.js'
 import { expectNoFaults } from './check-report.js'
-import { pages, locationOf } from './pages.js'
+import { locationOf, pages, userPages } from './pages.js'
 import { filesIn, read } from './references.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
+const checker = (await import(new URL('../../../scripts/docs/links.mjs', import.meta.url).href)) as {
+  linksIn(text: string): readonly string[]
+  isAlive(root: string, where: { page: string; link: string }): boolean
+}
+const linksOf = (page: string) => checker.linksIn(read(page))
+const isAlive = (page: string, link: string) => checker.isAlive(root, { page, link })
+
 describe('documentation links', () => {
   it.each(pages)('%s has no broken relative link', (page) => {
     const links = linksOf(page)
@@ -20,7 +27,9 @@ describe('documentation links', () => {
   })
 
   it('the link checker extracts links, and detects a missing page or heading', () => {
-    expect(linksOf('README.md')).toContain('CONTRIBUTING.md')
+    const text =
+      '[a](a.md#b) ![c](c.svg) <img src="d.webp"> <source srcset="e.webp"> [f](https://f)\n[g]: g.md\n```\n[h](h.md)\n```'
+    expect(checker.linksIn(text)).toEqual(['a.md#b', 'c.svg', 'd.webp', 'e.webp', 'g.md'])
     expect(isAlive('README.md', 'docs/reference/options.md#limits')).toBe(true)
     expect(isAlive('README.md', 'docs/reference/options.md#no-such-heading')).toBe(false)
     expect(isAlive('README.md', 'docs/reference/no-such-page.md')).toBe(false)
@@ -33,6 +42,20 @@ describe('documentation links', () => {
     const faults = mentions
       .filter(({ link }) => !isAlive('README.md', link))
       .map(({ file, link }) => `${locationOf(file, link)} leads nowhere: ${link}`)
+    expect(mentions.length).toBeGreaterThan(5)
+    expectNoFaults('links resolve', mentions.length, faults)
+  })
+
+  it("every file and heading that a page names in a clone's test, scripts or benchmarks folder exists", () => {
+    // The pages of Atlas KV name paths in its own folder.
+    const due = [...userPages.filter((page) => !page.includes('atlas-kv')), ...filesIn('src', /\.md$/)]
+    const mentions = due.flatMap((page) => {
+      const found = read(page).matchAll(/`((?:test|scripts|benchmarks)\/[\w/.-]+\.(?:md|txt|ts|m?js)(?:#[\w-]+)?)`/g)
+      return Array.from(found, ([, link = '']) => ({ page, link }))
+    })
+    const faults = mentions
+      .filter(({ link }) => !isAlive('README.md', link))
+      .map(({ page, link }) => `${locationOf(page, link)} leads nowhere: ${link}`)
     expect(mentions.length).toBeGreaterThan(5)
     expectNoFaults('links resolve', mentions.length, faults)
   })
@@ -126,33 +149,9 @@ describe('reference pages', () => {
   })
 })
 
-/** Returns the page's relative links, ignoring code blocks. */
-function linksOf(page: string): readonly string[] {
-  const prose = read(page).replace(/^```[^]*?^```/gm, '')
-  const targets = [...prose.matchAll(/\]\(([^()\s]+)\)/g)].map(([, target]) => target ?? '')
-  return targets.filter((target) => !/^[a-z]+:/.test(target))
-}
-
 function pathOf(page: string, link: string): string {
   const [path = ''] = link.split('#')
   return path === '' ? join(root, page) : resolve(root, dirname(page), path)
-}
-
-function isAlive(page: string, link: string): boolean {
-  const path = pathOf(page, link)
-  const anchor = link.split('#')[1]
-  const isInside = !relative(root, path).startsWith('..')
-  if (!isInside || !existsSync(path)) return false
-  if (anchor === undefined) return true
-  return statSync(path).isFile() && anchorsOf(readFileSync(path, 'utf8')).includes(anchor)
-}
-
-/** Returns the anchors that Markdown renderers generate for the headings. */
-function anchorsOf(text: string): readonly string[] {
-  return [...text.matchAll(/^#{1,6} (.+)$/gm)].map(([, heading = '']) => {
-    const plain = heading.toLowerCase().replace(/[^\p{L}\p{N}\s_-]/gu, '')
-    return plain.replaceAll(' ', '-')
-  })
 }
 
 /** Returns the backticked names in the first cell of each table row. */

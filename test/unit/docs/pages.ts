@@ -32,6 +32,11 @@ export const pages: readonly string[] = [
   ...['docs', 'examples/atlas-kv/docs'].flatMap((folder) => filesIn(folder, /\.md$/)),
 ]
 
+/** The hand-written pages for users of the package, as opposed to contributors. */
+export const userPages: readonly string[] = pages.filter(
+  (page) => !/^(CONTRIBUTING|benchmarks|scripts|src|test|docs\/reference\/api)\b/.test(page),
+)
+
 /** Returns the location of `part` as `page:line`, which editors and terminals can open. */
 export function locationOf(page: string, part: string): string {
   const text = read(page)
