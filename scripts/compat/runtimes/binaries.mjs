@@ -23,6 +23,17 @@ export async function binaryOf({ package: name, version, binary }) {
   return installed
 }
 
+/** Resolves with the highest published version of the major version `version`, or of all for `*`. The tag `latest` may mark an older release line. */
+export async function newestVersionOf({ package: name, version: major }) {
+  const { stdout } = await run('npm', ['view', '--json', name, 'versions'], { shell: process.platform === 'win32' })
+  const newest = JSON.parse(stdout)
+    .filter((version) => /^\d+\.\d+\.\d+$/.test(version) && (major === '*' || version.startsWith(`${major}.`)))
+    .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
+    .at(-1)
+  if (newest === undefined) throw new Error(`the registry has no ${name}@${major}`)
+  return newest
+}
+
 function find(folder, binary) {
   const modules = join(folder, 'node_modules')
   if (!existsSync(modules)) return null
