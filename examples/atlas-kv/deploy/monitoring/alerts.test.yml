@@ -19,7 +19,7 @@ tests:
           - exp_labels: { job: atlas, severity: critical }
             exp_annotations:
               summary: "atlas has no leader: writes fail, and only local reads are served."
-              fix: "Start members until a majority of the voters is up, and check that they can reach each other. Run 'atlasctl doctor' before you restart a running one."
+              fix: "Start members until a majority of the voters is up, and check that they can reach each other. Run 'diagnose' (Atlas KV: 'atlasctl doctor') before you restart a running one."
               page: docs/how-to/find-what-is-wrong.md#by-symptom
       - eval_time: 5m
         alertname: RaftNoLeader
@@ -38,7 +38,7 @@ tests:
           - exp_labels: { job: atlas, severity: critical, term: "3" }
             exp_annotations:
               summary: "2 nodes of atlas lead in term 3: they belong to clusters that were created separately, or a node runs on an old copy of its directory."
-              fix: "Stop writing. 'atlasctl doctor' reports which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
+              fix: "Stop writing. 'diagnose' (Atlas KV: 'atlasctl doctor') reports which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 6m
         alertname: RaftTwoLeaders
@@ -119,7 +119,7 @@ tests:
           - exp_labels: { job: atlas, severity: warning }
             exp_annotations:
               summary: "The leader of atlas has lost contact with some voters: 1 more may fail without losing the quorum."
-              fix: "'atlasctl doctor' and the status page name those that are missing. Start them, or replace those that are lost."
+              fix: "'diagnose' (Atlas KV: 'atlasctl doctor') and the status page name those that are missing. Start them, or replace those that are lost."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 11m
         alertname: RaftVoterMissing
@@ -282,7 +282,7 @@ tests:
           - exp_labels: { job: atlas, node: "node-1", severity: critical }
             exp_annotations:
               summary: "Members of atlas have different states after the same entries: clients read different answers."
-              fix: "'atlasctl doctor' names them. Run the same program everywhere, and replace the members that differ."
+              fix: "'diagnose' (Atlas KV: 'atlasctl doctor') names them. Run the same program everywhere, and replace the members that differ."
               page: docs/reference/state-machine.md#detect-divergence
       - eval_time: 7m
         alertname: RaftDiverged

@@ -1,5 +1,5 @@
 # Alerts for Prometheus: `rule_files: [alerts.yml]`. One cluster is one `job`. `promtool test rules alerts.test.yml` tests each of them.
-# `summary` is the problem, `fix` is the fix, and `page` is the project page with details. `atlasctl doctor` finds the cause.
+# `summary` is the problem, `fix` is the fix, and `page` is the project page with details. `diagnose` finds the cause; Atlas KV runs it as `atlasctl doctor`.
 groups:
   - name: raft
     rules:
@@ -9,7 +9,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }} has no leader: writes fail, and only local reads are served."
-          fix: "Start members until a majority of the voters is up, and check that they can reach each other. Run 'atlasctl doctor' before you restart a running one."
+          fix: "Start members until a majority of the voters is up, and check that they can reach each other. Run 'diagnose' (Atlas KV: 'atlasctl doctor') before you restart a running one."
           page: docs/how-to/find-what-is-wrong.md#by-symptom
 
       - alert: RaftTwoLeaders
@@ -17,7 +17,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} nodes of {{ $labels.job }} lead in term {{ $labels.term }}: they belong to clusters that were created separately, or a node runs on an old copy of its directory."
-          fix: "Stop writing. 'atlasctl doctor' reports which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
+          fix: "Stop writing. 'diagnose' (Atlas KV: 'atlasctl doctor') reports which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
       - alert: RaftRepeatedElections
@@ -55,7 +55,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The leader of {{ $labels.job }} has lost contact with some voters: {{ $value }} more may fail without losing the quorum."
-          fix: "'atlasctl doctor' and the status page name those that are missing. Start them, or replace those that are lost."
+          fix: "'diagnose' (Atlas KV: 'atlasctl doctor') and the status page name those that are missing. Start them, or replace those that are lost."
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
       - alert: RaftMemberBehind
@@ -130,7 +130,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Members of {{ $labels.job }} have different states after the same entries: clients read different answers."
-          fix: "'atlasctl doctor' names them. Run the same program everywhere, and replace the members that differ."
+          fix: "'diagnose' (Atlas KV: 'atlasctl doctor') names them. Run the same program everywhere, and replace the members that differ."
           page: docs/reference/state-machine.md#detect-divergence
 
       - alert: RaftBudgetNearlyFull
