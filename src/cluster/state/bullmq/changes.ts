@@ -3,7 +3,7 @@ import { admit, type Growth, growthOf, limitOf, limitOfRunning } from './capacit
 import type { Asked, BullLimit, Fields, Outcome } from './commands.js'
 import { kindOf, list } from './flows.js'
 import { HEAP, heapOfJob } from './heap.js'
-import { type BullJob, hasEnded, sizeOf } from './job.js'
+import { type BullJob, changed, hasEnded, sizeOf } from './job.js'
 import { BULL_LIMITS } from './limits.js'
 import { pushWaiting, toDelayed, toWaiting } from './moves.js'
 import type { Store } from './store.js'
@@ -36,11 +36,11 @@ export function changeJob(
       return log(store, job, command)
     case 'postpone':
       if (job.stage !== 'delayed') return { refused: 'otherStage' }
-      toDelayed(store, { ...job, delay: command.delay }, store.now)
+      toDelayed(store, changed(job, { delay: command.delay }), store.now)
       return 1
     case 'prioritize': {
       const { priority, isLifo } = command
-      if (job.stage === 'wait' || job.stage === 'prioritized') pushWaiting(store, { ...job, priority }, isLifo)
+      if (job.stage === 'wait' || job.stage === 'prioritized') pushWaiting(store, changed(job, { priority }), isLifo)
       else store.put(job, { priority })
       return 1
     }
@@ -48,7 +48,11 @@ export function changeJob(
       if (job.stage !== command.stage) return { refused: 'otherStage' }
       const attemptsMade = command.resetsMade ? 0 : job.attemptsMade
       const attemptsStarted = command.resetsStarted ? 0 : job.attemptsStarted
-      return revive(store, { ...job, attemptsMade, attemptsStarted }, hasEnded(job) && job.isLifo && job.priority === 0)
+      return revive(
+        store,
+        changed(job, { attemptsMade, attemptsStarted }),
+        hasEnded(job) && job.isLifo && job.priority === 0,
+      )
     }
   }
 }
@@ -138,7 +142,7 @@ function revive(store: Store, job: BullJob, isFirst: boolean): Outcome {
   const refused = isNew ? admit(store, { queue: job.queue, jobs: 1, size: sizeOf(job), heap: heapOfJob(job) }) : null
   if (refused !== null) return { refused }
   const cleared = from === 'failed' ? { failedReason: '' } : { result: '' }
-  toWaiting(store, { ...job, ...(hasEnded(job) ? { ...cleared, processedOn: null } : { delay: 0 }) }, { isFirst, from })
+  toWaiting(store, changed(job, hasEnded(job) ? { ...cleared, processedOn: null } : { delay: 0 }), { isFirst, from })
   if (hasEnded(job) && (kindOf(store, job) ?? 'unprocessed') !== 'unprocessed') list(store, job, 'unprocessed')
   return 1
 }

@@ -5,7 +5,7 @@ import { MAX_SPAN_MS } from '../command-schema.js'
 import type { Incarnation } from '../part.js'
 import { limitOfSchedulers } from './capacity.js'
 import type { Asked, Outcome } from './commands.js'
-import type { BullJob } from './job.js'
+import { type BullJob, changed } from './job.js'
 import { BULL_LIMITS } from './limits.js'
 import { toDelayed, toWaiting } from './moves.js'
 import type { Store } from './store.js'
@@ -52,7 +52,7 @@ export function rest(store: Store, { client: number, runs, closes }: Asked<'rest
   for (const job of jobsOf(client, runs)) {
     const attemptsStarted = job.attemptsStarted - 1
     const processedOn = attemptsStarted === 0 ? null : job.processedOn
-    toWaiting(store, { ...job, attemptsStarted, processedOn }, { isFirst: true, from: 'active' })
+    toWaiting(store, changed(job, { attemptsStarted, processedOn }), { isFirst: true, from: 'active' })
   }
   store.clients.removeIfFinished(process, number)
   return 1
@@ -80,7 +80,7 @@ export function processEnded(store: Store, process: Incarnation, isClosed: boole
     store.clients.change(client, { room: 0, isClosed: true })
     for (const job of jobsOf(client, [...client.runs.keys()])) {
       if (isClosed && job.run?.isLocked) toWaiting(store, job, { isFirst: true, from: 'active' })
-      else stall(store, { ...job, isOrphan: true }, client.maxStalls)
+      else stall(store, changed(job, { isOrphan: true }), client.maxStalls)
     }
     store.clients.removeIfFinished(process, client.client)
   }
@@ -114,10 +114,10 @@ export function promoteDue(store: Store, table: BullTable): void {
     const job = table.stages.delayed.first
     if (job === undefined || job.rank > store.now) return
     const limit = table.isScheduled(job) ? limitOfSchedulers(store, table.name) : null
-    if (limit === null) toWaiting(store, { ...job, delay: 0 }, { from: 'delayed' })
+    if (limit === null) toWaiting(store, changed(job, { delay: 0 }), { from: 'delayed' })
     else {
       store.losses.add(table.name, 'postponedRuns', limit)
-      toDelayed(store, { ...job, delay: BULL_LIMITS.postponedMs }, store.now)
+      toDelayed(store, changed(job, { delay: BULL_LIMITS.postponedMs }), store.now)
     }
   }
 }
@@ -161,7 +161,7 @@ function stall(store: Store, job: BullJob, maxStalls: number): void {
   const stalls = job.stalls + 1
   const isRepeated = job.scheduler !== null && store.touch(job.queue).schedulers.has(job.scheduler[0])
   const doom = stalls > maxStalls && !isRepeated ? STALLED_TOO_OFTEN : job.doom
-  toWaiting(store, { ...job, stalls, doom }, { isFirst: true, from: 'active' })
+  toWaiting(store, changed(job, { stalls, doom }), { isFirst: true, from: 'active' })
   store.emitOf(job, 'stalled')
 }
 

@@ -2,7 +2,7 @@
 // them.
 import { limitOfResult } from './capacity.js'
 import { type JobName, RESULT_NOT_STORED } from './commands.js'
-import { type BullJob, keyOf } from './job.js'
+import { type BullJob, changed, keyOf } from './job.js'
 import { RECORD_SIZE } from './limits.js'
 import { toDelayed, toWaiting } from './moves.js'
 import type { Store } from './store.js'
@@ -57,7 +57,7 @@ export function listUnprocessed(store: Store, children: readonly BullJob[]): voi
     family.unprocessed.set(key, { queue: child.queue, id: child.id, value: '' })
   }
   // The digest includes the number of changes to each job.
-  store.put({ ...parent, revision: parent.revision + children.length - 1 }, { familySize })
+  store.put(changed(parent, { revision: parent.revision + children.length - 1 }), { familySize })
 }
 
 export function ensureFamily({ families }: BullTable, id: string): Family {
@@ -139,8 +139,8 @@ function fits(store: Store, child: BullJob, value: string): boolean {
 }
 
 function deferFailure(store: Store, parent: BullJob, reason: string): void {
-  if (parent.stage === 'waiting-children') wake(store, { ...parent, doom: reason })
-  else if (parent.stage === 'delayed') wake(store, { ...parent, doom: reason, delay: 0 })
+  if (parent.stage === 'waiting-children') wake(store, changed(parent, { doom: reason }))
+  else if (parent.stage === 'delayed') wake(store, changed(parent, { doom: reason, delay: 0 }))
   else if (parent.stage !== 'failed') store.put(parent, { doom: reason })
 }
 

@@ -4,7 +4,7 @@
 import { admit, type Growth, limitOfSchedulers } from './capacity.js'
 import type { Outcome, Repeat, Schedule, Template } from './commands.js'
 import { HEAP } from './heap.js'
-import { type BullJob, newJob } from './job.js'
+import { type BullJob, changed, newJob } from './job.js'
 import { BULL_LIMITS } from './limits.js'
 import { enqueue } from './moves.js'
 import { drop } from './removal.js'
@@ -146,6 +146,6 @@ function addJobOf(store: Store, scheduler: Scheduler, { opts, priority, isLifo }
   store.setScheduler(table, id, scheduler)
   store.advanceId(table)
   const job = newJob({ queue, name, data, opts, priority, isLifo, delay, timestamp: store.now }, scheduler.jobId)
-  enqueue(store, { ...job, scheduler: [id, delay] })
+  enqueue(store, changed(job, { scheduler: [id, delay] }))
   return delay
 }
