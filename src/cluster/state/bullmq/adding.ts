@@ -31,8 +31,10 @@ export function* add(store: Store, jobs: readonly NewJob[]): Steps<readonly Adde
     yield
   }
   listUnprocessed(store, siblings)
-  const lacking = new Set(jobs.flatMap(({ parent }, at) => (parent && isLost(ids[at]) ? keyOf(parent) : [])))
-  for (const parent of parents) if (!lacking.has(keyOf(parent))) wakeIfFree(store, parent)
+  if (parents.length > 0) {
+    const lacking = new Set(jobs.flatMap(({ parent }, at) => (parent && isLost(ids[at]) ? keyOf(parent) : [])))
+    for (const parent of parents) if (!lacking.has(keyOf(parent))) wakeIfFree(store, parent)
+  }
   return ids.map((id, at) => (id === jobs[at]?.id ? null : id))
 }
 
@@ -42,9 +44,11 @@ function isLost(id: string | Refused | undefined): boolean {
 
 function* limitOf(store: Store, jobs: readonly NewJob[]): Steps<BullLimit | null> {
   const growths = new Map<string, Required<Growth>>()
+  let hasNewQueue = false
   for (const given of jobs) {
     const { queue } = given
     const isNew = !store.tables.has(queue) && !growths.has(queue)
+    hasNewQueue ||= isNew
     const before = growths.get(queue) ?? { queue, jobs: 0, size: 0, heap: isNew ? HEAP.queue : 0 }
     const job = newJob(given, given.id ?? LONGEST_ID)
     const link = job.parent === null ? 0 : RECORD_SIZE + 2 * keyOf(job).length
@@ -55,7 +59,7 @@ function* limitOf(store: Store, jobs: readonly NewJob[]): Steps<BullLimit | null
     growths.set(queue, { queue, jobs: before.jobs + 1, size: before.size + size, heap: before.heap + heap })
     yield
   }
-  if (!makeSpaceForQueues(store, [...growths.keys()])) return 'queues'
+  if (hasNewQueue && !makeSpaceForQueues(store, [...growths.keys()])) return 'queues'
   return admit(store, ...growths.values())
 }
 

@@ -217,14 +217,14 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
   #settle(author: Incarnation | null = null): void {
     const { store } = this
     for (const pressure of store.losses.take()) this.#queueEvent('pressure', pressure)
-    if (store.touched.size === 0) return
+    if (store.touched.length === 0) return
     for (const table of store.touched) {
       settle(store, table, author)
       if (table.isEmpty) store.tables.delete(table.name)
     }
-    const names = [...store.touched].map(({ name }) => name)
+    const names = store.touched.map(({ name }) => name)
     this.#queueEvent('bullmq', names, store.given.splice(0))
-    store.touched.clear()
+    store.clearTouched()
   }
 }
 

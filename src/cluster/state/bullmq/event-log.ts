@@ -21,6 +21,8 @@ export interface BullEvent {
   readonly number: number
   /** The event's fields, as a flat list of alternating names and values. */
   readonly fields: readonly string[]
+  /** The estimated heap size, in bytes. */
+  readonly heap: number
 }
 
 export class EventLog {
@@ -40,7 +42,7 @@ export class EventLog {
     if (own === undefined) this.#byQueue.set(event.queue, (own = new Fifo()))
     own.push(event)
     this.#all.push(event)
-    this.#size += heapOfEvent(event.fields)
+    this.#size += event.heap
     if (own.size > keep) this.trim(event.queue, keep)
     while (this.#size > this.#maxSize) this.#evictOldest()
   }
@@ -62,16 +64,16 @@ export class EventLog {
 
   #evictOldest(): void {
     const event = this.#all.shift()
-    this.#size -= heapOfEvent(event.fields)
+    this.#size -= event.heap
     const own = this.#byQueue.get(event.queue)
     if (own?.first === event) this.trim(event.queue, own.size - 1)
   }
 }
 
-export function heapOfEvent(fields: readonly string[]): number {
-  let size: number = HEAP.event
-  for (const text of fields) size += heapOfText(text)
-  return size
+export function eventOf(queue: string, number: number, fields: readonly string[]): BullEvent {
+  let heap: number = HEAP.event
+  for (const text of fields) heap += heapOfText(text)
+  return { queue, number, fields, heap }
 }
 
 /** A FIFO queue with a head index, because `shift` on a long array copies the whole array. */

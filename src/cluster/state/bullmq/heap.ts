@@ -44,3 +44,9 @@ export function heapOfJob(job: BullJob): number {
   const reason = Math.max(SHORT_REASON_LENGTH, heapOfText(job.failedReason))
   return HEAP.job + 2 * names + notes + texts + link + family + reason
 }
+
+export function heapOfSettings(settings: ReadonlyMap<string, string>): number {
+  let heap = 0
+  for (const [name, value] of settings) heap += HEAP.setting + 2 * (name.length + value.length)
+  return heap
+}

@@ -43,7 +43,7 @@ export function recordsOf({ lastNumber, eventHeap, lastEvictedId, tables }: Stor
     for (const { first, keys, jobs, lists } of captured) {
       yield* first
       for (const key of keys) yield { key }
-      for (const job of jobs) yield JOB_FIELDS.map((field) => job[field])
+      for (const job of jobs) yield valuesOf(job)
       for (const { parent, kind, children } of lists) for (const child of children) yield { parent, kind, child }
     }
   })()
@@ -57,7 +57,7 @@ export function recordsOf({ lastNumber, eventHeap, lastEvictedId, tables }: Stor
 export function loadRecord(store: Store, table: BullTable, record: BullRecord): BullTable {
   if ('table' in record) {
     const next = store.touch(record.table)
-    store.touched.clear()
+    store.clearTouched()
     store.setHead(next, { ...record.head, meta: new Map(record.head.meta) })
     return next
   }
@@ -71,6 +71,16 @@ export function loadRecord(store: Store, table: BullTable, record: BullRecord): 
   else if ('key' in record) store.setKey(table, record.key.key, record.key)
   else ensureFamily(table, record.parent)[record.kind].set(keyOf(record.child), record.child)
   return table
+}
+
+/** Returns the values of `JOB_FIELDS`. Reading them by a variable name would take as long as encoding them. */
+function valuesOf(job: BullJob): readonly unknown[] {
+  // biome-ignore format: as in `newJob`
+  return [
+    job.id, job.name, job.data, job.opts, job.timestamp, job.delay, job.priority, job.isLifo, job.parent, job.key, job.scheduler,
+    job.stage, job.rank, job.place, job.revision, job.run, job.attemptsMade, job.attemptsStarted, job.stalls, job.isOrphan,
+    job.processedOn, job.processedBy, job.progress, job.result, job.failedReason, job.stacktrace, job.doom, job.logs, job.logSize, job.familySize,
+  ]
 }
 
 function jobOf(queue: string, values: readonly unknown[]): BullJob {

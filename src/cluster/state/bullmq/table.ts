@@ -112,6 +112,8 @@ export class BullTable {
   readonly held: Held = { jobs: 0, size: 0, heap: 0 }
   completedSize = 0
   failedHeap = 0
+  /** Whether the table is in `Store.touched`. */
+  isTouched = false
 
   constructor(name: string) {
     this.name = name

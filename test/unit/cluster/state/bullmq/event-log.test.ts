@@ -1,6 +1,6 @@
 // The BullMQ event log, which each node derives locally.
 import { beforeEach, expect, it } from 'vitest'
-import { EventLog } from '../../../../../src/cluster/state/bullmq/event-log.js'
+import { EventLog, eventOf } from '../../../../../src/cluster/state/bullmq/event-log.js'
 import { HEAP } from '../../../../../src/cluster/state/bullmq/heap.js'
 import { BullReplica } from './bull-replica.js'
 
@@ -9,8 +9,7 @@ beforeEach(() => void (q = new BullReplica()))
 
 it('EventLog.after returns at most `count` events of one queue, starting after the given event number', () => {
   const log = new EventLog()
-  for (let number = 1; number <= 20; number++)
-    log.add({ queue: number % 2 === 0 ? 'even' : 'odd', number, fields: [] }, 4)
+  for (let number = 1; number <= 20; number++) log.add(eventOf(number % 2 === 0 ? 'even' : 'odd', number, []), 4)
   const after = (number: number, count: number) => log.after('even', number, count).map((event) => event.number)
   expect([after(0, 9), after(14, 2), after(17, 9), after(20, 9)]).toEqual([[14, 16, 18, 20], [16, 18], [18, 20], []])
   log.trim('none', 1)
@@ -20,7 +19,7 @@ it('EventLog.after returns at most `count` events of one queue, starting after t
 it('EventLog evicts the oldest events beyond 32 MiB, and does not count events that were trimmed', () => {
   const log = new EventLog()
   const fields = ['x'.repeat(2 ** 23 - HEAP.event)]
-  const add = (queue: string, number: number) => log.add({ queue, number, fields }, 9) ?? log.count('a')
+  const add = (queue: string, number: number) => log.add(eventOf(queue, number, fields), 9) ?? log.count('a')
   for (const [number, queue] of ['gone', 'a', 'a'].entries()) add(queue, number)
   log.trim('gone', 0)
   log.trim('a', 1)
