@@ -112,8 +112,9 @@ class Backend extends Runs implements IQueueBackend {
   }
 
   async addJob(job: JobJson, jobId: string, parentKeyOpts?: ParentKeyOpts): Promise<string> {
-    const [id = ''] = await this.addJobs([{ job, jobId, parentKeyOpts }])
-    return id
+    const jobs = [newJobOf(this.qualifiedName, job, jobId, parentKeyOpts)]
+    const [id = ''] = idsOf(jobs, await this.ask({ type: 'add', jobs }))
+    return accepted(id, { call: 'addJob', parentKey: job.parentKey, link: this.link })
   }
 
   /**
