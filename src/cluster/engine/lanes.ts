@@ -18,7 +18,7 @@ export class Lanes {
 
   /** Gives a store's map its own lane, as soon as its writes can't overtake earlier ones in the main lane. */
   separate(map: string): boolean {
-    const hasMoved = this.#stores.get(map) === true || !this.#pacer.hasWaiting(MAIN)
+    const hasMoved = this.#stores.get(map) === true || !this.#pacer.hasWaiting
     this.#stores.set(map, hasMoved)
     return hasMoved
   }

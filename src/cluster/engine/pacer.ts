@@ -38,6 +38,11 @@ export interface PacerTiming {
 /** @param vacate - frees the call's capacity early, before a long wait that mustn't hold back the lane */
 type PacedCall<Result> = (vacate: () => void) => Promise<Result>
 
+interface Plan<Result> extends CallOptions {
+  readonly weight: number
+  readonly call: PacedCall<Result>
+}
+
 interface Waiter {
   readonly hasTimeout: boolean
   readonly start: () => void
@@ -65,8 +70,10 @@ export function weightOfCommand(command: unknown): number {
 }
 
 export class Pacer {
-  /** The lanes that have calls in flight. */
-  readonly #lanes = new Map<string, Lane>()
+  /** The default lane is kept while idle, so that a lone call needn't create one. */
+  readonly #main = newLane('')
+  /** The other lanes that have calls in flight. */
+  readonly #others = new Map<string, Lane>()
   readonly #timing: PacerTiming | undefined
 
   /** @param timing - required if any call has its own `timeoutMs` */
@@ -74,9 +81,9 @@ export class Pacer {
     this.#timing = timing
   }
 
-  /** Returns whether calls wait in the lane. */
-  hasWaiting(lane = ''): boolean {
-    return (this.#lanes.get(lane)?.waiting.size ?? 0) > 0
+  /** Whether calls wait in the default lane. */
+  get hasWaiting(): boolean {
+    return this.#main.waiting.size > 0
   }
 
   /**
@@ -86,29 +93,22 @@ export class Pacer {
   run<Result>(weight: number, call: PacedCall<Result>, options: PaceOptions = {}): Promise<Result> {
     const lane = this.#laneOf(options.lane ?? '')
     const { timeoutMs, signal } = options
-    const start = (): Promise<Result> => this.#start(lane, { weight, call, timeoutMs })
     const mustWait = lane.waiting.size > 0 || this.#isFull(lane)
-    return mustWait && signal?.aborted !== true ? this.#enqueue(lane, { weight, start, timeoutMs, signal }) : start()
+    const plan = { weight, call, timeoutMs, signal }
+    return mustWait && signal?.aborted !== true ? this.#enqueue(lane, plan) : this.#start(lane, plan)
   }
 
   #laneOf(name: string): Lane {
-    let lane = this.#lanes.get(name)
-    if (lane === undefined) {
-      const counts = { waitingWeight: 0, inFlight: 0, successes: 0 }
-      lane = { name, order: new Queue(), waiting: new Set(), outageTimer: null, ...counts }
-      this.#lanes.set(name, lane)
-    }
+    let lane = name === '' ? this.#main : this.#others.get(name)
+    if (lane === undefined) this.#others.set(name, (lane = newLane(name)))
     return lane
   }
 
   #isFull({ inFlight }: Lane): boolean {
-    return inFlight * this.#lanes.size >= MAX_IN_FLIGHT
+    return inFlight * (this.#others.size + Math.sign(this.#main.inFlight)) >= MAX_IN_FLIGHT
   }
 
-  async #start<Result>(
-    lane: Lane,
-    { weight, call, timeoutMs }: CallOptions & { readonly weight: number; readonly call: PacedCall<Result> },
-  ): Promise<Result> {
+  async #start<Result>(lane: Lane, { weight, call, timeoutMs }: Plan<Result>): Promise<Result> {
     let isCounted = true
     const vacate = (): void => {
       if (!isCounted) return
@@ -131,10 +131,7 @@ export class Pacer {
     }
   }
 
-  #enqueue<Result>(
-    lane: Lane,
-    plan: CallOptions & { readonly weight: number; readonly start: () => Promise<Result> },
-  ): Promise<Result> {
+  #enqueue<Result>(lane: Lane, plan: Plan<Result>): Promise<Result> {
     const { weight, timeoutMs, signal } = plan
     if (lane.waiting.size >= MAX_WAITING_CALLS || lane.waitingWeight + weight > MAX_WAITING_WEIGHT) {
       const text = `${lane.waiting.size} calls of this process wait for their turn already`
@@ -152,7 +149,7 @@ export class Pacer {
         hasTimeout: timeoutMs !== undefined,
         start: () => {
           leave()
-          resolve(plan.start())
+          resolve(this.#start(lane, plan))
         },
         reject: (error) => {
           leave()
@@ -205,7 +202,19 @@ export class Pacer {
     if (lane.waiting.size > 0) return
     lane.outageTimer?.cancel()
     lane.outageTimer = null
-    if (lane.inFlight === 0) this.#lanes.delete(lane.name)
+    if (lane.inFlight === 0) this.#others.delete(lane.name)
+  }
+}
+
+function newLane(name: string): Lane {
+  return {
+    name,
+    order: new Queue(),
+    waiting: new Set(),
+    waitingWeight: 0,
+    inFlight: 0,
+    successes: 0,
+    outageTimer: null,
   }
 }
 
@@ -224,6 +233,8 @@ function bytesIn(value: unknown, levels: number): number {
   if (ArrayBuffer.isView(value)) return value.byteLength
   if (typeof value !== 'object' || value === null || levels === 0) return 1
   let bytes = 1
-  for (const part of Object.values(value)) bytes += bytesIn(part, levels - 1)
+  // Avoid `Object.values`, which allocates an array for each object of each call.
+  if (Array.isArray(value)) for (const item of value) bytes += bytesIn(item, levels - 1)
+  else for (const name in value) bytes += bytesIn((value as Record<string, unknown>)[name], levels - 1)
   return bytes
 }

@@ -92,8 +92,9 @@ export class Waiters {
 
   /** Reruns the checks of all waiters, or only of those on `topic` if one is given. */
   changed(topic?: unknown): void {
-    const waiters = topic === undefined ? this.#all() : [...(this.#waiters.get(topic) ?? [])]
-    for (const waiter of waiters) waiter.look()
+    const waiters = topic === undefined ? this.#all() : this.#waiters.get(topic)
+    // Copy the waiters, because a check may add or remove some.
+    if (waiters !== undefined) for (const waiter of [...waiters]) waiter.look()
   }
 
   /** Rejects all current and future waiters with the error. */

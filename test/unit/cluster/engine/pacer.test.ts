@@ -29,6 +29,18 @@ it('a full lane of the pacer starts its calls in order, and delays no other lane
   expect(started).toEqual(['login', 'one', 'two'])
 })
 
+it('a lane of the pacer has all capacity while the default lane is idle, and half while it is busy', async () => {
+  const pacer = new Pacer()
+  const started: string[] = []
+  const hold = (lane: string, weight: number): void =>
+    void pacer.run(weight, () => new Promise(() => started.push(lane)), { lane })
+  await pacer.run(1, async () => {})
+  for (const weight of [FULL / 2, 1]) hold('cache', weight)
+  hold('', 1)
+  hold('cache', 1)
+  expect(started).toEqual(['cache', 'cache', ''])
+})
+
 it('a waiting call is never sent after its own timeout or abort', async () => {
   const { clock, first, started, call } = blocked()
   const controller = new AbortController()
