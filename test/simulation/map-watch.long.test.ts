@@ -38,7 +38,8 @@ class MapMirror {
     // Stubs are enough, because watchers never write and need no delays.
     const clock = { now: () => 0, wallTime: () => 0, schedule: (_: number, fire: () => void) => queueMicrotask(fire) }
     const liveness = { closeSignal: new AbortController().signal }
-    const maps = new ClusterMaps({ node, state, clock, liveness } as unknown as Engine)
+    const logClock = { now: () => state.logTime }
+    const maps = new ClusterMaps({ node, state, clock, logClock, liveness } as unknown as Engine)
     void this.#follow(maps, this.#watchAbort.signal)
   }
 

@@ -1,6 +1,5 @@
 // Hides keys whose TTL has passed from this process's reads. Only a log entry removes such a key, and none arrives
 // without a majority. Nothing here is replicated.
-import { LogClock } from '../../state-machines/log-clock.js'
 import type { Engine } from '../engine/engine.js'
 import type { MapEntry } from '../state/maps/entry.js'
 
@@ -17,14 +16,11 @@ interface Expiring {
 
 export class Expiry {
   readonly #engine: Engine
-  readonly #logClock: LogClock
   readonly #expiring = new WeakMap<Entries, Expiring>()
 
   constructor(engine: Engine) {
-    const { state, clock, node } = engine
+    const { state } = engine
     this.#engine = engine
-    this.#logClock = new LogClock({ logTime: () => state.logTime, now: () => clock.now() })
-    node.on('applied', () => this.#logClock.observe())
     state.events.on('changed', (map, key) => this.#onChanged(state.parts.maps.table(map)?.entries, key))
   }
 
@@ -45,8 +41,8 @@ export class Expiry {
 
   /** Estimates log time. */
   #now(): number {
-    const { liveness, clock } = this.#engine
-    const estimate = this.#logClock.now()
+    const { liveness, clock, logClock } = this.#engine
+    const estimate = logClock.now()
     // Until the cluster has answered, the last entry may have been replayed from disk, and be of any age.
     return liveness.hasRegistered ? estimate : Math.max(estimate, clock.wallTime())
   }
