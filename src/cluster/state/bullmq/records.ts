@@ -8,7 +8,7 @@ import type { Store } from './store.js'
 import { type BullTable, type Child, type Head, type Key, type Kind, KINDS, type Scheduler } from './table.js'
 
 /** A job is saved as an array of these fields' values, to save space with up to a million jobs. */
-// biome-ignore format: as in `newJob`
+// biome-ignore format: grouped as in job.ts
 const JOB_FIELDS = [
   'id', 'name', 'data', 'opts', 'timestamp', 'delay', 'priority', 'isLifo', 'parent', 'key', 'scheduler',
   'stage', 'rank', 'place', 'revision', 'run', 'attemptsMade', 'attemptsStarted', 'stalls', 'isOrphan',
@@ -75,7 +75,7 @@ export function loadRecord(store: Store, table: BullTable, record: BullRecord): 
 
 /** Returns the values of `JOB_FIELDS`. Reading them by a variable name would take as long as encoding them. */
 function valuesOf(job: BullJob): readonly unknown[] {
-  // biome-ignore format: as in `newJob`
+  // biome-ignore format: grouped as in job.ts
   return [
     job.id, job.name, job.data, job.opts, job.timestamp, job.delay, job.priority, job.isLifo, job.parent, job.key, job.scheduler,
     job.stage, job.rank, job.place, job.revision, job.run, job.attemptsMade, job.attemptsStarted, job.stalls, job.isOrphan,
