@@ -9,6 +9,6 @@ declare module 'msgpackr/index-no-eval' {
       readonly mapsAsObjects: true
     })
     pack(value: unknown, mode?: typeof RESET_BUFFER_MODE): Uint8Array
-    unpack(data: Uint8Array, endOrRange?: number | { readonly start: number; readonly end: number }): unknown
+    unpack(data: Uint8Array, range?: { readonly start: number; readonly end: number }): unknown
   }
 }

@@ -34,6 +34,17 @@ describe('msgpackCodec', () => {
     }
   })
 
+  test("msgpackCodec rejects an extension that points past the end of its input, at an earlier command's strings", () => {
+    const stringsAt = (offset: number) => [0xd6, 0x62, 0, 0, 0, offset]
+    const input = Uint8Array.of(...stringsAt(20), 0x92, 0xc1, 6, ...stringsAt(5), 1, 0xa0, 0xa0)
+    msgpackCodec.decode(msgpackCodec.encode([...Array(19).fill(1), '', 'secret']))
+    expect(() => msgpackCodec.decode(input)).toThrow(/damaged/)
+  })
+
+  test.each([['5'], [[5]], [Uint16Array.of(5)]])('msgpackCodec refuses to decode %j, which is not bytes', (input) => {
+    expect(() => msgpackCodec.decode(input as never)).toThrow(/damaged/)
+  })
+
   test('msgpackCodec round-trips every plain value, and re-encodes it to the same bytes', () => {
     const key = fc.string({ unit: 'grapheme' }).filter((text) => text !== '__proto__')
     const plain = fc.letrec((tie) => ({
