@@ -1,5 +1,6 @@
 // The heartbeat files by which a directory's owner shows that it is alive, on a disk with free space and on a full one.
-import { open, readFile, unlink, utimes, writeFile } from 'node:fs/promises'
+import fs from 'node:fs'
+import { readFile, unlink, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { OwnerFiles, STATE_OWNER, STATE_STARTING } from '../../../src/stores/files/owner-files.js'
@@ -25,18 +26,16 @@ function ownerFiles(): OwnerFiles {
 }
 
 /** Makes every write fail with ENOSPC. Returns a function that undoes this. */
-async function fillDisk(): Promise<() => void> {
-  const handle = await open(join(directory, 'any'), 'w')
-  const writes = vi.spyOn(Object.getPrototypeOf(handle) as typeof handle, 'write')
-  await handle.close()
-  writes.mockRejectedValue(Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' }))
+function fillDisk(): () => void {
+  const error = Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' })
+  const writes = vi.spyOn(fs, 'write').mockImplementation((...all) => (all.at(-1) as (error: Error) => void)(error))
   return () => writes.mockRestore()
 }
 
 test.each([false, true])(
   "a directory lock's owner can keep renewing its heartbeat file, and other readers see each renewal (disk full: %s)",
   async (isFull) => {
-    const makeRoom = isFull ? await fillDisk() : () => undefined
+    const makeRoom = isFull ? fillDisk() : () => undefined
     const [own, other] = [ownerFiles(), ownerFiles()]
     await own.create(NAME, text(STATE_STARTING, 0))
     const seen = [await other.read(NAME)]
@@ -48,6 +47,7 @@ test.each([false, true])(
       expect(seen.at(-1)).toContain(STATE_OWNER)
     }
     expect(new Set(seen).size).toBe(5)
+    expect((await readFile(join(directory, NAME))).length === 0).toBe(isFull)
     makeRoom()
     expect(await own.renew(NAME, text(STATE_OWNER, 5), (found) => found === text(STATE_OWNER, 4))).toBe(true)
     expect(await readFile(join(directory, NAME), 'utf8')).toBe(text(STATE_OWNER, 5))
