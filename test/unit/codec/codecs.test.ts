@@ -23,7 +23,8 @@ describe('msgpackCodec', () => {
     const encoded = msgpackCodec.encode({ bytes: Uint8Array.of(1, 2, 3) })
     const decoded = msgpackCodec.decode(encoded)
     msgpackCodec.decode(encodeTemporarily({ other: Uint8Array.of(7, 8, 9) }))
-    expect([decoded, msgpackCodec.decode(encoded)]).toEqual(Array(2).fill({ bytes: Uint8Array.of(1, 2, 3) }))
+    expect(decoded).toEqual({ bytes: Uint8Array.of(1, 2, 3) })
+    expect(msgpackCodec.decode(encoded)).toEqual(decoded)
   })
 
   test('msgpackCodec rejects every prefix of a command, even just after it has decoded the whole command', () => {

@@ -1,11 +1,12 @@
 import fs from 'node:fs'
 import { AbstractChainedBatch } from 'abstract-level'
 import { afterEach, expect, test, vi } from 'vitest'
-import { MemoryNetwork, RaftNode } from '../../../src/index.js'
+import { MemoryNetwork, memoryStorage, RaftNode } from '../../../src/index.js'
 import { FILE_THREADS } from '../../../src/stores/files/file-threads.js'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
 import { tempDirectory } from '../../support/temp-directory.js'
+import { settle, TestClock } from '../../support/test-cluster.js'
 
 afterEach(() => void vi.restoreAllMocks())
 
@@ -38,4 +39,30 @@ test.each([
   } finally {
     await node.stop()
   }
+})
+
+test('a node whose clock runs two turns with no microtask between them ends the first and runs the second', async () => {
+  const clock = new TestClock()
+  const applied: unknown[] = []
+  const transport = new MemoryNetwork().transport('a')
+  const node = new RaftNode({
+    ...{ id: 'a', bootstrap: [{ id: 'a', address: 'a' }], transport, clock, ...memoryStorage() },
+    stateMachine: { apply: (command) => void applied.push(command), async *snapshot() {}, async restore() {} },
+  })
+  const stepping = { stepMs: 10, withinMs: 10_000 }
+  await clock.settled(node.start(), stepping)
+  await clock.settled(node.propose(0), stepping)
+  const schedule = vi.spyOn(clock, 'schedule')
+  const proposeInTurn = (command: number) => {
+    const proposal = node.propose(command)
+    for (const [atMs, fire] of schedule.mock.calls.splice(0)) if (atMs <= clock.now()) fire()
+    return proposal
+  }
+  const first = proposeInTurn(1)
+  await settle()
+  // The turn of the second proposal commits the first, and starts a write.
+  const others = [proposeInTurn(2), proposeInTurn(3)]
+  expect(applied).toEqual([0, 1])
+  await clock.settled(Promise.all([first, ...others]), stepping)
+  await clock.settled(node.stop(), stepping)
 })
