@@ -22,9 +22,11 @@ export const systemClock: Clock = Object.freeze({
   },
 })
 
+const AWAKE_CLOCK = { now: monotonicNow }
+
 /** Returns a cheaper `now` for measuring a time slice, which needn't count the time that the machine slept. */
 export function sliceClockOf(clock: Clock): Pick<Clock, 'now'> {
-  return clock === systemClock ? { now: monotonicNow } : clock
+  return clock === systemClock ? AWAKE_CLOCK : clock
 }
 
 /** Waits in steps that are short enough for setTimeout, and waits again if it fired a fraction of a millisecond too early. */

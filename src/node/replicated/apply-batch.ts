@@ -2,6 +2,7 @@
 // heartbeats going, a batch yields to the event loop between commands, as happens between separate entries (H16).
 import type { Clock } from '../../interfaces/clock.js'
 import { isThenable } from '../platform/promises.js'
+import { sliceClockOf } from '../platform/system-clock.js'
 import { SLICE_MS } from '../platform/time-slices.js'
 
 /**
@@ -14,18 +15,19 @@ export function applyBatch(
   apply: (command: Uint8Array, at: number) => unknown,
 ): unknown {
   const results: unknown[] = []
-  let sliceEndsAt = clock.now() + SLICE_MS
+  const sliceClock = sliceClockOf(clock)
+  let sliceEndsAt = sliceClock.now() + SLICE_MS
   const onSettled = (result: unknown): unknown => {
     results.push(result)
     return run()
   }
   const onNextTurn = (): unknown => {
-    sliceEndsAt = clock.now() + SLICE_MS
+    sliceEndsAt = sliceClock.now() + SLICE_MS
     return run()
   }
   const run = (): unknown => {
     for (let at = results.length; at < commands.length; at++) {
-      if (at > 0 && clock.now() >= sliceEndsAt)
+      if (at > 0 && sliceClock.now() >= sliceEndsAt)
         return new Promise<void>((resolve) => clock.schedule(clock.now(), resolve)).then(onNextTurn)
       const result = apply(commands[at] as Uint8Array, at)
       if (isThenable(result)) return Promise.resolve(result).then(onSettled)
