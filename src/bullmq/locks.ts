@@ -3,7 +3,7 @@
 import type { Engine } from '../cluster/engine/engine.js'
 import type { Incarnation } from '../cluster/state/part.js'
 import type { BullRequest, JobName } from '../cluster/state/bullmq/commands.js'
-import { type BullRun, keyOf } from '../cluster/state/bullmq/job.js'
+import type { BullRun } from '../cluster/state/bullmq/job.js'
 import type { Store } from '../cluster/state/bullmq/store.js'
 import type { Timer } from '../interfaces/clock.js'
 
@@ -32,7 +32,8 @@ interface Link {
 
 export class Locks {
   readonly #link: Link
-  readonly #all = new Map<string, Lock>()
+  /** By queue and job id. A combined key would have to be built and hashed three times for each job. */
+  readonly #all = new Map<string, Map<string, Lock>>()
 
   constructor(link: Link) {
     this.#link = link
@@ -40,20 +41,21 @@ export class Locks {
 
   /** Returns the run that this token locks, or undefined if there is none. */
   runOf(job: JobName, token: string): BullRun | undefined {
-    const lock = this.#all.get(keyOf(job))
+    const lock = this.#all.get(job.queue)?.get(job.id)
     return lock?.token === token ? lock.run : undefined
   }
 
   set({ queue, id }: JobName, { token, run }: Omit<Lock, 'timer'>, durationMs: number): void {
     const { clock } = this.#link.engine
-    const key = keyOf({ queue, id })
-    this.#all.get(key)?.timer.cancel()
+    let locks = this.#all.get(queue)
+    if (locks === undefined) this.#all.set(queue, (locks = new Map<string, Lock>()))
+    locks.get(id)?.timer.cancel()
     const timer = clock.schedule(clock.now() + durationMs * (1 + GRACE), () => {
-      this.#all.delete(key)
+      this.release({ queue, id }, run)
       if (this.#isCurrent({ queue, id }, run))
         void this.#link.proposeUntilApplied(run.process, queue, { type: 'unlock', id, run: run.number })
     })
-    this.#all.set(key, { token, run, timer })
+    locks.set(id, { token, run, timer })
   }
 
   /**
@@ -68,16 +70,17 @@ export class Locks {
   }
 
   /** Releases the lock of this run. A lock from a later run of the same job is kept. */
-  release(job: JobName, run: BullRun): void {
-    const key = keyOf(job)
-    const lock = this.#all.get(key)
-    if (lock?.run.number !== run.number) return
+  release({ queue, id }: JobName, run: BullRun): void {
+    const locks = this.#all.get(queue)
+    const lock = locks?.get(id)
+    if (locks === undefined || lock?.run.number !== run.number) return
     lock.timer.cancel()
-    this.#all.delete(key)
+    locks.delete(id)
+    if (locks.size === 0) this.#all.delete(queue)
   }
 
   clear(): void {
-    for (const { timer } of this.#all.values()) timer.cancel()
+    for (const locks of this.#all.values()) for (const { timer } of locks.values()) timer.cancel()
     this.#all.clear()
   }
 

@@ -8,11 +8,15 @@ export type ClientRecord = Omit<Client, 'table' | 'runs'>
 
 export class Clients {
   readonly #all = new Map<Incarnation, Map<number, Client>>()
-  readonly #fingerprint = new Fingerprint()
   size = 0
 
+  /** Computed on demand, because clients are few, and each job changes one several times. */
   get digest(): string {
-    return this.#fingerprint.text
+    const fingerprint = new Fingerprint()
+    for (const clients of this.#all.values())
+      for (const own of clients.values())
+        fingerprint.add(own.process, own.client, own.room, own.turn, Number(own.isClosed))
+    return fingerprint.text
   }
 
   get(process: Incarnation, client: number): Client | undefined {
@@ -31,32 +35,32 @@ export class Clients {
     this.#all.set(own.process, (this.#all.get(own.process) ?? new Map<number, Client>()).set(own.client, own))
     table.clients.add(own)
     this.size += 1
-    this.#enter(own)
+    this.#listIfFree(own)
   }
 
   change(own: Client, changes: { readonly room: number; readonly isClosed?: boolean }): void {
     if (!own.table.clients.has(own)) return
-    this.#leave(own)
+    own.table.free.delete(own)
     Object.assign(own, changes)
-    this.#enter(own)
+    this.#listIfFree(own)
   }
 
   /** Adds a job to its client's runs, or removes it. */
   count({ id, run }: BullJob, by: 1 | -1): void {
     const own = run === null ? undefined : this.get(run.process, run.client)
     if (run === null || own === undefined) return
-    this.#leave(own)
+    own.table.free.delete(own)
     if (by === 1) own.runs.set(run.number, id)
     else own.runs.delete(run.number)
     own.turn = Math.max(own.turn, run.number)
-    this.#enter(own)
+    this.#listIfFree(own)
   }
 
   /** Removes a closed client once its last run has ended. */
   removeIfFinished(process: Incarnation, client: number): void {
     const own = this.get(process, client)
     if (own === undefined || !own.isClosed || own.runs.size > 0) return
-    this.#leave(own)
+    own.table.free.delete(own)
     own.table.clients.delete(own)
     this.size -= 1
     const others = this.#all.get(process)
@@ -64,14 +68,8 @@ export class Clients {
     if (others?.size === 0) this.#all.delete(process)
   }
 
-  #leave(own: Client): void {
-    own.table.free.delete(own)
-    this.#fingerprint.remove(own.process, own.client, own.room, own.turn, Number(own.isClosed))
-  }
-
-  #enter(own: Client): void {
+  #listIfFree(own: Client): void {
     if (own.runs.size < own.room) own.table.free.add(own)
-    this.#fingerprint.add(own.process, own.client, own.room, own.turn, Number(own.isClosed))
   }
 }
 
