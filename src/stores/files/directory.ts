@@ -4,7 +4,6 @@ import { mkdir, stat } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { hasCode } from '../../values.js'
-import { fileCall } from './file-calls.js'
 import { namesIn, openDescriptor } from './open-file.js'
 import { exhaustionAdvice } from './exhaustion.js'
 
@@ -88,7 +87,7 @@ export async function syncDirectory(directory: string): Promise<boolean> {
   if (process.platform === 'win32') return true
   try {
     const descriptor = await openDescriptor(directory, 'r')
-    await fileCall('fsync', descriptor.fd).finally(() => descriptor.close())
+    await descriptor.sync().finally(() => descriptor.close())
     return true
   } catch (error) {
     if (hasCode(error, ...SYNC_UNSUPPORTED_CODES)) return false

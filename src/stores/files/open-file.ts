@@ -26,9 +26,12 @@ export interface OpenFile {
   close(): Promise<void>
 }
 
-/** A raw file descriptor, for the functions of file-calls.ts. */
+/** A file descriptor, for the functions of file-calls.ts. */
 export interface Descriptor {
   readonly fd: number
+  sync(): Promise<void>
+  datasync(): Promise<void>
+  utimes(accessed: number, modified: number): Promise<void>
   /** Closes the descriptor. Call it once, with no call in progress. */
   close(): Promise<void>
 }
@@ -53,8 +56,20 @@ export async function openWithoutReserve(
   flags: number | string,
   mode: number = DEFAULT_MODE,
 ): Promise<Descriptor> {
+  // Node's permission model refuses to sync a raw descriptor, but some versions allow it on a FileHandle.
+  if (process.permission !== undefined) return await openHandle(path, flags, mode)
   const fd = await fileCall('open', path, flags, mode)
-  return { fd, close: () => fileCall('close', fd) }
+  return descriptorOf(fd, () => fileCall('close', fd))
+}
+
+export function descriptorOf(fd: number, close: () => Promise<void>): Descriptor {
+  return {
+    fd,
+    sync: () => fileCall('fsync', fd),
+    datasync: () => fileCall('fdatasync', fd),
+    utimes: (accessed, modified) => fileCall('futimes', fd, accessed, modified),
+    close,
+  }
 }
 
 export function namesIn(directory: string): Promise<string[]> {
@@ -95,16 +110,13 @@ function orFromReserve<T>(usual: () => Promise<T>, atOnce: () => T): Promise<T> 
 }
 
 function lent(fd: number): Descriptor {
-  return {
-    fd,
-    close: async () => {
-      try {
-        closeSync(fd)
-      } finally {
-        DESCRIPTOR_RESERVE.reclaim()
-      }
-    },
-  }
+  return descriptorOf(fd, async () => {
+    try {
+      closeSync(fd)
+    } finally {
+      DESCRIPTOR_RESERVE.reclaim()
+    }
+  })
 }
 
 /**

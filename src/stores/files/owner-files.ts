@@ -11,7 +11,7 @@ import { lacksDescriptors } from './descriptor-reserve.js'
 import { isExhaustion, retryOnExhaustion } from './exhaustion.js'
 import { EXACT, fileCall, readSome, writeSome } from './file-calls.js'
 import { isLocal } from './file-system.js'
-import { type Descriptor, openWithoutReserve } from './open-file.js'
+import { type Descriptor, descriptorOf, openWithoutReserve } from './open-file.js'
 
 /** Name prefix of a heartbeat file, followed by the claim's id. */
 export const HEARTBEAT_PREFIX = 'owner-'
@@ -143,7 +143,7 @@ export class OwnerFiles {
       if (!isExhaustion(error)) throw error
       const state = text.includes(STATE_OWNER) ? STATE_OWNER : STATE_STARTING
       const seconds = TIMES[state] * 2 ** STATE_SHIFT + (crc32(Buffer.from(text)) & EVEN_BITS)
-      await fileCall('futimes', file.fd, seconds, seconds)
+      await file.utimes(seconds, seconds)
       this.#unwritten = { seems: await contentOf(file), text }
     }
   }
@@ -184,11 +184,10 @@ export class OwnerFiles {
 
   /** Wraps a descriptor that is closed synchronously, so that the spare takes it back in the same event loop turn. */
   #inPlaceOfSpare(fd: number): Descriptor {
-    const close = async (): Promise<void> => {
+    return descriptorOf(fd, async () => {
       closeSync(fd)
       this.#keepSpare()
-    }
-    return { fd, close }
+    })
   }
 
   #keepSpare(): void {

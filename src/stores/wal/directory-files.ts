@@ -92,11 +92,11 @@ export class DirectoryFiles implements LogFiles {
 }
 
 /** Fills a file with zeros, syncing each chunk. Syncing all of them at the end would stall the log's writes. */
-async function fill({ fd }: Descriptor, sizeBytes: number): Promise<void> {
+async function fill(file: Descriptor, sizeBytes: number): Promise<void> {
   const zeros = Buffer.alloc(Math.min(ZEROS_BYTES, sizeBytes))
   for (let done = 0; done < sizeBytes; ) {
-    done += await writeSome(fd, zeros.subarray(0, sizeBytes - done), done)
-    await fileCall('fsync', fd)
+    done += await writeSome(file.fd, zeros.subarray(0, sizeBytes - done), done)
+    await file.sync()
   }
 }
 
@@ -135,7 +135,7 @@ class DirectoryFile implements LogFile {
       let done = await writeSome(fd, bytes, position)
       // A write is short if it is very large, or the disk is nearly full.
       while (done < bytes.length) done += await writeSome(fd, bytes.subarray(done), position + done)
-      if (!this.#syncsWrites) await fileCall('fdatasync', fd)
+      if (!this.#syncsWrites) await this.#descriptor.datasync()
     })
   }
 

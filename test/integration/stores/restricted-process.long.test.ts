@@ -1,0 +1,30 @@
+// walStorage in processes that restrict what its threads and file calls may do.
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
+import { expect, test } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
+
+const run = promisify(execFile)
+const WAL = new URL('../../../dist/stores/wal/index.js', import.meta.url).href
+const OPEN = `
+  const { walStorage } = await import('${WAL}')
+  const { logStore } = walStorage({ directory: process.argv[1] + '/node', segmentBytes: 4096 })
+  await logStore.open()
+`
+const script = (source: string) => ['--input-type=module', '-e', source, tempDirectory('helios-restricted-')]
+
+test("walStorage opens under Node's permission model, in the versions that allow any sync", async ({ skip }) => {
+  const model = process.allowedNodeEnvironmentFlags.has('--permission') ? '--permission' : '--experimental-permission'
+  const net = process.allowedNodeEnvironmentFlags.has('--allow-net') ? ['--allow-net'] : []
+  const source = `
+    const handle = await (await import('node:fs/promises')).open(process.argv[1] + '/probe', 'w')
+    await handle.sync().then(() => handle.close(), () => process.exit())
+    ${OPEN}
+    await logStore.close()
+    console.log('ok')
+  `
+  const flags = [model, '--allow-fs-read=*', '--allow-fs-write=*', ...net]
+  const { stdout } = await run(process.execPath, [...flags, ...script(source)])
+  if (stdout === '') skip()
+  expect(stdout).toBe('ok\n')
+})
