@@ -76,7 +76,7 @@ export class DirectoryLock implements StorePlace {
     const { problem } = FILE_THREADS
     if (problem === null) return this.#warnings
     const text = `The log can't use threads of its own (${problem}), so its writes wait for the application's work in the thread pool`
-    return [...this.#warnings, `${text}. Allow worker threads, or raise UV_THREADPOOL_SIZE.`]
+    return [...this.#warnings, `${text}. Remove that cause, or raise UV_THREADPOOL_SIZE.`]
   }
 
   /**

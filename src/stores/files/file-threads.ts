@@ -94,6 +94,7 @@ export class FileThreads {
   async #start(): Promise<void> {
     let thread: FileThread | null = null
     try {
+      requireUnlimitedAddressSpace()
       thread = new FileThread(this)
       this.#starting = thread
       await requireSharedDescriptors(thread)
@@ -125,6 +126,15 @@ export class FileThreads {
 
 /** One pool for all stores, so that a process with many logs doesn't start many threads. */
 export const FILE_THREADS: FileThreads = new FileThreads()
+
+/**
+ * Throws if the address space is limited. A thread reserves over 100 MB of it, and V8 aborts the whole process if that
+ * or a later allocation fails.
+ */
+function requireUnlimitedAddressSpace(): void {
+  if (process.platform === 'linux' && /^Max address space +\d/m.test(fs.readFileSync('/proc/self/limits', 'utf8')))
+    throw new Error('ulimit -v limits the address space')
+}
 
 /**
  * Rejects unless a descriptor means the same file in the thread as here. It doesn't in a runtime that numbers each

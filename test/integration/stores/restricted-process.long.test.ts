@@ -28,3 +28,21 @@ test("walStorage opens under Node's permission model, in the versions that allow
   if (stdout === '') skip()
   expect(stdout).toBe('ok\n')
 })
+
+test.runIf(process.platform === 'linux')(
+  'under ulimit -v, walStorage starts no thread, which could abort the process, and names the limit in a warning',
+  { timeout: 60_000 },
+  async () => {
+    const source = `
+      process.on('worker', () => process.exit(1))
+      ${OPEN}
+      const warning = () => logStore.storePlace.warnings.find((text) => text.includes('threads'))
+      while (warning() === undefined) await logStore.storePlace.space()
+      console.log(warning())
+      await logStore.close()
+    `
+    const limited = ['-c', 'ulimit -v 1000000000 && exec "$@"', 'sh', process.execPath]
+    const { stdout } = await run('sh', [...limited, ...script(source)])
+    expect(stdout).toContain('ulimit -v limits the address space')
+  },
+)
