@@ -37,7 +37,8 @@ export class FileThreads {
   /** Increments the reference count. Threads run only while there is a holder. */
   hold(): void {
     this.#holderCount += 1
-    if (this.#holderCount === 1) this.#allowStartIn(this.#delayMs)
+    // Deno's workers have descriptors of their own, and it aborts the process if one starts while none is free.
+    if (this.#holderCount === 1 && process.versions.deno === undefined) this.#allowStartIn(this.#delayMs)
   }
 
   /** Decrements the reference count. After the last holder, each thread ends as soon as it is idle. */

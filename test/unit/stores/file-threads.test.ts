@@ -81,3 +81,16 @@ test('a call in progress or waiting for a thread still completes when the last s
   expect(await Promise.all(calls)).toEqual([[], 'libuv'])
   threads.hold()
 })
+
+test('on Deno, where the start of a thread can abort the process, none is attempted', async () => {
+  vi.stubGlobal('process', Object.create(process, { versions: { value: { deno: '2.9.6' } } }))
+  const onDeno = new FileThreads(0)
+  onDeno.hold()
+  vi.unstubAllGlobals()
+  // By the time the other pool has a thread, this one's delay has passed too.
+  await started()
+  const probe = vi.spyOn(fs, 'openSync')
+  await onDeno.run((_, done) => done(null, null))
+  await onDeno.release()
+  expect(probe).not.toHaveBeenCalled()
+})
