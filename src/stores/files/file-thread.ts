@@ -70,6 +70,9 @@ export class FileThread {
       // Don't load the application's preloaded modules, such as its monitoring agent.
       env: {},
       execArgv: [],
+      // Don't pipe into the application's streams: a pipe's listener would make their errors fatal in `console.log`.
+      stdout: true,
+      stderr: true,
       // The descriptors belong to the stores, and must outlive the thread.
       trackUnmanagedFds: false,
       resourceLimits: { maxYoungGenerationSizeMb: 1, codeRangeSizeMb: 8 },

@@ -94,3 +94,10 @@ test('on Deno, where the start of a thread can abort the process, none is attemp
   await onDeno.release()
   expect(probe).not.toHaveBeenCalled()
 })
+
+test("a thread adds no listener to the application's stdout or stderr", async () => {
+  const listeners = () => [process.stdout, process.stderr].map((stream) => stream.listenerCount('error'))
+  const before = listeners()
+  await started()
+  expect(listeners()).toEqual(before)
+})
