@@ -133,8 +133,9 @@ class DirectoryFile implements LogFile {
     const { fd } = this.#descriptor
     return this.#lock.guard(async () => {
       let done = await writeSome(fd, bytes, position)
-      // A write is short if it is very large, or the disk is nearly full.
-      while (done < bytes.length) done += await writeSome(fd, bytes.subarray(done), position + done)
+      // A write is short if it is very large, or the disk is nearly full. The lock may be lost before the next part.
+      while (done < bytes.length)
+        done += await this.#lock.guard(() => writeSome(fd, bytes.subarray(done), position + done))
       if (!this.#syncsWrites) await this.#descriptor.datasync()
     })
   }

@@ -4,6 +4,7 @@ import { readFile, stat } from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
+import { FILE_THREADS } from '../../../src/stores/files/file-threads.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 afterEach(() => {
@@ -41,3 +42,29 @@ test.each([
     expect((await stat(join(directory, 'a'))).size).toBe(4096)
   },
 )
+
+test('a WAL write in several parts stops if the directory lock is lost between two of them', async () => {
+  // Without threads, every call goes through `fs`.
+  vi.spyOn(FILE_THREADS, 'run').mockImplementation(
+    (call) => new Promise((resolve, reject) => call(null, (error, value) => (error ? reject(error) : resolve(value)))),
+  )
+  const { DirectoryFiles } = await loadedOn(process.platform)
+  const directory = tempDirectory('helios-files-')
+  const files = new DirectoryFiles(directory)
+  await files.lock()
+  await files.create('a', 3)
+  const file = await files.open('a')
+  const bytes = Uint8Array.of(1, 2, 3)
+  const { write } = fs
+  vi.spyOn(fs, 'write').mockImplementation(((...call: Parameters<typeof write>) => {
+    if (!Object.is(call[1], bytes)) return write(...call)
+    // The event loop blocks after the first byte, for long enough that another process takes over.
+    for (const name of fs.readdirSync(directory)) if (name.startsWith('owner-')) fs.rmSync(join(directory, name))
+    vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 5_000)
+    write(call[0], bytes, 0, 1, 0, call.at(-1) as () => void)
+  }) as typeof write)
+  await expect(file.write(0, bytes)).rejects.toMatchObject({ code: 'RAFT_LOCKED' })
+  await file.close()
+  await files.unlock()
+  expect(await readFile(join(directory, 'a'))).toEqual(Buffer.of(1, 0, 0))
+})
