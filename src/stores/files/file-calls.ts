@@ -1,4 +1,4 @@
-// The file system calls that a log write may wait for. They run on our own threads where there are any, because in
+// The file system calls that the log and the snapshots make. They run on our own threads where there are any, because in
 // libuv's thread pool each would queue behind the application's password hashes, compression and DNS lookups.
 import fs from 'node:fs'
 import { isMainThread } from 'node:worker_threads'
@@ -18,6 +18,7 @@ interface Calls {
   statfs(path: string): Pick<fs.StatsFs, 'blocks' | 'bavail' | 'bsize'>
   fsync(fd: number): void
   fdatasync(fd: number): void
+  ftruncate(fd: number, sizeBytes: number): void
   futimes(fd: number, accessed: number, modified: number): void
   readdir(path: string): string[]
   rename(from: string, to: string): void

@@ -3,7 +3,6 @@
 // file is reported and left in place. There is no fallback to an older snapshot, because the log may start after it
 // (H60).
 import { randomUUID } from 'node:crypto'
-import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
@@ -20,7 +19,7 @@ import {
   type SnapshotPosition,
   snapshotFileName,
 } from './snapshot-file.js'
-import { namesIn, openFile } from './open-file.js'
+import { namesIn, openFile, removeFile } from './open-file.js'
 import { FileSink } from './snapshot-sink.js'
 import { volumeSpaceOf } from './space.js'
 
@@ -205,7 +204,7 @@ export class FileSnapshotStore implements SnapshotStore {
     try {
       const names = await namesIn(this.#directory)
       for (const name of names.filter(matches)) {
-        await this.#guard.guard(() => rm(join(this.#directory, name), { force: true }))
+        await this.#guard.guard(() => removeFile(join(this.#directory, name)))
       }
       return names.filter((name) => !matches(name))
     } catch (error) {

@@ -6,7 +6,7 @@ import { textOf } from '../../errors.js'
 import { inBackground } from '../../timers.js'
 import { type Done, FileThread } from './file-thread.js'
 
-/** Enough for one log: its write, read and preallocation, its lock, and its free space. Each takes about 10 MB. */
+/** Enough for what usually overlaps: a log's write, read and preallocation, its lock, and a snapshot. Each takes 10 MB. */
 export const MAX_FILE_THREADS = 5
 /** A process that opens a store only briefly, such as a test or a command, doesn't pay for starting a thread. */
 const THREADS_AFTER_MS = 1_000

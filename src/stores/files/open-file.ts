@@ -1,23 +1,18 @@
 // Opens files and lists directories for the stores, tolerating descriptor exhaustion. Falls back to the descriptor
 // reserve and, if that is empty too, retries until a descriptor is free. Rejects with the system's error.
-import { closeSync, fdatasync, fstat, fsync, ftruncate, openSync, read, readdirSync, write } from 'node:fs'
+import { closeSync, openSync, readdirSync } from 'node:fs'
 import { open as openHandle } from 'node:fs/promises'
-import { promisify } from 'node:util'
+import { hasCode } from '../../values.js'
 import { DESCRIPTOR_RESERVE, lacksDescriptors } from './descriptor-reserve.js'
 import { retryOnExhaustion } from './exhaustion.js'
-import { fileCall } from './file-calls.js'
+import { EXACT, fileCall, readSome, writeSome } from './file-calls.js'
 
 const DEFAULT_MODE = 0o666
 
 /** The part of a FileHandle that the stores need. */
 export interface OpenFile {
   read(bytes: Uint8Array, offset: number, length: number, position: number): Promise<{ readonly bytesRead: number }>
-  write(
-    bytes: Uint8Array,
-    offset: number,
-    length: number,
-    position?: number,
-  ): Promise<{ readonly bytesWritten: number }>
+  write(bytes: Uint8Array, offset: number, length: number, position: number): Promise<{ readonly bytesWritten: number }>
   stat(): Promise<{ readonly size: number }>
   truncate(sizeBytes: number): Promise<void>
   sync(): Promise<void>
@@ -36,11 +31,8 @@ export interface Descriptor {
   close(): Promise<void>
 }
 
-export function openFile(path: string, flags: string, mode?: number): Promise<OpenFile> {
-  return orFromReserve<OpenFile>(
-    () => openHandle(path, flags, mode),
-    () => new LentFile(lent(openSync(path, flags, mode))),
-  )
+export async function openFile(path: string, flags: string, mode?: number): Promise<OpenFile> {
+  return new DescriptorFile(await openDescriptor(path, flags, mode))
 }
 
 export function openDescriptor(path: string, flags: number | string, mode: number = DEFAULT_MODE): Promise<Descriptor> {
@@ -97,6 +89,13 @@ export async function readInto(file: Pick<OpenFile, 'read'>, bytes: Uint8Array, 
   return filled
 }
 
+/** Deletes a file. A missing file is not an error. */
+export async function removeFile(path: string): Promise<void> {
+  await fileCall('unlink', path).catch((error: unknown) => {
+    if (!hasCode(error, 'ENOENT')) throw error
+  })
+}
+
 function orFromReserve<T>(usual: () => Promise<T>, atOnce: () => T): Promise<T> {
   return retryOnExhaustion(async () => {
     try {
@@ -119,10 +118,8 @@ function lent(fd: number): Descriptor {
   })
 }
 
-/**
- * A FileHandle substitute for a descriptor from the reserve. A real FileHandle can't be opened or closed synchronously.
- */
-class LentFile implements OpenFile {
+/** A FileHandle substitute. A real one always uses libuv's pool, and can't be opened or closed synchronously. */
+class DescriptorFile implements OpenFile {
   readonly #descriptor: Descriptor
   readonly #calls = new Set<Promise<unknown>>()
   #closed: Promise<void> | null = null
@@ -132,27 +129,31 @@ class LentFile implements OpenFile {
   }
 
   read(bytes: Uint8Array, offset: number, length: number, position: number): ReturnType<OpenFile['read']> {
-    return this.#call((fd) => promisify(read)(fd, bytes, offset, length, position))
+    return this.#call(async (fd) => ({
+      bytesRead: await readSome(fd, bytes.subarray(offset, offset + length), position),
+    }))
   }
 
-  write(bytes: Uint8Array, offset: number, length: number, position?: number): ReturnType<OpenFile['write']> {
-    return this.#call((fd) => promisify(write)(fd, bytes, offset, length, position))
+  write(bytes: Uint8Array, offset: number, length: number, position: number): ReturnType<OpenFile['write']> {
+    return this.#call(async (fd) => ({
+      bytesWritten: await writeSome(fd, bytes.subarray(offset, offset + length), position),
+    }))
   }
 
   stat(): ReturnType<OpenFile['stat']> {
-    return this.#call((fd) => promisify(fstat)(fd))
+    return this.#call(async (fd) => ({ size: Number((await fileCall('fstat', fd, EXACT)).size) }))
   }
 
   truncate(sizeBytes: number): Promise<void> {
-    return this.#call((fd) => promisify(ftruncate)(fd, sizeBytes))
+    return this.#call((fd) => fileCall('ftruncate', fd, sizeBytes))
   }
 
   sync(): Promise<void> {
-    return this.#call(promisify(fsync))
+    return this.#call(() => this.#descriptor.sync())
   }
 
   datasync(): Promise<void> {
-    return this.#call(promisify(fdatasync))
+    return this.#call(() => this.#descriptor.datasync())
   }
 
   close(): Promise<void> {

@@ -1,7 +1,6 @@
 // One committed snapshot file: its name, its header, and reads that verify the content while streaming it. A file is
 // removed only when a newer one is committed and it has no readers, never because it is unreadable (H60).
 import { createHash, type Hash } from 'node:crypto'
-import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { markNonRetaining, reusableBuffer } from '../../buffers.js'
 import type { LogIndex } from '../../core/types.js'
@@ -10,7 +9,7 @@ import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { checkOffset } from '../snapshot-rules.js'
 import { fileFailure } from './directory.js'
-import { type OpenFile, openFile, readInto } from './open-file.js'
+import { type OpenFile, openFile, readInto, removeFile } from './open-file.js'
 import { readAhead } from './read-ahead.js'
 import { decodeHeader, FIXED_HEADER_BYTES, headerLength, type SnapshotHeader } from './snapshot-header.js'
 import { equalBytes } from '../../values.js'
@@ -76,7 +75,7 @@ export class SnapshotFile {
   /** Removes the file now, or when its last reader finishes. Rejects with the file system's error. */
   async retire(): Promise<void> {
     this.#retired = true
-    if (this.#readers === 0) await rm(this.#path, { force: true })
+    if (this.#readers === 0) await removeFile(this.#path)
   }
 
   async #load(): Promise<SnapshotHeader> {

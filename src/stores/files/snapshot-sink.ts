@@ -1,7 +1,6 @@
 // Writes a snapshot to a temporary file. Commit writes the header, syncs the file, renames it and syncs the directory,
 // in that order (H53). A failed write or sync aborts the snapshot and is never retried (H78).
 import { createHash, type Hash } from 'node:crypto'
-import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { markNonRetaining } from '../../buffers.js'
 import { RaftError } from '../../errors.js'
@@ -15,7 +14,8 @@ import {
   sinkEndedError,
 } from '../snapshot-rules.js'
 import { type DirectoryGuard, fileFailure, syncDirectory } from './directory.js'
-import { type OpenFile, openFile } from './open-file.js'
+import { fileCall } from './file-calls.js'
+import { type OpenFile, openFile, removeFile } from './open-file.js'
 import { READ_CHUNK_BYTES, readExactly } from './snapshot-file.js'
 import { encodeHeader } from './snapshot-header.js'
 import { WriteBehind, writeExactly } from './write-behind.js'
@@ -141,7 +141,7 @@ export class FileSink implements SnapshotSink {
       await this.#handle.close()
       const finalName = this.#plan.finalName()
       await guard.guard(async () => {
-        await rename(this.#path, join(directory, finalName))
+        await fileCall('rename', this.#path, join(directory, finalName))
         await syncDirectory(directory)
       })
       this.#release()
@@ -177,7 +177,7 @@ export class FileSink implements SnapshotSink {
     this.#ended = true
     this.#release()
     await this.#handle.close().catch(() => undefined)
-    await rm(this.#path, { force: true }).catch(() => undefined)
+    await removeFile(this.#path).catch(() => undefined)
   }
 
   /** Lets the store open another sink. Runs only once, or it could release the store from a later sink. */

@@ -7,7 +7,7 @@ import { tempDirectory } from '../../support/temp-directory.js'
 const PROGRAM = fileURLToPath(new URL('../../../scripts/compat/runtimes/programs/busy-pool.mjs', import.meta.url))
 
 test.skipIf(process.platform === 'win32')(
-  "a node on walStorage writes, rolls segments, renews its lock and reads its log while libuv's thread pool is blocked",
+  "a node on walStorage writes, rolls segments, renews its lock, reads its log, and stores and reads a snapshot while libuv's thread pool is blocked",
   { timeout: 90_000 },
   async () => {
     const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, tempDirectory('helios-pool-')])

@@ -1,7 +1,7 @@
 // FileSnapshotStore's guarantees beyond the SnapshotStore contract: crash recovery, corruption, and which files remain
 // in the directory.
-import { readFileSync, writeFileSync } from 'node:fs'
-import { open, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
+import fs, { readFileSync, writeFileSync } from 'node:fs'
+import { readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { sha256 } from '../../../src/codec/sha256.js'
@@ -173,10 +173,8 @@ describe('FileSnapshotStore directory', () => {
   })
 
   test('a partial snapshot whose background sync has failed is deleted when the store closes', async () => {
-    const handle = await open(import.meta.filename)
-    const datasync = vi.spyOn(Object.getPrototypeOf(handle), 'datasync').mockRejectedValueOnce(new Error('EIO'))
+    const datasync = vi.spyOn(fs, 'fdatasync').mockImplementationOnce((_, done) => done(new Error('EIO')))
     onTestFinished(() => datasync.mockRestore())
-    await handle.close()
     const store = make()
     const sink = await store.create(metaAt(9), { digest: new Uint8Array(32), sizeBytes: 2 * SYNC_BYTES.received })
     await sink.write(new Uint8Array(SYNC_BYTES.received))

@@ -13,7 +13,7 @@ execFileSync('mkfifo', [fifo])
 const storage = walStorage({ directory: `${directory}/node`, segmentBytes: 4096 })
 const transport = new MemoryNetwork().transport('a')
 const bootstrap = [{ id: 'a', address: 'a' }]
-// Snapshots do use the pool.
+// The log is read back below, so nothing may compact it before then.
 const snapshot = { everyEntries: Number.POSITIVE_INFINITY }
 const node = new RaftNode({ id: 'a', stateMachine: new Counter(), transport, bootstrap, snapshot, ...storage })
 await node.start()
@@ -34,12 +34,19 @@ const write = () => node.propose(1, { timeoutMs: 60_000 })
 const startsBy = Date.now() + 20_000
 while (!(await endsBesideBlockedPool(write, 200)) && Date.now() < startsBy);
 
-/** Writes through several segments and for longer than the lock stays valid without a renewal, and reads them back. */
+/**
+ * Writes through several segments and for longer than the lock stays valid without a renewal, and reads them back.
+ * Then does the same with a snapshot.
+ */
 async function writeAndRead() {
   const endsAt = Date.now() + 4_000
   let index = 0
   while (Date.now() < endsAt || index < 200) ({ index } = await write())
   expect((await storage.logStore.read(index - 99, index, 1 << 20)).length, 100)
+  await node.takeSnapshot({ timeoutMs: 60_000 })
+  let sizeBytes = 0
+  for await (const chunk of (await storage.snapshotStore.latest()).read()) sizeBytes += chunk.length
+  expect(sizeBytes > 0, true)
 }
 expect(await endsBesideBlockedPool(writeAndRead, 30_000), true)
 await node.stop()
