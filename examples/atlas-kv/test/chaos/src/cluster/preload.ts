@@ -53,11 +53,22 @@ function redirected(target: unknown): unknown {
 type Callback = (error: NodeJS.ErrnoException | null, bytes?: number) => void
 type Write = (...args: unknown[]) => unknown
 const write = fs.write as unknown as Write
+const open = fs.open as unknown as Write
+/** The descriptors of the log's segments, which are the only files that are opened with numeric flags. */
+const segments = new Set<unknown>()
 Object.assign(fs, {
+  open: (...args: unknown[]): unknown => {
+    const done = args.pop() as Callback
+    return open(...args, (error: NodeJS.ErrnoException | null, descriptor?: number) => {
+      if (typeof args[1] === 'number') segments.add(descriptor)
+      else segments.delete(descriptor)
+      done(error, descriptor)
+    })
+  },
   write: (...args: unknown[]): unknown => {
     const done = args.at(-1) as Callback
     if (isFull) return setImmediate(() => done(noSpace()))
-    if (initialFaults.forgetsMs > 0 && typeof args[4] === 'number') remember(args)
+    if (initialFaults.forgetsMs > 0 && segments.has(args[0])) remember(args)
     return write(...args)
   },
 })
