@@ -110,7 +110,11 @@ export class DirectoryLock implements StorePlace {
 
   /** Runs a write under the lock. Rejects with RAFT_LOCKED if another process owns the directory. */
   guard<T>(write: () => Promise<T>): Promise<T> {
-    return this.#claim === null ? write() : this.#claim.guard(write)
+    const claim = this.#claim
+    if (claim === null) return write()
+    // Wait for a thread before the check, not after it, because this process could be suspended meanwhile.
+    const guarded = (): Promise<T> => FILE_THREADS.whenReady()?.then(guarded) ?? claim.guard(write)
+    return guarded()
   }
 
   space(): Promise<VolumeSpace | null> {

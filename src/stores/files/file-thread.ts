@@ -1,12 +1,15 @@
 // A worker thread that makes one synchronous file system call at a time. Requests and data pass through shared memory,
 // which costs about as much as a call through libuv's thread pool; a message would cost half as much again.
 import { Worker } from 'node:worker_threads'
+import { immediately } from '../../timers.js'
 
 /** Maximum bytes per read or write. A larger one is short, as POSIX allows, so no copy blocks the event loop. */
 export const MAX_TRANSFER_BYTES: number = 4 * 1024 * 1024
 /** The shared memory holds the kind of request, four numeric arguments, and then data or a call as JSON. */
 const ARGUMENTS_OFFSET = 8
 const DATA_OFFSET = 64
+/** V8 copies to and from shared memory ten times faster if source and target are equally aligned. */
+const WORD_BYTES = 8
 const [WRITE, READ, OTHER] = [1, 2, 3]
 
 /** A string rather than a file, so that bundlers can't drop it. It works both as an ES module and as a script. */
@@ -16,8 +19,8 @@ Promise.all([import('node:fs'), import('node:worker_threads')]).then(([fs, { par
   const numbers = new Float64Array(memory, ${ARGUMENTS_OFFSET}, 4)
   const data = new Uint8Array(memory, ${DATA_OFFSET})
   const run = (request) => {
-    if (request === ${WRITE}) return fs.writeSync(numbers[0], data, 0, numbers[1], numbers[2])
-    if (request === ${READ}) return fs.readSync(numbers[0], data, 0, numbers[1], numbers[2])
+    if (request === ${WRITE}) return fs.writeSync(numbers[0], data, numbers[3], numbers[1], numbers[2])
+    if (request === ${READ}) return fs.readSync(numbers[0], data, numbers[3], numbers[1], numbers[2])
     const [name, ...values] = JSON.parse(new TextDecoder().decode(data.slice(0, numbers[1])))
     const value = fs[name + 'Sync'](...values)
     return { value: typeof value === 'object' && !Array.isArray(value) ? { ...value } : value }
@@ -50,7 +53,7 @@ interface FileThreadOwner {
 }
 
 export class FileThread {
-  readonly #memory = new SharedArrayBuffer(DATA_OFFSET + MAX_TRANSFER_BYTES)
+  readonly #memory = new SharedArrayBuffer(DATA_OFFSET + WORD_BYTES + MAX_TRANSFER_BYTES)
   readonly #kind = new Int32Array(this.#memory, 0, 1)
   readonly #numbers = new Float64Array(this.#memory, ARGUMENTS_OFFSET, 4)
   readonly #data = new Uint8Array(this.#memory, DATA_OFFSET)
@@ -60,6 +63,8 @@ export class FileThread {
   /** Where the read in progress delivers its data. */
   #target: Uint8Array | null = null
   #isEnded = false
+  /** Whether a reply was delivered in this iteration of the event loop. */
+  #hasReplied = false
 
   /** @throws if this process may not start threads */
   constructor(owner: FileThreadOwner) {
@@ -77,7 +82,7 @@ export class FileThread {
       trackUnmanagedFds: false,
       resourceLimits: { maxYoungGenerationSizeMb: 1, codeRangeSizeMb: 8 },
     })
-    this.#worker.on('message', (reply: Reply) => this.#onReply(reply))
+    this.#worker.on('message', (reply: Reply) => this.#onMessage(reply))
     this.#worker.on('error', (error) => this.#onFailed(error))
     this.#worker.on('exit', (code) => this.#onFailed(new Error(`the thread exited with code ${code}`)))
     this.#worker.unref()
@@ -85,14 +90,14 @@ export class FileThread {
 
   write(fd: number, bytes: Uint8Array, position: number, done: Done<number>): void {
     const part = bytes.length > MAX_TRANSFER_BYTES ? bytes.subarray(0, MAX_TRANSFER_BYTES) : bytes
-    this.#data.set(part)
-    this.#setArguments(fd, part.length, position)
+    this.#data.set(part, part.byteOffset % WORD_BYTES)
+    this.#setArguments(fd, part, position)
     this.#request(WRITE, done)
   }
 
   read(fd: number, bytes: Uint8Array, position: number, done: Done<number>): void {
     this.#target = bytes
-    this.#setArguments(fd, Math.min(bytes.length, MAX_TRANSFER_BYTES), position)
+    this.#setArguments(fd, bytes, position)
     this.#request(READ, done)
   }
 
@@ -100,7 +105,7 @@ export class FileThread {
   call<T>(name: string, values: readonly unknown[], done: Done<T>): void {
     const json = new TextEncoder().encode(JSON.stringify([name, ...values]))
     this.#data.set(json)
-    this.#setArguments(0, json.length, 0)
+    this.#numbers[1] = json.length
     this.#request(OTHER, done)
   }
 
@@ -110,10 +115,11 @@ export class FileThread {
     await this.#worker.terminate()
   }
 
-  #setArguments(fd: number, length: number, position: number): void {
+  #setArguments(fd: number, { length, byteOffset }: Uint8Array, position: number): void {
     this.#numbers[0] = fd
-    this.#numbers[1] = length
+    this.#numbers[1] = Math.min(length, MAX_TRANSFER_BYTES)
     this.#numbers[2] = position
+    this.#numbers[3] = byteOffset % WORD_BYTES
   }
 
   #request(kind: number, done: Done<never>): void {
@@ -124,10 +130,26 @@ export class FileThread {
     Atomics.notify(this.#kind, 0)
   }
 
+  /**
+   * Delivers at most one reply per iteration of the event loop. Node drains up to 1,000 messages of a port without
+   * running timers or sockets, so a chain of quick calls would hold up heartbeats (H16).
+   */
+  #onMessage(reply: Reply): void {
+    if (this.#hasReplied) return immediately?.(() => this.#onReply(reply))
+    this.#hasReplied = true
+    immediately?.(this.#allowReply)
+    this.#onReply(reply)
+  }
+
+  readonly #allowReply = (): void => {
+    this.#hasReplied = false
+  }
+
   #onReply(reply: Reply): void {
     const done = this.#done as Done<unknown> | null
     if (done === null) return
-    if (typeof reply === 'number') this.#target?.set(this.#data.subarray(0, reply))
+    const start = this.#numbers[3] as number
+    if (typeof reply === 'number') this.#target?.set(this.#data.subarray(start, start + reply))
     this.#done = null
     this.#target = null
     if (!this.#isEnded) {

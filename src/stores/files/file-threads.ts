@@ -13,9 +13,6 @@ const THREADS_AFTER_MS = 1_000
 /** Time before another thread is started after one has failed to, as for lack of descriptors. */
 const RETRY_MS = 60_000
 
-/** Begins a call on an idle thread, or in libuv's pool if given null. */
-type Begin = (thread: FileThread | null) => void
-
 export class FileThreads {
   /** Why the last attempt to start a thread failed; null if it didn't. */
   problem: string | null = null
@@ -24,8 +21,8 @@ export class FileThreads {
   readonly #threads = new Set<FileThread>()
   #idle: FileThread[] = []
   #starting: FileThread | null = null
-  /** Calls that take the next idle thread. They wait only while one is starting. */
-  #waiting: Begin[] = []
+  /** Resumes the calls that wait for an idle thread. They do so only while one is starting. */
+  #waiting: (() => void)[] = []
   #holderCount = 0
   #mayStart = false
   #cancelTimer: (() => void) | null = null
@@ -53,43 +50,40 @@ export class FileThreads {
     await Promise.all(unused.map(async (thread) => await thread?.end()))
   }
 
+  /** Returns null if a call would begin at once. Otherwise ask again when the returned promise resolves. */
+  whenReady(): Promise<void> | null {
+    if (this.#idle.length > 0) return null
+    if (this.#mayStart && this.#starting === null && this.#threads.size < MAX_FILE_THREADS) void this.#start()
+    // Don't wait for the first thread: on some runtimes, it may never answer.
+    if (this.#starting === null || this.#threads.size === 0) return null
+    return new Promise((resolve) => this.#waiting.push(resolve))
+  }
+
   /** Runs `call` with an idle thread, or with null if it is to use libuv's pool. Settles as `call` reports. */
   run<T>(call: (thread: FileThread | null, done: Done<T>) => void, needsLibuv: boolean = false): Promise<T> {
+    const wait = needsLibuv ? null : this.whenReady()
+    if (wait !== null) return wait.then(() => this.run(call))
+    const thread = needsLibuv ? null : (this.#idle.pop() ?? null)
     return new Promise((resolve, reject) => {
-      const done: Done<T> = (error, value) => (error ? reject(error) : resolve(value))
-      const begin: Begin = (thread) => {
-        try {
-          call(thread, done)
-        } catch (error) {
-          reject(error)
-          if (thread !== null) this.onIdle(thread)
-        }
+      try {
+        call(thread, (error, value) => (error ? reject(error) : resolve(value)))
+      } catch (error) {
+        if (thread !== null) this.onIdle(thread)
+        throw error
       }
-      if (needsLibuv) begin(null)
-      else this.#assign(begin)
     })
   }
 
   onIdle(thread: FileThread): void {
     if (thread === this.#starting) return
     if (!this.#threads.has(thread)) return void thread.end()
-    const next = this.#waiting.shift()
-    if (next === undefined) this.#idle.push(thread)
-    else next(thread)
+    this.#idle.push(thread)
+    this.#waiting.shift()?.()
   }
 
   onFailed(thread: FileThread): void {
     this.#threads.delete(thread)
     this.#idle = this.#idle.filter((other) => other !== thread)
-  }
-
-  #assign(begin: Begin): void {
-    const thread = this.#idle.pop()
-    if (thread !== undefined) return begin(thread)
-    if (this.#mayStart && this.#starting === null && this.#threads.size < MAX_FILE_THREADS) void this.#start()
-    // Don't wait for the first thread: on some runtimes, it may never answer.
-    if (this.#starting !== null && this.#threads.size > 0) this.#waiting.push(begin)
-    else begin(null)
   }
 
   async #start(): Promise<void> {
@@ -114,7 +108,7 @@ export class FileThreads {
 
   #endStart(): void {
     this.#starting = null
-    for (const begin of this.#waiting.splice(0)) this.#assign(begin)
+    for (const resume of this.#waiting.splice(0)) resume()
   }
 
   #allowStartIn(delayMs: number): void {

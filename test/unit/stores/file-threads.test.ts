@@ -4,8 +4,9 @@ import { randomBytes } from 'node:crypto'
 import fs from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { type FileThread, MAX_TRANSFER_BYTES } from '../../../src/stores/files/file-thread.js'
-import { FileThreads, MAX_FILE_THREADS } from '../../../src/stores/files/file-threads.js'
+import { FileThread, MAX_TRANSFER_BYTES } from '../../../src/stores/files/file-thread.js'
+import { DirectoryLock } from '../../../src/stores/files/directory-lock.js'
+import { FILE_THREADS, FileThreads, MAX_FILE_THREADS } from '../../../src/stores/files/file-threads.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 let threads: FileThreads
@@ -30,7 +31,7 @@ const transfer = (method: 'read' | 'write', ...args: [number, Uint8Array, number
 test('a thread writes and reads at a position, and a transfer above its limit is short', async () => {
   await started()
   const fd = (await call('open', join(directory, 'ä b'), 'w+')) as number
-  const bytes = randomBytes(MAX_TRANSFER_BYTES + 5)
+  const bytes = randomBytes(MAX_TRANSFER_BYTES + 12).subarray(7)
   expect(await transfer('write', fd, bytes, 3)).toBe(MAX_TRANSFER_BYTES)
   const read = Buffer.alloc(20)
   expect(await transfer('read', fd, read.subarray(4), MAX_TRANSFER_BYTES - 7)).toBe(10)
@@ -47,7 +48,23 @@ test("a call that fails on a thread rejects with the system's code and path, and
   const path = join(directory, 'missing')
   await expect(call('open', path, 'r')).rejects.toMatchObject({ code: 'ENOENT', path, syscall: 'open' })
   await expect(threads.run(() => JSON.parse('{'))).rejects.toThrow(SyntaxError)
+  expect(threads.whenReady()).toBeNull()
   expect(await call('readdir', directory)).toEqual([])
+})
+
+test('a chain of calls on a thread lets the event loop run, even if each reply is there at once', async () => {
+  await started()
+  await new Promise(setImmediate)
+  const order: string[] = []
+  await call('exists', directory)
+  setImmediate(() => order.push('event loop'))
+  const made = join(directory, 'made')
+  const second = call('mkdir', made).then(() => order.push('reply'))
+  // Block until the thread has made the call, and has had time to post its reply.
+  while (!fs.existsSync(made));
+  execFileSync(process.execPath, ['--version'])
+  await second
+  expect(order).toEqual(['event loop', 'reply'])
 })
 
 test.skipIf(process.platform === 'win32')(
@@ -76,9 +93,12 @@ test("calls stay in libuv's pool, with the reason, if a descriptor means another
 
 test('a call in progress or waiting for a thread still completes when the last store closes', async () => {
   await started()
+  const end = vi.spyOn(FileThread.prototype, 'end')
   const calls = [call('readdir', directory), call('readdir', directory)]
   await threads.release()
   expect(await Promise.all(calls)).toEqual([[], 'libuv'])
+  // Both the busy thread and the one that was starting.
+  expect(new Set(end.mock.contexts).size).toBe(2)
   threads.hold()
 })
 
@@ -100,4 +120,17 @@ test("a thread adds no listener to the application's stdout or stderr", async ()
   const before = listeners()
   await started()
   expect(listeners()).toEqual(before)
+})
+
+test('a write that has waited for a thread is refused if the directory lock was given up meanwhile (H85)', async () => {
+  const lock = new DirectoryLock(directory)
+  await lock.take()
+  let resume = () => {}
+  vi.spyOn(FILE_THREADS, 'whenReady').mockReturnValueOnce(new Promise((resolve) => (resume = resolve)))
+  const write = vi.fn(async () => {})
+  const outcome = lock.guard(write).catch((error: unknown) => error)
+  await lock.release()
+  resume()
+  expect(await outcome).toMatchObject({ code: 'RAFT_LOCKED' })
+  expect(write).not.toHaveBeenCalled()
 })
