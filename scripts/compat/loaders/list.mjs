@@ -32,8 +32,14 @@ async function use(isReady = Promise.resolve(0)) {
 /** Expected contents of the `read` file. */
 export const WRITTEN = '{"items":["bolt"]}'
 
-/** A program writes only once a thread of the log has answered some calls, so that bundling can't break those unseen. */
-const program = (kind) => `${use(kind)}let replies = 0
+/**
+ * A program keeps libuv's pool busy, and writes only once a thread of the log has answered some calls, so that bundling
+ * can't break those threads unseen.
+ */
+const program = (kind) => `${kind.take('pbkdf2', 'node:crypto')}
+${use(kind)}let replies = 0
+function hash() { if (replies < 8) pbkdf2('a', 'b', 300_000, 32, 'sha256', hash) }
+for (let count = 0; count < 8; count++) hash()
 void use(new Promise((resolve) => process.on('worker', (thread) => thread.on('message', () => ++replies === 8 && resolve(0)))))
 `
 const testOf = (kind, first = '') => `${use(kind)}it('writes', async () => {\n${first}\nawait use()\n})\n`

@@ -1,5 +1,5 @@
 // A worker thread that makes one synchronous file system call at a time. Requests and data pass through shared memory,
-// which costs about as much as a call through libuv's thread pool; a message would cost half as much again.
+// because a message would cost half as much again as a call through libuv's thread pool.
 import { Worker } from 'node:worker_threads'
 import { immediately } from '../../timers.js'
 

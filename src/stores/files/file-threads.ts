@@ -1,5 +1,6 @@
-// The stores' own thread pool. It grows when calls overlap, so that a hung write delays neither another log nor the
-// renewal of a lock. Calls go to libuv's pool while there is no thread, or when all are busy and no more can start.
+// The stores' own thread pool. Libuv's is a little faster and costs no memory, so calls go there until the application
+// is first found to keep it busy. From then on they go there only if all threads are busy and no more can start. The
+// pool grows when calls overlap, so that a hung write delays neither another log nor the renewal of a lock.
 import fs from 'node:fs'
 import { devNull } from 'node:os'
 import { textOf } from '../../errors.js'
@@ -10,6 +11,8 @@ import { type Done, FileThread } from './file-thread.js'
 export const MAX_FILE_THREADS = 5
 /** A process that opens a store only briefly, such as a test or a command, doesn't pay for starting a thread. */
 const THREADS_AFTER_MS = 1_000
+/** Libuv's pool counts as busy if a trivial call is unanswered after twice this time. */
+export const PROBE_MS = 15
 /** Time before another thread is started after one has failed to, as for lack of descriptors. */
 const RETRY_MS = 60_000
 
@@ -24,7 +27,8 @@ export class FileThreads {
   /** Resumes the calls that wait for an idle thread. They do so only while one is starting. */
   #waiting: (() => void)[] = []
   #holderCount = 0
-  #mayStart = false
+  /** What the next call that finds no idle thread sets off. */
+  #next: 'nothing' | 'probe' | 'start' = 'nothing'
   #cancelTimer: (() => void) | null = null
 
   constructor(delayMs: number = THREADS_AFTER_MS) {
@@ -35,7 +39,7 @@ export class FileThreads {
   hold(): void {
     this.#holderCount += 1
     // Deno's workers have descriptors of their own, and it aborts the process if one starts while none is free.
-    if (this.#holderCount === 1 && process.versions.deno === undefined) this.#allowStartIn(this.#delayMs)
+    if (this.#holderCount === 1 && process.versions.deno === undefined) this.#allowIn(this.#delayMs, 'probe')
   }
 
   /** Decrements the reference count. After the last holder, each thread ends as soon as it is idle. */
@@ -44,7 +48,7 @@ export class FileThreads {
     if (this.#holderCount > 0) return
     const unused = [...this.#idle.splice(0), this.#starting]
     this.#cancelTimer?.()
-    this.#mayStart = false
+    this.#next = 'nothing'
     this.#threads.clear()
     this.#endStart()
     await Promise.all(unused.map(async (thread) => await thread?.end()))
@@ -53,7 +57,8 @@ export class FileThreads {
   /** Returns null if a call would begin at once. Otherwise ask again when the returned promise resolves. */
   whenReady(): Promise<void> | null {
     if (this.#idle.length > 0) return null
-    if (this.#mayStart && this.#starting === null && this.#threads.size < MAX_FILE_THREADS) void this.#start()
+    if (this.#next === 'probe') this.#probe()
+    if (this.#next === 'start' && this.#starting === null && this.#threads.size < MAX_FILE_THREADS) void this.#start()
     // Don't wait for the first thread: on some runtimes, it may never answer.
     if (this.#starting === null || this.#threads.size === 0) return null
     return new Promise((resolve) => this.#waiting.push(resolve))
@@ -86,6 +91,24 @@ export class FileThreads {
     this.#idle = this.#idle.filter((other) => other !== thread)
   }
 
+  /** Starts the first thread if libuv's pool is busy. It checks twice, so that a blocked event loop doesn't look so. */
+  #probe(): void {
+    let isAnswered = false
+    const check = (isLast: boolean): void => {
+      this.#cancelTimer = inBackground(PROBE_MS, () => {
+        if (isAnswered) this.#next = 'probe'
+        else if (!isLast) check(true)
+        else {
+          this.#next = 'start'
+          void this.#start()
+        }
+      })
+    }
+    this.#next = 'nothing'
+    fs.fstat(0, () => (isAnswered = true))
+    check(false)
+  }
+
   async #start(): Promise<void> {
     let thread: FileThread | null = null
     try {
@@ -101,7 +124,7 @@ export class FileThreads {
       if (thread !== this.#starting) return
       void thread?.end()
       this.problem = textOf(error)
-      this.#allowStartIn(RETRY_MS)
+      this.#allowIn(RETRY_MS, 'start')
     }
     this.#endStart()
   }
@@ -111,10 +134,10 @@ export class FileThreads {
     for (const resume of this.#waiting.splice(0)) resume()
   }
 
-  #allowStartIn(delayMs: number): void {
-    this.#mayStart = false
+  #allowIn(delayMs: number, next: 'probe' | 'start'): void {
+    this.#next = 'nothing'
     this.#cancelTimer = inBackground(delayMs, () => {
-      this.#mayStart = true
+      this.#next = next
     })
   }
 }

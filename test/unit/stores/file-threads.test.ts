@@ -6,13 +6,15 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { FileThread, MAX_TRANSFER_BYTES } from '../../../src/stores/files/file-thread.js'
 import { DirectoryLock } from '../../../src/stores/files/directory-lock.js'
-import { FILE_THREADS, FileThreads, MAX_FILE_THREADS } from '../../../src/stores/files/file-threads.js'
+import { FILE_THREADS, FileThreads, MAX_FILE_THREADS, PROBE_MS } from '../../../src/stores/files/file-threads.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 let threads: FileThreads
 let directory = ''
 beforeEach(() => {
   directory = tempDirectory('helios-threads-')
+  // Libuv's pool looks busy, because it never answers the probe.
+  vi.spyOn(fs, 'fstat').mockReturnValue()
   threads = new FileThreads(0)
   threads.hold()
 })
@@ -27,6 +29,21 @@ const call = (name: string, ...values: unknown[]) =>
 const started = () => expect.poll(() => call('exists', directory), { timeout: 30_000 }).toBe(true)
 const transfer = (method: 'read' | 'write', ...args: [number, Uint8Array, number]) =>
   threads.run<number>((thread, done) => (thread as FileThread)[method](...args, done))
+
+test("no thread starts while libuv's pool answers, even if the event loop is blocked during each probe", async () => {
+  const probe = vi.spyOn(fs, 'fstat').mockImplementation(((_: number, done: () => void) => {
+    // The answer comes only after the timers that are due when the event loop resumes.
+    setImmediate(() => {
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3 * PROBE_MS)
+      setImmediate(done)
+    })
+  }) as never)
+  const probes = async () => {
+    expect(await call('exists', directory)).toBe('libuv')
+    return probe.mock.calls.length
+  }
+  await expect.poll(probes, { timeout: 30_000 }).toBeGreaterThan(3)
+})
 
 test('a thread writes and reads at a position, and a transfer above its limit is short', async () => {
   await started()

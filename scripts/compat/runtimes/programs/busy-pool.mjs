@@ -30,7 +30,7 @@ async function endsBesideBlockedPool(work, ms) {
 }
 
 const write = () => node.propose(1, { timeoutMs: 60_000 })
-// The log's threads start a while after it is opened.
+// The log starts its threads once it has found the pool busy.
 const startsBy = Date.now() + 20_000
 while (!(await endsBesideBlockedPool(write, 200)) && Date.now() < startsBy);
 
