@@ -87,7 +87,7 @@ export class Reserve {
   endTurn(): void {
     const { diskSpace, state, settings, isClosed } = this.#runtime
     if (isClosed) return
-    diskSpace.poll(this.#context.budget.unpersistedBytes)
+    diskSpace.poll(this.#context.budget.unpersistedBytes, state.now)
     this.#reports.endTurn()
     if (state.now < this.#checkAt) return
     this.#checkAt = state.now + settings.heartbeatIntervalMs

@@ -112,15 +112,16 @@ export class DiskSpace {
   /**
    * Begins the measurements that are due. Called at the end of each turn.
    * @param pendingBytes - payload of the entries that still wait for the disk, which a measurement can't see
+   * @param now - a recent reading of the clock
    */
-  poll(pendingBytes = 0): void {
+  poll(pendingBytes = 0, now: number = this.#context.clock.now()): void {
     this.#pendingBytes = pendingBytes
     const { storePlace, stateFolders } = this.#context.options.logStore
-    if (storePlace?.space !== undefined && this.#isDue(this.#volumeMark, VOLUME_INTERVAL_MS, this.freeBytes))
+    if (storePlace?.space !== undefined && this.#isDue(this.#volumeMark, now - VOLUME_INTERVAL_MS, this.freeBytes))
       void this.refreshVolume()
     const intervalMs = STATES_INTERVAL_MS + this.#stateBytes / STATE_BYTES_PER_MS
     const stateBytes = Math.max(this.#stateBytes, LEAST_STATE_BYTES)
-    if (stateFolders?.sizeBytes !== undefined && this.#isDue(this.#statesMark, intervalMs, stateBytes))
+    if (stateFolders?.sizeBytes !== undefined && this.#isDue(this.#statesMark, now - intervalMs, stateBytes))
       void this.#measureStates()
   }
 
@@ -135,9 +136,9 @@ export class DiskSpace {
     return isPlausible(volume) ? volume : null
   }
 
-  #isDue({ at, writtenBytes }: Mark, intervalMs: number, sizeBytes: number): boolean {
+  #isDue({ at, writtenBytes }: Mark, staleAt: number, sizeBytes: number): boolean {
     if (this.#writtenBytes - writtenBytes >= Math.max(sizeBytes * WRITTEN_SHARE, MIB / 4)) return true
-    return this.#context.clock.now() - at >= intervalMs
+    return at <= staleAt
   }
 
   /** Like `refresh`, but leaves out the states, whose measurement may take seconds. */

@@ -37,6 +37,9 @@ test.runIf(process.platform === 'linux')(
       process.on('worker', () => process.exit(1))
       ${OPEN}
       const warning = () => logStore.storePlace.warnings.find((text) => text.includes('threads'))
+      const { pbkdf2 } = await import('node:crypto')
+      const hash = () => warning() === undefined && pbkdf2('a', 'b', 300_000, 32, 'sha256', hash)
+      for (let count = 0; count < 8; count++) hash()
       while (warning() === undefined) await logStore.storePlace.space()
       console.log(warning())
       await logStore.close()

@@ -140,6 +140,7 @@ test("a thread adds no listener to the application's stdout or stderr", async ()
 })
 
 test('a write that has waited for a thread is refused if the directory lock was given up meanwhile (H85)', async () => {
+  vi.restoreAllMocks()
   const lock = new DirectoryLock(directory)
   await lock.take()
   let resume = () => {}
