@@ -11,8 +11,11 @@ import { type Done, FileThread } from './file-thread.js'
 export const MAX_FILE_THREADS = 5
 /** A process that opens a store only briefly, such as a test or a command, doesn't pay for starting a thread. */
 const THREADS_AFTER_MS = 1_000
-/** Libuv's pool counts as busy if a trivial call is unanswered after twice this time. */
-export const PROBE_MS = 15
+/**
+ * Libuv's pool counts as busy after `lateChecks` checks in a row have found a trivial call unanswered. Fewer occur on a
+ * machine that is merely loaded. Checks are counted instead of time, so that a blocked event loop doesn't look the same.
+ */
+export const PROBE = { checkMs: 15, lateChecks: 8, pauseMs: 250 } as const
 /** Time before another thread is started after one has failed to, as for lack of descriptors. */
 const RETRY_MS = 60_000
 
@@ -57,7 +60,7 @@ export class FileThreads {
   /** Returns null if a call would begin at once. Otherwise ask again when the returned promise resolves. */
   whenReady(): Promise<void> | null {
     if (this.#idle.length > 0) return null
-    if (this.#next === 'probe') this.#probe()
+    if (this.#next === 'probe') this.#probe(0)
     if (this.#next === 'start' && this.#starting === null && this.#threads.size < MAX_FILE_THREADS) void this.#start()
     // Don't wait for the first thread: on some runtimes, it may never answer.
     if (this.#starting === null || this.#threads.size === 0) return null
@@ -91,22 +94,23 @@ export class FileThreads {
     this.#idle = this.#idle.filter((other) => other !== thread)
   }
 
-  /** Starts the first thread if libuv's pool is busy. It checks twice, so that a blocked event loop doesn't look so. */
-  #probe(): void {
+  /** Starts the first thread if libuv's pool is busy. */
+  #probe(lateChecks: number): void {
     let isAnswered = false
-    const check = (isLast: boolean): void => {
-      this.#cancelTimer = inBackground(PROBE_MS, () => {
-        if (isAnswered) this.#next = 'probe'
-        else if (!isLast) check(true)
-        else {
-          this.#next = 'start'
-          void this.#start()
-        }
+    const check = (count: number): void => {
+      if (count >= PROBE.lateChecks) {
+        this.#next = 'start'
+        return void this.#start()
+      }
+      this.#cancelTimer = inBackground(PROBE.checkMs, () => {
+        if (!isAnswered) check(count + 1)
+        else if (count > lateChecks) this.#probe(count)
+        else this.#allowIn(PROBE.pauseMs, 'probe')
       })
     }
     this.#next = 'nothing'
     fs.fstat(0, () => (isAnswered = true))
-    check(false)
+    check(lateChecks)
   }
 
   async #start(): Promise<void> {

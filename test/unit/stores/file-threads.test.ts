@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { FileThread, MAX_TRANSFER_BYTES } from '../../../src/stores/files/file-thread.js'
 import { DirectoryLock } from '../../../src/stores/files/directory-lock.js'
-import { FILE_THREADS, FileThreads, MAX_FILE_THREADS, PROBE_MS } from '../../../src/stores/files/file-threads.js'
+import { FILE_THREADS, FileThreads, MAX_FILE_THREADS, PROBE } from '../../../src/stores/files/file-threads.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 let threads: FileThreads
@@ -30,19 +30,17 @@ const started = () => expect.poll(() => call('exists', directory), { timeout: 30
 const transfer = (method: 'read' | 'write', ...args: [number, Uint8Array, number]) =>
   threads.run<number>((thread, done) => (thread as FileThread)[method](...args, done))
 
-test("no thread starts while libuv's pool answers, even if the event loop is blocked during each probe", async () => {
+test("no thread starts if libuv's pool answers every other probe in time, and the rest after a blocked event loop", async () => {
   const probe = vi.spyOn(fs, 'fstat').mockImplementation(((_: number, done: () => void) => {
+    if (probe.mock.calls.length % 2 === 0) return done()
     // The answer comes only after the timers that are due when the event loop resumes.
     setImmediate(() => {
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3 * PROBE_MS)
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, (PROBE.lateChecks + 1) * PROBE.checkMs)
       setImmediate(done)
     })
   }) as never)
-  const probes = async () => {
-    expect(await call('exists', directory)).toBe('libuv')
-    return probe.mock.calls.length
-  }
-  await expect.poll(probes, { timeout: 30_000 }).toBeGreaterThan(3)
+  const probes = async () => [await call('exists', directory), probe.mock.calls.length > 2]
+  await expect.poll(probes, { timeout: 30_000 }).toEqual(['libuv', true])
 })
 
 test('a thread writes and reads at a position, and a transfer above its limit is short', async () => {
