@@ -7,6 +7,7 @@ import {
   TestClock,
   TestCluster,
   type TestClusterOptions,
+  TestLogStore,
   type TestNode,
 } from '../../../support/test-cluster.js'
 import { FakeRuntime } from '../../../support/fake-runtime.js'
@@ -154,6 +155,25 @@ describe('StorageWatch', () => {
     watch.close()
     expect(clock.timerCount).toBe(0)
   })
+
+  test.each([
+    [[], /raise UV_THREADPOOL_SIZE/],
+    [['The log has no threads.'], /^The log has no threads\.$/],
+  ])(
+    "the warning about a slow write names the thread pool, or else the store's warnings %j",
+    async (warnings, advice) => {
+      const clock = new TestClock()
+      const logStore = Object.assign(new TestLogStore(), {
+        storePlace: { warnings, lost: new Promise<Error>(() => {}) },
+      })
+      const runtime = new FakeRuntime({ clock, logStore })
+      const reports: unknown[] = []
+      runtime.report = (_, text, fields) => void reports.push([text, fields])
+      await clock.run(5_000)
+      new StorageWatch(runtime).ended(clock.now(), 4_000)
+      expect(reports).toEqual([['Slow fsync', { tookMs: 4_000, advice: expect.stringMatching(advice) }]])
+    },
+  )
 
   test('StorageWatch reports no stall for a write that completed during a process pause (H105)', async () => {
     const { clock, watch, stalled } = watched()
