@@ -5,19 +5,19 @@ import { join } from 'node:path'
 import { filesOf } from '../build/bundle-library.mjs'
 
 /** Maximum tarball size, in bytes. Like the other limits, it is slightly above the current size. */
-const PACKED_MAX = 5_300_000
+const PACKED_MAX = 5_200_000
 /** Maximum bytes of JavaScript loaded per entry point, excluding dependencies. */
 const LOADED_MAX = {
-  '.': 930_000,
+  '.': 935_000,
   './core': 159_000,
-  './level': 162_000,
-  './wal': 159_000,
-  './files': 49_000,
-  './tcp': 158_000,
+  './level': 174_000,
+  './wal': 169_000,
+  './files': 61_000,
+  './tcp': 161_000,
   './prometheus': 33_000,
-  './cluster': 1_695_000,
-  './abstract-level': 305_000,
-  './bullmq': 570_000,
+  './cluster': 1_705_000,
+  './abstract-level': 316_000,
+  './bullmq': 562_000,
   './status-page': 112_000,
   './opentelemetry': 12_000,
   './testing': 2_590_000,
