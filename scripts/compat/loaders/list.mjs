@@ -40,7 +40,10 @@ const program = (kind) => `${kind.take('pbkdf2', 'node:crypto')}
 ${use(kind)}let replies = 0
 function hash() { if (replies < 8) pbkdf2('a', 'b', 300_000, 32, 'sha256', hash) }
 for (let count = 0; count < 8; count++) hash()
-void use(new Promise((resolve) => process.on('worker', (thread) => thread.on('message', () => ++replies === 8 && resolve(0)))))
+void use(new Promise((resolve) => process.on('worker', (thread) => {
+  // A first listener on a loader's own thread would keep the process alive.
+  if (thread.listenerCount('message') > 0) thread.on('message', () => ++replies === 8 && resolve(0))
+})))
 `
 const testOf = (kind, first = '') => `${use(kind)}it('writes', async () => {\n${first}\nawait use()\n})\n`
 const isEsm = (kind) => kind === ESM
