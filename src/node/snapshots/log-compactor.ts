@@ -30,7 +30,6 @@ export class LogCompactor {
   #isMeasuring: boolean
   #checkAt = Number.NEGATIVE_INFINITY
   #indexByDisk: LogIndex = 0
-  #countedIndex: LogIndex = -1
   /** The log's base index at the end of the last turn. */
   #baseIndex: LogIndex
 
@@ -55,10 +54,8 @@ export class LogCompactor {
     if (this.#isMeasuring) void this.#runtime.diskSpace.refresh().then(() => void (this.#isMeasuring = false))
   }
 
-  /** Called after each entry, and at the start of each turn. */
+  /** Called after each entry. */
   onApplied(): void {
-    if (this.#log.appliedIndex === this.#countedIndex) return
-    this.#countedIndex = this.#log.appliedIndex
     this.#retention.onApplied(this.#log, this.#stateBytes)
   }
 
