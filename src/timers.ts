@@ -87,6 +87,9 @@ export function microtask(run: () => void): void {
   realQueueMicrotask(run)
 }
 
+/** Schedules microtasks more cheaply than queueMicrotask, which creates an async resource for each callback. */
+export const SOON: Promise<void> = Promise.resolve()
+
 function onBoth(real: (run: () => void) => unknown, present: typeof real, run: () => void): void {
   if (!isFake(present)) return void real(run)
   let hasRun = false

@@ -10,6 +10,7 @@ describe('states on disk in the simulator', () => {
     [33n, 'a starting node reports a damaged snapshot header as corruption'],
     [63n, 'a starting node reports corruption if a part of its state machine is found damaged during a restore'],
     [114n, 'a starting node reports a damaged snapshot as corruption although the state on disk already holds it'],
+    [239n, 'a leader keeps the log for a lagging peer when its retention limit changes while nothing is applied'],
     [357n, 'a node writes the marker for a damaged state before it reports the damage, even while a commit hangs'],
   ])('seed %i of the disk profile: %s', async (seed) => {
     expect(await runSeed(seed, { profile: 'disk' })).toMatchObject({ violation: null })

@@ -7,6 +7,7 @@ import type { CoreEvent } from '../../core/event.js'
 import type { Message } from '../../core/messages.js'
 import { Output } from '../../core/output.js'
 import type { NodeId } from '../../core/types.js'
+import { SOON } from '../../timers.js'
 import { invariantError } from '../failures/failures.js'
 import type { CoreObserver, SteppedCore } from '../runtime/internals.js'
 import type { LogBudget } from '../log/log-budget.js'
@@ -18,9 +19,6 @@ import type { InboxItem, Component, NodeRuntime } from '../runtime/runtime.js'
 
 /** Maximum number of messages that may wait for the next turn. Further ones are dropped, which Raft tolerates. */
 const MAX_INBOX_MESSAGES = 65_536
-
-/** Schedules microtasks more cheaply than queueMicrotask, which creates an async resource for each callback. */
-const SOON = Promise.resolve()
 
 /** The driver's per-turn callbacks. If either throws, the node fails. */
 interface Turns {

@@ -54,7 +54,7 @@ export class LogCompactor {
     if (this.#isMeasuring) void this.#runtime.diskSpace.refresh().then(() => void (this.#isMeasuring = false))
   }
 
-  /** Called after each entry. */
+  /** Called after each entry and in each turn, because the limits can change while nothing is applied. */
   onApplied(): void {
     this.#retention.onApplied(this.#log, this.#stateBytes)
   }

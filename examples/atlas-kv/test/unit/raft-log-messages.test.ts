@@ -9,12 +9,12 @@ test("library log messages are rewritten to use Atlas KV's flag and command name
   const logger = raftLogAdapter(textLogger({ write: (line) => void lines.push(line.slice(20, -1)) }))
   logger.warn({ node: 'a', reason: 'check the addresses and the bootstrap lists of both' }, 'Peer refused')
   logger.warn({}, 'The bootstrap list (a, b) is ignored: change them with addMember and removeMember')
-  logger.warn({}, 'If it is gone for good, accept the loss with helios-raft recover.')
+  logger.warn({}, 'If it is permanently lost, accept the loss with helios-raft recover.')
   logger.warn({ node: 'a', term: 3, reason: 'heard b' }, 'Stepping down')
   expect(lines).toEqual([
     '[WARN] raft: Peer refused node=a reason="check the addresses and --raft-peers of both"',
     '[WARN] raft: --raft-peers (a, b) is ignored: change them with atlasctl members add and remove',
-    '[WARN] raft: If it is gone for good, accept the loss with atlasctl recover.',
+    '[WARN] raft: If it is permanently lost, accept the loss with atlasctl recover.',
     '[WARN] raft: Stepping down reason="heard b" node=a term=3',
   ])
 })

@@ -158,9 +158,9 @@ describe('StorageWatch', () => {
 
   test.each([
     [[], /raise UV_THREADPOOL_SIZE/],
-    [['The log has no threads.'], /^The log has no threads\.$/],
+    [['The log has no threads.'], /^The log has no threads\. Check the disk/],
   ])(
-    "the warning about a slow write names the thread pool, or else the store's warnings %j",
+    "the warning about a slow write names the disk and the thread pool, after the store's warnings %j",
     async (warnings, advice) => {
       const clock = new TestClock()
       const logStore = Object.assign(new TestLogStore(), {
