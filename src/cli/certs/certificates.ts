@@ -34,6 +34,8 @@ export interface CertificateOptions extends Validity {
   readonly key?: string | undefined
 }
 
+/** The form of a node's or a cluster's id. */
+export const ID: RegExp = /^[A-Za-z0-9._-]{1,64}$/
 export const DAY_MS = 86_400_000
 const HOUR_MS = 3_600_000
 const AUTHORITY_DAYS = 3_650
@@ -112,9 +114,16 @@ export async function issueCertificate(
   return { key, cert: signed(fields, authority.key) }
 }
 
+/** Whether this is a certificate for that node from `authority`, or from an earlier authority that this tool made. */
+export function isIssuedTo(node: string, certificate: X509Certificate, authority: string | undefined): boolean {
+  if (certificate.ca || certificate.subject !== `CN=${node}`) return false
+  if (/^CN=helios-(raft|certs) authority$/m.test(certificate.issuer)) return true
+  return authority !== undefined && certificate.verify(new X509Certificate(authority).publicKey)
+}
+
 /** Returns the cluster that an authority was created for, if any. */
 export function clusterOf(authority: string): string | undefined {
-  return [new X509Certificate(authority).toLegacyObject().subject.O].flat()[0]
+  return [new X509Certificate(authority).toLegacyObject().subject.O ?? []].flat().find((name) => ID.test(name))
 }
 
 /** Returns the hosts that a certificate was issued for, excluding the node's id and the loopback names. */

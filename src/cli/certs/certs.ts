@@ -10,7 +10,7 @@ export { HELP } from './options.js'
 export async function run(args: readonly string[], terminal: Terminal): Promise<number> {
   const { json, ...request } = resolveOptions(args)
   const { directory } = request
-  const certificates = await fillDirectory(request)
+  const certificates = await fillDirectory(request, (text) => terminal.warn(text))
   await (json ? terminal.printJson([{ directory, certificates }]) : terminal.print(reportOf(directory, certificates)))
   return EXIT.ok
 }

@@ -1,14 +1,28 @@
-// Manages the certificate directory: ca.crt, ca.key, and a .crt and a .key per node. No key is ever overwritten.
-// Certificates are replaced atomically, because running nodes may read them at any time.
+// Manages the certificate directory: ca.crt, ca.key, and a .crt and a .key per node. No key is ever overwritten,
+// nor another issuer's certificate. Files are replaced atomically, because running nodes may read them at any time.
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { basename, join } from 'node:path'
+import { textOf } from '../../errors.js'
 import { UsageError } from '../command.js'
 import {
   clusterOf,
   DAY_MS,
   expiryOf,
   hostsOf,
+  isIssuedTo,
   issueCertificate,
   type KeyAndCertificate,
   makeAuthority,
@@ -16,6 +30,7 @@ import {
 
 /** Base name of the authority's files, ca.crt and ca.key. */
 export const AUTHORITY = 'ca'
+const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
 export interface CertificateRequest {
   readonly directory: string
@@ -39,9 +54,13 @@ export interface CertificateResult {
  * Creates or renews the requested certificates, and returns the outcome for each, the authority first.
  * @throws UsageError if the request is invalid, before anything is written
  */
-export async function fillDirectory(order: CertificateRequest): Promise<readonly CertificateResult[]> {
+export async function fillDirectory(
+  order: CertificateRequest,
+  warn: (text: string) => void = console.warn,
+): Promise<readonly CertificateResult[]> {
   const { directory, cluster } = order
-  const present = nodesIn(directory)
+  const former = readAuthority(order)
+  const present = nodesIn(order, former, warn)
   const nodes = order.nodes.length > 0 ? order.nodes : present
   if (nodes.length === 0) throw new UsageError('--nodes is needed: ids of nodes, as in --nodes node-1,node-2,node-3')
   const hosts = new Map(
@@ -49,7 +68,6 @@ export async function fillDirectory(order: CertificateRequest): Promise<readonly
   )
   for (const node of nodes) hosts.set(node, order.hosts ?? hosts.get(node) ?? [])
   checkHosts(hosts)
-  const former = readAuthority(order)
   const authority = former ?? (await makeAuthority({ cluster }))
   if (former === null) {
     mkdirSync(directory, { recursive: true, mode: 0o700 })
@@ -63,6 +81,10 @@ export async function fillDirectory(order: CertificateRequest): Promise<readonly
     const until = await makeNode(order, authority, { node, hosts: hosts.get(node) ?? [] })
     made.push({ name: node, what: present.includes(node) ? 'renewed' : 'made', until })
   }
+  if (expiryOf(authority.cert).getTime() < Date.now() + order.days * DAY_MS)
+    warn(
+      `the authority expires in less than ${order.days} days, and the certificates with it: before then, rotate it with --out`,
+    )
   return made
 }
 
@@ -74,14 +96,13 @@ function readAuthority({ directory, cluster }: CertificateRequest): KeyAndCertif
     if (!existsSync(file))
       throw new UsageError(`${file} is missing: put it back, or start over in another directory with --out`)
   }
-  const authority = { cert: readFileSync(certFile, 'utf8'), key: readFileSync(keyFile, 'utf8') }
-  const key = createPrivateKey(authority.key)
-  if (
-    !new X509Certificate(authority.cert).checkPrivateKey(key) ||
-    key.asymmetricKeyDetails?.namedCurve !== 'prime256v1'
-  ) {
+  const keyText = readKey(keyFile)
+  const key = createPrivateKey(keyText)
+  // During a rotation, the file holds two authorities.
+  const cert = certificatesIn(certFile).find((each) => each.checkPrivateKey(key))
+  if (cert === undefined || key.asymmetricKeyDetails?.namedCurve !== 'prime256v1')
     throw new UsageError(`${keyFile} is not the P-256 key of ${certFile}: use another directory with --out`)
-  }
+  const authority = { cert: cert.toString(), key: keyText }
   if (expiryOf(authority.cert).getTime() < Date.now()) {
     throw new UsageError(`the authority in ${certFile} has expired: make a new one in another directory with --out`)
   }
@@ -106,7 +127,7 @@ async function makeNode(
   const { key, cert } = await issueCertificate(authority, node, {
     hosts,
     notAfter: new Date(Date.now() + days * DAY_MS),
-    key: hasKey && !newKeys ? readFileSync(keyFile, 'utf8') : undefined,
+    key: hasKey && !newKeys ? readKey(keyFile) : undefined,
   })
   if (!hasKey) create(keyFile, key)
   else if (newKeys) replaceKey(keyFile, key)
@@ -128,10 +149,47 @@ function checkHosts(hosts: ReadonlyMap<string, readonly string[]>): void {
   }
 }
 
-function nodesIn(directory: string): readonly string[] {
-  if (!existsSync(directory)) return []
-  const names = readdirSync(directory).filter((name) => name.endsWith('.crt'))
-  return names.map((name) => basename(name, '.crt')).filter((name) => name !== AUTHORITY)
+/** Lists the nodes that have a certificate. Any other `.crt`, such as a bundle or a web server's, is left alone. */
+function nodesIn(
+  { directory, nodes }: CertificateRequest,
+  authority: KeyAndCertificate | null,
+  warn: (text: string) => void,
+): readonly string[] {
+  const files = existsSync(directory) ? readdirSync(directory).filter((name) => name.endsWith('.crt')) : []
+  return files
+    .map((name) => basename(name, '.crt'))
+    .filter((name) => {
+      if (name === AUTHORITY) return false
+      const file = fileOf(directory, name, 'crt')
+      const [certificate] = certificatesIn(file)
+      if (certificate !== undefined && isIssuedTo(name, certificate, authority?.cert)) return true
+      const text = `${file} is not a certificate for the node '${name}' from this authority`
+      if (nodes.includes(name))
+        throw new UsageError(`${text}: move it and its key aside, or use another directory with --out`)
+      if (nodes.length === 0) warn(`${text}, and was left as it is`)
+      return false
+    })
+}
+
+/** Returns the certificates in a PEM file, and skips whatever else it holds. */
+function certificatesIn(file: string): readonly X509Certificate[] {
+  return (readFileSync(file, 'utf8').match(PEM_CERTIFICATE) ?? []).flatMap((text) => {
+    try {
+      return [new X509Certificate(text)]
+    } catch {
+      return []
+    }
+  })
+}
+
+function readKey(file: string): string {
+  const text = readFileSync(file, 'utf8')
+  try {
+    createPrivateKey(text)
+  } catch (error) {
+    throw new UsageError(`${file} is not an unencrypted PEM key (${textOf(error)}): decrypt it, or put back a copy`)
+  }
+  return text
 }
 
 function fileOf(directory: string, name: string, kind: 'crt' | 'key'): string {
@@ -150,10 +208,17 @@ function replaceKey(file: string, key: string): void {
   replace(file, key)
 }
 
-function replace(file: string, text: string): void {
+/** Replaces a file, or the target of a link. It keeps its owner and mode, so that its node can still read it. */
+function replace(path: string, text: string): void {
+  const former = statSync(path, { throwIfNoEntry: false })
+  const file = former === undefined ? path : realpathSync(path)
   const next = `${file}.new`
   // A leftover file would keep its permissions.
   rmSync(next, { force: true })
   create(next, text)
+  if (former !== undefined) {
+    chownSync(next, former.uid, former.gid)
+    chmodSync(next, former.mode)
+  }
   renameSync(next, file)
 }

@@ -1,9 +1,9 @@
 // The command line of `helios-raft certs`. No I/O.
 import { isIP } from 'node:net'
 import { parseArguments, UsageError } from '../command.js'
+import { ID } from './certificates.js'
 import { AUTHORITY, type CertificateRequest } from './directory.js'
 
-const ID = /^[A-Za-z0-9._-]{1,64}$/
 const HOST = /^(\*\.)?[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$/
 
 export const HELP: string = `Usage: helios-raft certs --nodes ID,ID,... [OPTION...]

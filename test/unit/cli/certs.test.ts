@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, readFileSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { connect, createServer, type TLSSocket } from 'node:tls'
@@ -35,6 +35,11 @@ async function shakeHands(authority: KeyAndCertificate, server: KeyAndCertificat
   socket.destroy()
   listener.close()
   return said
+}
+
+function withOtherIssuer(certificate: string): string {
+  const der = new X509Certificate(certificate).raw.toString('latin1').replace('helios-raft', 'some public')
+  return new X509Certificate(Buffer.from(der, 'latin1')).toString()
 }
 
 describe('test certificates', () => {
@@ -122,6 +127,41 @@ describe('helios-raft certs', () => {
     }
     expect([read('a.key.old-1'), read('a.key.old-2')]).toEqual(keys)
     for (const name of ['a.key', 'a.key.old-1']) expect(statSync(join(directory, name)).mode & 0o777).toBe(0o600)
+  })
+
+  it("renewal leaves a CA bundle, a copy and another issuer's certificate as they are, and refuses to replace them", async () => {
+    await run('--nodes', 'a')
+    const stranger = await makeAuthority()
+    const others = {
+      'both.crt': stranger.cert + read('ca.crt'),
+      'copy.crt': read('a.crt'),
+      'empty.crt': '',
+      'ca.crt': stranger.cert + read('ca.crt'),
+      'www.crt': withOtherIssuer((await issueCertificate(stranger, 'www')).cert),
+    }
+    for (const [name, text] of Object.entries(others)) writeFileSync(join(directory, name), text)
+    expect(await run()).toEqual(['ca kept', 'a renewed'])
+    expect((await helios('certs', '--out', directory)).stderr).toMatch(/www\.crt is not .* left as it is/)
+    await expect(run('--nodes', 'www')).rejects.toThrow('move it and its key aside')
+    for (const [name, text] of Object.entries(others)) expect(read(name)).toBe(text)
+  })
+
+  it('renewal keeps the mode of a certificate, and writes through a symbolic link', async () => {
+    await run('--nodes', 'a')
+    const [former, target] = [read('a.crt'), join(directory, 'target')]
+    renameSync(join(directory, 'a.crt'), target)
+    symlinkSync(target, join(directory, 'a.crt'))
+    chmodSync(target, 0o644)
+    await run()
+    expect(read('target')).not.toBe(former)
+    expect(statSync(target).mode & 0o777).toBe(0o644)
+  })
+
+  it('helios-raft certs warns if the CA expires before the requested date, and names a key that it cannot read', async () => {
+    expect((await helios('certs', '--out', directory, '--nodes=a')).stderr).toBe('')
+    expect((await helios('certs', '--out', directory, '--days=4000')).stderr).toContain('the authority expires')
+    writeFileSync(join(directory, 'a.key'), '')
+    await expect(run()).rejects.toThrow('a.key is not an unencrypted PEM key')
   })
 
   it("helios-raft certs refuses to use one node's id as a host name in another node's certificate", async () => {
