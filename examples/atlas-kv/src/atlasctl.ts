@@ -6,9 +6,10 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { atlasctlHelp, resolveAtlasctlOptions } from './config/atlasctl-options.js'
 import type { BackupCommand } from './config/backup-options.js'
-import { UsageError } from './config/usage-error.js'
+import { StartError, UsageError } from './config/usage-error.js'
 import { oneLine } from './log/one-line.js'
 import { exitWith } from './server/program.js'
+import { standardOutput } from './tools/standard-output.js'
 import { VERSION } from './server/version.js'
 import type { OperatorCommand } from './config/operator-options.js'
 import type { BackupSummary } from './tools/backup-file.js'
@@ -16,6 +17,7 @@ import type { BackupSummary } from './tools/backup-file.js'
 const NAME = 'atlasctl'
 /** Refresh interval of `status --watch`. */
 const WATCH_MS = 1_000
+const stdout = standardOutput()
 
 async function main(): Promise<void> {
   const command = resolveAtlasctlOptions(process.argv.slice(2), process.env)
@@ -74,7 +76,7 @@ async function backUp(command: BackupCommand): Promise<void> {
   if (file === null && process.stdout.isTTY)
     throw new UsageError('cannot write a backup to a terminal: use atlasctl backup - > FILE, or atlasctl backup FILE')
   const { fetchBackup } = await import('./tools/backup-file.js')
-  const summary = summaryText(await fetchBackup(command, untilSignal()))
+  const summary = summaryText(await fetchBackup(command, untilSignal(), stdout))
   if (file === null) process.stderr.write(`${NAME}: ${summary}\n`)
   else print(`${oneLine(file)}: ${summary}\n`)
 }
@@ -85,7 +87,7 @@ function summaryText({ index, term, sizeBytes }: BackupSummary): string {
 
 function printResult(text: string | Uint8Array, isGood: boolean): void {
   process.exitCode = isGood ? 0 : 1
-  process.stdout.write(text)
+  stdout.write(text)
   print('\n')
 }
 
@@ -124,15 +126,18 @@ function untilSignal(): AbortSignal {
   return abort.signal
 }
 
-/** Writes to stdout. Resolves to false if the reader has closed the pipe, as `head` does. */
+/** Writes to stdout. Resolves to false if the reader has closed the pipe, as `head` does. Rejects on a full disk. */
 async function writeOutput(text: string): Promise<boolean> {
   // A write failure is also emitted as an 'error' event, which must be handled.
-  if (process.stdout.listenerCount('error') === 0) process.stdout.on('error', () => {})
-  return await new Promise((resolve) => process.stdout.write(text, (error) => resolve(!error)))
+  if (stdout.listenerCount('error') === 0) stdout.on('error', () => {})
+  const error = await new Promise<NodeJS.ErrnoException | null | undefined>((resolve) => stdout.write(text, resolve))
+  if (error && error.code !== 'EPIPE' && error.code !== 'ECONNRESET')
+    throw new StartError(`cannot write the output: ${error.message}`, { cause: error })
+  return !error
 }
 
 function print(text: string): void {
-  process.stdout.write(text)
+  stdout.write(text)
 }
 
 main().catch((error: unknown) => exitWith(NAME, error))

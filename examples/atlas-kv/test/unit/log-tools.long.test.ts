@@ -1,5 +1,7 @@
 // `atlasctl log verify` and `log dump` on both stores: their output. The library tests how damage is found.
+import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import type { LogEntry } from 'helios-raft'
 import { encodeConfiguration } from 'helios-raft/core'
 import { beforeEach, describe, expect, it } from 'vitest'
@@ -158,3 +160,14 @@ describe('entryLine', () => {
     expect(entryLine(entry(9, 'noop', new Uint8Array()), false)).toBe('9 3 noop 2026-01-15T10:00:00.009Z 0')
   })
 })
+
+it.skipIf(process.platform === 'win32')(
+  'atlasctl log dump fails if only a part of its output fits into the file',
+  async () => {
+    await write('wal', 60)
+    const program = fileURLToPath(new URL('../../dist/atlasctl.js', import.meta.url))
+    const script = `trap '' XFSZ; ulimit -f 1; exec "$0" "$1" log dump "$2" > "$2/out"`
+    const { status, stderr } = spawnSync('bash', ['-c', script, process.execPath, program, data], { encoding: 'utf8' })
+    expect([status, stderr]).toEqual([1, expect.stringContaining('cannot write the output: EFBIG')])
+  },
+)
