@@ -109,3 +109,8 @@ export function refusalHintOf(error: unknown): string | null {
   const hint = (error as { readonly hint?: unknown } | null | undefined)?.hint
   return typeof hint === 'string' ? hint : null
 }
+
+/** Whether a transport's warning or error concerns TLS, a certificate or a secret. */
+export function isAboutCredentials(text: string): boolean {
+  return /\b(TLS|certificate|secret|credentials)/i.test(text)
+}

@@ -3,6 +3,7 @@
 import type { Clock } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
+import { isAboutCredentials } from '../../values.js'
 
 /** After this long without a response from the cluster, the reason is logged, and again whenever it changes, in ms. */
 const REPORT_INTERVAL_MS = 5_000
@@ -19,12 +20,12 @@ export class StartupLogger {
 
   /**
    * Logs a transport warning. Once the node runs it is logged as info, because failed connections are normal while
-   * processes start and stop.
+   * processes start and stop. A problem with credentials never is, and nothing else reports it.
    */
   warned(warning: string): void {
     if (this.#clock === null) return this.#logger.warn({}, warning)
     this.#lastWarning = { text: warning, at: this.#clock.now() }
-    this.#logger.info({}, warning)
+    this.#logger[isAboutCredentials(warning) ? 'warn' : 'info']({}, warning)
   }
 
   /**

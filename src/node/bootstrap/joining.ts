@@ -15,6 +15,7 @@ import type { EarlierCluster } from './earlier-cluster.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Identity } from '../identity/identity.js'
 import type { PeerHello } from '../identity/peer-table.js'
+import { isAboutCredentials } from '../../values.js'
 import { probe } from '../identity/probe.js'
 import type { ForeignNode } from '../identity/refusal-hint.js'
 import { identityError, storeCreatedAt } from '../identity/store-identity.js'
@@ -326,7 +327,10 @@ export class Joining {
     if (found.type === 'node') return { id: found.id, address }
     const reason = `${address}: ${found.reason}`
     if (found.type !== 'refused') return { address, reason, source: 'none' }
-    return { address, reason: `${reason}. ${rejoinAdvice(options)}`, source: 'member' }
+    const advice = isAboutCredentials(found.reason)
+      ? "Give this node the cluster's tls or secret"
+      : rejoinAdvice(options)
+    return { address, reason: `${reason}. ${advice}`, source: 'member' }
   }
 
   /** Sends the join request, following redirects to the leader. */

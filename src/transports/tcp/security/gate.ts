@@ -59,9 +59,7 @@ export class Gate {
         return this.#acceptor.accept(guarded, stream)
       }
       if (!this.modes.includes('plain')) {
-        return guarded.refuse(
-          new Refusal('rejectedPlain', 'it does not use TLS, which only insecure: true would allow'),
-        )
+        return guarded.refuse(new Refusal('rejectedPlain', "it does not use TLS: give it this cluster's tls or secret"))
       }
       guarded.open({ securityMode: 'plain' })
       guarded.emit('data', chunk)
