@@ -2,7 +2,9 @@
 // member of a cluster of two servers. The other commands are for operators.
 import { createInterface } from 'node:readline'
 import { textOf } from '../errors.js'
+import { EXIT } from './command.js'
 import { isCommand, runCommand } from './run-command.js'
+import { standardOutput } from './terminal.js'
 import { argumentsOf, HELP, type TryArguments } from './try-out/arguments.js'
 import { ChildProcesses } from './try-out/child-processes.js'
 import { VOTE_HELP, type VoteArguments, voteArgumentsOf } from './try-out/vote-arguments.js'
@@ -28,8 +30,13 @@ Each command has --help.`
 const given = process.argv.slice(2)
 const [name, ...args] = given
 if (isCommand(name)) {
-  const { stdout, stderr } = process
-  process.exitCode = await runCommand(name, args, { stdout, stderr, signal: untilSignal() })
+  process.exitCode = await runCommand(name, args, {
+    stdout: standardOutput(),
+    stderr: process.stderr,
+    signal: untilSignal(),
+  })
+  // Output that a stalled reader hasn't taken would keep the process alive.
+  if (process.exitCode === EXIT.interrupted) process.exit()
 } else {
   await runMembers()
 }
@@ -37,7 +44,7 @@ if (isCommand(name)) {
 /** Returns a signal that lets a command remove its temporary files. A second Ctrl+C ends the process immediately. */
 function untilSignal(): AbortSignal {
   const abort = new AbortController()
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => abort.abort())
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.once(signal, () => abort.abort())
   onShellGone(() => abort.abort())
   return abort.signal
 }

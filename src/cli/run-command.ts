@@ -1,6 +1,7 @@
 // Runs an operator command, and turns its failure into a message and an exit code. Each command is loaded on demand, so
 // that `try` and `vote` start without them.
 import { isRaftError, textOf } from '../errors.js'
+import { causesOf } from '../node/failures/failures.js'
 import { hasCode } from '../values.js'
 import { type Command, CommandError, EXIT } from './command.js'
 import { type Streams, Terminal } from './terminal.js'
@@ -31,7 +32,9 @@ export async function runCommand(name: CommandName, args: readonly string[], str
     if (!args.includes('--help') && !args.includes('-h')) return await command.run(args, terminal)
     await terminal.print([...command.HELP.split('\n'), '', EXIT_CODES])
     return EXIT.ok
-  } catch (error) {
+  } catch (thrown) {
+    // The library wraps what it doesn't know, with advice for a node.
+    const error = causesOf(thrown).find((cause) => cause instanceof CommandError) ?? thrown
     const isInterrupted = streams.signal?.aborted === true
     terminal.warn(isInterrupted ? 'interrupted' : textOf(error))
     return isInterrupted ? EXIT.interrupted : exitCodeOf(error)

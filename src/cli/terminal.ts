@@ -1,6 +1,7 @@
 // The output of a command: results on stdout, and warnings and progress on stderr. Everything is escaped, so that
 // stored data can't start a line or control the terminal.
-import type { Writable } from 'node:stream'
+import { fstatSync, writeFileSync } from 'node:fs'
+import { Writable } from 'node:stream'
 import { ignore } from '../node/platform/promises.js'
 import { hasCode, oneLine } from '../values.js'
 
@@ -12,7 +13,7 @@ const UNSEEN_IN_JSON = /[\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
 export interface Streams {
   readonly stdout: Writable & { readonly isTTY?: boolean }
   readonly stderr: Writable
-  /** Interrupts the command the next time that it reports progress. */
+  /** Interrupts the command the next time that it reports progress, or while it waits for the reader. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -20,6 +21,21 @@ export interface Streams {
 interface Amount {
   readonly unit: string
   readonly total?: number | undefined
+}
+
+/** Returns stdout. For a file, Node's own stream ignores a short write, so a full disk would truncate it unnoticed. */
+export function standardOutput(): Streams['stdout'] {
+  if (!fstatSync(1).isFile()) return process.stdout
+  return new Writable({
+    write(chunk: Buffer, _encoding, done): void {
+      try {
+        writeFileSync(1, chunk)
+      } catch (error) {
+        return done(error as Error)
+      }
+      done()
+    },
+  })
 }
 
 export class Terminal {
@@ -97,7 +113,15 @@ export class Terminal {
   async #write(lines: readonly string[]): Promise<boolean> {
     if (this.#isPipeClosed) return false
     const text = lines.map((line) => `${line}\n`).join('')
-    const error = await new Promise<unknown>((resolve) => this.#streams.stdout.write(text, resolve))
+    const { stdout, signal } = this.#streams
+    const error = await new Promise<unknown>((resolve) => {
+      const onAbort = (): void => resolve(signal?.reason)
+      signal?.addEventListener('abort', onAbort)
+      stdout.write(text, (failure) => {
+        signal?.removeEventListener('abort', onAbort)
+        resolve(failure)
+      })
+    })
     this.#isPipeClosed = hasCode(error, 'EPIPE', 'ECONNRESET')
     if (error && !this.#isPipeClosed) throw error
     return !this.#isPipeClosed

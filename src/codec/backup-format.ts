@@ -117,7 +117,10 @@ export class BackupDecoder {
   /** Validates the first PREAMBLE_BYTES of the backup. */
   preamble(bytes: Uint8Array): void {
     const view = viewOf(bytes)
-    if (view.getUint32(0) !== MAGIC) throw this.corruptionError('it does not start with the magic number of a backup')
+    if (view.getUint32(0) !== MAGIC)
+      throw this.corruptionError(
+        'it does not start with the magic number of a backup (if it is compressed or encrypted, undo that first)',
+      )
     const version = view.getUint8(4)
     if (version !== VERSION) {
       throw new RaftError(

@@ -1,7 +1,6 @@
 // Copies an existing LevelDB into a ReplicatedLevel, and verifies the copy. Stop the program that uses the source, and
 // run this in one process, on a target that nothing else uses yet. It copies bytes, so encodings and sublevels are
-// preserved. After an interruption, run it again: it continues after the last key that arrived. If a large value fails
-// with LEVEL_TOO_LARGE, raise `limits.commandBytes`.
+// preserved. After an interruption, run it again: it continues after the last key that arrived.
 import { Level } from 'level'
 
 const BYTES = { keyEncoding: 'buffer', valueEncoding: 'buffer' }

@@ -17,6 +17,8 @@ const CURRENT = 'current-db'
 const NEXT = 'next-db'
 const DATABASE = /^db-(\d+)$/
 const FIRST = 'db-0'
+/** Files that operating systems and tools leave in any folder. */
+export const UNRELATED_FILE: RegExp = /^(\.|lost\+found$|Thumbs\.db$|desktop\.ini$)/
 
 export class LevelDatabases implements Databases {
   readonly #folder: string
@@ -80,7 +82,7 @@ export class LevelDatabases implements Databases {
    * treated as damaged.
    */
   #refuseForeign(names: readonly string[]): void {
-    const foreign = names.find((name) => !/^(\.|lost\+found$|Thumbs\.db$|desktop\.ini$)/.test(name))
+    const foreign = names.find((name) => !UNRELATED_FILE.test(name))
     if (foreign === undefined) return
     throw new RaftError(
       'RAFT_VERSION',

@@ -16,7 +16,7 @@ It changes nothing. A backup is unpacked in TMPDIR.
 
   --state NAME      which LevelState, if there are several
   --database NAME   which database, if there are several
-  --allow-stale     export a node's state even if its log has later commands for it`
+  --allow-stale     export a node's state even if its log has later commands for it, or is damaged`
 
 const FLAGS = { state: 'string', database: 'string', 'allow-stale': 'boolean' } as const
 /** Larger values are always in base64. Escaped as text, they could exceed the longest possible string. */

@@ -5,10 +5,13 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { LevelState, storeOfState } from '../../abstract-level/state/level-state.js'
 import type { LevelStore } from '../../abstract-level/state/level-store.js'
+import { isRaftError, textOf } from '../../errors.js'
 import type { StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
+import { isCorruption } from '../../node/disks/disk-errors.js'
 import { causesOf } from '../../node/failures/failures.js'
 import { checkedManifest } from '../../stores/level/directory-guard.js'
 import { tableNames } from '../../stores/level/file-names.js'
+import { CommandError } from '../command.js'
 
 const CURRENT = 'current-db'
 /** The files of a database that are copied. */
@@ -28,11 +31,17 @@ export class LevelCopy implements StateDisk {
   /** Opens a copy of `context.folder`, or an empty state if there is none. Call `close` even if this rejects. */
   async open(context: StateOpenContext): Promise<readonly Uint8Array[]> {
     const original = context.folder
-    const folder = (this.#folder = await mkdtemp(join(tmpdir(), 'helios-raft-read-')))
     try {
+      const folder = (this.#folder = await mkdtemp(join(tmpdir(), 'helios-raft-read-')))
       if (original !== undefined) await copyState(original, folder)
       return await this.state.disk.open({ ...context, folder })
     } catch (error) {
+      const folder = this.#folder
+      if (folder === null || !(isCorruption(error) || isRaftError(error, 'RAFT_VERSION'))) {
+        const reason = textOf(causesOf(error).at(-1) ?? error)
+        const advice = 'Check permissions and free space, or set TMPDIR to another folder'
+        throw new CommandError(`a state can't be copied to '${tmpdir()}' (TMPDIR) for reading: ${reason}. ${advice}`)
+      }
       // Name the damaged file, not its copy.
       for (const each of causesOf(error)) each.message = each.message.replaceAll(folder, () => original ?? folder)
       throw error

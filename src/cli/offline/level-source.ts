@@ -14,7 +14,16 @@ import { commandsIn, decoded } from './entry-text.js'
 import { LevelCopy } from './level-copy.js'
 import { type LevelVisitor, MAIN, type SnapshotParts, walkSnapshot } from './snapshot-parts.js'
 import { statesIn, withState } from './states.js'
-import { asDamage, entriesOf, findNode, snapshotOf, type StoppedNode, withNode } from './stopped-node.js'
+import {
+  asDamage,
+  entriesOf,
+  findNode,
+  type NodeDirectory,
+  snapshotOf,
+  type StoppedNode,
+  storageOf,
+  withNode,
+} from './stopped-node.js'
 
 export interface LevelSource {
   readonly store: LevelStore
@@ -35,8 +44,17 @@ type Use = (source: LevelSource) => Promise<void>
 /** @throws CommandError; RaftError */
 export async function withLevelSource(path: string, request: SourceRequest, use: Use): Promise<void> {
   const { terminal } = request
-  if (!(await isFile(path)))
-    return await withNode(await findNode(path), terminal, (node) => fromNode(node, request, use))
+  if (!(await isFile(path))) {
+    const found = await findNode(path)
+    let isOpen = false
+    return await withNode(found, terminal, (node) => {
+      isOpen = true
+      return fromNode(node, request, use)
+    }).catch((error: unknown) => {
+      if (isOpen) throw error
+      return withoutLog({ ...found, damage: asDamage(error) }, request, use)
+    })
+  }
   const { levelStates, index, timestamp } = await readBackup(path, terminal)
   const name = choose(levelStates, { flag: 'state', given: request.state })
   const read = (onLevel: LevelVisitor): Promise<SnapshotParts> => readBackup(path, terminal, onLevel)
@@ -69,10 +87,11 @@ async function fromNode(node: StoppedNode, request: SourceRequest, use: Use): Pr
     const { stored } = found
     return await walkSnapshot(terminal.reading('reading the snapshot', stored.read(), stored.sizeBytes), onLevel)
   }
-  const onDisk = (await statesIn(node.directory)).filter(({ isLevel }) => isLevel).map(({ name }) => name)
+  const onDisk = await levelStatesIn(node)
   const name = choose(onDisk.length > 0 ? onDisk : (await read()).levelStates, { flag: 'state', given: request.state })
   const useAt = async (store: LevelStore, index: LogIndex): Promise<void> => {
-    await checkCurrent(node, { name, index }, request)
+    const later = await laterEntries(node, { name, index }, terminal)
+    if (later !== null) refuseStale({ name, index, later }, request)
     await use({ store, index, timestamp: await lastTimestamp(node, node.log, meta) })
   }
   if (onDisk.includes(name)) {
@@ -86,6 +105,28 @@ async function fromNode(node: StoppedNode, request: SourceRequest, use: Use): Pr
     if (await withState(node, name, useIfNewest, copy)) return
   }
   await withRestored(name, read, (store) => useAt(store, snapshotIndex))
+}
+
+/** Rescues a state whose log can't be opened. No node can start there either, so the log's lock isn't needed. */
+async function withoutLog(
+  found: NodeDirectory & { readonly damage: Error },
+  request: SourceRequest,
+  use: Use,
+): Promise<void> {
+  const names = await levelStatesIn(found)
+  if (names.length === 0) throw found.damage
+  const name = choose(names, { flag: 'state', given: request.state })
+  request.terminal.begin(`opening the state '${name}'`)
+  const copy = new LevelCopy({ verifiesTables: true })
+  const useStale = async ({ disks: { index } }: { disks: DiskStates }): Promise<void> => {
+    refuseStale({ name, index, later: `the log is damaged (${damageText(found.damage)})` }, request)
+    await use({ store: copy.store, index, timestamp: Date.now() })
+  }
+  await withState(storageOf(found), name, useStale, copy)
+}
+
+async function levelStatesIn({ directory }: NodeDirectory): Promise<readonly string[]> {
+  return (await statesIn(directory)).filter(({ isLevel }) => isLevel).map(({ name }) => name)
 }
 
 /** Restores one LevelState from a snapshot into a temporary folder. `use` is called once all of it is verified. */
@@ -109,13 +150,10 @@ async function withRestored(
 }
 
 /** Refuses a state that may lack writes, or only warns of that if the operator allows it. */
-async function checkCurrent(
-  node: StoppedNode,
-  { name, index }: { readonly name: string; readonly index: LogIndex },
+function refuseStale(
+  { name, index, later }: { readonly name: string; readonly index: LogIndex; readonly later: string },
   { allowsStale, terminal }: SourceRequest,
-): Promise<void> {
-  const later = await laterEntries(node, { name, index }, terminal)
-  if (later === null) return
+): void {
   const text = `the state '${name}' ends at entry ${index}, and may lack acknowledged writes: ${later}`
   if (allowsStale) return terminal.warn(text)
   throw new CommandError(`${text}. Export a backup or a node that was stopped cleanly, or add --allow-stale`)

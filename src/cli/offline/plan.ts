@@ -1,11 +1,16 @@
 // What `restore` and `recover` share: both leave one voter, show their plan first, and act only with `--yes`.
+import { stat } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
 import { findMember } from '../../core/configuration.js'
 import type { Configuration, MemberSpec } from '../../core/types.js'
 import { resolveMember } from '../../node/options/member-spec.js'
+import { parseHostPort } from '../../transports/tcp/options.js'
 import { UsageError } from '../command.js'
 import type { Terminal } from '../terminal.js'
 
 interface Plan {
+  /** The directory that will be written. */
+  readonly directory: string
   /** What was found, for `--json`. */
   readonly facts: object
   /** What was found, as text. */
@@ -31,10 +36,22 @@ export async function carryOut(plan: Plan, options: PlanOptions, act: () => Prom
   const { terminal, yes = false, json = false } = options
   terminal.endStep()
   if (!json) await terminal.print([...lines, '', `This will ${action}.`, ...losses.map((loss) => `LOST: ${loss}`), ''])
+  await warnOfOwner(plan.directory, terminal)
   if (yes) await act()
   terminal.endStep()
   if (json) await terminal.printJson([{ isDone: yes, ...facts, action, losses, next: yes ? after : before }])
   else await terminal.print([yes ? `Done. ${after}` : `Nothing was changed. ${before} Then repeat this with --yes.`])
+}
+
+/** Warns root that the node's user may be unable to open the new files. */
+async function warnOfOwner(directory: string, terminal: Terminal): Promise<void> {
+  if (process.getuid?.() !== 0) return
+  const found = await stat(directory).catch(() => null)
+  if (found === null) return await warnOfOwner(dirname(resolve(directory)), terminal)
+  if (found.uid !== 0)
+    terminal.warn(
+      `'${directory}' belongs to user ${found.uid}, and new files to root: run this as the node's user, or chown -R afterwards`,
+    )
 }
 
 /**
@@ -48,6 +65,10 @@ export function soleMember(
   const known = findMember(configuration, id)
   if (known === null && address === undefined)
     throw new UsageError(`'${id}' is not among the stored members: check the id, or give --address HOST:PORT`)
+  // Other transports have addresses of their own form.
+  const usesTcp = configuration?.members.some((member) => parseHostPort(member.address) !== null) === true
+  if (usesTcp && address !== undefined && !parseHostPort(address)?.port)
+    throw new UsageError(`--address is '${address}', which no node can dial: write it as 'host:7000' or '[::1]:7000'`)
   // The library's own tags describe the member's role in the old cluster.
   const own = Object.entries(known?.metadata ?? {}).filter(([name]) => !name.startsWith('helios.'))
   const metadata = own.length === 0 ? undefined : Object.fromEntries(own)

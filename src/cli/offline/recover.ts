@@ -6,7 +6,8 @@ import type { MemberSpec } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import { damageText } from '../../node/failures/failures.js'
 import { type KnownCommit, readKnownCommit } from '../../node/failures/markers.js'
-import { type RecoveredCluster, recoverCluster } from '../../node/recovery/recover-cluster.js'
+import { ABANDONED } from '../../node/identity/store-identity.js'
+import { type RecoveredCluster, recoverInterruptibly } from '../../node/recovery/recover-cluster.js'
 import { CommandError, EXIT, parseArguments, UsageError } from '../command.js'
 import type { Terminal } from '../terminal.js'
 import { carryOut, soleMember } from './plan.js'
@@ -45,18 +46,22 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
   const recover = (dryRun: boolean): Promise<RecoveredCluster> => {
     terminal.begin(dryRun ? 'checking the log and the snapshot' : 'recovering')
     const stateMachine = standInFor(states.map(({ name }) => name))
-    return recoverCluster({ ...storageOf(found), member, stateMachine, dryRun }).catch((error: unknown) => {
+    const options = { ...storageOf(found), member, stateMachine, dryRun }
+    return recoverInterruptibly(options, () => terminal.advance(0)).catch((error: unknown) => {
       throw unusable(damageText((asDamage(error).cause ?? error) as Error))
     })
   }
   const kept = await recover(true)
+  const isReplayed = summary.snapshot !== null && kept.snapshotIndex === 0
   const plan = {
+    directory: found.directory,
     facts: { ...found, member, ...kept, states, markers: summary.markers },
     lines: [
       `${found.directory}: store ${found.store}`,
       identityLine(summary),
       `members: ${membersText(kept.previous)}`,
       `last term ${kept.lastTerm}, last index ${kept.lastIndex}, snapshot ${kept.snapshotIndex}`,
+      ...(isReplayed ? ['the snapshot is damaged, but the log holds everything that was in it'] : []),
       ...states.map(stateLine),
       ...markerLines(summary),
     ],
@@ -64,7 +69,7 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
     losses: lossesOf(survivor, kept),
     before:
       'Stop every process, and keep the lost nodes off. Choose the one survivor with the highest last term, and among those the highest last index.',
-    after: `Start ${member.id}. Then add the other nodes with empty directories. Never start one with its old data.`,
+    after: `Start ${member.id}. Then start the other nodes with empty directories, and let them join. Never start one with its old data.`,
   }
   await carryOut(plan, { ...flags, terminal }, async () => void (await recover(false)))
   return EXIT.ok
@@ -92,9 +97,11 @@ async function examine(
   const member = soleMember(summary.configuration, { id, address: flags.address })
   const unreadable = (await statesIn(node.directory)).find(({ isLevel }) => !isLevel)
   if (unreadable !== undefined) {
+    const what =
+      unreadable.sizeBytes === 0 ? 'has an empty folder: it is lost, or stored elsewhere' : 'is not a LevelState'
     throw new CommandError(
-      `the state '${unreadable.name}' on disk is not a LevelState, so only your program can check that it fits the log; nothing was changed: ` +
-        'call recoverCluster with a new instance of your state machine as stateMachine, or restore a backup',
+      `the state '${unreadable.name}' on disk ${what}, so only your program can check that it fits the log; nothing was changed: ` +
+        'call recoverCluster with a new instance of your state machine as stateMachine, try another survivor, or restore a backup',
     )
   }
   const { states, problems } = await verifyStates(node, terminal)
@@ -106,10 +113,15 @@ async function examine(
   return { summary, member, states, knownCommit: isRaftError(known) ? undefined : known }
 }
 
-function lossesOf({ member, knownCommit }: Survivor, { lastIndex, previous }: RecoveredCluster): readonly string[] {
+function lossesOf(
+  { member, knownCommit, summary }: Survivor,
+  { lastIndex, previous }: RecoveredCluster,
+): readonly string[] {
   const losses = [
     `any write that only the other nodes had, even an acknowledged one; indexes after ${lastIndex} are used again`,
   ]
+  if (summary.identity?.nonce.startsWith(ABANDONED) === true)
+    losses.push('all data of the older cluster, because this node belongs to a second one that was created beside it')
   if (knownCommit !== undefined)
     losses.push(
       `for certain, committed entries up to ${knownCommit.index}, which '${knownCommit.toldBy}' reported and this node lacks`,

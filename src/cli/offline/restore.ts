@@ -1,18 +1,17 @@
 // `helios-raft restore`: shows what restoring a backup would do and, on request, creates the first member of a new
 // cluster from it. The backup is verified first, so that a damaged one leaves nothing behind.
-import { readdir } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
-import type { MemberSpec } from '../../core/types.js'
+import { systemFolders } from '../../cluster/startup/folders.js'
+import { isRaftError } from '../../errors.js'
 import { resolveClusterId } from '../../node/options/options.js'
-import { requireEmpty, restoreBackup } from '../../node/recovery/restore-backup.js'
+import { requireEmpty, restoreVerified } from '../../node/recovery/restore-backup.js'
 import { logKindIn } from '../../stores/files/log-kind.js'
-import { hasCode } from '../../values.js'
 import { CommandError, EXIT, parseArguments, UsageError } from '../command.js'
 import type { Terminal } from '../terminal.js'
 import { backupLines, type BackupSummary, bytesOf, isFile, readBackup } from './backup-file.js'
 import { carryOut, soleMember } from './plan.js'
 import { statesIn } from './states.js'
-import { type NodeDirectory, storageOf, withNode } from './stopped-node.js'
+import { type NodeDirectory, type StoppedNode, storageOf, withNode } from './stopped-node.js'
 import { dateText } from './summary.js'
 
 export const HELP: string = `Usage: helios-raft restore BACKUP DIRECTORY [OPTION...]
@@ -50,17 +49,27 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
   await refuseData(given, terminal)
   const backup = await readBackup(file, terminal)
   const member = soleMember(backup.configuration, { id: flags.id ?? onlyIdIn(backup), address: flags.address })
-  const isOpenCluster = backup.parts.includes(CLUSTER_PART) && flags.exact !== true
-  if (isOpenCluster && store !== 'wal')
+  const folder = `node-${member.id}`
+  const isNested = backup.parts.includes(CLUSTER_PART) && flags.exact !== true
+  if (isNested && store !== 'wal')
     throw new UsageError('openCluster uses the store wal: leave --store out, or add --exact if you give it a storage')
-  const target: NodeDirectory = { directory: isOpenCluster ? await nodeFolderIn(given, member) : given, store }
-  if (target.directory !== given) await refuseData(target.directory, terminal)
-  const { directory } = target
+  // A wrong guess would put the backup where the process doesn't look, and it would start an empty cluster.
+  if (isNested && basename(resolve(given)) === folder) {
+    throw new UsageError(
+      `if '${given}' is the option directory of openCluster, give '${join(given, folder)}' and --exact; if its parent is, give the parent`,
+    )
+  }
+  const directory = isNested ? join(given, folder) : given
+  if (isNested) await refuseData(directory, terminal)
+  const target: NodeDirectory = { directory, store }
+  const isOpenCluster =
+    backup.parts.includes(CLUSTER_PART) && store === 'wal' && basename(resolve(directory)) === folder
   const clusterId = newClusterId ?? backup.clusterId
   const start = isOpenCluster
-    ? `with openCluster({ id: '${member.id}', directory: '${dirname(directory)}' }) and its usual options`
-    : `on ${store}Storage({ directory: '${directory}' }), without bootstrap`
+    ? `with openCluster({ id: '${member.id}', directory: '${dirname(resolve(directory))}' }) and its usual options`
+    : `on ${store}Storage({ directory: '${directory}' })`
   const plan = {
+    directory,
     facts: { backup, directory, store, member, clusterId },
     lines: backupLines(backup),
     action: `create a new cluster ${clusterId} in '${directory}', with ${member.id}=${member.address} as its only voter`,
@@ -69,11 +78,11 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
       'the meaning of later indexes, which are used again: discard those that clients have saved',
     ],
     before: 'Stop every process of the old cluster, and restore on one machine only.',
-    after: `Start ${member.id} ${start}. Then add the other nodes with empty directories.`,
+    after: `Start ${member.id} ${start}. Then start the other nodes with empty directories, and let them join.`,
   }
   await carryOut(plan, { ...flags, terminal }, async () => {
     const bytes = bytesOf(file, 'restoring the backup', terminal)
-    await restoreBackup({ ...storageOf(target), member, backup: bytes, clusterId: newClusterId })
+    await restoreVerified({ ...storageOf(target), member, backup: bytes, clusterId: newClusterId })
   })
   return EXIT.ok
 }
@@ -84,27 +93,23 @@ function onlyIdIn({ configuration: { members } }: BackupSummary): string {
   throw new UsageError(`give --id, the node that will start there, such as ${members.map(({ id }) => id).join(' or ')}`)
 }
 
-/** Returns the folder in which `openCluster` looks for a member's data. `given` may be that folder already. */
-async function nodeFolderIn(given: string, { id }: MemberSpec): Promise<string> {
-  const folder = `node-${id}`
-  const isParent = (await namesIn(given)).some((name) => name.startsWith(folder))
-  return basename(resolve(given)) === folder && !isParent ? resolve(given) : join(given, folder)
-}
-
 /** Refuses a directory with a node's data. What an interrupted restore has left doesn't count. */
 async function refuseData(directory: string, terminal: Terminal): Promise<void> {
   const refusal = (what: string): CommandError =>
     new CommandError(`'${directory}' holds ${what}, and a backup is never restored over data: move it aside first`)
   const store = await logKindIn(directory)
-  if (store !== null) await withNode({ directory, store }, terminal, (node) => requireEmpty(node, node.log))
-  if ((await namesIn(join(directory, 'snapshots'))).some((name) => name.endsWith('.snap'))) throw refusal('a snapshot')
+  const isInterrupted = async (node: StoppedNode): Promise<boolean> => {
+    await requireEmpty(node, node.log).catch((error: unknown) => {
+      throw isRaftError(error, 'RAFT_IDENTITY')
+        ? refusal(node.log.identity?.bootCount === 0 ? 'a restored backup' : "a node's log")
+        : error
+    })
+    return node.log.identity !== null
+  }
+  // A node that has refused to start after an interrupted restore has created empty states.
+  if (store !== null && (await withNode({ directory, store }, terminal, isInterrupted))) return
+  if ((await systemFolders.namesIn(join(directory, 'snapshots'))).some((name) => name.endsWith('.snap')))
+    throw refusal('a snapshot')
   const [state] = await statesIn(directory)
   if (state !== undefined) throw refusal(`the state '${state.name}'`)
-}
-
-function namesIn(directory: string): Promise<readonly string[]> {
-  return readdir(directory).catch((error: unknown) => {
-    if (hasCode(error, 'ENOENT')) return []
-    throw error
-  })
 }

@@ -3,6 +3,7 @@
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ALL_KEYS } from '../../abstract-level/keys.js'
+import { UNRELATED_FILE } from '../../abstract-level/state/level-databases.js'
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
@@ -19,8 +20,6 @@ import { LevelCopy } from './level-copy.js'
 import { asDamage, snapshotOf, type StoppedNode } from './stopped-node.js'
 
 const LEVEL_STATE_FILE = /^(db-\d+|current-db|next-db)$/
-/** Files that operating systems leave in any folder. */
-const UNRELATED_FILE = /^(\.DS_Store|lost\+found|Thumbs\.db|desktop\.ini)$/
 
 export interface StoredState {
   /** The name of its part. That of a nested part is a path, such as `shop/orders`. */
@@ -39,9 +38,9 @@ export async function statesIn(directory: string): Promise<readonly StoredState[
   const root = join(directory, 'states')
   const below = async (path: readonly string[]): Promise<StoredState[]> => {
     const states: StoredState[] = []
-    for (const name of (await namesIn(join(root, ...path))) ?? []) {
+    for (const name of (await contentsOf(join(root, ...path))) ?? []) {
       const folder = join(root, ...path, name)
-      const names = await namesIn(folder)
+      const names = await contentsOf(folder)
       if (names === null) continue
       const isLevel = names.length > 0 && names.every((each) => LEVEL_STATE_FILE.test(each))
       const nested = isLevel ? [] : await below([...path, name])
@@ -56,20 +55,26 @@ export async function statesIn(directory: string): Promise<readonly StoredState[
 }
 
 export function stateLine({ name, isLevel, index, sizeBytes }: StateSummary): string {
+  if (!isLevel && sizeBytes === 0)
+    return `state '${name}': an empty folder, so its data is lost, unless its \`disk\` stores it elsewhere`
   if (!isLevel) return `state '${name}': ${sizeBytes} bytes, not checked: only its application can read it`
   return `state '${name}': a LevelState, ${index === null ? 'damaged' : `up to entry ${index}`}, ${sizeBytes} bytes`
 }
 
-/** Opens a copy of a LevelState, as a node would open the original. @throws RaftError */
+/**
+ * Opens a copy of a LevelState, as a node would open the original. Without a `log`, the state may belong to any.
+ * @throws RaftError
+ */
 export async function withState<T>(
-  { log, logStore }: StoppedNode,
+  { log, logStore }: Pick<StoppedNode, 'logStore'> & Partial<Pick<StoppedNode, 'log'>>,
   name: string,
   use: (opened: { readonly copy: LevelCopy; readonly disks: DiskStates }) => Promise<T>,
   copy: LevelCopy = new LevelCopy(),
 ): Promise<T> {
-  const disks = new DiskStates(new Map([[name, new DiskState(copy.state, copy)]]), DISK_RULES)
+  const rules = log === undefined ? { ...DISK_RULES, isOwnReceipt: () => true } : DISK_RULES
+  const disks = new DiskStates(new Map([[name, new DiskState(copy.state, copy)]]), rules)
   try {
-    await disks.open({ storeId: log.identity?.storeId ?? null, folders: logStore.stateFolders })
+    await disks.open({ storeId: log?.identity?.storeId ?? null, folders: logStore.stateFolders })
     return await use({ copy, disks }).catch((error: unknown) => {
       throw !isRaftError(error) && isCorruption(error) ? damagedError(name, error) : error
     })
@@ -132,9 +137,14 @@ export function standInFor(names: readonly string[]): AnyStateMachine {
 }
 
 /** Resolves to null if the path isn't a folder. */
-async function namesIn(folder: string): Promise<readonly string[] | null> {
+async function contentsOf(folder: string): Promise<readonly string[] | null> {
   try {
-    return (await readdir(folder)).filter((name) => !UNRELATED_FILE.test(name)).sort()
+    const entries = await readdir(folder, { withFileTypes: true })
+    // A part's name may begin with a dot.
+    const related = entries.filter(
+      (each) => !UNRELATED_FILE.test(each.name) || (each.isDirectory() && each.name.startsWith('.')),
+    )
+    return related.map(({ name }) => name).sort()
   } catch (error) {
     if (hasCode(error, 'ENOENT', 'ENOTDIR')) return null
     throw error

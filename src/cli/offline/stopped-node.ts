@@ -1,6 +1,6 @@
 // Finds and reads the directory of a stopped node. It holds the log's lock meanwhile, and changes nothing else.
 import { readdir } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
 import type { RestoredLog } from '../../interfaces/log-store.js'
@@ -64,6 +64,11 @@ export async function findNode(given: string): Promise<NodeDirectory> {
   if (found.length === 1) return only
   const paths = found.map(({ directory }) => directory).join(', ')
   throw new UsageError(`'${given}' holds several nodes. Which one? Give one of: ${paths}`)
+}
+
+/** Whether the directory has the store and the name that `openCluster` gives it. */
+export function isOpenClusterFolder({ directory, store }: NodeDirectory): boolean {
+  return store === 'wal' && NODE_FOLDER.test(basename(resolve(directory)))
 }
 
 /** Returns the stores of a directory, unopened. */

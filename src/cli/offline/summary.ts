@@ -4,6 +4,7 @@ import type { Configuration, LogIndex, Member, Term } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
 import { CONFLICT_MARKER, DAMAGED_STATE_MARKER, KNOWN_COMMIT_MARKER } from '../../node/failures/markers.js'
+import { ABANDONED } from '../../node/identity/store-identity.js'
 import { holds } from '../../node/recovery/stored-log.js'
 import { type LogKind, logFolder } from '../../stores/files/log-kind.js'
 import { directoryBytes } from '../../stores/files/space.js'
@@ -82,7 +83,8 @@ export function hardStateLine({ currentTerm, votedFor }: NodeSummary): string {
 export function identityLine({ identity }: NodeSummary): string {
   if (identity === null) return 'identity: none; no node ever started here'
   const { nodeId = 'a node', clusterId, storeId, bootCount } = identity
-  return `identity: ${nodeId} of cluster ${clusterId}, store ${storeId}, boot ${bootCount}`
+  const abandoned = identity.nonce.startsWith(ABANDONED) ? ', abandoned because an older cluster exists' : ''
+  return `identity: ${nodeId} of cluster ${clusterId}, store ${storeId}, boot ${bootCount}${abandoned}`
 }
 
 export function markerLines({ markers }: NodeSummary): readonly string[] {

@@ -6,6 +6,8 @@ import { isRaftError } from '../../errors.js'
 import type { RestoredLog } from '../../interfaces/log-store.js'
 import { damageText } from '../../node/failures/failures.js'
 import { readKnownCommit, refuseAfterConflict } from '../../node/failures/markers.js'
+import { checkNotAbandoned } from '../../node/identity/store-identity.js'
+import { selfRepairOf } from '../../node/options/self-repair.js'
 import { checkBeginning, checkMeta, checkRestoreEnded, checkTerms } from '../../node/recovery/stored-log.js'
 import { refuseDamagedState } from '../../node/recovery/stored-states.js'
 import type { Terminal } from '../terminal.js'
@@ -17,6 +19,8 @@ import { hardStateLine, identityLine, markerLines, type NodeSummary, summaryOf }
 const MAX_ENTRY_PROBLEMS = 20
 const REPLACE_NODE_ADVICE =
   'Leave this node off. Once the others have a leader, remove the member, and add it again with an empty directory'
+const REPLAY_ADVICE =
+  'The log holds everything that was in it: start the node, which replays the log. Its next snapshot replaces this one'
 const COVERED_NOTE = 'The snapshot covers these entries'
 const COVERED_ADVICE = `${COVERED_NOTE}, so nothing is lost: check the disk, and start the node, which discards them by itself`
 
@@ -25,10 +29,13 @@ export interface Findings {
   readonly problems: readonly string[]
 }
 
-export async function verifyNode(
-  node: StoppedNode,
-  terminal: Terminal,
-): Promise<Findings & { readonly facts: NodeSummary & { readonly states: readonly StateSummary[] } }> {
+interface NodeFindings extends Findings {
+  readonly facts: NodeSummary & { readonly states: readonly StateSummary[] }
+  /** The states on disk that only their application can read. */
+  readonly unchecked: readonly string[]
+}
+
+export async function verifyNode(node: StoppedNode, terminal: Terminal): Promise<NodeFindings> {
   const summary = await summaryOf(node)
   const snapshot = await verifySnapshot(node, terminal)
   const entries = await verifyEntries(node, snapshot.intactIndex, terminal)
@@ -45,7 +52,8 @@ export async function verifyNode(
     ...states.map(stateLine),
     ...markerLines(summary),
   ]
-  return { lines, problems: [...covered, ...fatal], facts: { ...summary, states } }
+  const unchecked = states.filter(({ isLevel }) => !isLevel).map(({ name }) => name)
+  return { lines, problems: [...covered, ...fatal], unchecked, facts: { ...summary, states } }
 }
 
 /**
@@ -145,14 +153,16 @@ async function verifySnapshot(
     const gap = `the log begins at entry ${firstIndex}, but the snapshot ends at ${index}. ${REPLACE_NODE_ADVICE}`
     return { lines: [line], problems: index >= firstIndex - 1 ? [] : [gap], intactIndex: index }
   } catch (error) {
-    const rescue = firstIndex === 1 ? ' The log holds everything that was in it: a start replays that instead.' : ''
-    return { lines: ['snapshot: damaged'], problems: [`${asDamage(error).message}${rescue}`], intactIndex: 0 }
+    const damage = asDamage(error)
+    const problem = firstIndex === 1 ? `${damageText(damage)}. ${REPLAY_ADVICE}` : damage.message
+    return { lines: ['snapshot: damaged'], problems: [problem], intactIndex: 0 }
   }
 }
 
 /** Returns the other reasons for which a node would refuse to start. */
 async function startProblems({ log, logStore }: StoppedNode, summary: NodeSummary): Promise<readonly string[]> {
   const checks = [
+    async () => checkNotAbandoned(log.identity, { selfRepair: selfRepairOf({}) }),
     async () => checkTerms(log),
     async () => summary.snapshot === null && checkRestoreEnded(log),
     async () => summary.snapshot === null && log.firstIndex === 1 && checkBeginning(log, summary.configuration),

@@ -49,7 +49,7 @@ export function isHistoryConflict(failure: unknown): failure is RaftError {
 
 /** Returns the part of a store's error message that describes the damage, without the advice that follows. */
 export function damageText({ message }: Error): string {
-  return message.split(/[.:] leave this node off/i)[0] ?? message
+  return message.split(/[.:] (?:leave this node off|it was left where it is)/i)[0] ?? message
 }
 
 /** Returns the error for a node whose state differs from the majority's after the same entries. */

@@ -110,7 +110,7 @@ export function isCreatorOf({ storeId, nonce }: Pick<StoreIdentity, 'storeId' | 
 export const ABANDONED = 'abandoned-'
 
 /** @throws RaftError RAFT_IDENTITY if the store's cluster was abandoned */
-export function checkNotAbandoned(identity: StoreIdentity | null, options: FixedOptions): void {
+export function checkNotAbandoned(identity: StoreIdentity | null, options: Pick<FixedOptions, 'selfRepair'>): void {
   if (identity?.nonce.startsWith(ABANDONED) !== true) return
   throw abandonedError(`This node had created a second cluster '${identity.clusterId}' beside an older one`, options)
 }

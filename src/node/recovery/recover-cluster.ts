@@ -16,6 +16,7 @@ import { DISK_RULES } from '../rules/disk-rules.js'
 import { randomId } from '../identity/store-identity.js'
 import { resolveMember } from '../options/member-spec.js'
 import { CONFLICT_MARKER, KNOWN_COMMIT_MARKER } from '../failures/markers.js'
+import { ignore } from '../platform/promises.js'
 import { isCoveredBySnapshot } from '../snapshots/log-repair.js'
 import { checkKeys, checkMethods, refuse, show } from '../../option-checks.js'
 import {
@@ -80,6 +81,14 @@ const EMPTY_CONFIGURATION: Configuration = { members: [], votersOutgoing: [] }
  * survivor), RAFT_STORAGE
  */
 export async function recoverCluster(options: RecoverClusterOptions): Promise<RecoveredCluster> {
+  return await recoverInterruptibly(options, ignore)
+}
+
+/** Like `recoverCluster`. Calls `throwIfInterrupted` after the checks, which can take long, and before any change. */
+export async function recoverInterruptibly(
+  options: RecoverClusterOptions,
+  throwIfInterrupted: () => void,
+): Promise<RecoveredCluster> {
   checkKeys(options, KEYS, 'option of recoverCluster')
   const { logStore, snapshotStore, dryRun = false } = options
   if (typeof logStore?.open !== 'function')
@@ -101,6 +110,7 @@ export async function recoverCluster(options: RecoverClusterOptions): Promise<Re
     .catch(orUnfit)
   try {
     const survivor = await survey({ logStore, snapshotStore, disks }, log, member.id).catch(orUnfit)
+    throwIfInterrupted()
     if (!dryRun) await takeOver(options, { ...survivor, member })
     return survivor.found
   } finally {

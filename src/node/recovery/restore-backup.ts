@@ -46,7 +46,18 @@ interface Beginning {
  *   message says where), RAFT_VERSION, RAFT_LOCKED, RAFT_STORAGE; errors thrown by the stream or the stores
  */
 export async function restoreBackup(options: RestoreBackupOptions): Promise<SnapshotMeta> {
-  const target = resolveTarget(options)
+  return await restoreInto(options, { ...resolveTarget(options), isVerified: false })
+}
+
+/**
+ * Like `restoreBackup`, for a backup that is known to be intact. If it is interrupted, a node refuses the stores until
+ * they are restored again, instead of starting an empty cluster.
+ */
+export async function restoreVerified(options: RestoreBackupOptions): Promise<SnapshotMeta> {
+  return await restoreInto(options, { ...resolveTarget(options), isVerified: true })
+}
+
+async function restoreInto(options: RestoreBackupOptions, target: Target): Promise<SnapshotMeta> {
   const { logStore, snapshotStore, backup } = options
   const log = await logStore.open()
   try {
@@ -67,6 +78,7 @@ export async function restoreBackup(options: RestoreBackupOptions): Promise<Snap
 interface Target {
   readonly member: MemberSpec
   readonly clusterId: string | null
+  readonly isVerified: boolean
 }
 
 async function restore(
@@ -75,6 +87,7 @@ async function restore(
   target: Target,
 ): Promise<SnapshotMeta> {
   const { meta, identity } = beginningOf(await reader.header(), target)
+  if (target.isVerified) await logStore.write({ identity })
   const sink = await snapshotStore.create(meta)
   try {
     for await (const chunk of withoutSessions(reader.chunks())) await sink.write(chunk)
@@ -115,7 +128,7 @@ function beginningOf(backup: BackupHeader, { member, clusterId }: Target): Begin
   }
 }
 
-function resolveTarget(options: RestoreBackupOptions): Target {
+function resolveTarget(options: RestoreBackupOptions): Omit<Target, 'isVerified'> {
   checkKeys(options, KEYS, 'option of restoreBackup')
   const { logStore, snapshotStore, member, backup, clusterId } = options
   if (typeof logStore?.open !== 'function')

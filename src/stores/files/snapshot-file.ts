@@ -164,7 +164,7 @@ export class SnapshotFile {
 
   #damaged(reason: string): RaftError {
     const advice =
-      'It was left where it is. If the node stops, restore an intact copy, or replace the member once the other voters have a leader'
+      'It was left where it is. If the node stops, put back an intact copy of this file, or replace the member once the other voters have a leader'
     return new RaftError('RAFT_CORRUPTION', `The snapshot '${this.#path}' is damaged: ${reason}. ${advice}.`)
   }
 }

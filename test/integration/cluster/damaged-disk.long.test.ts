@@ -15,6 +15,7 @@ const PATIENT = { timeoutMs: 30_000 }
 const IDS = ['a', 'b', 'c']
 const running = new Map<string, Opened>()
 let warnings: string[] = []
+let errors: string[] = []
 let directory = ''
 let members: Readonly<Record<string, string>> | undefined
 
@@ -22,6 +23,7 @@ beforeEach(() => {
   directory = tempDirectory('helios-damaged-')
   members = undefined
   warnings = []
+  errors = []
 })
 afterEach(async () => {
   vi.restoreAllMocks()
@@ -30,7 +32,12 @@ afterEach(async () => {
 
 async function start(id: string, options: Partial<ClusterOptions> = {}): Promise<Opened> {
   const warn = (_: object, text?: string): void => void warnings.push(text ?? '')
-  const logger = { debug: () => {}, info: () => {}, warn, error: () => {} }
+  const logger = {
+    debug: () => {},
+    info: () => {},
+    warn,
+    error: (fields: object) => void errors.push(JSON.stringify(fields)),
+  }
   const node = { electionTimeoutMs: 200, heartbeatIntervalMs: 40, logger, snapshot: { trailingEntries: 0 } }
   const secret = 'known to the processes of these tests'
   const cluster = await openCluster({ id, members, directory, secret, node, aliveMs: 1_000, ...options })
@@ -90,6 +97,7 @@ describe('a process with a corrupt log', () => {
 
       await expectHealed(await start(id))
 
+      expect(errors).toEqual([expect.stringMatching(/^(?!.*remove the member).*is damaged/)])
       expect(damaged.equals(await readFile(await newest(`node-${id}.damaged-1`, 'wal')))).toBe(true)
       await stop(id)
       warnings = []

@@ -1,15 +1,16 @@
 // `helios-raft inspect`, `verify` and `dump` on both stores: their output, and how they locate corruption.
-import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { chownSync, cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
-import { beforeEach, describe, expect, it, onTestFinished } from 'vitest'
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { runCommand } from '../../../src/cli/run-command.js'
 import { msgpackCodec } from '../../../src/codec/msgpack.js'
 import { encodeConfiguration } from '../../../src/core/configuration-codec.js'
 import type { LogEntry } from '../../../src/core/types.js'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
+import { WalLogStore } from '../../../src/stores/wal/wal-log-store.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { Collector, flipBit, hashesOf, helios } from './helios.js'
 
@@ -170,7 +171,54 @@ it('verify reports a damaged snapshot, and a marker that keeps the node from sta
   flipBit(folder, 'the state')
   writeFileSync(join(folder, 'wal', 'history-conflict'), 'entry 3 differs')
   const { problems } = JSON.parse((await helios('verify', data, '--json')).stdout) as { problems: string[] }
-  expect(problems).toEqual([expect.stringMatching(/\.snap.*replays/), expect.stringContaining('entry 3 differs')])
+  expect(problems).toEqual([
+    expect.stringMatching(/\.snap(?!.*replace the member).*start the node, which replays/),
+    expect.stringContaining('entry 3 differs'),
+  ])
+})
+
+it('the plan of recover says that a damaged snapshot is replaced by a complete log', async () => {
+  await write('wal', secrets(6), 4)
+  expect((await helios('recover', data)).stdout).not.toContain('damaged')
+  flipBit(folder, 'the state')
+  expect((await helios('recover', data)).stdout).toContain('the snapshot is damaged, but the log holds everything')
+})
+
+it('verify advises a start instead of a membership change only for a damaged folder of openCluster', async () => {
+  await write('wal')
+  expect((await helios('verify', data)).stdout).not.toContain('With openCluster')
+  flipBit(folder, 'secret 3')
+  expect((await helios('verify', data)).stdout).toContain("With openCluster, don't change the members")
+  cpSync(folder, join(data, 'plain'), { recursive: true })
+  expect((await helios('verify', join(data, 'plain'))).stdout).not.toContain('With openCluster')
+})
+
+it('inspect, verify and the plan of recover report a node that has abandoned a second cluster (H49)', async () => {
+  await write('wal')
+  const { logStore } = storageOf('wal')
+  await logStore.open()
+  await logStore.write({ identity: { ...identity, nonce: 'abandoned-n' } })
+  await logStore.close()
+  expect((await helios('inspect', data)).stdout).toContain('abandoned because an older cluster exists')
+  expect(await helios('verify', data)).toMatchObject({ code: 3, stdout: expect.stringContaining('a second cluster') })
+  expect((await helios('recover', data)).stdout).toContain('LOST: all data of the older cluster')
+})
+
+it.each(['h', 'h:0', 'http://h:7000', '::1:7000'])(
+  'recover refuses the address %s in a cluster that uses TCP',
+  async (address) => {
+    await write('wal')
+    const stderr = expect.stringContaining('which no node can dial')
+    expect(await helios('recover', data, '--address', address, '--yes')).toEqual({ code: 2, stdout: '', stderr })
+    expect(await helios('recover', data, '--address', '[::1]:7000')).toMatchObject({ code: 0 })
+  },
+)
+
+it.runIf(process.getuid?.() === 0)("recover warns root if the directory is another user's", async () => {
+  await write('wal')
+  expect((await helios('recover', data)).stderr).toBe('')
+  chownSync(folder, 1234, 1234)
+  expect((await helios('recover', data)).stderr).toContain('belongs to user 1234')
 })
 
 it('the commands create no log where there is none, and ask which node if there are several', async () => {
@@ -224,6 +272,28 @@ it('an interrupted command releases the directory, and exits with 130', async ()
     130,
   )
   expect(hashesOf(data)).toEqual(before)
+})
+
+it('a signal interrupts dump while its reader is stalled', async () => {
+  await write('wal')
+  const abort = new AbortController()
+  const stdout = new Writable({ write: () => abort.abort() })
+  expect(await runCommand('dump', [data], { stdout, stderr: new Collector(), signal: abort.signal })).toBe(130)
+})
+
+it('a signal during the last checks of recover --yes leaves the node as it was', async () => {
+  await write('wal')
+  const before = (await helios('inspect', data)).stdout
+  const abort = new AbortController()
+  const { open } = WalLogStore.prototype
+  const spy = vi.spyOn(WalLogStore.prototype, 'open').mockImplementation(function (this: WalLogStore, options) {
+    if (options?.readOnly === false) abort.abort()
+    return open.call(this, options)
+  })
+  onTestFinished(() => spy.mockRestore())
+  const streams = { stdout: new Collector(), stderr: new Collector(), signal: abort.signal }
+  expect(await runCommand('recover', [data, '--yes'], streams)).toBe(130)
+  expect((await helios('inspect', data)).stdout).toBe(before)
 })
 
 it.each([...READERS, 'restore', 'export', 'certs'] as const)(

@@ -1,4 +1,5 @@
 // `helios-raft restore`, `recover` and `export`, on what real nodes with a Level database have stored.
+import { spawnSync } from 'node:child_process'
 import {
   cpSync,
   createWriteStream,
@@ -11,10 +12,12 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
+import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LevelState, ReplicatedLevel } from '../../../src/abstract-level/index.js'
 import { decodeConfiguration, encodeConfiguration } from '../../../src/core/configuration-codec.js'
 import { combine, type LogStore, createStateMachine, MemoryNetwork, RaftNode } from '../../../src/index.js'
+import { FileSnapshotStore } from '../../../src/stores/files/file-snapshot-store.js'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -22,6 +25,7 @@ import { flipBit, hashesOf, helios } from './helios.js'
 
 type Store = 'wal' | 'level'
 
+const PROGRAM = fileURLToPath(new URL('../../../dist/try-out/try-main.js', import.meta.url))
 const BINARY = { keyEncoding: 'buffer', valueEncoding: 'buffer' } as const
 const ENTRIES: readonly [Buffer, Buffer][] = [
   [Buffer.of(0, 0xff), Buffer.of(0xc1)],
@@ -129,16 +133,18 @@ async function addLostVoters(logStore: LogStore): Promise<void> {
   })
 }
 
-it('restore puts a backup of openCluster into the folder node-ID, unless --exact is given', async () => {
+it('restore puts a backup of openCluster into the folder node-ID, unless --exact is given, and never guesses', async () => {
   await fill({ other: 'cluster' })
   const targetOf = async (...args: string[]) =>
     JSON.parse((await helios('restore', backup, '--json', ...args)).stdout).directory
   const [parent, folder] = [join(root, 'new'), join(root, 'new', 'node-a')]
-  expect([await targetOf(parent), await targetOf(folder), await targetOf(parent, '--exact')]).toEqual([
+  expect([await targetOf(parent), await targetOf(folder, '--exact'), await targetOf(parent, '--exact')]).toEqual([
     folder,
     folder,
     parent,
   ])
+  const stderr = expect.stringContaining(`give '${join(folder, 'node-a')}' and --exact`)
+  expect(await helios('restore', backup, folder, '--yes')).toEqual({ code: 2, stdout: '', stderr })
   cpSync(join(data, 'states'), join(folder, 'states'), { recursive: true })
   expect((await helios('restore', backup, parent, '--yes')).stderr).toContain("holds the state 'shop/data'")
   expect(await helios('restore', backup, parent, '--id=z')).toMatchObject({
@@ -174,6 +180,62 @@ it.each([
   expect(await helios('verify', data)).toMatchObject({ code: code === 3 ? 3 : 0 })
   expect(hashesOf(data)).toEqual(before)
 })
+
+it('after an interrupted restore, verify fails and a node refuses to start, until the restore is repeated', async () => {
+  await fill()
+  const target = join(root, 'new')
+  vi.spyOn(FileSnapshotStore.prototype, 'create').mockRejectedValueOnce(new Error('the disk is full'))
+  expect(await helios('restore', backup, target, '--yes')).toMatchObject({ code: 1 })
+  expect(await helios('verify', target)).toMatchObject({ code: 3, stdout: expect.stringContaining('was interrupted') })
+  await expect(start(target, { isNew: true })).rejects.toThrow('was interrupted')
+  expect(await helios('restore', backup, target, '--yes')).toMatchObject({ code: 0 })
+  expect(await (await start(target)).db.iterator().all()).toEqual(ENTRIES)
+})
+
+it('verify checks a LevelState beside a dot file, and says that it cannot check an empty folder', async () => {
+  await fill()
+  const state = join(data, 'states', 'shop', 'data')
+  writeFileSync(join(state, '._db-0'), '')
+  expect(await helios('recover', data)).toMatchObject({ code: 0 })
+  rmSync(join(state, 'db-0', 'CURRENT'))
+  expect(await helios('verify', data)).toMatchObject({ code: 3 })
+  rmSync(join(state, 'db-0'), { recursive: true })
+  expect((await helios('verify', data)).stdout).toMatch(/an empty folder, so its data is lost[^]*NOT CHECKED/)
+})
+
+it.each(['inspect', 'verify', 'recover', 'export'] as const)(
+  '%s blames an unusable TMPDIR, not the node',
+  async (name) => {
+    await fill()
+    vi.stubEnv('TMPDIR', join(scratch, 'missing'))
+    const stderr = expect.stringMatching(/^helios-raft \w+: a state can't be copied to .*missing' \(TMPDIR\)/)
+    expect(await helios(name, data)).toEqual({ code: 1, stdout: '', stderr })
+  },
+)
+
+it('export --allow-stale rescues the state of a node whose log cannot be opened', async () => {
+  await fill()
+  rmSync(join(data, 'wal', '0000000001.wal'))
+  const [before, stderr] = [hashesOf(data), expect.stringContaining('may lack acknowledged writes: the log is damaged')]
+  expect(await helios('export', data)).toEqual({ code: 1, stdout: '', stderr })
+  const { stdout } = await helios('export', backup)
+  expect(await helios('export', data, '--allow-stale')).toEqual({ code: 0, stdout, stderr })
+  expect(hashesOf(data)).toEqual(before)
+})
+
+it.skipIf(process.platform === 'win32')(
+  'export fails if only a part of its last write fits into the output file',
+  async () => {
+    const { node, db } = await start(data, { isNew: true })
+    await db.put(Buffer.from('key'), Buffer.alloc(100_000, 1))
+    await node.stop()
+    // Escaped, the value takes six times the space, so only the output exceeds the limit.
+    const script = `trap '' XFSZ; ulimit -f 500; exec "$0" "$1" export "$2" > "$3"`
+    const args = ['-c', script, process.execPath, PROGRAM, data, join(root, 'out')]
+    const { status, stderr } = spawnSync('bash', args, { encoding: 'utf8' })
+    expect([status, stderr]).toEqual([1, expect.stringMatching(/^helios-raft export: EFBIG/m)])
+  },
+)
 
 describe('a log and a state from different moments', () => {
   /** Writes one more key, and then puts the earlier copy of these folders back. */
