@@ -56,7 +56,7 @@ export interface CertificateResult {
  */
 export async function fillDirectory(
   order: CertificateRequest,
-  warn: (text: string) => void = console.warn,
+  warn: (text: string) => void = (text) => process.emitWarning(text),
 ): Promise<readonly CertificateResult[]> {
   const { directory, cluster } = order
   const former = readAuthority(order)

@@ -5,9 +5,9 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { openCluster } from 'helios-raft/cluster'
 import { expect, it, onTestFinished } from 'vitest'
-import { DAY_MS, issueCertificate, makeAuthority } from '../../../src/cli/certs/certificates.js'
-import { freeAddresses } from '../../support/free-addresses.js'
-import { tempDirectory } from '../../support/temp-directory.js'
+import { DAY_MS, issueCertificate, makeAuthority } from '../../../../src/cli/certs/certificates.js'
+import { freeAddresses } from '../../../support/free-addresses.js'
+import { tempDirectory } from '../../../support/temp-directory.js'
 
 it('a running process warns of a peer without TLS, a certificate that expires soon, and a failed reload', async () => {
   const [directory, [address = '']] = [tempDirectory(), await freeAddresses(1)]
