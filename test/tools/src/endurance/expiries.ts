@@ -3,6 +3,8 @@
 
 /** Reads may lag behind an expiry by a second. The rest is a margin. */
 const GRACE_MS = 2_000
+/** Log time loses a little at each change of leader, and later catches up by running this much faster. */
+const MAX_SLEW_RATIO = 0.1
 
 /** From the call to the answer, by `Date.now`. */
 export interface Interval {
@@ -21,7 +23,8 @@ export class Expiries {
   }
 
   add(keys: readonly string[], write: Interval, ttlMs: number): void {
-    for (const key of keys) this.#pending.set(key, { startMs: write.startMs + ttlMs, endMs: write.endMs + ttlMs })
+    const leastMs = Math.max(Math.floor(ttlMs / (1 + MAX_SLEW_RATIO)), ttlMs - GRACE_MS)
+    for (const key of keys) this.#pending.set(key, { startMs: write.startMs + leastMs, endMs: write.endMs + ttlMs })
   }
 
   /** @throws Error if a key is gone before its time */

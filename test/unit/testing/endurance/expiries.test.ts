@@ -1,17 +1,20 @@
 import { describe, expect, it } from 'vitest'
 import { Expiries } from '../../../tools/src/endurance/expiries.js'
 
-/** Returns a function that checks a read, for a key that expires between 1,000 and 1,100 ms. */
-function oneKey() {
+/** Returns a function that checks a read, for a key that is written between 0 and 100 ms. */
+function oneKey(ttlMs = 1_000) {
   const expiries = new Expiries()
-  expiries.add(['k'], { startMs: 0, endMs: 100 }, 1_000)
+  expiries.add(['k'], { startMs: 0, endMs: 100 }, ttlMs)
   return (keys: string[], atMs: number) => expiries.check('a read', keys, { startMs: atMs, endMs: atMs })
 }
 
 describe('Expiries', () => {
-  it('a key that is missing before its time is a violation', () => {
-    expect(() => oneKey()([], 999)).toThrow("a read lacks 'k' 1 ms before its time")
-    expect(() => oneKey()([], 1_000)).not.toThrow()
+  it.each([
+    [1_000, 909],
+    [60_000, 58_000],
+  ])('a key with a TTL of %i ms must last %i ms, even while log time catches up', (ttlMs, leastMs) => {
+    expect(() => oneKey(ttlMs)([], leastMs - 1)).toThrow("a read lacks 'k' 1 ms before its time")
+    expect(() => oneKey(ttlMs)([], leastMs)).not.toThrow()
   })
 
   it('a key that is served over two seconds after its time is a violation', () => {
