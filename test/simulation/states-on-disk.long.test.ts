@@ -16,6 +16,10 @@ describe('states on disk in the simulator', () => {
     expect(await runSeed(seed, { profile: 'disk' })).toMatchObject({ violation: null })
   })
 
+  it('a full snapshot that is damaged at startup is replaced after the replay, in seed 3000000377', async () => {
+    expect((await runSeed(3000000377n, { profile: 'disk', like: 3000000318n })).violation).toBeNull()
+  })
+
   it('a simulation with states on disk is deterministic, and a replay of its recorded fault script keeps the states on disk too', async () => {
     const recorder = new PlanRecorder()
     const { traceHash } = await runSeed(1n, { profile: 'disk', recorder })

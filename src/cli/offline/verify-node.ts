@@ -20,7 +20,7 @@ const MAX_ENTRY_PROBLEMS = 20
 const REPLACE_NODE_ADVICE =
   'Leave this node off. Once the others have a leader, remove the member, and add it again with an empty directory'
 const REPLAY_ADVICE =
-  'The log holds everything that was in it: start the node, which replays the log. Its next snapshot replaces this one'
+  'The log holds everything that was in it: start the node, which replays the log and replaces the snapshot'
 const COVERED_NOTE = 'The snapshot covers these entries'
 const COVERED_ADVICE = `${COVERED_NOTE}, so nothing is lost: check the disk, and start the node, which discards them by itself`
 

@@ -119,8 +119,9 @@ describe('a restart with states on disk', () => {
     }
     snapshotStore.latest = async () => ({ meta, sizeBytes, digest, read })
     const again = await cluster.start()
+    // The commit belongs to the checkpoint that replaces the damaged snapshot.
     expect([again.x.calls, await cluster.totals(again)]).toEqual([
-      ['open', 'restore', 'close', 'open'],
+      ['open', 'restore', 'close', 'open', 'commit'],
       [7, 0, 7],
     ])
   })

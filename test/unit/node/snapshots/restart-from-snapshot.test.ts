@@ -240,6 +240,31 @@ describe('a corrupt snapshot at startup', () => {
   )
 
   it.each(['latest', 'content'] as const)(
+    'an idle node replaces a corrupt snapshot (%s) once, after it has replayed the log',
+    async (damage) => {
+      const snapshotStore = new DamagedStore()
+      const server = await new SingleNodeServer({ snapshot: KEEP }, { snapshotStore }).start()
+      await server.propose(1, 2)
+      const damaged = await server.settled(server.node.takeSnapshot())
+      await server.node.stop()
+      snapshotStore.damage = damage
+      server.createNode()
+      const create = snapshotStore.create.bind(snapshotStore)
+      const created: number[] = []
+      snapshotStore.create = (meta) => {
+        snapshotStore.damage = 'none'
+        created.push(meta.lastIncludedIndex)
+        return create(meta)
+      }
+      await server.start()
+      await server.clock.run(3 * SNAPSHOT_RETRY_MS)
+      expect(created).toEqual([damaged.lastIncludedIndex])
+      expect(server.node.status().snapshotIndex).toBe(damaged.lastIncludedIndex)
+      await server.node.stop()
+    },
+  )
+
+  it.each(['latest', 'content'] as const)(
     'after starting with a corrupt snapshot (%s), a node does not compact its log until it has a snapshot with a higher index (H53, H60)',
     async (damage) => {
       const snapshotStore = new DamagedStore()
