@@ -110,7 +110,7 @@ export function refusalHintOf(error: unknown): string | null {
   return typeof hint === 'string' ? hint : null
 }
 
-/** Whether a transport's warning or error concerns TLS, a certificate or a secret. */
+/** Whether a transport's warning or error concerns TLS, a certificate or a secret. Ids and addresses don't count. */
 export function isAboutCredentials(text: string): boolean {
-  return /\b(TLS|certificate|secret|credentials)/i.test(text)
+  return /\b(TLS|certificate|secret|credentials)/i.test(text.replace(/'[^\s']+'|[^\s:]+:\d+/g, ''))
 }

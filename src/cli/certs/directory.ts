@@ -16,7 +16,7 @@ import {
 } from 'node:fs'
 import { basename, join } from 'node:path'
 import { textOf } from '../../errors.js'
-import { UsageError } from '../command.js'
+import { attempt, UsageError } from '../command.js'
 import {
   clusterOf,
   DAY_MS,
@@ -44,6 +44,8 @@ export interface CertificateRequest {
   readonly newKeys: boolean
 }
 
+type Warn = (text: string) => void
+
 export interface CertificateResult {
   readonly name: string
   readonly what: 'made' | 'renewed' | 'kept'
@@ -56,7 +58,7 @@ export interface CertificateResult {
  */
 export async function fillDirectory(
   order: CertificateRequest,
-  warn: (text: string) => void = (text) => process.emitWarning(text),
+  warn: Warn = (text) => process.emitWarning(text),
 ): Promise<readonly CertificateResult[]> {
   const { directory, cluster } = order
   const former = readAuthority(order)
@@ -72,13 +74,13 @@ export async function fillDirectory(
   if (former === null) {
     mkdirSync(directory, { recursive: true, mode: 0o700 })
     create(fileOf(directory, AUTHORITY, 'key'), authority.key)
-    replace(fileOf(directory, AUTHORITY, 'crt'), authority.cert)
+    replace(fileOf(directory, AUTHORITY, 'crt'), authority.cert, warn)
   }
   const made: CertificateResult[] = [
     { name: AUTHORITY, what: former === null ? 'made' : 'kept', until: expiryOf(authority.cert) },
   ]
   for (const node of nodes) {
-    const until = await makeNode(order, authority, { node, hosts: hosts.get(node) ?? [] })
+    const until = await makeNode(order, authority, { node, hosts: hosts.get(node) ?? [], warn })
     made.push({ name: node, what: present.includes(node) ? 'renewed' : 'made', until })
   }
   if (expiryOf(authority.cert).getTime() < Date.now() + order.days * DAY_MS)
@@ -99,7 +101,7 @@ function readAuthority({ directory, cluster }: CertificateRequest): KeyAndCertif
   const keyText = readKey(keyFile)
   const key = createPrivateKey(keyText)
   // During a rotation, the file holds two authorities.
-  const cert = certificatesIn(certFile).find((each) => each.checkPrivateKey(key))
+  const cert = certificatesIn(readFileSync(certFile, 'utf8')).find((each) => each.checkPrivateKey(key))
   if (cert === undefined || key.asymmetricKeyDetails?.namedCurve !== 'prime256v1')
     throw new UsageError(`${keyFile} is not the P-256 key of ${certFile}: use another directory with --out`)
   const authority = { cert: cert.toString(), key: keyText }
@@ -120,7 +122,7 @@ function readAuthority({ directory, cluster }: CertificateRequest): KeyAndCertif
 async function makeNode(
   { directory, days, newKeys }: CertificateRequest,
   authority: KeyAndCertificate,
-  { node, hosts }: { readonly node: string; readonly hosts: readonly string[] },
+  { node, hosts, warn }: { readonly node: string; readonly hosts: readonly string[]; readonly warn: Warn },
 ): Promise<Date> {
   const keyFile = fileOf(directory, node, 'key')
   const hasKey = existsSync(keyFile)
@@ -130,8 +132,8 @@ async function makeNode(
     key: hasKey && !newKeys ? readKey(keyFile) : undefined,
   })
   if (!hasKey) create(keyFile, key)
-  else if (newKeys) replaceKey(keyFile, key)
-  replace(fileOf(directory, node, 'crt'), cert)
+  else if (newKeys) replaceKey(keyFile, key, warn)
+  replace(fileOf(directory, node, 'crt'), cert, warn)
   return expiryOf(cert)
 }
 
@@ -153,7 +155,7 @@ function checkHosts(hosts: ReadonlyMap<string, readonly string[]>): void {
 function nodesIn(
   { directory, nodes }: CertificateRequest,
   authority: KeyAndCertificate | null,
-  warn: (text: string) => void,
+  warn: Warn,
 ): readonly string[] {
   const files = existsSync(directory) ? readdirSync(directory).filter((name) => name.endsWith('.crt')) : []
   return files
@@ -161,9 +163,9 @@ function nodesIn(
     .filter((name) => {
       if (name === AUTHORITY) return false
       const file = fileOf(directory, name, 'crt')
-      const [certificate] = certificatesIn(file)
+      const [certificate] = certificatesIn(attempt(() => readFileSync(file, 'utf8')) ?? '')
       if (certificate !== undefined && isIssuedTo(name, certificate, authority?.cert)) return true
-      const text = `${file} is not a certificate for the node '${name}' from this authority`
+      const text = `${file} is not a readable certificate for the node '${name}' from this authority`
       if (nodes.includes(name))
         throw new UsageError(`${text}: move it and its key aside, or use another directory with --out`)
       if (nodes.length === 0) warn(`${text}, and was left as it is`)
@@ -171,15 +173,9 @@ function nodesIn(
     })
 }
 
-/** Returns the certificates in a PEM file, and skips whatever else it holds. */
-function certificatesIn(file: string): readonly X509Certificate[] {
-  return (readFileSync(file, 'utf8').match(PEM_CERTIFICATE) ?? []).flatMap((text) => {
-    try {
-      return [new X509Certificate(text)]
-    } catch {
-      return []
-    }
-  })
+/** Returns the certificates in a PEM text, and skips whatever else it holds. */
+function certificatesIn(text: string): readonly X509Certificate[] {
+  return (text.match(PEM_CERTIFICATE) ?? []).flatMap((block) => attempt(() => new X509Certificate(block)) ?? [])
 }
 
 function readKey(file: string): string {
@@ -201,24 +197,27 @@ function create(file: string, text: string): void {
   writeFileSync(file, text, { mode: 0o600, flag: 'wx', flush: true })
 }
 
-function replaceKey(file: string, key: string): void {
+function replaceKey(file: string, key: string, warn: Warn): void {
   let number = 1
   while (existsSync(`${file}.old-${number}`)) number += 1
   create(`${file}.old-${number}`, readFileSync(file, 'utf8'))
-  replace(file, key)
+  replace(file, key, warn)
 }
 
 /** Replaces a file, or the target of a link. It keeps its owner and mode, so that its node can still read it. */
-function replace(path: string, text: string): void {
+function replace(path: string, text: string, warn: Warn): void {
   const former = statSync(path, { throwIfNoEntry: false })
   const file = former === undefined ? path : realpathSync(path)
   const next = `${file}.new`
   // A leftover file would keep its permissions.
   rmSync(next, { force: true })
   create(next, text)
-  if (former !== undefined) {
-    chownSync(next, former.uid, former.gid)
-    chmodSync(next, former.mode)
+  try {
+    if (former !== undefined) chownSync(next, former.uid, former.gid)
+    if (former !== undefined) chmodSync(next, former.mode)
+  } catch (error) {
+    // Failing here could leave a new key with the old certificate.
+    warn(`only you can read the new ${file}, because its owner can't be kept (${textOf(error)}): let its node read it`)
   }
   renameSync(next, file)
 }

@@ -1,4 +1,5 @@
-// Describes a log entry without the application's codec. Commands are shown only on request. Pure.
+// Describes a log entry without the application's codec. Commands are shown only on request. Bytes that can't
+// be decoded aren't damage, because they may be in the application's own format. Pure.
 import { isUtf8 } from 'node:buffer'
 import { asBuffer } from '../../abstract-level/encodings.js'
 import { splitKey } from '../../abstract-level/keys.js'
@@ -8,6 +9,7 @@ import { decodeConfiguration } from '../../core/configuration-codec.js'
 import type { LogEntry } from '../../core/types.js'
 import { decodeSessionEntry } from '../../node/replicated/session-entry.js'
 import { isBytes } from '../../values.js'
+import { attempt } from '../command.js'
 import { dateText, membersText } from './summary.js'
 
 export function entryLine(entry: LogEntry, values: boolean): string {
@@ -72,13 +74,4 @@ function levelWrite(command: WriteCommand): object {
 /** Returns bytes as text, or in hex if they aren't valid UTF-8. */
 function bytesText(bytes: Uint8Array): string {
   return isUtf8(bytes) ? asBuffer(bytes).toString() : `0x${asBuffer(bytes).toString('hex')}`
-}
-
-/** Returns undefined if decoding fails. That isn't damage, because the bytes may be in the application's own format. */
-function attempt<T>(decode: () => T): T | undefined {
-  try {
-    return decode()
-  } catch {
-    return undefined
-  }
 }

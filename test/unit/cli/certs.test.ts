@@ -1,13 +1,15 @@
-import { X509Certificate } from 'node:crypto'
+import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import { chmodSync, readFileSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { chmodSync, chownSync, readFileSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { connect, createServer, type TLSSocket } from 'node:tls'
-import { beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { issueCertificate, type KeyAndCertificate, makeAuthority } from '../../../src/cli/certs/certificates.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { helios } from './helios.js'
+
+vi.mock('node:fs', { spy: true })
 
 const DAY_MS = 86_400_000
 
@@ -140,6 +142,7 @@ describe('helios-raft certs', () => {
       'www.crt': withOtherIssuer((await issueCertificate(stranger, 'www')).cert),
     }
     for (const [name, text] of Object.entries(others)) writeFileSync(join(directory, name), text)
+    symlinkSync('missing', join(directory, 'dangling.crt'))
     expect(await run()).toEqual(['ca kept', 'a renewed'])
     expect((await helios('certs', '--out', directory)).stderr).toMatch(/www\.crt is not .* left as it is/)
     await expect(run('--nodes', 'www')).rejects.toThrow('move it and its key aside')
@@ -155,6 +158,19 @@ describe('helios-raft certs', () => {
     await run()
     expect(read('target')).not.toBe(former)
     expect(statSync(target).mode & 0o777).toBe(0o644)
+  })
+
+  it("renewal completes with a warning if it can't keep a file's owner", async () => {
+    await run('--nodes', 'a')
+    chmodSync(join(directory, 'a.key'), 0o640)
+    vi.mocked(chownSync).mockImplementation(() => {
+      throw new Error('EPERM')
+    })
+    onTestFinished(() => void vi.mocked(chownSync).mockRestore())
+    const stderr = expect.stringMatching(/only you can read the new .*a\.key[^]*a\.crt/)
+    expect(await helios('certs', '--out', directory, '--new-keys')).toMatchObject({ code: 0, stderr })
+    expect(new X509Certificate(read('a.crt')).checkPrivateKey(createPrivateKey(read('a.key')))).toBe(true)
+    expect(statSync(join(directory, 'a.key')).mode & 0o777).toBe(0o600)
   })
 
   it('helios-raft certs warns if the CA expires before the requested date, and names a key that it cannot read', async () => {

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { openCluster } from 'helios-raft/cluster'
 import { expect, it, onTestFinished } from 'vitest'
 import { DAY_MS, issueCertificate, makeAuthority } from '../../../../src/cli/certs/certificates.js'
+import { isAboutCredentials } from '../../../../src/values.js'
 import { freeAddresses } from '../../../support/free-addresses.js'
 import { tempDirectory } from '../../../support/temp-directory.js'
 
@@ -33,3 +34,9 @@ it('a running process warns of a peer without TLS, a certificate that expires so
   writeFileSync(file, (await issueCertificate(authority, 'a')).cert)
   await logged(/the new credentials were rejected/)
 }, 90_000)
+
+it('a failed dial is no problem with credentials, whatever the peer is called', () => {
+  expect(isAboutCredentials("the connection with 'secrets-1' at tls.internal:7000 was closed: ECONNREFUSED")).toBe(
+    false,
+  )
+})
