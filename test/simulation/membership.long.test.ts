@@ -35,6 +35,10 @@ describe('the membership profile', () => {
     },
   )
 
+  it('the simulator allows an unknown outcome for a call that a learner forwarded to the previous leader', async () => {
+    expect((await runSeed(5000000787n, { profile: 'membership', like: 5000000702n })).violation).toBeNull()
+  })
+
   it('the simulator detects an injected bug in which a leader commits with only one of the two majorities of a joint configuration (H41)', async () => {
     const { check } = await runSeed(21n, { profile: 'membership', bug: 'joint-half-commits' })
     expect(check).toBe('committed-is-durable')

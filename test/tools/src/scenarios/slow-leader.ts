@@ -35,6 +35,7 @@ export async function expectResultsOfSlowLeader<Command, Result, SM extends Stat
   const others = soundIds.filter((id) => id !== leader.id)
   if (soundIds.length < ids.length && !canMakeProgress(cluster, others)) return
   const changes = invariants.leaderChanges
+  const term = leader.current?.observer.state?.currentTerm
   leader.disk.speed = { ...HEALTHY_DISK, writeMs: [electionTimeoutMs / 50, electionTimeoutMs / 10] }
   const records: CallRecord[] = []
   let open = 0
@@ -44,10 +45,12 @@ export async function expectResultsOfSlowLeader<Command, Result, SM extends Stat
       open += 1
       const { caller, nextCommand } = options
       const commands = [nextCommand()]
+      // A node that hasn't heard of this leader forwards to the previous one, and can't learn the outcome from it.
+      const isCurrent = process.current?.observer.state?.currentTerm === term
       const action: CallerAction<Command, SM> = { type: 'propose', commands, asMany: false, input: 'slowLeader' }
       caller.call({ process, client: SLOW_LEADER_CLIENT, action, timeoutMs: 3 * electionTimeoutMs }, (record) => {
         open -= 1
-        records.push(record)
+        if (isCurrent) records.push(record)
         write(count - 1)
       })
     }
