@@ -7,7 +7,7 @@ import { reportError } from './platform/fallback-logger.js'
 import type { ResolvedOptions } from './options/options.js'
 
 /** The extra arguments that this library's own instruments get. */
-type InnerParts = Pick<ResolvedOptions, 'id' | 'logger' | 'transport'>
+type InnerParts = Pick<ResolvedOptions, 'id' | 'logger' | 'transport' | 'stateMachine'>
 
 /** An instrument that can also observe the core. The symbol isn't part of the public API. */
 interface WatchingInstrument<Node> extends InstrumentFor<Node> {
@@ -16,10 +16,10 @@ interface WatchingInstrument<Node> extends InstrumentFor<Node> {
 
 /** Attaches the instruments in the options. @throws what an `attach` throws, which is then thrown by `new RaftNode` */
 export function attachInstruments<Node>(node: Node, options: ResolvedOptions, lifecycle: Lifecycle): void {
-  const { id, logger, transport } = options
+  const { id, logger, transport, stateMachine } = options
   for (const each of options.instrumentation as readonly WatchingInstrument<Node>[]) {
     const detach = each.attach?.(node)
-    const observer = each[INTERNALS]?.({ id, logger, transport })
+    const observer = each[INTERNALS]?.({ id, logger, transport, stateMachine })
     if (typeof observer === 'object') lifecycle.watch(observer)
     if (typeof detach !== 'function') continue
     lifecycle.onStopped(() => {

@@ -2,6 +2,7 @@
 import type { PeerStatus } from '../node/reporting/peer-status.js'
 import type { RaftStatus } from '../node/reporting/status.js'
 import { faultToleranceOf } from '../node/reporting/deprecated.js'
+import type { NodeParts } from './shape.js'
 
 export interface Reading<Args extends readonly unknown[]> {
   readonly name: string
@@ -22,7 +23,7 @@ const STATES: Readonly<Record<RaftStatus['role'], number>> = {
   failed: -1,
 }
 
-export const NODE_READINGS: readonly Reading<[RaftStatus]>[] = [
+export const NODE_READINGS: readonly Reading<[RaftStatus, NodeParts]>[] = [
   { name: 'raft_term_current', help: 'Current term', read: (status) => status.currentTerm },
   {
     name: 'raft_state',
@@ -119,8 +120,9 @@ export const NODE_READINGS: readonly Reading<[RaftStatus]>[] = [
   },
   {
     name: 'raft_diverged',
-    help: 'On the leader, whether members have different states after the same entries: 1 or 0',
-    read: (status) => Number(status.divergence !== null),
+    help: 'On the leader, whether members have different states after the same entries: 1 or 0. Needs a digest',
+    read: ({ divergence }, { stateMachine }) =>
+      stateMachine && !stateMachine.digest ? null : Number(divergence !== null),
   },
 ]
 

@@ -5,7 +5,7 @@ import { INTERNALS } from '../node/runtime/internals.js'
 import { checkGivenKeys, checkMethods, checkObject, refuse, show } from '../option-checks.js'
 import { processWide } from '../process-wide.js'
 import { RaftMetrics } from './raft-metrics.js'
-import { type AnyRegistry, type Labels, OWN_LABELS } from './shape.js'
+import { type AnyRegistry, type Labels, type NodeParts, OWN_LABELS } from './shape.js'
 
 /** Options of `prometheusInstrumentation`. */
 export interface PrometheusOptions {
@@ -32,17 +32,17 @@ export function prometheusInstrumentation(options: PrometheusOptions = {}): Inst
   checkMethods('register', register, ['registerMetric', 'getSingleMetric'])
   const own = checkLabels(labels)
   const metrics = metricsIn(register, Object.keys(own).sort())
-  // The `[INTERNALS]` hook receives a node's transport right after `attach`, so it belongs to the node attached last.
-  let attached: { transport: object | null } = { transport: null }
-  const instrumentation: Instrumentation & { readonly [INTERNALS]: (parts: { transport: object }) => void } = {
+  // The `[INTERNALS]` hook receives a node's parts right after `attach`, so they belong to the node attached last.
+  let attached: NodeParts = {}
+  const instrumentation: Instrumentation & { readonly [INTERNALS]: (parts: NodeParts) => void } = {
     name: 'prometheus',
     attach: (node) => {
-      const parts: typeof attached = { transport: null }
+      const parts: NodeParts = {}
       attached = parts
-      return metrics.watch(node, { node: node.id, ...own }, () => countsOf(parts.transport))
+      return metrics.watch(node, { node: node.id, ...own }, () => countsOf(parts.transport), parts)
     },
-    [INTERNALS]: ({ transport }) => {
-      attached.transport = transport
+    [INTERNALS]: (parts) => {
+      Object.assign(attached, parts)
     },
     count: (name, delta, labels) => metrics.told.count(name, delta, { ...labels, ...own }),
     observe: (name, value, labels) => metrics.told.observe(name, value, { ...labels, ...own }),
@@ -51,7 +51,7 @@ export function prometheusInstrumentation(options: PrometheusOptions = {}): Inst
 }
 
 /** Returns the transport's `counters`, if it has any, as TcpTransport does. */
-function countsOf(transport: object | null): Readonly<Record<string, number>> {
+function countsOf(transport: object | undefined): Readonly<Record<string, number>> {
   const { counters } = (transport ?? {}) as { readonly counters?: unknown }
   if (typeof counters !== 'object' || counters === null) return {}
   return Object.fromEntries(Object.entries(counters).filter(([, count]) => Number.isSafeInteger(count) && count >= 0))

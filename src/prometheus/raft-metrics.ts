@@ -5,7 +5,7 @@ import type { AnyRaftNode } from '../node/raft-node.js'
 import type { RaftStatus } from '../node/reporting/status.js'
 import { makeBudgetMetrics } from './budget-metrics.js'
 import { Growth } from './growth.js'
-import type { AnyRegistry, Labels, Shape } from './shape.js'
+import type { AnyRegistry, Labels, NodeParts, Shape } from './shape.js'
 import { EventMetrics } from './event-metrics.js'
 import { LABELLED_READINGS, NODE_READINGS, PEER_READINGS } from './gauges.js'
 
@@ -17,6 +17,7 @@ interface Watched {
   readonly status: () => RaftStatus
   /** Returns the current counters of the node's transport. */
   readonly transportCounts: () => Readonly<Record<string, number>>
+  readonly parts: NodeParts
   readonly labels: Labels
   readonly entries: Growth
   readonly commits: Growth
@@ -74,9 +75,15 @@ export class RaftMetrics {
    * Starts reporting a node, and returns a function that stops it. A node with the same labels as an earlier one
    * replaces it.
    */
-  watch(node: AnyRaftNode, labels: Labels, transportCounts: Watched['transportCounts']): () => void {
+  watch(
+    node: AnyRaftNode,
+    labels: Labels,
+    transportCounts: Watched['transportCounts'],
+    parts: NodeParts = {},
+  ): () => void {
     const status = oncePerTurn(() => node.status())
-    const watched: Watched = { node, status, labels, transportCounts, entries: new Growth(), commits: new Growth() }
+    const [entries, commits] = [new Growth(), new Growth()]
+    const watched: Watched = { node, status, parts, labels, transportCounts, entries, commits }
     const key = JSON.stringify(['node', ...this.labelNames].map((name) => labels[name]))
     this.#watched.set(key, watched)
     // Initialize to zero, because a counter that first appears with an event shows no rate for that event.
@@ -136,7 +143,7 @@ export class RaftMetrics {
 
   #makeGauges(): void {
     for (const { name, help, read } of NODE_READINGS) {
-      this.#gauge({ name, help }, (gauge, { labels }, status) => setKnown(gauge, labels, read(status)))
+      this.#gauge({ name, help }, (gauge, { labels, parts }, status) => setKnown(gauge, labels, read(status, parts)))
     }
     for (const { name, help, label: usual, read } of LABELLED_READINGS) {
       // Prefix the label with `raft_` if the application already uses a label of the same name.

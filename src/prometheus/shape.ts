@@ -14,3 +14,9 @@ export interface Shape {
   readonly labelNames: string[]
   readonly registers: AnyRegistry[]
 }
+
+/** The parts of a node that its status doesn't describe. An older copy of the library passes no `stateMachine`. */
+export interface NodeParts {
+  readonly transport?: object
+  readonly stateMachine?: { readonly digest?: unknown }
+}

@@ -4,7 +4,7 @@ import parse from 'parse-prometheus-text-format'
 import { type Counter, Gauge, Registry, register as globalRegistry } from 'prom-client'
 import { describe, expect, test, vi } from 'vitest'
 import { samplesIn } from '../../support/samples.js'
-import { bytes, TestCluster, type TestNode } from '../../support/test-cluster.js'
+import { Adder, bytes, TestCluster, type TestNode } from '../../support/test-cluster.js'
 import { createSingleVoter } from '../node/single-voter.js'
 
 const read = async (register: Registry): Promise<Map<string, number>> => samplesIn(await register.metrics())
@@ -75,6 +75,16 @@ describe('metrics of three nodes on one registry', () => {
     await cluster.clock.run(100)
     expect(await named('raft_fault_tolerance')).toEqual([['raft_fault_tolerance{node="a"}', 0]])
     expect((await named('raft_voter')).map(([, value]) => value)).toEqual([1, 1, 0])
+    await cluster.stop()
+  })
+
+  test('only a node whose state machine has a digest reports raft_diverged', async () => {
+    const register = new Registry()
+    const options = { instrumentation: [prometheusInstrumentation({ register })] }
+    const perNode = { b: { stateMachine: Object.assign(new Adder(), { digest: () => 'same' }) } }
+    const cluster = await new TestCluster({ options, perNode }).start()
+    const samples = [...(await read(register))].filter(([name]) => name.startsWith('raft_diverged'))
+    expect(samples).toEqual([['raft_diverged{node="b"}', 0]])
     await cluster.stop()
   })
 
