@@ -29,20 +29,47 @@ const { keyEncoding: KEY_ENCODING, valueEncoding: VALUE_ENCODING } = AbstractIte
 const NOT_ASCII = /[\x80-\xff]/
 
 const stringDecoders = new WeakMap<object, object>()
-let resolver: AbstractLevel<Buffer> | null = null
+
+/** A table of encodings. It keeps each object that it is given, and from then on resolves that object's name to it. */
+interface EncodingTable {
+  keyEncoding(encoding: unknown): unknown
+}
+
+/** Creating a table takes longer than a command, so each serves this many encoding objects before it is discarded. */
+const OBJECTS_PER_TABLE = 64
+const codersOfObjects = new WeakMap<object, unknown>()
+/** Never gets an object, so that a name means the same in every command, on every member. */
+let builtIns: EncodingTable | null = null
+/** Never gets a name. */
+let forObjects: { readonly table: EncodingTable; count: number } | null = null
 
 /**
  * Returns the encoder and decoder for an encoding.
  * @param encoding - a name or an encoding object; `utf8` if undefined.
+ * @param database - resolves names; without it, only the built-in ones are known.
  * @throws RaftError RAFT_INVALID_OPTION
  */
-export function coderOf<T>(encoding: unknown): Coder<T> {
-  resolver ??= new AbstractLevel({ encodings: { buffer: true } })
+export function coderOf<T>(encoding: unknown, database?: EncodingTable): Coder<T> {
   try {
-    return resolver.keyEncoding(encoding as 'utf8') as unknown as Coder<T>
+    if (typeof encoding === 'object' && encoding !== null) return coderOfObject(encoding) as Coder<T>
+    if (database !== undefined) return coderOfObject(database.keyEncoding(encoding) as object) as Coder<T>
+    return (builtIns ??= newTable()).keyEncoding(encoding) as Coder<T>
   } catch (error) {
     return refuse(`${textOf(error)}: use utf8, json, buffer, view, hex, base64 or an encoding object`)
   }
+}
+
+function coderOfObject(encoding: object): unknown {
+  if (!codersOfObjects.has(encoding)) {
+    if (forObjects === null || forObjects.count === OBJECTS_PER_TABLE) forObjects = { table: newTable(), count: 0 }
+    forObjects.count += 1
+    codersOfObjects.set(encoding, forObjects.table.keyEncoding(encoding))
+  }
+  return codersOfObjects.get(encoding)
+}
+
+function newTable(): EncodingTable {
+  return new AbstractLevel({ encodings: { buffer: true } })
 }
 
 /**

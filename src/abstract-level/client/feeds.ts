@@ -18,7 +18,7 @@ export const FEED_OPTIONS: readonly string[] = ['after', 'signal', 'progress', '
 /** The database or sublevel that a feed reports on. */
 export interface FeedScope {
   readonly prefix?: string
-  keyEncoding(): unknown
+  keyEncoding(encoding?: unknown): unknown
   valueEncoding(): unknown
 }
 
@@ -50,13 +50,13 @@ export class Feeds {
     if (signal !== undefined) checkMethods('signal', signal, ['addEventListener', 'removeEventListener'])
     if (typeof progress !== 'boolean') refuse(`progress is ${show(progress)}: use true or false`)
     const prefix = this.#space.keyOf(Buffer.from(scope.prefix ?? ''))
-    const keys = coderOf<K>(options.keyEncoding ?? scope.keyEncoding())
+    const keys = coderOf<K>(options.keyEncoding ?? scope.keyEncoding(), scope)
     const feed = changeFeed(this.#link, {
       after,
       range: rangeOf(prefix, keys, options),
       prefixLength: prefix.length,
       keys,
-      values: coderOf<V>(options.valueEncoding ?? scope.valueEncoding()),
+      values: coderOf<V>(options.valueEncoding ?? scope.valueEncoding(), scope),
       progress,
       signals: [this.#opened.signal, closed, signal].filter((each) => each !== undefined),
       probe: this.#probe,

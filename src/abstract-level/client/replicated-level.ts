@@ -356,7 +356,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   #boundsOf<Key>([start, end]: readonly [Key, Key], options: KeyRangeOptions<Key> | undefined): [string, string] {
     if (start === undefined || end === undefined) throw new TypeError("The arguments 'start' and 'end' are required")
     if (this.status !== 'open') throw new LevelError('LEVEL_DATABASE_NOT_OPEN', 'the database is closed')
-    const keys = coderOf<Key>(options?.keyEncoding ?? this.keyEncoding())
+    const keys = coderOf<Key>(options?.keyEncoding ?? this.keyEncoding(), this)
     return [this.#space.keyOf(keys.encode(start)), this.#space.keyOf(keys.encode(end))]
   }
 
