@@ -3,16 +3,17 @@
 import { MAX_SHORT_STRING_BYTES } from './byte-order-mark.js'
 
 /**
- * Stands in for -0, which msgpackr would write as 0. The placeholder is the only value that is encoded as an int 64, so
- * it can be found in the output and replaced with a float 64.
+ * Stands in for -0, which msgpackr would write as 0. The placeholder and the one for bytes are the only values that are
+ * encoded as an int 64, so they can be found in the output and replaced.
  */
 export const NEGATIVE_ZERO_PLACEHOLDER = 0n
+export const BYTES_PLACEHOLDER = 1n
 
 const INT_64 = 0xd3
 const NEGATIVE_ZERO = Uint8Array.of(0xcb, 0x80, 0, 0, 0, 0, 0, 0, 0)
 const MARK: readonly number[] = [0xef, 0xbb, 0xbf]
+const BIN_8 = 0xc4
 const STR_8 = 0xd9
-const STR_16 = 0xda
 const STR_32 = 0xdb
 
 /** Width of the length field of bin and str tokens, in bytes. */
@@ -24,13 +25,20 @@ const FIXED_BYTES: Readonly<Record<number, number>> = {
 }
 
 /**
- * Doubles the leading U+FEFF of each long string, and replaces each `NEGATIVE_ZERO_PLACEHOLDER` with -0. Returns
- * `packed` itself if nothing needs to change.
+ * Replaces each placeholder, and doubles the leading U+FEFF of each long string. Returns `packed` itself if nothing
+ * needs to change.
  * @param packed - a plain value as msgpackr encodes it
+ * @param binaries - the values that the `BYTES_PLACEHOLDER`s stand for, in order
+ * @param doublesMarks - false leaves strings as they are
  */
-export function correctTokens(packed: Uint8Array): Uint8Array {
+export function correctTokens(
+  packed: Uint8Array,
+  binaries: readonly Uint8Array[] = [],
+  doublesMarks: boolean = true,
+): Uint8Array {
   const pieces: Uint8Array[] = []
   let copied = 0
+  let binaryCount = 0
   for (let at = 0; at < packed.length; ) {
     const type = packed[at] ?? 0
     const lengthBytes = LENGTH_BYTES[type] ?? 0
@@ -38,10 +46,18 @@ export function correctTokens(packed: Uint8Array): Uint8Array {
     let length = type >= 0xa0 && type < 0xc0 ? type - 0xa0 : (FIXED_BYTES[type] ?? 0)
     for (let digit = at + 1; digit < start; digit++) length = length * 256 + (packed[digit] ?? 0)
     if (type === INT_64) {
-      pieces.push(packed.subarray(copied, at), NEGATIVE_ZERO)
+      const bytes = packed[at + length] === 0 ? undefined : binaries[binaryCount++]
+      const token = bytes === undefined ? [NEGATIVE_ZERO] : [Uint8Array.from(header(BIN_8, bytes.length)), bytes]
+      pieces.push(packed.subarray(copied, at), ...token)
       copied = start + length
-    } else if (type >= STR_8 && type <= STR_32 && length > MAX_SHORT_STRING_BYTES && hasMarkAt(packed, start)) {
-      pieces.push(packed.subarray(copied, at), Uint8Array.of(...stringHeader(length + MARK.length), ...MARK))
+    } else if (
+      doublesMarks &&
+      type >= STR_8 &&
+      type <= STR_32 &&
+      length > MAX_SHORT_STRING_BYTES &&
+      hasMarkAt(packed, start)
+    ) {
+      pieces.push(packed.subarray(copied, at), Uint8Array.of(...header(STR_8, length + MARK.length), ...MARK))
       copied = start
     }
     at = start + length
@@ -61,10 +77,11 @@ function hasMarkAt(packed: Uint8Array, at: number): boolean {
   return MARK.every((byte, offset) => packed[at + offset] === byte)
 }
 
-function stringHeader(length: number): readonly number[] {
-  if (length < 0x100) return [STR_8, length]
-  if (length < 0x1_0000) return [STR_16, length >>> 8, length & 0xff]
-  return [STR_32, length >>> 24, (length >>> 16) & 0xff, (length >>> 8) & 0xff, length & 0xff]
+/** @param type - the type byte for a length of one byte; those for two and four bytes follow it */
+function header(type: number, length: number): readonly number[] {
+  if (length < 0x100) return [type, length]
+  if (length < 0x1_0000) return [type + 1, length >>> 8, length & 0xff]
+  return [type + 2, length >>> 24, (length >>> 16) & 0xff, (length >>> 8) & 0xff, length & 0xff]
 }
 
 function joined(pieces: readonly Uint8Array[]): Uint8Array {

@@ -7,6 +7,7 @@ declare module 'msgpackr/index-no-eval' {
       readonly useRecords: false
       readonly copyBuffers: boolean
       readonly mapsAsObjects: true
+      readonly useToJSON?: false
     })
     pack(value: unknown, mode?: typeof RESET_BUFFER_MODE): Uint8Array
     unpack(data: Uint8Array, range?: { readonly start: number; readonly end: number }): unknown
