@@ -9,8 +9,9 @@ import { checkKeys, refuse, show } from '../../option-checks.js'
  *
  * So that the members don't all snapshot at once, each lowers the entry and byte thresholds by up to half. A member
  * doesn't do so if it is the only voter, if `everyEntries` is below 100, or if `everyBytes` is below 64 KiB. A
- * threshold that you set is therefore an upper limit. The exception is a leader whose snapshots block the event loop:
- * it postpones a due snapshot while it transfers leadership.
+ * threshold that you set is therefore an upper limit, unless snapshots block the event loop: a voter then waits
+ * until the others are done, and a leader transfers leadership first. With the default thresholds, the first snapshot
+ * since startup waits like that too, for up to 5 s per voter.
  */
 export interface SnapshotPolicy {
   /** Entries applied since the last snapshot; `Infinity` turns it off. @defaultValue 10,000, more for a large state */

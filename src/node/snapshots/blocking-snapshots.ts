@@ -19,8 +19,8 @@ const FOLLOWER_WAIT = { ms: 5_000, timeouts: 5 }
 export class BlockingSnapshots {
   readonly #runtime: NodeRuntime
   readonly #transfers: Pick<Transfers, 'offer'>
-  /** Whether this node's last snapshot since startup blocked the event loop. */
-  #hasBlocked = false
+  /** How long this node's last snapshot blocked the event loop, in ms: 0 if it didn't, and null before the first one. */
+  blockedMs: number | null = null
   /** When the node's main loop last ran during the snapshot in progress; null if no snapshot is in progress. */
   #turnAt: number | null = null
   #longestGapMs = 0
@@ -35,7 +35,7 @@ export class BlockingSnapshots {
 
   /** Whether this node is the leader, and expects its next snapshot to block. */
   get isBlockingLeader(): boolean {
-    return this.#hasBlocked && this.#runtime.state.role === 'leader'
+    return (this.blockedMs ?? 0) > 0 && this.#runtime.state.role === 'leader'
   }
 
   /** Returns whether the snapshot that is due may start now. If not, ask again in each turn of the node's main loop. */
@@ -66,11 +66,11 @@ export class BlockingSnapshots {
     this.measureGap()
     this.#turnAt = null
     const hasBlocked = this.#longestGapMs >= BLOCKING_TIMEOUTS * this.#runtime.settings.electionTimeoutMs
-    if (hasBlocked && !this.#hasBlocked) {
+    if (hasBlocked && (this.blockedMs ?? 0) === 0) {
       const { id: node, logger } = this.#runtime.options
       logger.warn({ node, blockedMs: Math.round(this.#longestGapMs) }, 'Event loop blocked during a snapshot')
     }
-    if (hasBlocked || isComplete) this.#hasBlocked = hasBlocked
+    if (hasBlocked || isComplete) this.blockedMs = hasBlocked ? this.#longestGapMs : 0
   }
 
   /** Resets the wait for followers and the leadership offer, once the snapshot has begun or is no longer due. */

@@ -1,7 +1,7 @@
 // Staggers the snapshots of the voters, so that a majority keeps running while one of them slows down or blocks. Log
-// indexes (for size thresholds) and wall-clock time (for `everyMs`) are divided into rounds. Each voter has one slot
-// per round in which to take a snapshot, ordered by node id. This needs no messages. After a restart, an installed
-// snapshot or a requested snapshot, a voter's next snapshot is in its usual slot again.
+// indexes and wall-clock time are divided into rounds. Each voter has one slot per round in which to take a snapshot,
+// ordered by node id. This needs no messages. After a restart, an installed snapshot or a requested snapshot, a voter's
+// next snapshot is in its usual slot again.
 import { nextRandom } from '../../core/prng.js'
 import { jitterSeed } from '../options/seed.js'
 import type { ResolvedSnapshotPolicy } from '../options/snapshot-policy.js'
@@ -11,6 +11,10 @@ import type { NodeRuntime } from '../runtime/runtime.js'
  * Snapshot thresholds below these values aren't staggered, because such snapshots are too frequent to be kept apart.
  */
 const MIN_STAGGERED = { entries: 100, bytes: 64 * 1024 }
+/** The shortest slot for a blocking snapshot: the default call timeout, in ms, or five election timeouts if longer. */
+const CLOCK_SLOT = { ms: 5_000, timeouts: 5 }
+/** The share of its slot in which a blocking snapshot may start. The rest is for finishing it. */
+const START_SHARE = 0.2
 
 export class SnapshotStagger {
   readonly #runtime: NodeRuntime
@@ -36,16 +40,36 @@ export class SnapshotStagger {
     return offset + roundLength * (Math.floor((position - offset) / roundLength) + 1)
   }
 
+  /**
+   * Whether a snapshot that may block the event loop for `blockedMs` can start now, by the wall clock.
+   * @param waitedMs - how long it has been due. Two rounds end the wait, in case the clock was set or slots were missed.
+   */
+  isClockSlotOpen({ blockedMs, waitedMs }: Readonly<Record<'blockedMs' | 'waitedMs', number>>): boolean {
+    const { state, options, settings, clock } = this.#runtime
+    const { length } = state.quorum.incoming
+    // A learner blocks no quorum, and with fewer than three voters each one does, whenever it starts.
+    if (length < 3 || !state.quorum.incoming.includes(options.id)) return true
+    const shortestMs = Math.max(CLOCK_SLOT.ms, CLOCK_SLOT.timeouts * settings.electionTimeoutMs)
+    let slotMs = shortestMs
+    // With this factor, a long slot starts when one of the voter's short ones does, so voters may differ in `blockedMs`.
+    while (blockedMs > slotMs - START_SHARE * shortestMs) slotMs *= length + 1
+    const sinceStartMs = (clock.wallTime() + (length - this.#rank) * slotMs) % (length * slotMs)
+    return sinceStartMs < START_SHARE * shortestMs || waitedMs >= 2 * length * slotMs
+  }
+
   /** The position of this node's slot in a round, from 0 to 1. */
   get #phase(): number {
     const { id, seed } = this.#runtime.options
     const voters = this.#runtime.state.quorum.incoming
     // A learner or a sole voter needn't avoid other voters' snapshots, so any slot will do.
     if (voters.length < 2 || !voters.includes(id)) return nextRandom({ prng: jitterSeed(id, seed) })
-    let rank = 0
-    for (const voter of voters) if (voter < id) rank += 1
     // Adding 0.5 keeps two voters' slots apart even if one voter's rounds are twice as long as the other's.
-    return (rank + 0.5) / voters.length
+    return (this.#rank + 0.5) / voters.length
+  }
+
+  get #rank(): number {
+    const { state, options } = this.#runtime
+    return state.quorum.incoming.filter((voter) => voter < options.id).length
   }
 }
 

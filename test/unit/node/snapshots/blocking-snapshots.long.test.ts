@@ -17,7 +17,8 @@ interface Case extends Partial<BlockingClusterOptions> {
 const BY_ENTRIES = { policy: { everyEntries: 1_000 }, load: { perSecond: 100, forMs: 35_000 } }
 const BY_BYTES = { policy: { everyBytes: 200_000 }, load: { perSecond: 100, commandBytes: 200, forMs: 35_000 } }
 const BY_TIME = { policy: { everyMs: 10_000 }, load: { perSecond: 10, forMs: 35_000 } }
-const BY_DEFAULT = { policy: {}, load: { perSecond: 1_000, forMs: 35_000 } }
+/** With the defaults, each snapshot also waits for its voter's slot of the wall clock. */
+const BY_DEFAULT = { policy: {}, load: { perSecond: 1_000, forMs: 65_000 } }
 
 const CASES: readonly Case[] = [
   ...[3, 5].flatMap((voterCount) => [
@@ -32,6 +33,7 @@ const CASES: readonly Case[] = [
   { name: 'everyEntries and a restarted follower', ...BY_ENTRIES, run: restartFollower },
   { name: 'everyMs and a restarted follower', ...BY_TIME, run: restartFollower },
   { name: 'one of 5 voters down', voterCount: 5, ...BY_ENTRIES, run: stopFollower },
+  { name: 'the default policy and snapshots that take longer than 10,000 / 6 writes', ...BY_DEFAULT, blockMs: 3_000 },
   { name: 'a learner', ...BY_ENTRIES, run: addLearner },
 ]
 
@@ -52,6 +54,36 @@ test.each(CASES.flatMap((each) => SEEDS.map((seed) => [each.name, seed, each] as
       // A restarted node has to learn again that its snapshots block.
       expect(later.filter(({ wasLeader, isFirstSinceStart }) => wasLeader && !isFirstSinceStart)).toEqual([])
     }
+  },
+)
+
+test.each(
+  [
+    { name: 'the default policy', policy: {}, count: 10_000 },
+    { name: 'the default policy, and no snapshot yet', policy: {}, count: 10_000, isFirst: true },
+    { name: 'the default policy and 5 voters', policy: {}, count: 10_000, voterCount: 5 },
+    { name: 'the default policy and snapshots of 9 s', policy: {}, count: 10_000, blockMs: 9_000 },
+    { name: 'everyEntries', policy: { everyEntries: 1_000 }, count: 1_000 },
+    { name: 'everyBytes', policy: { everyBytes: 200_000 }, count: 1_000, commandBytes: 200 },
+  ].flatMap((each) => SEEDS.map((seed) => ({ ...each, seed }))),
+)(
+  'with $name, a burst of writes makes each voter take a blocking snapshot, but never a majority together (seed $seed)',
+  { timeout: 60_000 },
+  async ({ count, commandBytes = 1, isFirst = false, ...options }) => {
+    cluster = await new BlockingCluster({ voterCount: 3, blockMs: BLOCK_MS, ...options }).start()
+    for (const node of isFirst ? [] : cluster.nodes.values()) {
+      await cluster.settled(node.takeSnapshot({ timeoutMs: 20_000 }))
+      await cluster.clock.run((options.blockMs ?? 0) + 4_000)
+    }
+    await cluster.clock.run(10_000)
+    const before = cluster.snapshots.length
+    const commands = new Array<Uint8Array>(count / 10).fill(new Uint8Array(commandBytes))
+    for (let batch = 0; batch < 10; batch++) await cluster.settled(cluster.leader.proposeMany(commands))
+    const takenBy = () => cluster.snapshots.slice(before).map(({ id }) => id)
+    await cluster.clock.runUntil(() => takenBy().length >= cluster.voters.length, { stepMs: 500, withinMs: 150_000 })
+
+    expect(takenBy().toSorted()).toEqual(cluster.voters)
+    expect(cluster.longestOverlapMs).toBe(0)
   },
 )
 

@@ -185,6 +185,17 @@ describe('snapshots that block the event loop', () => {
     expect(takenBy(leader).map(({ wasLeader }) => wasLeader)).toEqual([true, false])
   })
 
+  test('with the default policy, voters whose snapshots block the event loop start them at least four seconds apart', async () => {
+    const { leader, nodes, clock } = await begin({}, 0.8 * TIMEOUT_MS)
+    for (const node of nodes.values()) await cluster.settled(node.takeSnapshot())
+    await clock.run(10_000)
+    taken = []
+    await write(leader, 10_000, { batch: 1_000 })
+    await clock.run(16_000)
+    expect(taken.map(({ wasLeader }) => wasLeader)).toEqual([false, false, false])
+    expect(Math.min(...gapsOf(taken.map(({ at }) => at)))).toBeGreaterThanOrEqual(4_000)
+  })
+
   test('a leader whose snapshots block the event loop still takes a snapshot if every voter declines leadership', async () => {
     const { leader, followers, clock } = await begin({ everyEntries: 500 }, 0.8 * TIMEOUT_MS)
     await cluster.settled(leader.takeSnapshot())
