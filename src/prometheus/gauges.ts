@@ -114,6 +114,11 @@ export const NODE_READINGS: readonly Reading<[RaftStatus, NodeParts]>[] = [
     read: ({ standstill = null }) => Number(standstill !== null),
   },
   {
+    name: 'raft_other_clusters',
+    help: 'Other clusters with the same id that the node was in contact with in the last minute',
+    read: ({ otherClusterPeers = [] }) => otherClusterPeers.length,
+  },
+  {
     name: 'raft_state_version',
     help: 'Version of the state machine that is in force',
     read: ({ stateVersion, configuration }) => stateVersion?.inForce ?? configuration.stateVersion ?? 1,

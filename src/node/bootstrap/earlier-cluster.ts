@@ -1,6 +1,6 @@
 // Collects evidence that the cluster which a node with an empty store is about to create exists already (H49). Only a
 // definite answer counts as absence: a timeout or a temporary DNS failure leaves the question open.
-import type { NodeId } from '../../core/types.js'
+import type { Member, NodeId } from '../../core/types.js'
 import { textOf } from '../../errors.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
@@ -73,11 +73,16 @@ export class EarlierCluster {
 
   /** Checks for a node at every address that the names in `join` resolve to, except the initial members' addresses. */
   async probeJoinAddresses(): Promise<readonly ProbeOutcome[]> {
-    return (await Promise.all(this.unlistedJoinNames.map((name) => this.#probeName(name)))).flat()
+    return await this.probeAll(this.unlistedJoinNames, this.#initialMembers)
+  }
+
+  /** Checks for a node at every address that `names` resolve to, except those of the `skipped` members. */
+  async probeAll(names: readonly string[], skipped: readonly Member[]): Promise<readonly ProbeOutcome[]> {
+    return (await Promise.all(names.map((name) => this.#probeName(name, skipped)))).flat()
   }
 
   get unlistedJoinNames(): readonly string[] {
-    return this.#runtime.options.join.filter((name) => this.#isUnlisted(name))
+    return this.#runtime.options.join.filter((name) => isUnlisted(name, this.#initialMembers))
   }
 
   /** Whether a probe found a node that belongs to a cluster, or couldn't rule such a node out. */
@@ -87,11 +92,11 @@ export class EarlierCluster {
     return finding.id !== options.id && !rules.isEmptyStore(this.#identity.heardOf(finding.id)?.nonce ?? '')
   }
 
-  async #probeName(name: string): Promise<readonly ProbeOutcome[]> {
+  async #probeName(name: string, skipped: readonly Member[]): Promise<readonly ProbeOutcome[]> {
     const { transport } = this.#runtime.options
     const resolve = async (): Promise<readonly string[]> => (await transport.addressesOf?.(name)) ?? [name]
     const probeAll = (addresses: readonly string[]): Promise<readonly ProbeOutcome[]> =>
-      Promise.all(addresses.filter((each) => this.#isUnlisted(each)).map((address) => probe(transport, { address })))
+      Promise.all(addresses.filter((each) => isUnlisted(each, skipped)).map((address) => probe(transport, { address })))
     try {
       const addresses = await resolve()
       const findings = await probeAll(addresses)
@@ -104,11 +109,15 @@ export class EarlierCluster {
     }
   }
 
-  #isUnlisted(address: string): boolean {
-    return (this.#runtime.options.bootstrap?.members ?? []).every((member) => member.address !== address)
+  get #initialMembers(): readonly Member[] {
+    return this.#runtime.options.bootstrap?.members ?? []
   }
 
   #isFresh(at: number): boolean {
     return this.#runtime.clock.now() - at < FRESH_MS
   }
+}
+
+export function isUnlisted(address: string, members: readonly Member[]): boolean {
+  return members.every((member) => member.address !== address)
 }

@@ -2,22 +2,22 @@
 // wants: the other cluster may be the real one, or a discarded one. So a node gives up its own cluster only if this
 // process created it a moment ago and no other member has a disk. The node then records that decision durably and
 // stops; nothing is deleted. In every other case, including a recovered or restored cluster (H120), the node logs the
-// conflict and keeps serving.
+// conflict, reports it in its status, and keeps serving.
 import type { Configuration, NodeId } from '../../core/types.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { NodeLog } from '../log/node-log.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import { tagsOf } from '../options/member-tags.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
-import type { EarlierCluster } from './earlier-cluster.js'
+import { type EarlierCluster, isUnlisted } from './earlier-cluster.js'
 import type { Identity } from '../identity/identity.js'
 import type { ForeignNode } from '../identity/refusal-hint.js'
-import { abandonedError, isCreatorOf } from '../identity/store-identity.js'
+import { abandonedError, isCreatorOf, isRecovered } from '../identity/store-identity.js'
 
-/** Minimum interval between log lines about the same foreign cluster, in ms. */
+/** Minimum interval between log lines about a foreign cluster, and how long the status lists a silent one, in ms. */
 const REPEAT_MS = 60_000
 const MAX_TRACKED = 16
-/** Interval between probes of the `join` addresses after the cluster was created, in ms. */
+/** Interval between probes for another cluster, in ms. */
 const PROBE_INTERVAL_MS = 5_000
 
 interface Context {
@@ -31,6 +31,9 @@ interface Conflict {
   /** Handshakes that either side has refused. */
   refusalCount: number
   loggedAt: number
+  /** The peer and the time of the latest refusal. */
+  peer: NodeId
+  seenAt: number
 }
 
 export class SplitBrainGuard {
@@ -50,10 +53,20 @@ export class SplitBrainGuard {
     this.#context = context
   }
 
+  /** One node of each other cluster with this one's id that was in contact recently. */
+  get otherClusterPeers(): readonly NodeId[] {
+    const { clock } = this.#runtime
+    return [...this.#conflicts].flatMap(([, { peer, seenAt }]) => (clock.now() - seenAt < REPEAT_MS ? peer : []))
+  }
+
+  begin(): void {
+    if (this.#isRecovered) this.#probeAfter(0)
+  }
+
   /** Called when this node has created its cluster. */
   onCreated(): void {
     this.#createdAt = this.#runtime.clock.now()
-    this.#probeLater()
+    if (this.#context.earlier.unlistedJoinNames.length > 0) this.#probeAfter(PROBE_INTERVAL_MS)
   }
 
   /** Called when a peer has connected. */
@@ -88,6 +101,14 @@ export class SplitBrainGuard {
     return rules.isNewCluster(this.#createdAt === null ? null : clock.now() - this.#createdAt)
   }
 
+  /** Whether this cluster was restored or recovered. For an unmarked one, that shows only while it has one member. */
+  get #isRecovered(): boolean {
+    const { configuration, options } = this.#runtime
+    const { storeId, bootstrapId: nonce } = this.#context.identity
+    if (configuration === null) return false
+    return isRecovered(nonce) || (!hasOtherDisks(configuration, options.id) && !isCreatorOf({ storeId, nonce }))
+  }
+
   get #mayAbandon(): boolean {
     const { configuration, options, rules } = this.#runtime
     if (configuration === null) return false
@@ -120,31 +141,33 @@ export class SplitBrainGuard {
   #logConflict({ nodeId: peer, nonce }: ForeignNode): void {
     const { options, clock } = this.#runtime
     const { clusterId, bootstrapId } = this.#context.identity
-    const conflict = this.#conflicts.get(nonce) ?? { refusalCount: 0, loggedAt: Number.NEGATIVE_INFINITY }
+    const { refusalCount = 0, loggedAt = Number.NEGATIVE_INFINITY } = this.#conflicts.get(nonce) ?? {}
+    const conflict = { refusalCount: refusalCount + 1, loggedAt, peer, seenAt: clock.now() }
     this.#conflicts.set(nonce, conflict)
-    conflict.refusalCount += 1
     if (clock.now() - conflict.loggedAt < REPEAT_MS) return
     conflict.loggedAt = clock.now()
     options.logger.error(
       { node: options.id, peer, clusterId, bootstrapId, peerBootstrapId: nonce, refusalCount: conflict.refusalCount },
       `Detected another cluster with the same id: '${peer}' belongs to the other one. This node refuses it and keeps running. One of the two was ` +
-        'created from empty stores, or is left over from an earlier cluster or a recovery. Check which has your data, by lastIndex in the status ' +
-        "and by when each logged 'Bootstrapped a cluster'. Then stop the nodes of the other, move their directories elsewhere, and add them again",
+        'created from empty stores or is left over from an earlier cluster, or more than one machine was restored or recovered. Check which has your data, ' +
+        "by lastIndex in the status and by when each logged 'Bootstrapped a cluster'. Then stop the nodes of the other, move their directories elsewhere, and add them again",
     )
   }
 
   /**
-   * Keeps probing the `join` addresses while the cluster is new. An earlier cluster that was down during the bootstrap
-   * may no longer list this node, and would then never dial it.
+   * Probes the `join` and `bootstrap` addresses that no member has. An earlier cluster that was down during the bootstrap
+   * may no longer list this node, and clusters that were restored or recovered separately don't list each other.
    */
-  #probeLater(): void {
-    const { clock, isClosed } = this.#runtime
-    const { earlier } = this.#context
-    if (isClosed || this.#isAbandoning || earlier.unlistedJoinNames.length === 0) return
-    this.#timer = clock.schedule(clock.now() + PROBE_INTERVAL_MS, () => {
-      void earlier.probeJoinAddresses().then((findings) => {
+  #probeAfter(delayMs: number): void {
+    const { clock, isClosed, options } = this.#runtime
+    const names = new Set([...options.join, ...(options.bootstrap?.members ?? []).map(({ address }) => address)])
+    const members = this.#runtime.configuration?.members ?? []
+    const unlisted = [...names].filter((name) => isUnlisted(name, members))
+    if (isClosed || this.#isAbandoning || unlisted.length === 0) return
+    this.#timer = clock.schedule(clock.now() + delayMs, () => {
+      void this.#context.earlier.probeAll(unlisted, members).then((findings) => {
         const isOpen = findings.some(({ type }) => type !== 'node')
-        if (this.#mayAbandon || (isOpen && this.#isNew)) this.#probeLater()
+        if (this.#mayAbandon || this.#isRecovered || (isOpen && this.#isNew)) this.#probeAfter(PROBE_INTERVAL_MS)
       })
     })
   }

@@ -12,6 +12,7 @@ import {
   lowDiskFindings,
   slowDiskFindings,
   otherClusterFindings,
+  refusedClusterFindings,
   waitingFindings,
 } from './node-findings.js'
 
@@ -43,9 +44,8 @@ export function findingsOf(
   if (evidence === null) return []
   const noLeader = leaderless(evidence)
   const found = [
-    ...[otherClusterFindings, failedNodeFindings, peerFindings, largeMessageFindings, slowDiskFindings].flatMap(
-      (find) => find(evidence),
-    ),
+    ...[otherClusterFindings, refusedClusterFindings].flatMap((find) => find(evidence)),
+    ...[failedNodeFindings, peerFindings, largeMessageFindings, slowDiskFindings].flatMap((find) => find(evidence)),
     ...lowDiskFindings(evidence),
     ...noLeader,
   ]

@@ -38,6 +38,17 @@ export function otherClusterFindings(evidence: Evidence): readonly CurrentFindin
   })
 }
 
+/** Reports the clusters with the same id that the nodes have met, unless `otherClusterFindings` has their statuses. */
+export function refusedClusterFindings({ nodes, foreignNodes }: Evidence): readonly CurrentFinding[] {
+  const peers = new Set([...nodes.values()].flatMap(({ otherClusterPeers }) => otherClusterPeers ?? []))
+  const members = [...peers].filter((peer) => foreignNodes.every(({ id }) => id !== peer))
+  if (members.length === 0) return []
+  const cause = `Another cluster with the same id may accept writes, too: it runs on ${formatIds(members)}.`
+  const fix =
+    'Keep the cluster that has your data. Stop the other nodes, move their directories away, and add them again.'
+  return [finding('otherCluster', 'error', { cause, fix, members })]
+}
+
 export function failedNodeFindings({ nodes }: Evidence): readonly CurrentFinding[] {
   return [...nodes.values()].flatMap((status) => {
     const { id, failure, explanation } = status

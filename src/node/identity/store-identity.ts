@@ -103,6 +103,18 @@ export function isCreatorOf({ storeId, nonce }: Pick<StoreIdentity, 'storeId' | 
   return nonce.endsWith(storeId.slice(-CREATOR_DIGITS))
 }
 
+/** Ends the unique id (nonce) of a restored or recovered cluster, in place of a creator's digits. */
+const RECOVERED: string = '0'.repeat(CREATOR_DIGITS)
+
+export function makeRecoveredNonce(): string {
+  return makeNonce(RECOVERED, randomId())
+}
+
+/** Whether a cluster was restored or recovered. False if a build that didn't mark the nonce did that. */
+export function isRecovered(nonce: string): boolean {
+  return nonce.endsWith(RECOVERED)
+}
+
 /**
  * Marks a cluster as abandoned, as a prefix of its stored unique id (nonce). The mark is kept in that field because
  * every log store persists it.

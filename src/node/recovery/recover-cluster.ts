@@ -13,7 +13,7 @@ import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { DiskStates } from '../disks/disk-states.js'
 import { findDisks } from '../disks/find-disks.js'
 import { DISK_RULES } from '../rules/disk-rules.js'
-import { randomId } from '../identity/store-identity.js'
+import { makeRecoveredNonce } from '../identity/store-identity.js'
 import { resolveMember } from '../options/member-spec.js'
 import { CONFLICT_MARKER, KNOWN_COMMIT_MARKER } from '../failures/markers.js'
 import { ignore } from '../platform/promises.js'
@@ -269,7 +269,7 @@ async function takeOver(
     ...(replacedBy === null ? {} : { resetTo: positionOf(replacedBy) }),
     hardState: { currentTerm: term, votedFor: null },
     entries: [entry],
-    identity: { ...identity, nonce: randomId(), bootstrapDigest: '' },
+    identity: { ...identity, nonce: makeRecoveredNonce(), bootstrapDigest: '' },
   })
   // The recovered node's log is now authoritative, so the markers that record a history conflict and a known commit
   // index are obsolete. Delete them last, so that they still protect the node if a crash interrupts the recovery.

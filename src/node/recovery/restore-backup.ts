@@ -11,7 +11,7 @@ import type { RaftStorage } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { BackupReader } from './backup-reader.js'
 import { withoutSessions } from '../replicated/session-snapshot.js'
-import { makeStoreId, randomId } from '../identity/store-identity.js'
+import { makeRecoveredNonce, makeStoreId, randomId } from '../identity/store-identity.js'
 import { systemClock } from '../platform/system-clock.js'
 import { resolveMember } from '../options/member-spec.js'
 import { checkKeys, refuse } from '../../option-checks.js'
@@ -118,7 +118,7 @@ function beginningOf(backup: BackupHeader, { member, clusterId }: Target): Begin
     meta: { ...position, configuration, configurationIndex: lastIncludedIndex },
     identity: {
       clusterId: clusterId ?? backup.clusterId,
-      nonce: randomId(),
+      nonce: makeRecoveredNonce(),
       storeId,
       bootCount: 0,
       leasePromiseMs: 0,

@@ -118,6 +118,11 @@ export interface RaftStatus {
    * that transferred leadership for this reason keeps listing them for another minute.
    */
   readonly largeMessagesLostTo?: readonly NodeId[] | undefined
+  /**
+   * One node of each other cluster with the same `clusterId` that was in contact within the last minute, as after a
+   * restore on several machines. The clusters refuse each other, and each may accept writes. Absent if there is none.
+   */
+  readonly otherClusterPeers?: readonly NodeId[] | undefined
   /** The snapshot that this node is writing, receiving or restoring; absent if there is none. */
   readonly snapshotProgress?: SnapshotProgress | undefined
   /** The state machines that keep their state on disk. Absent if there are none, or if the node isn't running. */
@@ -158,7 +163,7 @@ interface StatusFacts extends PeerStatusFacts {
 
 /** The status of a running node. */
 export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
-  const { options, now } = facts
+  const { options, now, otherClusterPeers = [] } = facts
   const configuration = currentConfiguration(state)
   const contactMs = state.role === 'leader' ? 0 : Math.max(0, now - state.leaderContactAt)
   return addDeprecatedStatus<Omit<RaftStatus, 'foundingId'>>({
@@ -197,6 +202,7 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
     standstill: facts.standstill ?? null,
     faultTolerance: state.role === 'leader' && !facts.hidesLeader ? leaderFaultTolerance(state, facts) : null,
     largeMessagesLostTo: largeMessagesLostTo(state, facts.settings.electionTimeoutMs),
+    ...(otherClusterPeers.length > 0 && { otherClusterPeers }),
     ...(facts.snapshotProgress && { snapshotProgress: facts.snapshotProgress }),
     ...(facts.statesOnDisk && { statesOnDisk: facts.statesOnDisk }),
     ...(facts.diskSpace && { diskSpace: facts.diskSpace }),

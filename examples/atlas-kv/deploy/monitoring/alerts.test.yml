@@ -43,6 +43,23 @@ tests:
       - eval_time: 6m
         alertname: RaftTwoLeaders
         exp_alerts: []
+  # RaftOtherCluster: a backup was restored on two machines; later one of them is stopped.
+  - interval: 1m
+    input_series:
+      - { series: 'raft_other_clusters{job="atlas",node="node-1"}', values: "1x4 0x5" }
+      - { series: 'raft_other_clusters{job="atlas",node="node-2"}', values: "1x3 stale" }
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: RaftOtherCluster
+        exp_alerts:
+          - exp_labels: { job: atlas, severity: critical }
+            exp_annotations:
+              summary: "atlas has met another cluster with the same id, as after a restore or a recovery on more than one machine: both may accept writes."
+              fix: "Stop writing. The status's otherClusterPeers names a node of the other cluster. Keep the data of one side, and add the other nodes with empty directories."
+              page: docs/how-to/find-what-is-wrong.md#split-brain-two-nodes-claim-to-lead
+      - eval_time: 6m
+        alertname: RaftOtherCluster
+        exp_alerts: []
   # RaftRepeatedElections: an election a minute for ten minutes, and then none.
   - interval: 1m
     input_series:

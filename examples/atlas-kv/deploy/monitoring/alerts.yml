@@ -20,6 +20,14 @@ groups:
           fix: "Stop writing. 'diagnose' (Atlas KV: 'atlasctl doctor') reports which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
+      - alert: RaftOtherCluster
+        expr: max by (job) (raft_other_clusters) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.job }} has met another cluster with the same id, as after a restore or a recovery on more than one machine: both may accept writes."
+          fix: "Stop writing. The status's otherClusterPeers names a node of the other cluster. Keep the data of one side, and add the other nodes with empty directories."
+          page: docs/how-to/find-what-is-wrong.md#split-brain-two-nodes-claim-to-lead
+
       - alert: RaftRepeatedElections
         expr: sum by (job) (increase(raft_candidacies_total[10m])) > 4
         labels: { severity: warning }

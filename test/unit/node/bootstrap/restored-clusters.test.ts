@@ -10,6 +10,8 @@ import {
   recoverCluster,
   restoreBackup,
 } from 'helios-raft'
+import { prometheusInstrumentation } from 'helios-raft/prometheus'
+import { Registry } from 'prom-client'
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { SILENT } from '../../../support/fake-runtime.js'
 import { TestClock } from '../../../support/test-cluster.js'
@@ -67,13 +69,15 @@ describe.each(['restored', 'recovered'] as const)('two %s clusters', (how) => {
     `two nodes that were ${how} separately log and report each other until one stops, and both accept writes (%#)`,
     async (options) => {
       const [first, second] = await split(how)
-      const a = await start('a', first!, options)
+      const register = new Registry()
+      const a = await start('a', first!, { ...options, instrumentation: [prometheusInstrumentation({ register })] })
       await clock.run(20_000)
       expect([peersOf(a), logged]).toEqual([[undefined], []])
 
       const b = await start('b', second!, options)
       await clock.run(90_000)
       expect([peersOf(a, b), new Set(logged)]).toEqual([[['b'], ['a']], new Set(['a', 'b'])])
+      expect(await register.metrics()).toContain('raft_other_clusters{node="a"} 1')
       expect(diagnose([a.status()])).toContainEqual(expect.objectContaining({ kind: 'otherCluster', members: ['b'] }))
       for (const node of [a, b]) expect((await settled(node.propose(null))).result).toBe(2)
 
