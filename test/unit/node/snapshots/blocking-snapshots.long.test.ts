@@ -23,7 +23,8 @@ const BY_DEFAULT = { policy: {}, load: { perSecond: 1_000, forMs: 65_000 } }
 const CASES: readonly Case[] = [
   ...[3, 5].flatMap((voterCount) => [
     { name: `${voterCount} voters and everyEntries`, voterCount, ...BY_ENTRIES },
-    { name: `${voterCount} voters and everyBytes`, voterCount, ...BY_BYTES },
+    // The slots of five voters are only 500 ms apart here, so they wait for the wall clock too.
+    { name: `${voterCount} voters and everyBytes`, voterCount, ...BY_BYTES, load: { ...BY_BYTES.load, forMs: 65_000 } },
     { name: `${voterCount} voters and everyMs`, voterCount, ...BY_TIME },
     { name: `${voterCount} voters and the default policy`, voterCount, ...BY_DEFAULT },
   ]),
