@@ -199,6 +199,31 @@ describe('Keyv namespaces', () => {
   })
 })
 
+it("Keyv's clear() deletes its entries if the program has subscribed to the store's errors", async () => {
+  const store = keyvStore(sim.leader.cluster.map('cache'))
+  store.on('error', () => {})
+  const cache = new Keyv({ store })
+  for (const namespace of ['keyv', 'renamed']) {
+    cache.namespace = namespace
+    await sim.settled(cache.set('price', 10))
+    await sim.settled(cache.clear())
+    expect(await cache.get('price')).toBeUndefined()
+  }
+})
+
+it("keyvStore logs a clear() that is refused or that fails without a majority, since Keyv's own resolves", async () => {
+  const store = keyvStore(sim.leader.cluster.map('cache'))
+  const users = new Keyv({ store, namespace: 'users' })
+  new Keyv({ store, namespace: 'orders' })
+  await sim.settled(users.clear())
+  expect(warnings.at(-1)).toMatch(/^Keyv's clear failed.*give each its own keyvStore$/)
+
+  const map = sim.leader.cluster.map('codes')
+  vi.spyOn(map as typeof map & { sync(): Promise<void> }, 'sync').mockRejectedValue(new Error('no majority'))
+  await new Keyv({ store: keyvStore(map, { fresh: true }) }).clear()
+  expect(warnings.at(-1)).toMatch(/^Keyv's clear failed.*no majority$/)
+})
+
 it('keyvStore warns if two Keyvs with different namespaces share one store', () => {
   const store = keyvStore(sim.leader.cluster.map('cache'))
   const warningsAfter = (namespace: string) => new Keyv({ store, namespace }) && [...warnings]
