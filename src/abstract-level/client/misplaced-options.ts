@@ -1,5 +1,5 @@
-// Refuses the options of a ReplicatedLevel where they would be ignored. Other options pass, because hooks and packages
-// have their own. So does an option that is in effect anyway, because callers share one object between calls.
+// Refuses or warns of a ReplicatedLevel's options where they would be ignored. Other options pass, because hooks and
+// packages have their own. So does an option that is in effect anyway, because callers share one object between calls.
 import { refuse } from '../../option-checks.js'
 import type { Link } from './link.js'
 import { Snapshot } from './snapshot.js'
@@ -30,7 +30,8 @@ type Options = {
 }
 
 const NO_OPTIONS: Options = {}
-const ON_THE_DATABASE = 'pass it to new ReplicatedLevel. Several objects with different options can share a name'
+/** Hides the options that only cause a warning from a check for unknown keys. */
+export const IGNORED: Options = { consistency: undefined, timeoutMs: undefined }
 
 /**
  * Checks the options of a call. It runs for every read and write, so it only reads a few properties.
@@ -40,8 +41,8 @@ const ON_THE_DATABASE = 'pass it to new ReplicatedLevel. Several objects with di
 export function checkOptions(call: Call, given: unknown, link: Link, batch: Options = NO_OPTIONS): void {
   if (typeof given !== 'object' || given === null) return
   const { consistency, timeoutMs, retentionBytes, track, ttlMs, ifUnchanged, snapshot } = given as Options
-  if (differs(consistency, link.consistency)) refuseOption('consistency', call, ON_THE_DATABASE)
-  if (differs(timeoutMs, link.timeoutMs)) refuseOption('timeoutMs', call, ON_THE_DATABASE)
+  if (differs(consistency, link.consistency)) warnOnce('consistency', call, link)
+  if (differs(timeoutMs, link.timeoutMs)) warnOnce('timeoutMs', call, link)
   if (differs(retentionBytes, link.retentionBytes))
     refuseOption('retentionBytes', call, 'pass it to new ReplicatedLevel')
   if (track === true && call !== 'snapshot') refuseOption('track', call, 'pass it to snapshot()')
@@ -57,6 +58,14 @@ export function checkOptions(call: Call, given: unknown, link: Link, batch: Opti
 
 function differs(given: unknown, inEffect: unknown): boolean {
   return given !== undefined && given !== null && given !== inEffect
+}
+
+/** Doesn't throw, because existing programs pass these options and work. */
+function warnOnce(name: keyof Options, call: Call, { warnedOptions }: Link): void {
+  if (warnedOptions.has(name)) return
+  warnedOptions.add(name)
+  const advice = 'pass it to new ReplicatedLevel. Several objects with different options can share a name'
+  process.emitWarning(`${name} is not an option of ${call}, and is ignored: ${advice}`, 'HeliosRaftWarning')
 }
 
 function refuseOption(name: keyof Options, call: Call, advice: string): never {

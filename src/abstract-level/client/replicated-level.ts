@@ -40,7 +40,7 @@ import { putOf } from './expiry-option.js'
 import { FEED_OPTIONS, Feeds } from './feeds.js'
 import { type IteratorOptions, type RangeSource, ViewIterator } from './iterator.js'
 import { type Link, linkTo } from './link.js'
-import { checkOptions } from './misplaced-options.js'
+import { checkOptions, IGNORED } from './misplaced-options.js'
 import { PinnedView } from './pinned-view.js'
 import { ReadQueue } from './read-queue.js'
 import { Retention } from './retention.js'
@@ -170,7 +170,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
    */
   changes<Key = K, Value = V>(options: ChangesOptions<Key, Value> = {}): AsyncGenerator<LevelChange<Key, Value>, void> {
     checkOptions('changes', options, this.#link)
-    checkGivenKeys(options, [...FEED_OPTIONS, ...KEYSPACE_KEYS], 'option of changes')
+    checkGivenKeys({ ...options, ...IGNORED }, [...FEED_OPTIONS, ...KEYSPACE_KEYS], 'option of changes')
     if (this.status === 'closing' || this.status === 'closed')
       throw new LevelError('LEVEL_DATABASE_NOT_OPEN', 'the database is closed')
     const sublevelClosed = (options as { readonly [SUBLEVEL_CLOSED]?: AbortSignal })[SUBLEVEL_CLOSED]

@@ -1,5 +1,5 @@
-// Tests that a ReplicatedLevel refuses its own options where they would be ignored.
-import { expect, it } from 'vitest'
+// Tests that a ReplicatedLevel refuses, or warns of, its own options where they would be ignored.
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { Driver } from '../../support/level-driver.js'
 import { errorOf } from '../../support/test-cluster.js'
 
@@ -28,9 +28,24 @@ const ALL = Object.keys(CALLS)
 const WRITES = ['put', 'del', 'batch', 'putOperation', 'delOperation', 'chainedDel', 'chainedWrite']
 const except = (...names: string[]) => ALL.filter((name) => !names.includes(name))
 
+it.each(ALL)('%s ignores a misplaced consistency and timeoutMs, and warns once of each', async (call) => {
+  const emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  onTestFinished(() => emitWarning.mockRestore())
+  const driver = await Driver.open()
+  for (const isSublevel of [false, true]) {
+    const db = driver.level('db', { consistency: 'local' })
+    const level = isSublevel ? db.sublevel('sub') : db
+    await level.open()
+    emitWarning.mockClear()
+    for (let round = 0; round < 2; round++) await CALLS[call]!(level, { consistency: 'lease', timeoutMs: 5 })
+    expect(emitWarning.mock.calls).toEqual([
+      [expect.stringMatching(/^consistency .* ignored: pass it to new ReplicatedLevel/), 'HeliosRaftWarning'],
+      [expect.stringMatching(/^timeoutMs .* ignored: pass it to new ReplicatedLevel/), 'HeliosRaftWarning'],
+    ])
+  }
+})
+
 it.each([
-  ['consistency', 'lease', 'new ReplicatedLevel', ALL],
-  ['timeoutMs', 5, 'new ReplicatedLevel', ALL],
   ['track', true, 'snapshot()', except('snapshot')],
   ['ttlMs', 5, 'put, update, batch', except('put', 'batch', 'putOperation', 'chainedWrite', 'update')],
   ['ifUnchanged', null, 'put, del or batch', except(...WRITES, 'clear')],
