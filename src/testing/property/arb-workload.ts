@@ -1,6 +1,7 @@
 // Generates workloads of timed client actions. Shrinks towards no steps, early steps, and a single client.
 import { checkGivenKeys, checkObject } from '../../option-checks.js'
 import type { Action, WorkloadStep } from '../simulate/report.js'
+import { generatedWorkloads } from '../simulate/simulation-options.js'
 import { checkIntegerOption, DEFAULT_DURATION_MS } from '../base/constraints.js'
 import { type Arbitrary, checkArbitrary, type FastCheck, fastCheckFor } from '../base/fast-check.js'
 
@@ -51,7 +52,10 @@ export function arbWorkload<Command, Query = never>(
     },
     { noNullPrototype: true },
   )
-  return fc.array(step, { maxLength: maxSteps }).map((steps) => steps.sort((a, b) => a.atMs - b.atMs))
+  return fc.array(step, { maxLength: maxSteps }).map((steps) => {
+    generatedWorkloads.add(steps)
+    return steps.sort((a, b) => a.atMs - b.atMs)
+  })
 }
 
 function arbAction<Command, Query>(

@@ -19,7 +19,7 @@ import type { Action, SimulationOptions, SimulationReport, WorkloadStep } from '
 import type { AnyStateMachine, CommandOf, ResultOf } from '../../interfaces/state-machine-types.js'
 import type { Operation } from '../linearizability/operation.js'
 import { resolveSeed } from '../base/seed.js'
-import { checkSimulationOptions, watched } from './simulation-options.js'
+import { checkSimulationOptions, generatedWorkloads, watched } from './simulation-options.js'
 import { explainFailure, isDivergenceCheck, type RunViolation } from './simulation-failure.js'
 import type { TraceWriter } from '../trace/trace-writer.js'
 import { CommandRecorder } from '../states/command-recorder.js'
@@ -155,6 +155,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
    */
   async #reapply(found: RunViolation | null): Promise<RunViolation | null> {
     const { stateMachine, query, digest = null, workload = [] } = this.#options
+    if (!this.hasApplied && generatedWorkloads.has(workload)) return found
     const queries = workload.flatMap(({ action }) => (action.type === 'read' ? [action.query] : []))
     const tried = {
       create: stateMachine,

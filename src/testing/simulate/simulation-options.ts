@@ -26,6 +26,9 @@ const SIMULATION_KEYS = [
   ...['workload', 'query', 'faults', 'invariant', 'model', 'liveness', 'maxEvents', 'shrink', 'signal'],
 ]
 
+/** The workloads that `arbWorkload` has made. It is no mistake if one of them applies no command. */
+export const generatedWorkloads: WeakSet<object> = new WeakSet()
+
 /** Returns the same options, with a guarded `stateMachine`. @throws RaftError RAFT_INVALID_OPTION */
 export function checkSimulationOptions<SM extends AnyStateMachine, Query, Answer>(
   options: SimulationOptions<SM, Query, Answer>,

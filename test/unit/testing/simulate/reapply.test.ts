@@ -1,6 +1,7 @@
 // By default every simulation, however short, exercises `snapshot` and `restore`, and reports it if it could not.
+import fc from 'fast-check'
 import { type ApplyContext, type RaftNode, type StateMachine } from 'helios-raft'
-import { simulate, SimulatedCluster, type WorkloadStep } from 'helios-raft/testing'
+import { arbWorkload, simulate, SimulatedCluster, type WorkloadStep } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
 import { type Add, Counter } from '../property/machines.js'
 
@@ -90,6 +91,12 @@ describe('simulate', () => {
     const report = await simulate({ stateMachine: () => new Forgetful(), workload, seed: 1, ...options })
     expect(report.warnings).toEqual([expect.stringMatching(doubt)])
     expect(report.restored).toEqual({ restarts: 0, installs: 0 })
+  })
+
+  it('simulate gives no warning for an empty workload that arbWorkload generated', async () => {
+    const [generated] = fc.sample(arbWorkload({ command: fc.constant({ add: 1 }), maxSteps: 0 }), { seed: 1 })
+    const report = await simulate({ stateMachine: () => new Counter(), workload: generated!, seed: 1 })
+    expect(report.warnings).toEqual([])
   })
 
   it('simulate warns instead of failing if the stateMachine factory returns no extra instance for testing restore', async () => {
