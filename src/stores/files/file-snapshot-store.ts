@@ -43,6 +43,7 @@ interface OpenState {
   closed: boolean
   readonly files: Map<string, SnapshotFile>
   readonly sinks: Map<'local' | 'received', FileSink | null>
+  readonly namesAtStart: readonly string[]
   sequence: number
 }
 
@@ -145,9 +146,9 @@ export class FileSnapshotStore implements SnapshotStore {
   async #load(): Promise<OpenState> {
     const isReadOnly = this.#guard.isReadOnly === true
     if (!isReadOnly) await ensureDirectory(this.#directory)
-    const openState: OpenState = { closed: false, files: new Map(), sinks: new Map(), sequence: 1 }
     // Remove local snapshots that a crash left unfinished. They can't be resumed.
     const names = isReadOnly ? await this.#names() : await this.#removeAll((name) => LOCAL.test(name))
+    const openState: OpenState = { closed: false, files: new Map(), sinks: new Map(), namesAtStart: names, sequence: 1 }
     for (const name of names) {
       const position = parseSnapshotFileName(name)
       if (position === null) continue
@@ -196,6 +197,9 @@ export class FileSnapshotStore implements SnapshotStore {
         )
       if (retired) openState.files.delete(name)
     }
+    // A transfer from before a restart may never resume. A sink that is open removes its own file.
+    if (!openState.sinks.has('received'))
+      await this.#removeObsoletePartials(openState.namesAtStart, position.index).catch(() => {})
     return stored
   }
 

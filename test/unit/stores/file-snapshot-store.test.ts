@@ -136,6 +136,18 @@ describe('FileSnapshotStore directory', () => {
     await last.close()
   })
 
+  test('a partial snapshot from before a restart is deleted by the first commit that is at least as new', async () => {
+    const store = make()
+    const sink = await store.create(metaAt(9), { digest: sha256(contentOf(1000, 1)), sizeBytes: 1000 })
+    await sink.write(contentOf(400, 1))
+    await store.close()
+    const [partial] = await names()
+    await commit(store, 8, contentOf(100, 2))
+    expect(await names()).toEqual([partial, nameAt(8, 1)])
+    await commit(store, 9, contentOf(100, 2))
+    expect(await names()).toEqual([nameAt(9, 2)])
+  })
+
   test('startup removes a partial snapshot with a torn header, but keeps one from a newer release', async () => {
     const content = contentOf(1000, 1)
     const store = make()
