@@ -1,7 +1,7 @@
 // Measures a state in LevelDB that is far larger than the heap: loading it, restarting after SIGKILL, and adding a
 // follower under write load. It compares a state machine that persists across restarts (it has the `disk` property)
 // with one that is rebuilt at each start. benchmarks/README.md describes the method. Linux only.
-import { statfsSync } from 'node:fs'
+import { type StatsFs, statfsSync } from 'node:fs'
 import { setTimeout as wait } from 'node:timers/promises'
 import { UsageError } from '../base/command-line.js'
 import { freePorts } from '../cluster/free-ports.js'
@@ -99,8 +99,8 @@ function checkMachine({ directory, variants, stateMebibytes }: Options): void {
   if (process.platform !== 'linux') throw new UsageError('large-state reads /proc, so it needs Linux')
   const copies = Math.max(...variants.map((variant) => COPIES[variant]))
   const neededMiB = copies * Math.max(...stateMebibytes) + SPARE_MIB
-  const { bavail, bsize } = statfsSync(directory)
-  const freeMiB = Math.floor((bavail * bsize) / MIB)
+  const { bavail, bsize, frsize }: StatsFs & { frsize?: number } = statfsSync(directory)
+  const freeMiB = Math.floor((bavail * (frsize || bsize)) / MIB)
   if (freeMiB >= neededMiB) return
   throw new UsageError(
     `large-state needs ${neededMiB} MiB in '${directory}', which has ${freeMiB} MiB free: use a lower --mib or another --directory`,

@@ -6,6 +6,7 @@ import { type FileHandle, open } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { hasCode, isRangeError } from '../../values.js'
 import { DESCRIPTOR_RESERVE, lacksDescriptors } from './descriptor-reserve.js'
+import { blockBytesOf } from './file-system.js'
 
 const RETRY_MS = 20
 /**
@@ -59,11 +60,12 @@ export function exhaustionAdvice(error: unknown): string | null {
  */
 export function inodeAdvice(directory: string): string | null {
   try {
-    const { files, ffree, bavail, bsize } = statfsSync(directory)
+    const { files, ffree, ...stats } = statfsSync(directory)
+    const freeBytes = stats.bavail * blockBytesOf(stats)
     // Don't blame inodes if the total is 0 or the disk is full. A file system that allocates inodes on demand reports a
     // total of 0, or reports no free inodes once it runs out of space.
-    if (files === 0 || ffree >= FEW_INODES || bavail * bsize < SOME_BYTES) return null
-    const state = `${ffree} of its ${files} inodes are free (df -i), although ${Math.floor((bavail * bsize) / 1e6)} MB are`
+    if (files === 0 || ffree >= FEW_INODES || !(freeBytes >= SOME_BYTES)) return null
+    const state = `${ffree} of its ${files} inodes are free (df -i), although ${Math.floor(freeBytes / 1e6)} MB are`
     return `The file system is out of inodes: ${state}. Remove files there, however small`
   } catch {
     return null

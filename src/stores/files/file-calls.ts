@@ -15,7 +15,7 @@ interface Calls {
   close(fd: number): void
   fstat(fd: number, options: typeof EXACT): Stats
   stat(path: string, options: typeof EXACT): Stats
-  statfs(path: string): Pick<fs.StatsFs, 'blocks' | 'bavail' | 'bsize'>
+  statfs(path: string): Pick<fs.StatsFs, 'type' | 'blocks' | 'bavail' | 'bsize'>
   fsync(fd: number): void
   fdatasync(fd: number): void
   ftruncate(fd: number, sizeBytes: number): void

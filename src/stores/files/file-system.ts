@@ -7,6 +7,8 @@ import { syncDirectory } from './directory.js'
 export const TMPFS = 0x01021994
 const RAMFS = 0x858458f6
 const NFS = 0x6969
+/** FUSE, which includes virtiofs, and Docker Desktop's shares. Their `bsize` may be the preferred size of a transfer. */
+const HOST_SHARES: readonly number[] = [0x65735546, 0x6a656a63]
 
 /** File systems that only one machine uses: ext2 to ext4, XFS, Btrfs, F2FS, ZFS, overlayfs, tmpfs. */
 const LOCAL: readonly number[] = [0xef53, 0x58465342, 0x9123683e, 0xf2f52010, 0x2fc12fc1, 0x794c7630, TMPFS]
@@ -16,6 +18,11 @@ const LOCAL: readonly number[] = [0xef53, 0x58465342, 0x9123683e, 0xf2f52010, 0x
  * ignore the flag.
  */
 const SYNCED: ReadonlySet<number> = new Set([...LOCAL, NFS])
+
+/** Returns the unit of `statfs`'s block counts in bytes, or NaN if unknown. Older Node.js releases omit `frsize`. */
+export function blockBytesOf({ type, bsize, frsize }: { type: number; bsize: number; frsize?: number }): number {
+  return frsize || (HOST_SHARES.includes(type) && bsize > 4096 ? Number.NaN : bsize)
+}
 
 /** Returns whether the directory is known to be on a file system that no other machine changes. */
 export async function isLocal(directory: string): Promise<boolean> {
@@ -34,9 +41,15 @@ export async function warningsAbout(directory: string): Promise<readonly string[
     const text = `The log in '${directory}' is stored in memory (${type === TMPFS ? 'tmpfs' : 'ramfs'}): a reboot deletes it`
     return [`${text}, including this node's votes and acknowledged entries. Give it a directory on a disk.`]
   }
-  if (await syncDirectory(directory)) return []
+  const warnings: string[] = []
+  if (Number.isNaN(await statfs(directory).then(blockBytesOf, () => 0)))
+    warnings.push(
+      `This Node.js can't measure the space of '${directory}', so there is no disk reserve. Use 24.16 or later.`,
+    )
+  if (await syncDirectory(directory)) return warnings
   const text = `The file system of '${directory}' can't sync a directory: a power cut may lose the newest file of the log`
-  return [`${text}, and the node would refuse to start on the rest. Give it a directory on a disk of this machine.`]
+  const advice = 'Give it a directory on a disk of this machine.'
+  return [...warnings, `${text}, and the node would refuse to start on the rest. ${advice}`]
 }
 
 /** Returns the `statfs` type of the directory's file system, or 0 if unknown. */

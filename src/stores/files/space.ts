@@ -4,6 +4,7 @@ import { lstat, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { VolumeSpace } from '../../interfaces/volume-space.js'
 import { fileCall } from './file-calls.js'
+import { blockBytesOf } from './file-system.js'
 
 /** LevelDB's info logs hold no data, and may be sparse files of any length. */
 const INFO_LOGS = ['LOG', 'LOG.old']
@@ -11,10 +12,10 @@ const INFO_LOGS = ['LOG', 'LOG.old']
 /** Resolves to the space on the directory's volume; null if unknown, as on FUSE mounts that report a size of zero. */
 export async function volumeSpaceOf(directory: string): Promise<VolumeSpace | null> {
   const stats = await fileCall('statfs', directory).catch(() => null)
-  if (stats === null || !(stats.blocks * stats.bsize > 0)) return null
+  if (stats === null || !(stats.blocks * blockBytesOf(stats) > 0)) return null
   // `bavail` excludes the blocks that only root may use. Some systems report it as negative once those are in use.
   const freeBlocks = stats.bavail > stats.blocks ? 0 : stats.bavail
-  return { freeBytes: freeBlocks * stats.bsize, totalBytes: stats.blocks * stats.bsize }
+  return { freeBytes: freeBlocks * blockBytesOf(stats), totalBytes: stats.blocks * blockBytesOf(stats) }
 }
 
 /** Resolves to the total size of the files in a directory and its subdirectories. Files may vanish meanwhile. */

@@ -33,3 +33,9 @@ test.each([
     expect(statfsSync).toHaveBeenLastCalledWith('/data/log')
   },
 )
+
+test('the advice on inodes counts free space in frsize, not in bsize', () => {
+  const stats = { files: 3_000, ffree: 0, bavail: 100_000, bsize: 1 << 20, frsize: 4096 }
+  vi.mocked(statfsSync).mockReturnValue(stats as never)
+  expect(fileFailure('A write failed', systemError('ENOSPC')).message).toContain('409 MB')
+})

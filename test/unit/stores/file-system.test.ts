@@ -98,3 +98,11 @@ describe.runIf(process.platform === 'linux')('on Linux', () => {
     expect(await warningsAbout(root)).toEqual([])
   })
 })
+
+test("a store warns that it keeps no reserve if Node.js doesn't report the unit of the free space", async () => {
+  const virtiofs = { type: 0x65735546, bsize: 1 << 20 }
+  vi.mocked(statfs).mockResolvedValue(virtiofs as never)
+  expect(await warningsAbout(root)).toEqual([expect.stringMatching(/can't measure .* disk reserve/)])
+  vi.mocked(statfs).mockResolvedValue({ ...virtiofs, frsize: 4096 } as never)
+  expect(await warningsAbout(root)).toEqual([])
+})

@@ -3,8 +3,9 @@ import { linkSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { defaultReserveBytes } from '../../../src/interfaces/volume-space.js'
+import * as fileCalls from '../../../src/stores/files/file-calls.js'
 import { volumeSpaceOf } from '../../../src/stores/files/space.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
@@ -20,6 +21,20 @@ describe('disk space', () => {
 
   it('the space of a missing directory is unknown', async () => {
     expect(await volumeSpaceOf(join(tempDirectory(), 'missing'))).toBeNull()
+  })
+
+  const SPACE = { freeBytes: 64 * MIB, totalBytes: 1024 * MIB }
+
+  it.each([
+    ['virtiofs', { type: 0x65735546, bsize: MIB, frsize: 4096 }, SPACE],
+    ['virtiofs without frsize', { type: 0x65735546, bsize: MIB }, null],
+    ['a Docker Desktop share without frsize', { type: 0x6a656a63, bsize: MIB }, null],
+    ['FUSE with ordinary blocks, without frsize', { type: 0x65735546, bsize: 4096 }, SPACE],
+    ['ZFS without frsize', { type: 0x2fc12fc1, bsize: MIB, blocks: 1024, bavail: 64 }, SPACE],
+  ])('the space on %s is correct or unknown', async (_, stats, expected) => {
+    const call = vi.spyOn(fileCalls, 'fileCall').mockResolvedValue({ blocks: 262_144, bavail: 16_384, ...stats })
+    onTestFinished(() => call.mockRestore())
+    expect(await volumeSpaceOf('/data')).toEqual(expected)
   })
 
   it.each([walStorage, levelStorage])(

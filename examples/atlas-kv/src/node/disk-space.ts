@@ -1,8 +1,11 @@
 // Reports free space on the log's disk. If the disk hangs, only one query stays outstanding and callers time out.
+import type { StatsFs } from 'node:fs'
 import { statfs } from 'node:fs/promises'
 import { setTimeout as wait } from 'node:timers/promises'
 
 const TIMEOUT_MS = 250
+/** FUSE, which includes virtiofs, and Docker Desktop's shares. Their `bsize` may be the preferred size of a transfer. */
+const HOST_SHARES: readonly number[] = [0x65735546, 0x6a656a63]
 
 export interface DiskSpace {
   /** Bytes available to an unprivileged process. */
@@ -13,7 +16,7 @@ export interface DiskSpace {
   readonly inodes: number
 }
 
-/** Returns a function that queries the disk's free space. It resolves to null if the query fails or times out. */
+/** Returns a function that queries the disk's free space. It resolves to null if the space is unknown, or on a timeout. */
 export function diskSpaceOf(directory: string): () => Promise<DiskSpace | null> {
   let pending: Promise<DiskSpace | null> | null = null
   return async () => {
@@ -26,8 +29,12 @@ export function diskSpaceOf(directory: string): () => Promise<DiskSpace | null> 
 
 async function querySpace(directory: string): Promise<DiskSpace | null> {
   try {
-    const { bsize, bavail, blocks, ffree, files } = await statfs(directory)
-    return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize, freeInodes: ffree, inodes: files }
+    const stats: StatsFs & { readonly frsize?: number } = await statfs(directory)
+    const { type, bsize, frsize, bavail, blocks, ffree, files } = stats
+    // Blocks count in `frsize`, which older Node.js releases omit.
+    if (!frsize && HOST_SHARES.includes(type) && bsize > 4096) return null
+    const blockBytes = frsize || bsize
+    return { freeBytes: bavail * blockBytes, sizeBytes: blocks * blockBytes, freeInodes: ffree, inodes: files }
   } catch {
     return null
   }
