@@ -41,6 +41,7 @@ const HOUR_MS = 3_600_000
 const AUTHORITY_DAYS = 3_650
 const NODE_DAYS = 365
 const AUTHORITY_NAME = 'helios-raft authority'
+export const OWN_AUTHORITY: RegExp = /^CN=helios-(raft|certs) authority$/m
 /** Included in every certificate, because a node is also reached from its own machine. */
 const OWN_HOSTS: readonly string[] = ['localhost', '127.0.0.1', '::1']
 
@@ -53,6 +54,7 @@ const OID = {
   keyUsage: '2.5.29.15',
   subjectAltName: '2.5.29.17',
   basicConstraints: '2.5.29.19',
+  nameConstraints: '2.5.29.30',
   authorityKeyIdentifier: '2.5.29.35',
   extendedKeyUsage: '2.5.29.37',
   serverAuth: '1.3.6.1.5.5.7.3.1',
@@ -97,6 +99,9 @@ export async function issueCertificate(
 ): Promise<KeyAndCertificate> {
   const key = options.key ?? (await newKey())
   const { notBefore, notAfter } = validityOf(options, NODE_DAYS)
+  // Tools derive the identifier in different ways, so it must be copied (RFC 5280, section 4.2.1.2).
+  const givenKeyId = extensionOf(authority.cert, 'subjectKeyIdentifier')
+  const authorityKeyId = givenKeyId === undefined ? keyIdOf(authority.key) : contentOf(givenKeyId)
   const fields = {
     issuer: subjectOf(authority.cert),
     subject: sequence(attribute(OID.commonName, node)),
@@ -108,7 +113,7 @@ export async function issueCertificate(
       criticalExtension(OID.keyUsage, SIGNS_HANDSHAKES),
       extension(OID.extendedKeyUsage, sequence(objectId(OID.serverAuth), objectId(OID.clientAuth))),
       extension(OID.subjectAltName, namesOf(node, options.cluster ?? clusterOf(authority.cert), options.hosts ?? [])),
-      extension(OID.authorityKeyIdentifier, sequence(element(FIELD.keyIdentifier, keyIdOf(authority.key)))),
+      extension(OID.authorityKeyIdentifier, sequence(element(FIELD.keyIdentifier, authorityKeyId))),
     ],
   }
   return { key, cert: signed(fields, authority.key) }
@@ -117,12 +122,13 @@ export async function issueCertificate(
 /** Whether this is a certificate for that node from `authority`, or from an earlier authority that this tool made. */
 export function isIssuedTo(node: string, certificate: X509Certificate, authority: string | undefined): boolean {
   if (certificate.ca || certificate.subject !== `CN=${node}`) return false
-  if (/^CN=helios-(raft|certs) authority$/m.test(certificate.issuer)) return true
+  if (OWN_AUTHORITY.test(certificate.issuer)) return true
   return authority !== undefined && certificate.verify(new X509Certificate(authority).publicKey)
 }
 
-/** Returns the cluster that an authority was created for, if any. */
+/** Returns the cluster that an authority was created for, if any. Other tools put a company in that field. */
 export function clusterOf(authority: string): string | undefined {
+  if (!OWN_AUTHORITY.test(new X509Certificate(authority).subject)) return undefined
   return [new X509Certificate(authority).toLegacyObject().subject.O ?? []].flat().find((name) => ID.test(name))
 }
 
@@ -136,6 +142,15 @@ export function hostsOf(certificate: string, node: string): readonly string[] {
 
 export function expiryOf(certificate: string): Date {
   return new Date(new X509Certificate(certificate).validTo)
+}
+
+/** Returns the encoded value of a certificate's extension, if it has that extension. */
+export function extensionOf(certificate: string, name: keyof typeof OID): Buffer | undefined {
+  const [body] = childrenOf(new X509Certificate(certificate).raw)
+  const field = childrenOf(body as Buffer).find(([tag]) => tag === FIELD.extensions)
+  const extensions = field === undefined ? [] : childrenOf(contentOf(field)).map(childrenOf)
+  const value = extensions.find(([id]) => id?.equals(objectId(OID[name])))?.at(-1)
+  return value && contentOf(value)
 }
 
 interface Fields {

@@ -21,11 +21,13 @@ import {
   clusterOf,
   DAY_MS,
   expiryOf,
+  extensionOf,
   hostsOf,
   isIssuedTo,
   issueCertificate,
   type KeyAndCertificate,
   makeAuthority,
+  OWN_AUTHORITY,
 } from './certificates.js'
 
 /** Base name of the authority's files, ca.crt and ca.key. */
@@ -87,6 +89,8 @@ export async function fillDirectory(
     warn(
       `the authority expires in less than ${order.days} days, and the certificates with it: before then, rotate it with --out`,
     )
+  if (extensionOf(authority.cert, 'nameConstraints') !== undefined)
+    warn('the authority has name constraints, which may exclude these certificates: check them with openssl verify')
   return made
 }
 
@@ -108,8 +112,11 @@ function readAuthority({ directory, cluster }: CertificateRequest): KeyAndCertif
   if (expiryOf(authority.cert).getTime() < Date.now()) {
     throw new UsageError(`the authority in ${certFile} has expired: make a new one in another directory with --out`)
   }
+  // OpenSSL accepts a root without basic constraints.
+  if (!cert.ca && extensionOf(authority.cert, 'basicConstraints') !== undefined)
+    throw new UsageError(`${certFile} may not issue certificates: use another directory with --out`)
   const own = clusterOf(authority.cert)
-  if (cluster !== undefined && cluster !== own) {
+  if (cluster !== undefined && cluster !== own && OWN_AUTHORITY.test(cert.subject)) {
     const has = own === undefined ? 'names no cluster' : `is for cluster ${own}`
     throw new UsageError(
       `the authority in ${certFile} ${has}: leave --cluster out, or use another directory with --out`,
@@ -120,13 +127,17 @@ function readAuthority({ directory, cluster }: CertificateRequest): KeyAndCertif
 
 /** Writes a node's certificate, and its key if needed. Resolves with the expiry date. */
 async function makeNode(
-  { directory, days, newKeys }: CertificateRequest,
+  { directory, days, newKeys, cluster }: CertificateRequest,
   authority: KeyAndCertificate,
   { node, hosts, warn }: { readonly node: string; readonly hosts: readonly string[]; readonly warn: Warn },
 ): Promise<Date> {
   const keyFile = fileOf(directory, node, 'key')
   const hasKey = existsSync(keyFile)
+  // Another tool's authority names no cluster, so a renewal takes it from the previous certificate.
+  const previous = attempt(() => new X509Certificate(readFileSync(fileOf(directory, node, 'crt'))))
+  const names = previous && !OWN_AUTHORITY.test(previous.issuer) ? previous.subjectAltName : undefined
   const { key, cert } = await issueCertificate(authority, node, {
+    cluster: cluster ?? names?.match(/URI:raft:\/\/([^/]+)/)?.[1],
     hosts,
     notAfter: new Date(Date.now() + days * DAY_MS),
     key: hasKey && !newKeys ? readKey(keyFile) : undefined,
