@@ -4,6 +4,7 @@
 // index, or doesn't reach it soon, is asked again later.
 import type { Message } from '../../core/messages.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
+import { isRaftError, textOf } from '../../errors.js'
 import type { ResolvedReadOptions } from '../options/call-options.js'
 import { type Divergence, divergenceOf, holdsMajority } from './divergence.js'
 import { divergedError } from '../failures/failures.js'
@@ -130,8 +131,16 @@ export class DigestCheck {
     try {
       const options = { ...common, consistency: 'local', minIndex, maxStalenessMs: Number.POSITIVE_INFINITY } as const
       const { value, index } = await this.#read(this.#digest, options)
-      return index === minIndex && typeof value === 'string' && value.length <= MAX_DIGEST_LENGTH ? value : null
-    } catch {
+      if (typeof value === 'string' && value.length <= MAX_DIGEST_LENGTH) return index === minIndex ? value : null
+      throw new Error(`digest must return a string of at most ${MAX_DIGEST_LENGTH} characters`)
+    } catch (error) {
+      if (!isRaftError(error))
+        this.#runtime.report(
+          'warn',
+          'Digest failed, so this state is not compared',
+          { reason: textOf(error) },
+          'digest',
+        )
       return null
     }
   }

@@ -53,6 +53,19 @@ describe('state divergence', () => {
     expect(diverged).toHaveLength(1)
   })
 
+  it.each([
+    ['throws', (): string => JSON.parse('{'), /JSON/],
+    ['returns a number', () => 5 as unknown as string, /must return a string/],
+    ['is too long', () => 'x'.repeat(257), /at most 256 characters/],
+  ])('a node whose digest %s logs that its state is not compared', async (_, digest, reason) => {
+    const warnings: object[] = []
+    const warn = (fields: object, text: string) => void (text.startsWith('Digest failed') && warnings.push(fields))
+    const { machines, wrong } = await start({ logger: { ...consoleLogger('silent'), warn } })
+    ;(machines.get(wrong) as DigestAdder).digest = digest
+    await cluster.runUntil(() => warnings.length > 0, 10_000)
+    expect(warnings).toMatchObject([{ node: wrong, reason: expect.stringMatching(reason) }])
+  })
+
   it('divergence is reported once, with the last agreed index, and clears when the states match again', async () => {
     const { machines, diverged, leaderId, wrong, right } = await start()
     await cluster.clock.run(10_000)
