@@ -15,6 +15,8 @@ const BLOCKING_TIMEOUTS = 0.75
  * five election timeouts if that is longer.
  */
 const FOLLOWER_WAIT = { ms: 5_000, timeouts: 5 }
+/** A longer gap counts as this long, in ms. Otherwise a suspended machine could postpone its next snapshot by days. */
+const MAX_BLOCKED_MS = 16_000
 
 export class BlockingSnapshots {
   readonly #runtime: NodeRuntime
@@ -70,7 +72,7 @@ export class BlockingSnapshots {
       const { id: node, logger } = this.#runtime.options
       logger.warn({ node, blockedMs: Math.round(this.#longestGapMs) }, 'Event loop blocked during a snapshot')
     }
-    if (hasBlocked || isComplete) this.blockedMs = hasBlocked ? this.#longestGapMs : 0
+    if (hasBlocked || isComplete) this.blockedMs = hasBlocked ? Math.min(this.#longestGapMs, MAX_BLOCKED_MS) : 0
   }
 
   /** Resets the wait for followers and the leadership offer, once the snapshot has begun or is no longer due. */

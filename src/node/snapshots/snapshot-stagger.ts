@@ -3,6 +3,7 @@
 // ordered by node id. This needs no messages. After a restart, an installed snapshot or a requested snapshot, a voter's
 // next snapshot is in its usual slot again.
 import { nextRandom } from '../../core/prng.js'
+import type { NodeLog } from '../log/node-log.js'
 import { jitterSeed } from '../options/seed.js'
 import type { ResolvedSnapshotPolicy } from '../options/snapshot-policy.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
@@ -15,12 +16,35 @@ const MIN_STAGGERED = { entries: 100, bytes: 64 * 1024 }
 const CLOCK_SLOT = { ms: 5_000, timeouts: 5 }
 /** The share of its slot in which a blocking snapshot may start. The rest is for finishing it. */
 const START_SHARE = 0.2
+/** How long voters keep to the wall clock after two slots of the log were too close, in ms. */
+const CLOSE_SLOTS_MS = 300_000
 
 export class SnapshotStagger {
+  /** The length of the latest round of the log, in indexes. */
+  roundLength: number = Number.POSITIVE_INFINITY
   readonly #runtime: NodeRuntime
+  /** The last slot of any voter that the log has reached, and the log time at which it did. */
+  #reached = { slot: 0, at: Number.NEGATIVE_INFINITY }
+  #tooCloseUntil = Number.NEGATIVE_INFINITY
 
   constructor(runtime: NodeRuntime) {
     this.#runtime = runtime
+  }
+
+  get areLogSlotsTooClose(): boolean {
+    return this.#runtime.state.now < this.#tooCloseUntil
+  }
+
+  /** Compares the time between slots with `blockedMs`. It uses log time, so that all voters reach the same verdict. */
+  timeLogSlots(
+    { appliedIndex, appliedTimestamp: at }: Pick<NodeLog, 'appliedIndex' | 'appliedTimestamp'>,
+    blockedMs: number,
+  ): void {
+    const { now, quorum } = this.#runtime.state
+    const slot = Math.round(((appliedIndex + 1) * quorum.incoming.length) / this.roundLength)
+    if (slot === this.#reached.slot) return
+    if (slot === this.#reached.slot + 1 && at - this.#reached.at < blockedMs) this.#tooCloseUntil = now + CLOSE_SLOTS_MS
+    this.#reached = { slot, at }
   }
 
   /** Whether this node staggers the entry and byte thresholds of `policy`. A sole voter doesn't. */
@@ -54,7 +78,8 @@ export class SnapshotStagger {
     // With this factor, a long slot starts when one of the voter's short ones does, so voters may differ in `blockedMs`.
     while (blockedMs > slotMs - START_SHARE * shortestMs) slotMs *= length + 1
     const sinceStartMs = (clock.wallTime() + (length - this.#rank) * slotMs) % (length * slotMs)
-    return sinceStartMs < START_SHARE * shortestMs || waitedMs >= 2 * length * slotMs
+    // A voter that reached its slot of the log just before this one may not have waited.
+    return (sinceStartMs < START_SHARE * shortestMs && waitedMs >= blockedMs) || waitedMs >= 2 * length * slotMs
   }
 
   /** The position of this node's slot in a round, from 0 to 1. */

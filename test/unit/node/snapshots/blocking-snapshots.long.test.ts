@@ -88,6 +88,21 @@ test.each(
   },
 )
 
+test.each(SEEDS)(
+  'with everyEntries and slots of the log about as far apart as a snapshot takes, a majority keeps running (seed %i)',
+  { timeout: 60_000 },
+  async (seed) => {
+    cluster = await new BlockingCluster({ voterCount: 3, policy: BY_ENTRIES.policy, blockMs: 1_600, seed }).start()
+    for (const node of cluster.nodes.values()) {
+      await cluster.settled(node.takeSnapshot())
+      await cluster.clock.run(6_000)
+    }
+    await cluster.write({ ...BY_ENTRIES.load, forMs: 60_000 })
+    expect(cluster.snapshots.length).toBeGreaterThanOrEqual(12)
+    expect(cluster.longestOverlapMs).toBe(0)
+  },
+)
+
 function followerOf({ voters, leader }: BlockingCluster): string {
   return voters.find((id) => id !== leader.id)!
 }

@@ -196,6 +196,23 @@ describe('snapshots that block the event loop', () => {
     expect(Math.min(...gapsOf(taken.map(({ at }) => at)))).toBeGreaterThanOrEqual(4_000)
   })
 
+  test('a voter that was suspended for an hour during a snapshot takes its next one within minutes', async () => {
+    const { followers, clock } = await begin({})
+    const { id } = followers[0]!
+    const machine = cluster.machine(id)
+    const { snapshot } = machine
+    machine.snapshot = async function* () {
+      clock.jump(3_600_000)
+      yield bytes(0)
+    }
+    await cluster.settled(cluster.node(id).takeSnapshot(), 4_000_000)
+    machine.snapshot = snapshot
+    await clock.run(10_000)
+    await write(cluster.leader, 10_000, { batch: 1_000 })
+    await clock.runUntil(() => takenBy({ id }).length > 0, { stepMs: 1_000, withinMs: 120_000 })
+    expect(takenBy({ id })).toHaveLength(1)
+  })
+
   test('a leader whose snapshots block the event loop still takes a snapshot if every voter declines leadership', async () => {
     const { leader, followers, clock } = await begin({ everyEntries: 500 }, 0.8 * TIMEOUT_MS)
     await cluster.settled(leader.takeSnapshot())
