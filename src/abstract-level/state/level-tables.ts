@@ -1,13 +1,12 @@
 // Lists, measures and compacts the table files of an open LevelDB. It decides nothing about when to compact;
 // `compactor.ts` does.
-import { readdir, stat, truncate } from 'node:fs/promises'
-import { join } from 'node:path'
+import { readdir } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Level } from 'level'
 import { defaultReserveBytes } from '../../interfaces/volume-space.js'
-import { ignore } from '../../node/platform/promises.js'
 import { volumeSpaceOf } from '../../stores/files/space.js'
 import { journalsAmong } from '../../stores/level/file-names.js'
+import { trimInfoLog } from '../../stores/level/info-log.js'
 import { newestJournal } from '../../stores/level/journal-writer.js'
 import type { Table, Tables } from './database.js'
 
@@ -29,8 +28,6 @@ export interface LevelTablesOptions {
 }
 
 const POLL_MS = 1
-/** LevelDB's info log is emptied when it takes more disk space than this. */
-export const MAX_INFO_LOG_BYTES: number = 1024 * 1024
 
 export function levelTables(folder: string, options: LevelTablesOptions): Tables {
   const { tableBytes, reserveBytes, around = (compact) => compact() } = options
@@ -60,7 +57,7 @@ export function levelTables(folder: string, options: LevelTablesOptions): Tables
       return { freeBytes: volume.freeBytes, reserveBytes: reserveBytes ?? defaultReserveBytes(volume) }
     },
     startCompaction: async (first, last) => {
-      await trimInfoLog(folder).catch(ignore)
+      await trimInfoLog(folder)
       const journal = await newestJournal(folder)
       const done = around(() => native().compactRange(first, last))
       let hasEnded = false
@@ -71,16 +68,6 @@ export function levelTables(folder: string, options: LevelTablesOptions): Tables
       return { done }
     },
   }
-}
-
-/**
- * Frees the space of LevelDB's info log, which gains about 3 KiB per compaction and is rotated only at startup. LevelDB
- * continues at its old offset, so the file becomes sparse. Windows would fill that gap with zeros.
- */
-async function trimInfoLog(folder: string): Promise<void> {
-  if (process.platform === 'win32') return
-  const path = join(folder, 'LOG')
-  if ((await stat(path)).blocks * 512 > MAX_INFO_LOG_BYTES) await truncate(path)
 }
 
 async function hasJournalAfter(folder: string, journal: number): Promise<boolean> {

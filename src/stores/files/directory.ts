@@ -1,10 +1,10 @@
 // Creates directories durably: with mode 0700, and with each new name synced in its parent. Callers are responsible for
 // the files in them. Source: H53.
 import { mkdir, stat } from 'node:fs/promises'
-import { dirname, join, resolve } from 'node:path'
+import { dirname, resolve } from 'node:path'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { hasCode } from '../../values.js'
-import { namesIn, openDescriptor } from './open-file.js'
+import { openDescriptor } from './open-file.js'
 import { exhaustionAdvice } from './exhaustion.js'
 
 const OWNER_ONLY = 0o700
@@ -59,23 +59,6 @@ async function exists(path: string): Promise<boolean> {
 /** Ignores EEXIST, because another process may have just created the directory. */
 function unlessItExists(error: unknown): void {
   if (!hasCode(error, 'EEXIST')) throw error
-}
-
-/**
- * Returns the total size of the files in a directory, in bytes. Ignores files that disappear in the meantime. Rejects
- * with the system's error.
- */
-export async function sizeOfFiles(directory: string): Promise<number> {
-  const names = await namesIn(directory)
-  const sizes = await Promise.all(
-    names.map((name) =>
-      stat(join(directory, name)).then(
-        ({ size }) => size,
-        () => 0,
-      ),
-    ),
-  )
-  return sizes.reduce((sum, size) => sum + size, 0)
 }
 
 /**

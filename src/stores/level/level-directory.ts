@@ -5,10 +5,10 @@ import { Level } from 'level'
 import { RaftError } from '../../errors.js'
 import type { LogMarkers, LogOpenOptions, StateFolders } from '../../interfaces/log-store.js'
 import { DirectoryLock } from '../files/directory-lock.js'
-import { ensureDirectory, fileFailure, sizeOfFiles, syncDirectory } from '../files/directory.js'
+import { ensureDirectory, fileFailure, syncDirectory } from '../files/directory.js'
 import { logFolder, refuseMissingLog, refuseOtherLog } from '../files/log-kind.js'
 import { MarkerFiles } from '../files/marker-files.js'
-import { volumeSpaceOf } from '../files/space.js'
+import { directoryBytes, volumeSpaceOf } from '../files/space.js'
 import { stateFoldersIn } from '../files/state-folders.js'
 import { CountedBatch } from './counted-batch.js'
 import {
@@ -145,7 +145,7 @@ export class LevelDirectory implements LevelDatabase {
   }
 
   async sizeBytes(): Promise<number> {
-    return await sizeOfFiles(logFolder(this.location, 'level'))
+    return await directoryBytes(logFolder(this.location, 'level'))
   }
 
   /**

@@ -8,10 +8,10 @@ import { syncDirectory } from '../files/directory.js'
 import { retryOnExhaustion } from '../files/exhaustion.js'
 import { BYTES } from './database.js'
 import { lacksFiles } from './failures.js'
+import { INFO_LOG } from './info-log.js'
 import { operationsIn, type VerifiedJournal, type VerifiedJournals } from './journal-content.js'
 import { keepJournals, releaseJournals } from './kept-journals.js'
 
-const INFO_LOG = 'LOG'
 const IGNORED_READ_ERROR = /\(ignoring error\).*IO error/
 
 /**

@@ -6,10 +6,10 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Compactor } from '../../../src/abstract-level/state/compactor.js'
 import type { Database, Tables } from '../../../src/abstract-level/state/database.js'
 import { GuardedLevel } from '../../../src/abstract-level/state/guarded-level.js'
-import { MAX_INFO_LOG_BYTES } from '../../../src/abstract-level/state/level-tables.js'
 import { FENCED_KEY, NO_KEY, VALUES, WITNESSES } from '../../../src/abstract-level/state/records.js'
 import { ignore } from '../../../src/node/platform/promises.js'
 import * as space from '../../../src/stores/files/space.js'
+import { MAX_INFO_LOG_BYTES } from '../../../src/stores/level/info-log.js'
 import { turn } from '../../support/level-driver.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { errorOf } from '../../support/test-cluster.js'
@@ -123,6 +123,18 @@ describe('the LevelDB of a state', () => {
       }
       expect(await sizeAfterAppending(MAX_INFO_LOG_BYTES / 2)).toBeGreaterThan(MAX_INFO_LOG_BYTES / 2)
       expect(await sizeAfterAppending(MAX_INFO_LOG_BYTES)).toBeLessThan(10_000)
+    },
+  )
+
+  it.skipIf(process.platform === 'win32')(
+    "a state that only overwrites keys, and so requests no compaction, frees the space of LevelDB's info log",
+    async () => {
+      const database = await openGuarded()
+      const path = join(database.location, 'LOG')
+      appendFileSync(path, randomBytes(2 * MAX_INFO_LOG_BYTES))
+      const value = Buffer.alloc(database.tables.tableBytes)
+      for (let count = 0; count < 2; count++) await database.write([{ type: 'put', key: 'key', value }])
+      expect(statSync(path).size).toBeLessThan(10_000)
     },
   )
 

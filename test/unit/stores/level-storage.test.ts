@@ -1,9 +1,11 @@
 // levelStorage: how its directory is created and locked, and errors that name the directory.
-import { readdir, rm, stat, writeFile } from 'node:fs/promises'
+import { randomBytes } from 'node:crypto'
+import { appendFile, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { beforeEach, describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { levelStorage } from '../../../src/stores/level/index.js'
-import { ALL, commands } from '../../../src/testing/suites/log-fixture.js'
+import { MAX_INFO_LOG_BYTES } from '../../../src/stores/level/info-log.js'
+import { ALL, command, commands } from '../../../src/testing/suites/log-fixture.js'
 import { metaAt } from '../../../src/testing/suites/snapshot-fixture.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
@@ -123,4 +125,25 @@ describe('levelStorage', () => {
       expect(() => levelStorage({ directory: directory as never })).toThrow('give the path of a directory')
     }
   })
+})
+
+test.skipIf(process.platform === 'win32')("levelStorage frees the space of LevelDB's info log as it runs", async () => {
+  const { logStore } = levelStorage({ directory: root })
+  await logStore.open()
+  onTestFinished(() => logStore.close())
+  const path = join(root, 'log', 'LOG')
+  await appendFile(path, randomBytes(2 * MAX_INFO_LOG_BYTES))
+  const data = new Uint8Array(1024 * 1024)
+  for (let index = 1; index <= 6; index++) await logStore.write({ entries: [{ ...command(index, 1), data }] })
+  expect((await stat(path)).size).toBeLessThan(10_000)
+})
+
+test("LevelDB's info log, which is sparse once it was trimmed, doesn't count toward the size of a log", async () => {
+  const { logStore } = levelStorage({ directory: root })
+  await logStore.open()
+  onTestFinished(() => logStore.close())
+  await logStore.write({ entries: commands(1, 3, 1) })
+  await truncate(join(root, 'log', 'LOG'), 64 * MAX_INFO_LOG_BYTES)
+  await logStore.compact(2)
+  expect(logStore.sizeBytes).toBeLessThan(10_000)
 })
