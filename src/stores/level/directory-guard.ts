@@ -2,7 +2,7 @@
 // missing, drops corrupt journal records, ignores a missing journal, and verifies no table checksums, so acknowledged
 // writes would be lost silently. A torn last write isn't corruption, because it was never acknowledged; LevelDB
 // truncates it (H81, H85, H88).
-import { readdir, readFile, stat, unlink } from 'node:fs/promises'
+import { open, readdir, readFile, stat, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { RaftError } from '../../errors.js'
 import type { LogOpenOptions } from '../../interfaces/log-store.js'
@@ -11,11 +11,12 @@ import { emptyBlock, lastIndexIn } from './block-repair.js'
 import { countIn } from './counted-batch.js'
 import { fileFailure, syncDirectory } from '../files/directory.js'
 import { CORRUPTION_ADVICE } from '../files/failures.js'
+import { readInto } from '../files/open-file.js'
 import { journalName, journalsAmong, tableNames } from './file-names.js'
 import { TABLE } from './keys.js'
-import { scanJournal } from './journal.js'
+import { BLOCK_BYTES, JournalScanner, scanJournal } from './journal.js'
 import { lastSequenceIn, replayable, type VerifiedJournal, type VerifiedJournals } from './journal-content.js'
-import { type Manifest, readManifest } from './manifest.js'
+import { type Manifest, ManifestReader } from './manifest.js'
 import { HIGH_WATER_MARK_FILE, type HighWaterMark, readHighWaterMark } from './high-water-mark.js'
 import { type DamagedBlock, readingProblem, Scratch, sizeProblem, tableProblem } from './table.js'
 
@@ -42,6 +43,8 @@ const VERIFIED_BYTES = 8 * 1024 * 1024
  * snapshot is taken after 64 MiB.
  */
 const READ_BYTES = 128 * 1024 * 1024
+/** The manifest is read in pieces of this size, because it grows for as long as the database is open. */
+const MANIFEST_PIECE_BYTES = 8 * BLOCK_BYTES
 
 /** Options for repairing a damaged table block that holds only old log entries. */
 export interface BlockRepair extends Pick<LogOpenOptions, 'mayDiscard'> {
@@ -132,14 +135,31 @@ export async function checkedManifest(folder: string, names: ReadonlySet<string>
     throw damaged(root, `it names ${JSON.stringify(name)}, which is not an existing manifest`)
   }
   const path = join(folder, name.trimEnd())
-  const { records, damagedAt, behind } = scanJournal(await withPathInError(path, readFile(path)))
-  if (behind.length > 0) throw damaged(path, unreadable(damagedAt))
-  const manifest = parseOrThrow(path, () => readManifest(records))
+  const manifest = await withPathInError(path, readManifest(path))
   // LevelDB creates a journal before the manifest refers to it. So a missing journal means data loss: either the
   // journal was lost, or the later manifest edit that made it obsolete was lost.
   const journal = journalName(manifest.logNumber)
   if (manifest.logNumber > 0 && !names.has(journal)) throw damaged(join(folder, journal), 'it is missing')
   return manifest
+}
+
+async function readManifest(path: string): Promise<Manifest> {
+  const [scanner, reader] = [new JournalScanner(), new ManifestReader()]
+  const file = await open(path, 'r')
+  try {
+    for (let position = 0; ; position += MANIFEST_PIECE_BYTES) {
+      const piece = new Uint8Array(MANIFEST_PIECE_BYTES)
+      const length = await readInto(file, piece, position)
+      const { records, damagedAt, behind } = scanner.scan(piece.subarray(0, length))
+      if (behind.length > 0) throw damaged(path, unreadable(damagedAt))
+      reader.apply(records)
+      if (length < piece.length) return reader.finish()
+    }
+  } catch (error) {
+    throw isFormatError(error) ? damaged(path, error.message) : error
+  } finally {
+    await file.close()
+  }
 }
 
 /** Returns the journals that LevelDB will replay, in order. Older ones have been flushed to tables. */
@@ -263,15 +283,6 @@ function shuffled<T>(list: readonly T[]): T[] {
     .map((item) => ({ item, place: Math.random() }))
     .sort((a, b) => a.place - b.place)
     .map(({ item }) => item)
-}
-
-function parseOrThrow<T>(path: string, read: () => T): T {
-  try {
-    return read()
-  } catch (error) {
-    if (isFormatError(error)) throw damaged(path, error.message)
-    throw error
-  }
 }
 
 function unreadable(damagedAt: number | null): string {

@@ -2,7 +2,7 @@
 // or a manifest edit. It consists of one or more fragments, which never cross a 32 KiB block boundary.
 import { hasCrc32c } from './crc32c.js'
 
-const BLOCK_BYTES = 32_768
+export const BLOCK_BYTES = 32_768
 /** Size of a fragment header: CRC-32C (4 bytes), length (2), type (1). */
 const HEADER_BYTES = 7
 const FULL = 1
@@ -35,73 +35,69 @@ interface Fragment {
 
 /** Reads a whole journal. */
 export function scanJournal(journal: Uint8Array): JournalScan {
-  const { records, damagedAt, resumeAt } = readRecords(journal, 0)
-  const behind: JournalRecord[] = []
-  for (let from = resumeAt; from < journal.length; ) {
-    const begins = nextBeginning(journal, from)
-    if (begins === null) break
-    const more = readRecords(journal, begins)
-    for (const record of more.records) behind.push(record)
-    from = more.resumeAt
-  }
-  return { records, damagedAt, behind }
+  return new JournalScanner().scan(journal)
 }
 
-/** Reads records from `from`, which must be the start of one, up to the first damage. */
-function readRecords(journal: Uint8Array, from: number) {
-  const records: JournalRecord[] = []
-  let fragments: Uint8Array[] = []
-  let beganAt = from
-  for (let at = from; at < journal.length; ) {
-    const blockEnd = blockEndOf(journal, at)
-    if (blockEnd - at < HEADER_BYTES) {
-      at = blockEnd
-      continue
+/** Reads a journal in consecutive pieces. Between them, it keeps only the record that is still incomplete. */
+export class JournalScanner {
+  /** Offset of the next block. */
+  #offset = 0
+  #fragments: Uint8Array[] = []
+  /** Offset of the record that `#fragments` belong to. */
+  #beganAt = 0
+  #damagedAt: number | null = null
+  /** Whether no record has begun since the latest damage. */
+  #isSearching = false
+
+  /**
+   * Returns the records that end in this piece, and `damagedAt` as if the journal ended with it. Every piece but the
+   * last must consist of whole blocks.
+   */
+  scan(piece: Uint8Array): JournalScan {
+    const records: JournalRecord[] = []
+    const behind: JournalRecord[] = []
+    for (let at = 0; at < piece.length; at += BLOCK_BYTES) {
+      const block = piece.subarray(at, at + BLOCK_BYTES)
+      this.#scanBlock(block, (record) => (this.#damagedAt === null ? records : behind).push(record))
+      this.#offset += BLOCK_BYTES
     }
-    const fragment = fragmentAt(journal, at, blockEnd)
-    if (fragments.length === 0) beganAt = at
-    if (fragment === null || isBeginning(fragment) !== (fragments.length === 0)) {
-      return { records, damagedAt: beganAt, resumeAt: isBeginning(fragment) ? at : at + 1 }
-    }
-    fragments.push(fragment.payload)
-    at = fragment.end
-    if (fragment.type === FIRST || fragment.type === MIDDLE) continue
-    records.push(fragments)
-    fragments = []
+    return { records, damagedAt: this.#damagedAt ?? (this.#fragments.length === 0 ? null : this.#beganAt), behind }
   }
-  return { records, damagedAt: fragments.length === 0 ? null : beganAt, resumeAt: journal.length }
+
+  #scanBlock(block: Uint8Array, onRecord: (record: JournalRecord) => void): void {
+    let isDamaged = false
+    for (let at = 0; block.length - at >= HEADER_BYTES; ) {
+      const fragment = fragmentAt(block, at)
+      if (this.#isSearching && !isBeginning(fragment)) {
+        // Try every byte of the damaged block, because its length fields can't be trusted.
+        at = isDamaged ? at + 1 : (fragment?.end ?? block.length)
+        continue
+      }
+      if (this.#fragments.length === 0) this.#beganAt = this.#offset + at
+      if (fragment === null || isBeginning(fragment) !== (this.#fragments.length === 0)) {
+        this.#damagedAt ??= this.#beganAt
+        this.#fragments = []
+        this.#isSearching = isDamaged = true
+        continue
+      }
+      this.#isSearching = false
+      this.#fragments.push(fragment.payload)
+      at = fragment.end
+      if (fragment.type !== FIRST && fragment.type !== MIDDLE) onRecord(this.#fragments.splice(0))
+    }
+  }
 }
 
 /** Returns the fragment at `at`, or null if it is not intact. */
-function fragmentAt(journal: Uint8Array, at: number, blockEnd: number): Fragment | null {
-  const type = journal[at + 6] as number
-  const end = at + HEADER_BYTES + ((journal[at + 4] as number) | ((journal[at + 5] as number) << 8))
-  if (type < FULL || type > LAST || end > blockEnd) return null
-  const stored = new DataView(journal.buffer, journal.byteOffset + at, 4).getUint32(0, true)
-  if (!hasCrc32c(journal, { from: at + 6, to: end, stored })) return null
-  return { type, payload: journal.subarray(at + HEADER_BYTES, end), end }
-}
-
-/**
- * Returns the offset of the next record at or after `from`, or null. Tries every byte of the damaged block, because its
- * length fields can't be trusted.
- */
-function nextBeginning(journal: Uint8Array, from: number): number | null {
-  const firstEnd = from % BLOCK_BYTES === 0 ? from : blockEndOf(journal, from)
-  for (let at = from; firstEnd - at >= HEADER_BYTES; at++) if (isBeginning(fragmentAt(journal, at, firstEnd))) return at
-  for (let at = firstEnd; at < journal.length; ) {
-    const blockEnd = blockEndOf(journal, at)
-    const fragment = blockEnd - at < HEADER_BYTES ? null : fragmentAt(journal, at, blockEnd)
-    if (isBeginning(fragment)) return at
-    at = fragment?.end ?? blockEnd
-  }
-  return null
+function fragmentAt(block: Uint8Array, at: number): Fragment | null {
+  const type = block[at + 6] as number
+  const end = at + HEADER_BYTES + ((block[at + 4] as number) | ((block[at + 5] as number) << 8))
+  if (type < FULL || type > LAST || end > block.length) return null
+  const stored = new DataView(block.buffer, block.byteOffset + at, 4).getUint32(0, true)
+  if (!hasCrc32c(block, { from: at + 6, to: end, stored })) return null
+  return { type, payload: block.subarray(at + HEADER_BYTES, end), end }
 }
 
 function isBeginning(fragment: Fragment | null): boolean {
   return fragment?.type === FULL || fragment?.type === FIRST
-}
-
-function blockEndOf(journal: Uint8Array, at: number): number {
-  return Math.min(journal.length, at - (at % BLOCK_BYTES) + BLOCK_BYTES)
 }

@@ -19,27 +19,33 @@ export interface TableFile {
   readonly largestKey: Uint8Array
 }
 
-/** Replays the manifest's edits in order. Throws a RangeError for an invalid edit. */
-export function readManifest(edits: readonly (readonly Uint8Array[])[]): Manifest {
-  const tables = new Map<number, TableFile>()
-  let logNumber: number | null = null
-  let lastSequence = 0
-  for (const fragments of edits) {
-    const reader = new LevelReader(fragments.length === 1 ? (fragments[0] as Uint8Array) : Buffer.concat(fragments))
-    while (!reader.isAtEnd) {
-      const tag = reader.varint()
-      if (tag === 1) reader.text()
-      else if (tag === 2) logNumber = reader.varint()
-      else if (tag === 4) lastSequence = reader.varint()
-      else if (tag === 3 || tag === 9) reader.varint()
-      else if (tag === 5) skipCompactPointer(reader)
-      else if (tag === 6) tables.delete(tableOf(reader))
-      else if (tag === 7) addTable(reader, tables)
-      else throw new RangeError(`an edit has the unknown field ${tag}`)
+/** Replays a manifest's edits in order. Its methods throw a RangeError for an invalid manifest. */
+export class ManifestReader {
+  readonly #tables = new Map<number, TableFile>()
+  #logNumber: number | null = null
+  #lastSequence = 0
+
+  apply(edits: readonly (readonly Uint8Array[])[]): void {
+    for (const fragments of edits) {
+      const reader = new LevelReader(fragments.length === 1 ? (fragments[0] as Uint8Array) : Buffer.concat(fragments))
+      while (!reader.isAtEnd) {
+        const tag = reader.varint()
+        if (tag === 1) reader.text()
+        else if (tag === 2) this.#logNumber = reader.varint()
+        else if (tag === 4) this.#lastSequence = reader.varint()
+        else if (tag === 3 || tag === 9) reader.varint()
+        else if (tag === 5) skipCompactPointer(reader)
+        else if (tag === 6) this.#tables.delete(tableOf(reader))
+        else if (tag === 7) addTable(reader, this.#tables)
+        else throw new RangeError(`an edit has the unknown field ${tag}`)
+      }
     }
   }
-  if (logNumber === null) throw new RangeError('it names no journal')
-  return { logNumber, lastSequence, tables }
+
+  finish(): Manifest {
+    if (this.#logNumber === null) throw new RangeError('it names no journal')
+    return { logNumber: this.#logNumber, lastSequence: this.#lastSequence, tables: this.#tables }
+  }
 }
 
 function skipCompactPointer(reader: LevelReader): void {
@@ -55,5 +61,7 @@ function tableOf(reader: LevelReader): number {
 
 function addTable(reader: LevelReader, tables: Map<number, TableFile>): void {
   const [level, number] = [reader.varint(), reader.varint()]
-  tables.set(number, { level, sizeBytes: reader.varint(), smallestKey: reader.text(), largestKey: reader.text() })
+  // Copy the keys, or each live table would keep a piece of the manifest in memory.
+  const key = (): Uint8Array => new Uint8Array(reader.text())
+  tables.set(number, { level, sizeBytes: reader.varint(), smallestKey: key(), largestKey: key() })
 }

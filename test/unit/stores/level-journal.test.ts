@@ -3,7 +3,7 @@ import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { beforeEach, expect, test } from 'vitest'
 import { levelStorage } from '../../../src/stores/level/index.js'
-import { scanJournal } from '../../../src/stores/level/journal.js'
+import { BLOCK_BYTES, JournalScanner, scanJournal } from '../../../src/stores/level/journal.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 let root = ''
@@ -56,4 +56,18 @@ test('opening a LevelDB log after a crash discards a partly written last record 
   const { logStore } = levelStorage({ directory: root })
   expect((await logStore.open()).lastIndex).toBe(59)
   await logStore.close()
+})
+
+test('a LevelDB journal that is scanned block by block gives the same records and damage as a whole one', async () => {
+  const bytes = await readFile(journal)
+  for (const place of [bytes.length, 300, BLOCK_BYTES - 1, BLOCK_BYTES, 2 * BLOCK_BYTES + 5, bytes.length - 1]) {
+    const damaged = Uint8Array.from(bytes, (byte, at) => (at === place ? byte ^ 0x10 : byte))
+    const scanner = new JournalScanner()
+    const scans = [0, 1, 2].map((at) => scanner.scan(damaged.subarray(at * BLOCK_BYTES, (at + 1) * BLOCK_BYTES)))
+    const { records, damagedAt, behind } = scanJournal(damaged)
+    const texts = (found: typeof records) => found.map((record) => Buffer.concat(record).toString('hex'))
+    expect(scans.flatMap((scan) => texts(scan.records))).toEqual(texts(records))
+    expect(scans.flatMap((scan) => texts(scan.behind))).toEqual(texts(behind))
+    expect(scans.at(-1)?.damagedAt).toBe(damagedAt)
+  }
 })

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { crc32c } from '../../../../dist/stores/level/crc32c.js'
 import { scanJournal } from '../../../../dist/stores/level/journal.js'
-import { readManifest } from '../../../../dist/stores/level/manifest.js'
+import { ManifestReader } from '../../../../dist/stores/level/manifest.js'
 import { unpackSnappy } from '../../../../dist/stores/level/snappy.js'
 import { Scratch, tableProblem } from '../../../../dist/stores/level/table.js'
 import type { FuzzTarget } from '../harness/target.js'
@@ -30,7 +30,11 @@ const journals: FuzzTarget = {
   name: 'level-journals',
   samples: () => [Buffer.concat(EDITS.map(fragment)), fragment(Uint8Array.of(9, 1, 2, 3))],
   seal: sealJournal,
-  feed: (input) => void readManifest(scanJournal(input).records),
+  feed: (input) => {
+    const reader = new ManifestReader()
+    reader.apply(scanJournal(input).records)
+    reader.finish()
+  },
   isRefusal: isRangeError,
 }
 
