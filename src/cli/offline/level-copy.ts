@@ -1,21 +1,17 @@
-// A LevelState in a temporary folder, because LevelDB has no read-only mode. LevelDB never rewrites a table file, so the
-// copy only links to the original's tables, and takes little time and space however large the state is.
-import { copyFile, mkdir, mkdtemp, readdir, readFile, rm, symlink } from 'node:fs/promises'
+// A LevelState in a temporary folder, because LevelDB has no read-only mode. It links to the original's tables.
+import { copyFile, mkdir, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { LevelState, storeOfState } from '../../abstract-level/state/level-state.js'
 import type { LevelStore } from '../../abstract-level/state/level-store.js'
 import { isRaftError, textOf } from '../../errors.js'
 import type { StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
 import { isCorruption } from '../../node/disks/disk-errors.js'
 import { causesOf } from '../../node/failures/failures.js'
-import { checkedManifest } from '../../stores/level/directory-guard.js'
-import { tableNames } from '../../stores/level/file-names.js'
+import { copyDatabase } from '../../stores/level/scratch-copy.js'
 import { CommandError } from '../command.js'
 
 const CURRENT = 'current-db'
-/** The files of a database that are copied. */
-const MUTABLE_FILE = /^(CURRENT|MANIFEST-\d+|\d+\.log|[\d-]+\.kept|reached)$/
 
 export class LevelCopy implements StateDisk {
   readonly state: LevelState
@@ -70,21 +66,6 @@ async function copyState(original: string, copy: string): Promise<void> {
     if (!name.startsWith('db-')) continue
     // The other databases stay empty. Their names reveal a state that has lost its current one.
     await mkdir(join(copy, name))
-    if (name === current) await copyDatabase(resolve(original, name), join(copy, name))
-  }
-}
-
-async function copyDatabase(original: string, copy: string): Promise<void> {
-  const names = new Set(await readdir(original))
-  for (const name of names) if (MUTABLE_FILE.test(name)) await copyFile(join(original, name), join(copy, name))
-  // Link only live tables. LevelDB may reuse the number of any other, and would write through the link. If the manifest
-  // is damaged, opening the copy reports that.
-  const manifest = await checkedManifest(copy, names).catch(() => null)
-  for (const [number] of manifest?.tables ?? []) {
-    for (const name of tableNames(number).filter((each) => names.has(each))) {
-      const paths = [join(original, name), join(copy, name)] as const
-      // Windows allows symbolic links only with a privilege.
-      await symlink(...paths).catch(() => copyFile(...paths))
-    }
+    if (name === current) await copyDatabase(join(original, name), join(copy, name))
   }
 }

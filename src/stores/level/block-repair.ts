@@ -1,6 +1,6 @@
 // Repairs a LevelDB table whose damaged block holds only entries that a snapshot covers, by overwriting that block with
 // an empty one of the same size. LevelDB can't skip a damaged block: it fails, or crashes, when it merges the table.
-import { open } from 'node:fs/promises'
+import { copyFile, lstat, open, readlink, unlink } from 'node:fs/promises'
 import type { LogIndex } from '../../core/types.js'
 import { crc32c, masked } from './crc32c.js'
 import { indexOf, TABLE } from './keys.js'
@@ -25,6 +25,14 @@ export function lastIndexIn(
   const bound = new Uint8Array(1 + 8)
   bound.set(key.subarray(0, Math.min(bound.length, key.length - KEY_SUFFIX_BYTES)))
   return indexOf(bound)
+}
+
+/** Keeps a repair in a scratch copy from reaching the original table. A table that was copied keeps its repairs. */
+export async function replaceLinkWithCopy(path: string): Promise<void> {
+  if (!(await lstat(path)).isSymbolicLink()) return
+  const original = await readlink(path)
+  await unlink(path)
+  await copyFile(original, path)
 }
 
 /**

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { RaftError } from '../../errors.js'
 import type { LogOpenOptions } from '../../interfaces/log-store.js'
 import { isFormatError } from './binary-reader.js'
-import { emptyBlock, lastIndexIn } from './block-repair.js'
+import { emptyBlock, lastIndexIn, replaceLinkWithCopy } from './block-repair.js'
 import { countIn } from './counted-batch.js'
 import { fileFailure, syncDirectory } from '../files/directory.js'
 import { CORRUPTION_ADVICE } from '../files/failures.js'
@@ -20,12 +20,12 @@ import { type Manifest, ManifestReader } from './manifest.js'
 import { HIGH_WATER_MARK_FILE, type HighWaterMark, readHighWaterMark } from './high-water-mark.js'
 import { type DamagedBlock, readingProblem, Scratch, sizeProblem, tableProblem } from './table.js'
 
-const ROOT = 'CURRENT'
+export const ROOT = 'CURRENT'
 /**
  * The manifest of a new database. LevelDB replaces and deletes this file when it first opens the database, before any
  * data can be written.
  */
-const FIRST_MANIFEST = 'MANIFEST-000001'
+export const FIRST_MANIFEST = 'MANIFEST-000001'
 /**
  * Matches files that exist only once the database has been used: LevelDB's tables and journals, and the high-water mark
  * file.
@@ -128,7 +128,10 @@ export async function verifyDatabase(
 }
 
 /** Reads and verifies the current manifest. @throws RaftError RAFT_CORRUPTION, RAFT_STORAGE */
-export async function checkedManifest(folder: string, names: ReadonlySet<string>): Promise<Manifest> {
+export async function checkedManifest(
+  folder: string,
+  names: ReadonlySet<string>,
+): Promise<Manifest & { name: string }> {
   const root = join(folder, ROOT)
   const name = await withPathInError(root, readFile(root, 'latin1'))
   if (!/^MANIFEST-\d+\n$/.test(name) || !names.has(name.trimEnd())) {
@@ -140,7 +143,7 @@ export async function checkedManifest(folder: string, names: ReadonlySet<string>
   // journal was lost, or the later manifest edit that made it obsolete was lost.
   const journal = journalName(manifest.logNumber)
   if (manifest.logNumber > 0 && !names.has(journal)) throw damaged(join(folder, journal), 'it is missing')
-  return manifest
+  return { ...manifest, name: name.trimEnd() }
 }
 
 async function readManifest(path: string): Promise<Manifest> {
@@ -241,6 +244,7 @@ async function checkTables(
       const repair = async (block: DamagedBlock): Promise<boolean> => {
         const index = lastIndexIn(block, file)
         if (index === null || (await mayDiscard?.(index, damaged(path, block.problem))) !== true) return false
+        if (repairedFolder !== folder) await replaceLinkWithCopy(join(repairedFolder, name))
         await emptyBlock(join(repairedFolder, name), block)
         return true
       }

@@ -1,21 +1,22 @@
-// A temporary copy of a LevelDB folder, for reading a log without changing it. LevelDB has no read-only mode: every
-// open rewrites the manifest and turns the journal into a table.
-import { constants } from 'node:fs'
-import { copyFile, mkdtemp, readdir, rm } from 'node:fs/promises'
+// A temporary copy of a LevelDB folder, for reading it without changing it. LevelDB has no read-only mode: every open
+// writes a new manifest and turns the journal into a table. But it never changes a live table or the old manifest, so
+// the copy only links to those, and takes little time and space however large the database is.
+import { copyFile, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { fileFailure } from '../files/directory.js'
+import { checkedManifest, DamagedFile, FIRST_MANIFEST, ROOT } from './directory-guard.js'
+import { tableNames } from './file-names.js'
 
-const DATABASE_FILE = /^(CURRENT|MANIFEST-\d+|\d+\.(ldb|sst|log)|[\d-]+\.kept)$/
+const TABLE_FILE = /^\d+\.(ldb|sst)$/
+const OTHER_FILE = /^(CURRENT|MANIFEST-\d+|\d+\.log|[\d-]+\.kept|reached)$/
 
 /** Copies the database, which the caller has locked, and returns the copy's folder. Rejects with RAFT_STORAGE. */
 export async function makeScratchCopy(folder: string): Promise<string> {
   let copy: string | null = null
   try {
     copy = await mkdtemp(join(tmpdir(), 'helios-raft-read-'))
-    for (const name of await readdir(folder)) {
-      if (DATABASE_FILE.test(name)) await copyFile(join(folder, name), join(copy, name), constants.COPYFILE_FICLONE)
-    }
+    await copyDatabase(folder, copy)
     return copy
   } catch (error) {
     await removeScratchCopy(copy)
@@ -25,4 +26,31 @@ export async function makeScratchCopy(folder: string): Promise<string> {
 
 export async function removeScratchCopy(copy: string | null): Promise<void> {
   if (copy !== null) await rm(copy, { recursive: true, force: true })
+}
+
+/** Fills the empty folder `copy`. Its links are symbolic, because it may be on another file system. */
+export async function copyDatabase(original: string, copy: string): Promise<void> {
+  const names = new Set(await readdir(original))
+  const linked = await immutableFiles(original, names)
+  for (const name of names) {
+    const [source, target] = [resolve(original, name), join(copy, name)]
+    // Windows allows symbolic links only with a privilege.
+    if (linked.has(name)) await symlink(source, target).catch(() => copyFile(source, target))
+    // LevelDB may reuse the number of any other table. Only its name matters: it shows that there was a database.
+    else if (TABLE_FILE.test(name)) await writeFile(target, '')
+    else if (OTHER_FILE.test(name)) await copyFile(source, target)
+  }
+}
+
+/** Returns the names of the files that LevelDB won't write to; none after damage, which opening the copy reports. */
+async function immutableFiles(folder: string, names: ReadonlySet<string>): Promise<ReadonlySet<string>> {
+  try {
+    const manifest = names.has(ROOT) ? await checkedManifest(folder, names) : null
+    // A database that is still at its first manifest is created again.
+    if (manifest === null || manifest.name === FIRST_MANIFEST) return new Set()
+    return new Set([manifest.name, ...[...manifest.tables.keys()].flatMap(tableNames)])
+  } catch (error) {
+    if (error instanceof DamagedFile) return new Set()
+    throw error
+  }
 }
