@@ -32,19 +32,13 @@ const POLL_MS = 1
 export function levelTables(folder: string, options: LevelTablesOptions): Tables {
   const { tableBytes, reserveBytes, around = (compact) => compact() } = options
   const native = (): NativeLevel => options.level() as unknown as NativeLevel
+  const description = (): string => native().getProperty('leveldb.sstables')
   return {
     tableBytes,
-    list: () => parseTables(native().getProperty('leveldb.sstables')),
+    list: () => parseTables(description()),
     hasReplacedTables: async () => {
       const names = await readdir(folder)
-      const live = new Set(
-        Array.from(
-          native()
-            .getProperty('leveldb.sstables')
-            .matchAll(/^ (\d+):/gm),
-          ([, number]) => Number(number),
-        ),
-      )
+      const live = new Set(Array.from(description().matchAll(/^ (\d+):/gm), ([, number]) => Number(number)))
       // The output of a running compaction isn't listed yet, and has the highest numbers.
       const newest = [...live].reduce((most, number) => Math.max(most, number), 0)
       const stored = names.filter((name) => name.endsWith('.ldb')).map((name) => Number.parseInt(name, 10))

@@ -5,11 +5,12 @@ import { copyFile, link, readFile, rename, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { syncDirectory } from '../files/directory.js'
 import { retryOnExhaustion } from '../files/exhaustion.js'
-import { namesIn, openFile } from '../files/open-file.js'
+import { namesIn } from '../files/open-file.js'
 import { DamagedFile } from './directory-guard.js'
 import { journalName, type KeptJournal, keptJournalName, keptJournalsAmong } from './file-names.js'
 import { scanJournal } from './journal.js'
 import { replayable, type VerifiedJournal, type VerifiedJournals } from './journal-content.js'
+import { syncWhole } from './journal-writer.js'
 
 const UNFINISHED_COPY = 'journal-copy'
 
@@ -44,13 +45,13 @@ export async function releaseJournals(folder: string): Promise<void> {
 async function keep(folder: string, journal: KeptJournal): Promise<void> {
   const [source, target] = [join(folder, journalName(journal.number)), join(folder, keptJournalName(journal))]
   // Sync the journal first, because a killed process may not have synced its last writes.
-  await syncFile(source)
+  await syncWhole(source)
   await link(source, target).catch(async () => {
     // Fall back to a copy, because some file systems have no hard links. If the link failed for another reason, the
     // copy fails too.
     const copy = join(folder, UNFINISHED_COPY)
     await retryOnExhaustion(() => copyFile(source, copy))
-    await syncFile(copy)
+    await syncWhole(copy)
     await rename(copy, target)
   })
   await syncDirectory(folder)
@@ -62,9 +63,4 @@ async function readKept(folder: string, journal: KeptJournal): Promise<VerifiedJ
   if (records.length !== journal.recordCount)
     throw new DamagedFile(path, `it has ${records.length} intact writes, not ${journal.recordCount}`)
   return { number: journal.number, records }
-}
-
-async function syncFile(path: string): Promise<void> {
-  const file = await openFile(path, 'r+')
-  await file.sync().finally(() => file.close())
 }
