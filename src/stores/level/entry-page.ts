@@ -8,6 +8,8 @@ import { keyOf, TABLE } from './keys.js'
 export const PAGE_ENTRIES = 256
 /** Each entry counts as at least this many bytes of a page, because small entries also take time to decode. */
 const MIN_ENTRY_BYTES = 256
+/** The most that a closed iterator may keep of a page, apart from one entry. */
+const MAX_HELD_BYTES = 64 * 1024
 
 /**
  * The caller's response to a record: `more` asks for the next record, `enough` ends the read, and `mismatch` means that
@@ -30,13 +32,18 @@ export async function readPage(
   const iterator = database.iterator({ ...BYTES, ...range, highWaterMarkBytes: pageBytes })
   try {
     let taken: Taken = 'mismatch'
-    for (const [key, record] of await iterator.nextv(count)) {
+    const records = await iterator.nextv(count)
+    for (const [key, record] of records) {
       taken = take(key, record)
       if (taken !== 'more') break
     }
     // Read to the end of the range, because the mismatch may come from a table that LevelDB couldn't open. LevelDB
     // skips such a table, and reports the error only at the end.
     if (taken === 'mismatch') while ((await iterator.nextv(count)).length > 0);
+    // classic-level keeps a copy of an iterator's last batch until a full garbage collection, which V8 puts off because
+    // it can't see that memory. So end a large page with a small batch. Its errors concern entries that weren't taken.
+    else if (records.reduce((sum, [, record]) => sum + record.byteLength, 0) > MAX_HELD_BYTES)
+      await iterator.nextv(1).catch(() => undefined)
     return taken
   } finally {
     await iterator.close()

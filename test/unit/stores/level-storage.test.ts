@@ -2,8 +2,15 @@
 import { randomBytes } from 'node:crypto'
 import { appendFile, readdir, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { Level } from 'level'
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest'
-import { levelStorage } from '../../../src/stores/level/index.js'
+import {
+  type LevelDatabase,
+  type LevelIterator,
+  LevelLogStore,
+  type LevelRange,
+  levelStorage,
+} from '../../../src/stores/level/index.js'
 import { MAX_INFO_LOG_BYTES } from '../../../src/stores/level/info-log.js'
 import { ALL, command, commands } from '../../../src/testing/suites/log-fixture.js'
 import { metaAt } from '../../../src/testing/suites/snapshot-fixture.js'
@@ -146,4 +153,27 @@ test("LevelDB's info log, which is sparse once it was trimmed, doesn't count tow
   await truncate(join(root, 'log', 'LOG'), 64 * MAX_INFO_LOG_BYTES)
   await logStore.compact(2)
   expect(logStore.sizeBytes).toBeLessThan(10_000)
+})
+
+test('a large read of a LevelDB log leaves no iterator with a batch of several entries, which classic-level would keep', async () => {
+  const database = new Level<Uint8Array, Uint8Array>(root)
+  const logStore = new LevelLogStore({ database })
+  await logStore.open()
+  onTestFinished(() => logStore.close())
+  const data = new Uint8Array(64 * 1024)
+  await logStore.write({ entries: commands(1, 40, 1).map((entry) => ({ ...entry, data })) })
+  const lastBatchSizes = new Map<object, number>()
+  const create = database.iterator.bind(database) as (range: LevelRange) => LevelIterator
+  ;(database as LevelDatabase).iterator = (range) => {
+    const iterator = create(range)
+    const nextv = async (size: number) => {
+      const batch = await iterator.nextv(size)
+      lastBatchSizes.set(iterator, batch.length)
+      return batch
+    }
+    return { nextv, close: () => iterator.close() }
+  }
+  expect(await logStore.read(1, 40, 1024 * 1024)).toHaveLength(16)
+  expect(await logStore.read(33, 40, 1024 * 1024)).toHaveLength(8)
+  expect([...lastBatchSizes.values()]).toEqual([1, 0])
 })
