@@ -54,6 +54,7 @@ function failingLibrary(): string {
     '.': ['dist/index.js', `export * from '${urlOf('helios-raft')}'`],
     './tcp': ['dist/tcp.js', `export * from '${urlOf('helios-raft/tcp')}'`],
     './wal': ['dist/wal.js', `export * from '${urlOf('helios-raft/wal')}'`],
+    './level': ['dist/level-log.js', `export * from '${urlOf('helios-raft/level')}'`],
     './abstract-level': [
       'dist/level.js',
       `import * as level from '${urlOf('helios-raft/abstract-level')}'

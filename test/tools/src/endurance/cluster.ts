@@ -16,6 +16,8 @@ const NO_SPACE_PAUSE_MS = 90_000
  */
 export const MEMBER_IDS = ['a', 'b', 'c'] as const
 export type MemberId = (typeof MEMBER_IDS)[number]
+/** The member with `levelStorage`. It is never restarted, because a restart would hide what LevelDB accumulates. */
+const LEVEL_MEMBER: MemberId = 'a'
 
 interface ClusterOptions {
   /** The run's directory. It has a volume for each member, named by its id. */
@@ -134,7 +136,9 @@ export class Cluster {
 
   #newMember(id: string, port: number, proxyPorts: Readonly<Record<number, number>>): Member {
     const { directory, library, onFailure } = this.#options
-    const settings = { id, address: `${HOST}:${port}`, library, directory: join(directory, id, 'data'), proxyPorts }
+    const store = id === LEVEL_MEMBER ? 'level' : 'wal'
+    const address = `${HOST}:${port}`
+    const settings = { id, address, library, directory: join(directory, id, 'data'), store, proxyPorts } as const
     return new Member({ settings, logFile: join(directory, `${id}.log`), onFailure })
   }
 }

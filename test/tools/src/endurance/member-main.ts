@@ -9,6 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import type * as Level from '../../../../dist/abstract-level/index.js'
 import type * as Raft from '../../../../dist/index.js'
+import type * as LevelLog from '../../../../dist/stores/level/index.js'
 import type * as Wal from '../../../../dist/stores/wal/index.js'
 import type * as Tcp from '../../../../dist/transports/tcp/index.js'
 import { MemberFeeds } from './member-feeds.js'
@@ -20,11 +21,13 @@ const TIMING = { electionTimeoutMs: 3_000, heartbeatIntervalMs: 300 }
 const PAGE_ENTRIES = 128
 const UPLOAD_POLL_MS = 2
 
-const { id, address, library, directory, proxyPorts } = JSON.parse(process.argv[2] as string) as MemberSettings
+const { id, address, library, directory, store, proxyPorts } = JSON.parse(process.argv[2] as string) as MemberSettings
 const { RaftNode, restoreBackup } = await load<typeof Raft>('helios-raft')
 const { LevelState, ReplicatedLevel } = await load<typeof Level>('helios-raft/abstract-level')
 const { TcpTransport } = await load<typeof Tcp>('helios-raft/tcp')
 const { walStorage } = await load<typeof Wal>('helios-raft/wal')
+const { levelStorage } = await load<typeof LevelLog>('helios-raft/level')
+const storageIn = store === 'level' ? levelStorage : walStorage
 
 type Database = Level.ReplicatedLevel<string, Buffer>
 
@@ -41,7 +44,7 @@ const calls: MemberCalls = {
       stateMachine: machine,
       transport: new TcpTransport({ listen: address }),
       logger: { debug() {}, info: logAt('info'), warn: logAt('warn'), error: logAt('error') },
-      ...walStorage({ directory }),
+      ...storageIn({ directory }),
       ...TIMING,
       ...(bootstrap && { bootstrap }),
     })
@@ -118,7 +121,7 @@ const calls: MemberCalls = {
   idleIndex: async () => feeds.idleIndex(),
   backUp: (file) => pipeline(node.backup(), createWriteStream(file)),
   async restore(file) {
-    await restoreBackup({ ...walStorage({ directory }), member: { id, address }, backup: createReadStream(file) })
+    await restoreBackup({ ...storageIn({ directory }), member: { id, address }, backup: createReadStream(file) })
   },
 }
 

@@ -12,6 +12,7 @@ export interface Address {
 export interface MemberSettings extends Address {
   readonly library: string
   readonly directory: string
+  readonly store: 'wal' | 'level'
   /** For each peer's port, the port of the proxy that is dialed instead. */
   readonly proxyPorts: Readonly<Record<number, number>>
 }
