@@ -1,6 +1,7 @@
 // Reads a backup file as a stream, which verifies it.
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
+import { buffer } from 'node:stream/consumers'
 import type { BackupHeader } from '../../codec/backup-format.js'
 import type { Configuration, LogIndex, Term } from '../../core/types.js'
 import { BackupReader } from '../../node/recovery/backup-reader.js'
@@ -11,6 +12,10 @@ import { type LevelVisitor, type SnapshotParts, walkSnapshot } from './snapshot-
 import { dateText, membersText } from './summary.js'
 
 const READ_BYTES = 256 * 1024
+/** The first bytes, in hex, of gzip, zstd, xz, bzip2 and zip files. */
+const COMPRESSED = /^(1f8b08|28b52ffd|fd377a58|425a68|504b0304)/
+/** The first bytes of a snapshot file: 'HRSS'. */
+const SNAPSHOT = /^48525353/
 
 export interface BackupSummary extends SnapshotParts {
   readonly file: string
@@ -32,8 +37,9 @@ export async function isFile(path: string): Promise<boolean> {
   throw new UsageError(`'${path}' is neither a file nor a directory: save a backup to a file first`)
 }
 
-/** Reads a whole backup. @throws RaftError RAFT_CORRUPTION, RAFT_VERSION */
+/** Reads a whole backup. @throws UsageError; RaftError RAFT_CORRUPTION, RAFT_VERSION */
 export async function readBackup(file: string, terminal: Terminal, onLevel?: LevelVisitor): Promise<BackupSummary> {
+  await refuseOtherFormat(file)
   const reader = new BackupReader(bytesOf(file, 'reading the backup', terminal))
   try {
     const { clusterId, meta }: BackupHeader = await reader.header()
@@ -43,6 +49,14 @@ export async function readBackup(file: string, terminal: Terminal, onLevel?: Lev
   } finally {
     await reader.close()
   }
+}
+
+/** Refuses the intact files that are mistaken for a backup. Any other beginning may be damage. */
+async function refuseOtherFormat(file: string): Promise<void> {
+  const start = (await buffer(createReadStream(file, { end: 3 }))).toString('hex')
+  if (COMPRESSED.test(start)) throw new UsageError(`'${file}' is compressed: unpack it first`)
+  if (SNAPSHOT.test(start))
+    throw new UsageError(`'${file}' is a node's snapshot, not a backup: give verify, export or recover its directory`)
 }
 
 /** Streams a file, as a step of the command. */

@@ -8,7 +8,7 @@ import { isRaftError, textOf } from '../../errors.js'
 import type { StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
 import { isCorruption } from '../../node/disks/disk-errors.js'
 import { causesOf } from '../../node/failures/failures.js'
-import { copyDatabase } from '../../stores/level/scratch-copy.js'
+import { copyDatabase, TMPDIR_ADVICE } from '../../stores/level/scratch-copy.js'
 import { CommandError } from '../command.js'
 
 const CURRENT = 'current-db'
@@ -34,9 +34,8 @@ export class LevelCopy implements StateDisk {
     } catch (error) {
       const folder = this.#folder
       if (folder === null || !(isCorruption(error) || isRaftError(error, 'RAFT_VERSION'))) {
-        const reason = textOf(causesOf(error).at(-1) ?? error)
-        const advice = 'Check permissions and free space, or set TMPDIR to another folder'
-        throw new CommandError(`a state can't be copied to '${tmpdir()}' (TMPDIR) for reading: ${reason}. ${advice}`)
+        const reason = `${textOf(causesOf(error).at(-1) ?? error)}. ${TMPDIR_ADVICE}`
+        throw new CommandError(`a state can't be copied to '${tmpdir()}' (TMPDIR) for reading: ${reason}`)
       }
       // Name the damaged file, not its copy.
       for (const each of causesOf(error)) each.message = each.message.replaceAll(folder, () => original ?? folder)

@@ -7,6 +7,7 @@ import type { DiskStates } from '../../node/disks/disk-states.js'
 import { damageText } from '../../node/failures/failures.js'
 import { ignore } from '../../node/platform/promises.js'
 import { lastTimestamp } from '../../node/recovery/stored-log.js'
+import { type LogKind, logKindIn } from '../../stores/files/log-kind.js'
 import { CommandError, UsageError } from '../command.js'
 import type { Terminal } from '../terminal.js'
 import { isFile, readBackup } from './backup-file.js'
@@ -45,14 +46,18 @@ type Use = (source: LevelSource) => Promise<void>
 export async function withLevelSource(path: string, request: SourceRequest, use: Use): Promise<void> {
   const { terminal } = request
   if (!(await isFile(path))) {
-    const found = await findNode(path)
+    const found = await findNode(path, storeIn)
     let isOpen = false
     return await withNode(found, terminal, (node) => {
       isOpen = true
       return fromNode(node, request, use)
     }).catch((error: unknown) => {
       if (isOpen) throw error
-      return withoutLog({ ...found, damage: asDamage(error) }, request, use)
+      return withoutLog(
+        { ...found, damage: isRaftError(error, 'RAFT_IDENTITY') ? error : asDamage(error) },
+        request,
+        use,
+      )
     })
   }
   const { levelStates, index, timestamp } = await readBackup(path, terminal)
@@ -119,13 +124,19 @@ async function withoutLog(
   request.terminal.begin(`opening the state '${name}'`)
   const copy = new LevelCopy({ verifiesTables: true })
   const useStale = async ({ disks: { index } }: { disks: DiskStates }): Promise<void> => {
-    refuseStale({ name, index, later: `the log is damaged (${damageText(found.damage)})` }, request)
+    const problem = isRaftError(found.damage, 'RAFT_IDENTITY') ? 'missing' : `damaged (${damageText(found.damage)})`
+    refuseStale({ name, index, later: `the log is ${problem}` }, request)
     await use({ store: copy.store, index, timestamp: Date.now() })
   }
   await withState(storageOf(found), name, useStale, copy)
 }
 
-async function levelStatesIn({ directory }: NodeDirectory): Promise<readonly string[]> {
+/** Also accepts a directory that has lost its log, but has a LevelState. Either store finds the state's folder. */
+async function storeIn(directory: string): Promise<LogKind | null> {
+  return (await logKindIn(directory)) ?? ((await levelStatesIn({ directory })).length > 0 ? 'wal' : null)
+}
+
+async function levelStatesIn({ directory }: Pick<NodeDirectory, 'directory'>): Promise<readonly string[]> {
   return (await statesIn(directory)).filter(({ isLevel }) => isLevel).map(({ name }) => name)
 }
 

@@ -2,9 +2,10 @@
 import { readdir } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
 import type { LogEntry, LogIndex } from '../../core/types.js'
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { RestoredLog } from '../../interfaces/log-store.js'
 import type { RaftStorage, StoredSnapshot } from '../../interfaces/snapshot-store.js'
+import { causesOf } from '../../node/failures/failures.js'
 import { omittedFrom } from '../../node/recovery/stored-states.js'
 import { closeSnapshotsAndThrow, closeStores } from '../../node/recovery/stored-log.js'
 import { isCoveredBySnapshot } from '../../node/snapshots/log-repair.js'
@@ -39,20 +40,24 @@ export interface NodeSnapshot {
   readonly omitted: readonly string[]
 }
 
-/** Locates the log: in the given directory, or in its only folder `node-ID`. @throws CommandError */
-export async function findNode(given: string): Promise<NodeDirectory> {
+/**
+ * Locates the log: in the given directory, or in its only folder `node-ID`.
+ * @param storeIn - resolves to null for a directory that is no node's
+ * @throws CommandError
+ */
+export async function findNode(given: string, storeIn: typeof logKindIn = logKindIn): Promise<NodeDirectory> {
   const names = await readdir(given).catch((error: unknown) => {
     if (hasCode(error, 'ENOENT')) throw new CommandError(`'${given}': there is no such file or directory`)
     if (hasCode(error, 'ENOTDIR'))
       throw new UsageError(`'${given}' is not a directory: for a backup, use helios-raft verify`)
     throw error
   })
-  const store = await logKindIn(given)
+  const store = await storeIn(given)
   if (store !== null) return { directory: given, store }
   const found: NodeDirectory[] = []
   for (const name of names.filter((each) => NODE_FOLDER.test(each)).sort()) {
     const directory = join(given, name)
-    const store = await logKindIn(directory).catch((error: unknown) => {
+    const store = await storeIn(directory).catch((error: unknown) => {
       if (hasCode((error as Error).cause, 'ENOTDIR')) return null
       throw error
     })
@@ -91,6 +96,12 @@ export async function withNode<T>(
   }
   terminal.begin('opening the log')
   const log = await storage.logStore.open({ readOnly: true, mayDiscard }).catch((error: unknown) => {
+    const denial = causesOf(error).find((cause) => hasCode(cause, 'EROFS', 'EACCES'))
+    // An unusable TMPDIR has advice of its own.
+    if (denial !== undefined && (denial as NodeJS.ErrnoException).syscall !== 'mkdtemp') {
+      const advice = "Even reading takes the log's lock: run this as the node's user, and copy a read-only volume first"
+      throw new CommandError(`'${found.directory}' can't be opened: ${textOf(denial)}. ${advice}`)
+    }
     const owner = ownerIn(error)
     if (owner === undefined) return closeSnapshotsAndThrow(storage, error)
     throw new CommandError(`'${found.directory}' is in use by ${owner}: stop that node first`, EXIT.inUse)

@@ -4,10 +4,11 @@
 import { copyFile, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { fileFailure } from '../files/directory.js'
+import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { checkedManifest, DamagedFile, FIRST_MANIFEST, ROOT } from './directory-guard.js'
 import { tableNames } from './file-names.js'
 
+export const TMPDIR_ADVICE = 'Check permissions and free space, or set TMPDIR to another folder'
 const TABLE_FILE = /^\d+\.(ldb|sst)$/
 const OTHER_FILE = /^(CURRENT|MANIFEST-\d+|\d+\.log|[\d-]+\.kept|reached)$/
 
@@ -20,7 +21,9 @@ export async function makeScratchCopy(folder: string): Promise<string> {
     return copy
   } catch (error) {
     await removeScratchCopy(copy)
-    throw fileFailure(`The log in '${folder}' can't be copied to '${tmpdir()}' (TMPDIR) for reading`, error)
+    if (isRaftError(error)) throw error
+    const text = `The log in '${folder}' can't be copied to '${tmpdir()}' (TMPDIR) for reading: ${textOf(error)}`
+    throw new RaftError('RAFT_STORAGE', `${text}. ${TMPDIR_ADVICE}.`, { cause: error })
   }
 }
 
@@ -44,13 +47,12 @@ export async function copyDatabase(original: string, copy: string): Promise<void
 
 /** Returns the names of the files that LevelDB won't write to; none after damage, which opening the copy reports. */
 async function immutableFiles(folder: string, names: ReadonlySet<string>): Promise<ReadonlySet<string>> {
-  try {
-    const manifest = names.has(ROOT) ? await checkedManifest(folder, names) : null
-    // A database that is still at its first manifest is created again.
-    if (manifest === null || manifest.name === FIRST_MANIFEST) return new Set()
-    return new Set([manifest.name, ...[...manifest.tables.keys()].flatMap(tableNames)])
-  } catch (error) {
-    if (error instanceof DamagedFile) return new Set()
+  if (!names.has(ROOT)) return new Set()
+  const manifest = await checkedManifest(folder, names).catch((error: unknown) => {
+    if (error instanceof DamagedFile) return null
     throw error
-  }
+  })
+  // A database that is still at its first manifest is created again.
+  if (manifest === null || manifest.name === FIRST_MANIFEST) return new Set()
+  return new Set([manifest.name, ...[...manifest.tables.keys()].flatMap(tableNames)])
 }

@@ -6,6 +6,7 @@ import {
   existsSync,
   mkdirSync,
   readdirSync,
+  readFileSync,
   rmSync,
   truncateSync,
   writeFileSync,
@@ -13,6 +14,7 @@ import {
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { fileURLToPath } from 'node:url'
+import { gzipSync } from 'node:zlib'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LevelState, ReplicatedLevel } from '../../../src/abstract-level/index.js'
 import { decodeConfiguration, encodeConfiguration } from '../../../src/core/configuration-codec.js'
@@ -212,6 +214,53 @@ it.each(['inspect', 'verify', 'recover', 'export'] as const)(
     expect(await helios(name, data)).toEqual({ code: 1, stdout: '', stderr })
   },
 )
+
+it("verify and restore name a compressed backup or a node's snapshot file as such, and not as damaged", async () => {
+  await fill()
+  const snapshot = join(data, 'snapshots', readdirSync(join(data, 'snapshots')).find((name) => name.endsWith('.snap'))!)
+  writeFileSync(`${backup}.gz`, gzipSync(readFileSync(backup)))
+  for (const [file, text] of [
+    [`${backup}.gz`, 'is compressed'],
+    [snapshot, "is a node's snapshot"],
+  ] as const) {
+    const refusal = { code: 2, stdout: '', stderr: expect.stringContaining(text) }
+    expect(await helios('verify', file)).toEqual(refusal)
+    expect(await helios('restore', file, join(root, 'restored'))).toEqual(refusal)
+  }
+  flipBit(root, 'HRBK')
+  expect(await helios('verify', backup)).toMatchObject({ code: 3, stdout: expect.stringContaining('DAMAGED') })
+})
+
+it.each(['wal', 'level'] as const)(
+  'export --allow-stale rescues a state whose %s log folder is gone',
+  async (store) => {
+    await fill({ store })
+    rmSync(join(data, store === 'wal' ? 'wal' : 'log'), { recursive: true })
+    const [before, stderr] = [
+      hashesOf(data),
+      expect.stringContaining('may lack acknowledged writes: the log is missing'),
+    ]
+    expect(await helios('export', data)).toEqual({ code: 1, stdout: '', stderr })
+    const { stdout } = await helios('export', backup)
+    expect(await helios('export', data, '--allow-stale')).toEqual({ code: 0, stdout, stderr })
+    expect(hashesOf(data)).toEqual(before)
+  },
+)
+
+/** Runs a command in a mount namespace of its own, in which `data` is read-only. */
+function onReadOnlyVolume(...command: readonly string[]) {
+  const script = 'mount --bind -o ro "$0" "$0" && exec "$@"'
+  return spawnSync('unshare', ['--map-root-user', '--mount', 'sh', '-c', script, data, ...command], {
+    encoding: 'utf8',
+  })
+}
+
+it.for(['wal', 'level'] as const)('inspect advises copying a %s log on a read-only volume', async (store, { skip }) => {
+  await fill({ store })
+  if (onReadOnlyVolume('true').status !== 0) skip('needs unshare')
+  const { status, stderr } = onReadOnlyVolume(process.execPath, PROGRAM, 'inspect', data)
+  expect([status, stderr]).toEqual([1, expect.stringMatching(/EROFS.*copy a read-only volume first\n$/)])
+})
 
 it('export --allow-stale rescues the state of a node whose log cannot be opened', async () => {
   await fill()

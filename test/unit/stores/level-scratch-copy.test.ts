@@ -86,3 +86,10 @@ test("a read-only open of a database whose creation was interrupted doesn't rewr
   await logStore.close()
   expect(hashesOf(directory)).toEqual(before)
 })
+
+test('a read-only open with an unusable TMPDIR advises another folder, not a start of the node', async () => {
+  vi.stubEnv('TMPDIR', join(scratch, 'missing'))
+  const message = expect.stringMatching(/ENOENT.*set TMPDIR to another folder\.$/)
+  const { logStore } = levelStorage({ directory })
+  await expect(logStore.open({ readOnly: true })).rejects.toMatchObject({ code: 'RAFT_STORAGE', message })
+})
