@@ -35,7 +35,9 @@ async function main(): Promise<void> {
       const { startLine } = await import('./tools/start-line.js')
       const { lastIncludedIndex } = await restoreFile(command)
       const where = `${oneLine(command.raftDirectory)}: the state of index ${lastIncludedIndex}`
-      return print(`${where}\nstart it: ${startLine(command)}\n`)
+      return print(
+        `${where}\nrestore on one machine only: each one becomes a separate cluster\nstart it: ${startLine(command)}\n`,
+      )
     }
     case 'drill': {
       const { drill } = await import('./tools/drill.js')

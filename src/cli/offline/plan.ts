@@ -8,6 +8,8 @@ import { parseHostPort } from '../../transports/tcp/options.js'
 import { UsageError } from '../command.js'
 import type { Terminal } from '../terminal.js'
 
+const ONE_MACHINE = 'Do this on one machine only: each one becomes a separate cluster.'
+
 interface Plan {
   /** The directory that will be written. */
   readonly directory: string
@@ -39,8 +41,9 @@ export async function carryOut(plan: Plan, options: PlanOptions, act: () => Prom
   await warnOfOwner(plan.directory, terminal)
   if (yes) await act()
   terminal.endStep()
-  if (json) await terminal.printJson([{ isDone: yes, ...facts, action, losses, next: yes ? after : before }])
-  else await terminal.print([yes ? `Done. ${after}` : `Nothing was changed. ${before} Then repeat this with --yes.`])
+  const next = `${ONE_MACHINE} ${yes ? after : before}`
+  if (json) await terminal.printJson([{ isDone: yes, ...facts, action, losses, next }])
+  else await terminal.print([yes ? `Done. ${next}` : `Nothing was changed. ${next} Then repeat this with --yes.`])
 }
 
 /** Warns root that the node's user may be unable to open the new files. */

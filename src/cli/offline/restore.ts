@@ -77,7 +77,7 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
       `every write after entry ${backup.index} (${dateText(backup.timestamp)}), and all sessions`,
       'the meaning of later indexes, which are used again: discard those that clients have saved',
     ],
-    before: 'Stop every process of the old cluster, and restore on one machine only.',
+    before: 'Stop every process of the old cluster.',
     after: `Start ${member.id} ${start}. Then start the other nodes with empty directories, and let them join.`,
   }
   await carryOut(plan, { ...flags, terminal }, async () => {

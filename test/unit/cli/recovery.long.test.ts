@@ -215,6 +215,16 @@ it.each(['inspect', 'verify', 'recover', 'export'] as const)(
   },
 )
 
+it('restore and recover warn to use one machine only, with and without --yes or --json', async () => {
+  await fill()
+  const stdout = expect.stringContaining('on one machine only')
+  for (const flags of [[], ['--json'], ['--yes'], ['--yes', '--json']]) {
+    const target = join(root, `restored${flags.join('')}`)
+    expect(await helios('restore', backup, target, ...flags)).toMatchObject({ code: 0, stdout })
+    expect(await helios('recover', data, ...flags)).toMatchObject({ code: 0, stdout })
+  }
+})
+
 it("verify and restore name a compressed backup or a node's snapshot file as such, and not as damaged", async () => {
   await fill()
   const snapshot = join(data, 'snapshots', readdirSync(join(data, 'snapshots')).find((name) => name.endsWith('.snap'))!)

@@ -94,7 +94,7 @@ describe('disaster recovery', () => {
     expect(restored).toMatchObject({
       code: 0,
       stderr: '',
-      stdout: expect.stringMatching(/start it: npx helios-atlasd .* --http /),
+      stdout: expect.stringMatching(/on one machine only.*\nstart it: npx helios-atlasd .* --http /),
     })
     const served = [`--http=127.0.0.1:${http}`, `--listen=127.0.0.1:${resp}`]
     const server = new AtlasProcess('helios-atlasd.js', ['--raft-node-id=node-9', ...place, ...served], {

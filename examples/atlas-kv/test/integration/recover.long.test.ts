@@ -49,6 +49,7 @@ describe('atlasctl recover', () => {
     // The dry run changed nothing.
     expect(done.stdout).toContain(found)
     expect(done.stdout).toContain('node-1 is the only voter now')
+    expect(done.stdout).toContain('on one machine only')
 
     const survivor = cluster.startNode('node-1')
     await cluster.ready()
