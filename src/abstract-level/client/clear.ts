@@ -38,7 +38,7 @@ export async function clearRange(
   const batchBytes = Math.min(BATCH_BYTES, commandBytes / 2)
   let hasBegun = false
   try {
-    for await (const page of (await source.ready).pages(range, limit < 0 ? undefined : limit, true)) {
+    for await (const page of (await source.ready()).pages(range, limit < 0 ? undefined : limit, true)) {
       hasBegun = true
       await Promise.all(batchesOf(page, batchBytes).map((batch) => remove(batch)))
     }

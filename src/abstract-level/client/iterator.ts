@@ -21,7 +21,7 @@ export interface IteratorOptions extends Bounds {
 
 /** The point-in-time view that an iterator reads, and the function that releases it. */
 export interface RangeSource {
-  readonly ready: Promise<MergedView>
+  readonly ready: () => Promise<MergedView>
   close(): void
 }
 
@@ -105,7 +105,7 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
     const count = Math.max(neededCount, Math.min(this.#readAhead, this.limit - this.count))
     this.#readAhead = Math.min(4 * this.#readAhead, LEVEL_LIMITS.pageEntries)
     const { signal, values } = this.#options
-    const view = await abortable(this.#source.ready, signal)
+    const view = await abortable(this.#source.ready(), signal)
     const { entries, range } = await abortable(view.page(this.#unread, count, values === false), signal)
     this.#unread = remainder(this.#unread, range)
     this.#page = this.#page.slice(this.#position).concat(entries)

@@ -331,7 +331,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
       } catch (error) {
         // Fail the first read instead. abstract-level creates a deferred iterator while it opens the database, where an
         // error would drop the other deferred calls.
-        return new PinnedView(Promise.reject(error))
+        return new PinnedView(Promise.reject(error), this.#link)
       }
     })
   }
@@ -350,7 +350,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   protected _snapshot(options: SnapshotOptions): AbstractSnapshot {
     checkOptions('snapshot', options, this.#link)
     const view = options.track === true ? this.#reads.sharedView() : this.#reads.view()
-    return new Snapshot(options, this.#link.store, view, this.#feeds)
+    return new Snapshot(options, this.#link.store, new PinnedView(view, this.#link), this.#feeds)
   }
 
   #boundsOf<Key>([start, end]: readonly [Key, Key], options: KeyRangeOptions<Key> | undefined): [string, string] {
@@ -405,7 +405,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
 
   #rangeSource({ snapshot, reverse }: IteratorOptions, consistency?: ReadConsistency): RangeSource {
     const scan = { reverse: reverse === true }
-    return this.#snapshotIn(snapshot)?.forRange() ?? new PinnedView(this.#reads.view(scan, consistency))
+    return this.#snapshotIn(snapshot)?.forRange() ?? new PinnedView(this.#reads.view(scan, consistency), this.#link)
   }
 }
 

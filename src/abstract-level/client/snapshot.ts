@@ -6,12 +6,11 @@ import { refuse, show } from '../../option-checks.js'
 import { LevelError } from '../errors.js'
 import type { LevelStore } from '../state/level-store.js'
 import { ExtendedValue, fingerprintOf, type Value } from '../state/extended-values.js'
-import type { MergedView } from '../state/merged-view.js'
 import type { ReplicatedSnapshot, SnapshotOptions } from '../types.js'
 import type { Pair } from '../write-command.js'
 import type { Feeds } from './feeds.js'
 import type { RangeSource } from './iterator.js'
-import { PinnedView } from './pinned-view.js'
+import type { PinnedView } from './pinned-view.js'
 import type { ReadQueue } from './read-queue.js'
 
 /** abstract-level's type declarations omit the constructor of `AbstractSnapshot`. */
@@ -24,11 +23,11 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
   /** The fingerprint of each value read through this snapshot; null unless the option `track` is set. */
   readonly #reads: Map<string, Buffer | null> | null
 
-  constructor(options: SnapshotOptions, store: LevelStore, view: MergedView | Promise<MergedView>, feeds: Feeds) {
+  constructor(options: SnapshotOptions, store: LevelStore, pinned: PinnedView, feeds: Feeds) {
     super(options)
     this.#feeds = feeds
     this.#store = store
-    this.#pinned = new PinnedView(view)
+    this.#pinned = pinned
     this.#reads = options.track === true ? new Map() : null
   }
 
@@ -52,7 +51,7 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
   }
 
   async cursor(): Promise<string> {
-    return await this.#feeds.cursorOf(await this.#pinned.ready)
+    return await this.#feeds.cursorOf(await this.#pinned.ready())
   }
 
   async getMany(keys: readonly string[], keysOnly: boolean): Promise<readonly (Value | undefined)[]> {
@@ -60,7 +59,7 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
     // and `hasMany`.
     this.ref()
     try {
-      const values = await (await this.#pinned.ready).getMany(keys, keysOnly)
+      const values = await (await this.#pinned.ready()).getMany(keys, keysOnly)
       keys.forEach((key, at) => this.#track(key, values[at]))
       return values
     } finally {
@@ -88,7 +87,7 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
     if (this.#reads === null) return { ready: this.#pinned.ready, close: ignore }
     const advice = 'read single keys with get or getMany, or put the logic into a command of a LevelState'
     const text = `a condition can't cover a range, so a snapshot with track can't read one: ${advice}`
-    return new PinnedView(Promise.reject(new LevelError('LEVEL_NOT_SUPPORTED', text)))
+    return { ready: () => Promise.reject(new LevelError('LEVEL_NOT_SUPPORTED', text)), close: ignore }
   }
 
   protected async _close(): Promise<void> {

@@ -5,6 +5,7 @@
 // That also keeps the order of writes across retries. The price is up to one more round trip for a concurrent write.
 import type { NodeId } from '../../core/types.js'
 import { Queue } from '../../node/platform/queue.js'
+import { rejectThrottled } from '../../node/platform/retry-throttle.js'
 import { hasCode } from '../../values.js'
 import { LevelError } from '../errors.js'
 import { LEVEL_LIMITS, WRITE_OVERHEAD_BYTES } from '../limits.js'
@@ -90,7 +91,7 @@ export class WriteQueue {
       const { conditions, writes } = batch
       const sizeBytes = sizeOfBatch(batch)
       if (sizeBytes > LEVEL_LIMITS.writeBytes) throw tooLargeError(sizeBytes)
-      if (this.#queuedBytes >= LEVEL_LIMITS.queuedBytes) throw this.#overloadedError()
+      if (this.#queuedBytes >= LEVEL_LIMITS.queuedBytes) return resolve(this.#rejectAsOverloaded())
       const isLarge = sizeBytes > this.#link.commandBytes()
       const bytes = isLarge && isOwned ? NO_BYTES : encodeBatch(batch)
       const run = isLarge ? this.#uploader(conditions, isOwned ? writes : bytes) : null
@@ -230,10 +231,11 @@ export class WriteQueue {
     while (this.#queued.size > 0) this.#take().reject(unsent)
   }
 
-  #overloadedError(): LevelError {
+  #rejectAsOverloaded(): Promise<never> {
     this.#link.store.refusals.overloads += 1
     const text = `${this.#queued.size} writes of this database are waiting, which take ${LEVEL_LIMITS.queuedBytes / 2 ** 20} MiB`
-    return new LevelError('LEVEL_OVERLOADED', `${text}: await earlier writes before making more`, { retryable: true })
+    const message = `${text}: await earlier writes before making more`
+    return rejectThrottled(this.#link.clock, new LevelError('LEVEL_OVERLOADED', message, { retryable: true }))
   }
 }
 

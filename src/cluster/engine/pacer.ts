@@ -6,6 +6,7 @@ import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
 import { Queue } from '../../node/platform/queue.js'
+import { rejectThrottled } from '../../node/platform/retry-throttle.js'
 
 /** A call's weight is 1, plus 1 for every `BYTES_PER_WEIGHT` bytes of its data. */
 const BYTES_PER_WEIGHT = 512
@@ -31,7 +32,7 @@ export interface PaceOptions extends CallOptions {
 
 export interface PacerTiming {
   readonly clock: Clock
-  /** How long a lane may go without a successful call before that counts as an outage, in ms. */
+  /** How long a lane may go without a successful call before that counts as an outage, in ms; may be Infinity. */
   readonly outageMs: number
 }
 
@@ -74,10 +75,9 @@ export class Pacer {
   readonly #main = newLane('')
   /** The other lanes that have calls in flight. */
   readonly #others = new Map<string, Lane>()
-  readonly #timing: PacerTiming | undefined
+  readonly #timing: PacerTiming
 
-  /** @param timing - required if any call has its own `timeoutMs` */
-  constructor(timing?: PacerTiming) {
+  constructor(timing: PacerTiming) {
     this.#timing = timing
   }
 
@@ -136,7 +136,7 @@ export class Pacer {
     if (lane.waiting.size >= MAX_WAITING_CALLS || lane.waitingWeight + weight > MAX_WAITING_WEIGHT) {
       const text = `${lane.waiting.size} calls of this process wait for their turn already`
       const advice = 'await some first, or add jobs with addMany or addBulk'
-      return Promise.reject(new RaftError('RAFT_OVERLOADED', `${text}: ${advice}`))
+      return rejectThrottled(this.#timing.clock, new RaftError('RAFT_OVERLOADED', `${text}: ${advice}`))
     }
     return new Promise((resolve, reject) => {
       const leave = (): void => {
@@ -176,7 +176,7 @@ export class Pacer {
    * of elapsed time, because making a large burst blocks this process.
    */
   #watchForOutage(lane: Lane, idleChecks = 0): void {
-    if (this.#timing === undefined || lane.outageTimer !== null || lane.waiting.size === 0) return
+    if (lane.outageTimer !== null || lane.waiting.size === 0) return
     const { successes } = lane
     const { outageMs } = this.#timing
     lane.outageTimer = this.#after(outageMs / OUTAGE_CHECKS, () => {
@@ -188,10 +188,8 @@ export class Pacer {
   }
 
   #after(ms: number | undefined, fire: () => void): Timer | null {
-    const clock = this.#timing?.clock
-    return clock === undefined || ms === undefined || !Number.isFinite(ms)
-      ? null
-      : clock.schedule(clock.now() + ms, fire)
+    const { clock } = this.#timing
+    return ms === undefined || !Number.isFinite(ms) ? null : clock.schedule(clock.now() + ms, fire)
   }
 
   #startNext(lane: Lane): void {

@@ -4,6 +4,7 @@ import { RaftError } from '../../errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
+import { rejectThrottled } from '../../node/platform/retry-throttle.js'
 
 export interface WaitOptions {
   /** Description of the awaited condition, for the error message. A function is evaluated when the wait fails. */
@@ -45,7 +46,7 @@ export class Waiters {
     if (this.#end !== null) throw this.#end
     const value = check()
     if (value !== undefined) return value
-    if (!(timeoutMs > 0)) throw timeoutError(what)
+    if (!(timeoutMs > 0)) return rejectThrottled(this.#clock, timeoutError(what))
     return new Promise<T>((resolve, reject) => {
       const settle = (): void => {
         this.#remove(waiter)

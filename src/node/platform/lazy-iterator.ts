@@ -3,19 +3,22 @@
 
 export class LazyIterator<T> implements AsyncIterator<T, undefined> {
   readonly #begin: () => AsyncIterator<T, undefined>
+  readonly #reject: (error: unknown) => Promise<never>
   #inner: AsyncIterator<T, undefined> | null = null
   #isDone = false
 
-  constructor(begin: () => AsyncIterator<T, undefined>) {
+  constructor(begin: () => AsyncIterator<T, undefined>, reject: (error: unknown) => Promise<never>) {
     this.#begin = begin
+    this.#reject = reject
   }
 
   async next(): Promise<IteratorResult<T, undefined>> {
     if (this.#isDone) return { done: true, value: undefined }
-    if (this.#inner === null) {
+    try {
+      this.#inner ??= this.#begin()
+    } catch (error) {
       this.#isDone = true
-      this.#inner = this.#begin()
-      this.#isDone = false
+      return this.#reject(error)
     }
     return this.#inner.next()
   }

@@ -2,6 +2,7 @@
 // commands into the log. Whether one runs is decided by the session table when it is applied (§8).
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
+import type { Clock } from '../../interfaces/clock.js'
 import type { Codec } from '../../interfaces/codec.js'
 import {
   type CallOptions,
@@ -16,6 +17,7 @@ import {
 import type { NodeRules } from '../rules/node-rules.js'
 import { refuse, show } from '../../option-checks.js'
 import { throwIfAborted } from '../calls/pending-call.js'
+import { rejectThrottled } from '../platform/retry-throttle.js'
 import { Batcher } from './session-batch.js'
 import { encodeSessionEntry, encodeSessionId, SESSION_COMMAND_OVERHEAD_BYTES } from '../replicated/session-entry.js'
 import type { SessionQueue } from './session-queue.js'
@@ -84,6 +86,7 @@ export interface BatchingSession<Command, Result> extends Session<Command, Resul
 interface ClientSessionParts<Command, Result> {
   readonly id: string
   readonly opened: Extract<SessionReply, { readonly type: 'opened' }>
+  readonly clock: Clock
   readonly queue: SessionQueue
   readonly rules: NodeRules
   readonly encode: (commands: readonly Command[], isRetry?: boolean) => Uint8Array[]
@@ -145,7 +148,11 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     this.#advanceAcknowledged()
   }
 
-  async close(options: CallOptions = {}): Promise<void> {
+  close(options: CallOptions = {}): Promise<void> {
+    return this.#close(options).catch((error: unknown) => rejectThrottled(this.#parts.clock, error))
+  }
+
+  async #close(options: CallOptions): Promise<void> {
     const call = resolveCallOptions(options, DEFAULT_CALL_TIMEOUT_MS)
     throwIfAborted(call)
     this.#parts.queue.checkCapacity(SESSION_COMMAND_OVERHEAD_BYTES)
@@ -176,14 +183,18 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     what: string,
   ): Promise<readonly Proposed<Result>[]> {
     const call = resolveSessionProposeOptions(options)
-    const encoded = this.#encode(commands, call.sequence)
-    if (encoded.length === 0) return []
-    if (encoded.length > MAX_ANSWERS) {
-      const text = `these are ${encoded.length} commands, and a session keeps at most ${MAX_ANSWERS} answers: split them`
-      throw new RaftError('RAFT_TOO_LARGE', text)
+    try {
+      const encoded = this.#encode(commands, call.sequence)
+      if (encoded.length === 0) return []
+      if (encoded.length > MAX_ANSWERS) {
+        const text = `these are ${encoded.length} commands, and a session keeps at most ${MAX_ANSWERS} answers: split them`
+        throw new RaftError('RAFT_TOO_LARGE', text)
+      }
+      const first = this.#admit(encoded, call)
+      return (await this.#add(encoded, { call, first, what })) as readonly Proposed<Result>[]
+    } catch (error) {
+      return rejectThrottled(this.#parts.clock, error)
     }
-    const first = this.#admit(encoded, call)
-    return (await this.#add(encoded, { call, first, what })) as readonly Proposed<Result>[]
   }
 
   #encode(commands: readonly Command[], sequence: number | undefined): readonly Uint8Array[] {

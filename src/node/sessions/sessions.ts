@@ -46,9 +46,9 @@ export class Sessions {
       },
       call,
     )
-    const { rules, options } = this.#runtime
+    const { clock, rules, options } = this.#runtime
     return new ClientSession({
-      ...{ id, queue, encode, resultCodec: options.resultCodec, rules, forgetAbandonedCalls },
+      ...{ id, clock, queue, encode, resultCodec: options.resultCodec, rules, forgetAbandonedCalls },
       opened: opened as Extract<SessionReply, { readonly type: 'opened' }>,
     })
   }

@@ -69,7 +69,7 @@ describe('clearRange', () => {
     await driver.level().batch(keys.map((key) => ({ type: 'put', key, value: '' })))
     const view = storeOfState.get(driver.state)!.clientView(ALL_KEYS)
     const batches: (readonly Pair[])[] = []
-    const source = { ready: Promise.resolve(view), close: () => view.close() }
+    const source = { ready: () => Promise.resolve(view), close: () => view.close() }
     await clearRange(source, { range: ALL_KEYS, limit: -1, commandBytes }, async (each) => void batches.push(each))
     expect(batches.flat()).toEqual(keys.map((key) => [`db\0${key}`, null]))
     expect(batches.length).toBeLessThan(keys.length / 2)

@@ -30,7 +30,7 @@ it('a full lane of the pacer starts its calls in order, and delays no other lane
 })
 
 it('a lane of the pacer has all capacity while the default lane is idle, and half while it is busy', async () => {
-  const pacer = new Pacer()
+  const pacer = new Pacer({ clock: new TestClock(), outageMs: Number.POSITIVE_INFINITY })
   const started: string[] = []
   const hold = (lane: string, weight: number): void =>
     void pacer.run(weight, () => new Promise(() => started.push(lane)), { lane })
