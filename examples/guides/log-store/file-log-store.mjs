@@ -1,7 +1,7 @@
 // A minimal LogStore. It rewrites one file on every write, so it slows down as the log grows. For production, it would
 // also need a lock between processes.
 import { createHash } from 'node:crypto'
-import { open, readFile, rename } from 'node:fs/promises'
+import { open, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { RaftError } from 'helios-raft'
 import { termRunsOf } from 'helios-raft/core'
@@ -118,13 +118,16 @@ async function load(path) {
 /** A power cut leaves the old content or the new. */
 async function replaceFile(path, content) {
   const temporary = `${path}.tmp`
-  await writeSynced(temporary, (file) => file.writeFile(content), 'w')
+  await writeSynced(temporary, (file) => file.writeFile(content), 'w').catch(async (error) => {
+    await rm(temporary, { force: true }) // a partial file could keep the disk full
+    throw error
+  })
   await rename(temporary, path)
   await writeSynced(dirname(path), () => undefined, 'r')
 }
 
 async function writeSynced(path, fill, flags) {
-  const file = await open(path, flags)
+  const file = await open(path, flags, 0o600)
   try {
     await fill(file)
     await file.sync()

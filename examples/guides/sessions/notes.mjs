@@ -3,7 +3,7 @@ import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, w
 import { dirname } from 'node:path'
 
 export function note(file, notes) {
-  writeFileSync(`${file}.tmp`, JSON.stringify(notes), { flush: true })
+  writeFileSync(`${file}.tmp`, JSON.stringify(notes), { flush: true, mode: 0o600 })
   renameSync(`${file}.tmp`, file)
   if (process.platform === 'win32') return
   const directory = openSync(dirname(file))

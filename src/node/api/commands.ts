@@ -128,7 +128,7 @@ export interface Snapshots {
    * import { writeFile } from 'node:fs/promises'
    *
    * await node.propose(5)
-   * await writeFile('state.backup', node.backup())
+   * await writeFile('state.backup', node.backup(), { mode: 0o600 })
    */
   backup(options?: CallOptions): AsyncIterable<Uint8Array>
 }
