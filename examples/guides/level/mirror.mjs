@@ -1,5 +1,7 @@
 // Keeps a Map equal to a database. It loads a snapshot, and follows the change feed from that snapshot's position. After
 // an outage it continues from the last cursor. If the feed reports that changes were missed, it starts over.
+import { setTimeout as sleep } from 'node:timers/promises'
+
 export async function mirror(db, copy, signal) {
   let after
   while (!signal.aborted) {
@@ -12,8 +14,9 @@ export async function mirror(db, copy, signal) {
       return
     } catch (error) {
       if (error.code === 'LEVEL_FEED_GAP') after = undefined
-      else if (error.code !== 'LEVEL_CONNECTION_LOST' || !error.retryable) throw error
+      else if (!error.retryable) throw error
       console.warn(`${after === undefined ? 'reloading' : 'resuming'}: ${error.message}`)
+      await sleep(100)
     }
   }
 }
