@@ -8,7 +8,12 @@ export function startScheduler({ node, schedule, work, onError }) {
   const runNext = async (job, { term, signal }) => {
     const run = schedule.state.jobs.get(job).begun + 1
     // If the proposal rejects, skip the run, because the cluster may have recorded it as begun anyway.
-    const { result } = await node.propose({ type: 'begin', job, run }, { ifTerm: term, signal })
+    const { result } = await node
+      .propose({ type: 'begin', job, run }, { ifTerm: term, signal })
+      .catch(async (error) => {
+        await wait(1_000, undefined, { signal }) // the job may stay due, and a full disk refuses it immediately
+        throw error
+      })
     // The job isn't due yet by the entry's timestamp, which is behind this node's clock. Try again shortly.
     if (result !== 'done') return wait(100, undefined, { signal })
     await work({ job, run, signal })

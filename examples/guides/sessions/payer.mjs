@@ -3,7 +3,7 @@
 import { note, noted } from './notes.mjs'
 import { proposeOnce } from './once.mjs'
 
-/** Make one `pay` call at a time. */
+/** Make one `pay` call at a time. If one fails and leaves `notes.pending` set, call `finish` until that succeeds. */
 export class Payer {
   static async open(node, file, { ttlMs = 7 * 86_400_000 } = {}) {
     const notes = noted(file)
@@ -22,6 +22,8 @@ export class Payer {
   }
 
   async pay(command) {
+    // The pending command may have run, and a new one with its sequence number would get that one's result.
+    if (this.notes.pending !== null) throw new Error('an earlier payment is pending: call finish first')
     this.write({ pending: { sequence: this.notes.answered + 1, command } })
     return this.finish()
   }
@@ -35,7 +37,8 @@ export class Payer {
   }
 
   write(changes) {
-    this.notes = { ...this.notes, ...changes }
-    note(this.file, this.notes)
+    const notes = { ...this.notes, ...changes }
+    note(this.file, notes)
+    this.notes = notes
   }
 }
