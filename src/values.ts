@@ -114,3 +114,24 @@ export function refusalHintOf(error: unknown): string | null {
 export function isAboutCredentials(text: string): boolean {
   return /\b(TLS|certificate|secret|credentials)/i.test(text.replace(/'[^\s']+'|[^\s:]+:\d+/g, ''))
 }
+
+/** Concatenates `pieces` into a new array. */
+export function joined(pieces: readonly Uint8Array[]): Uint8Array {
+  const whole = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0))
+  let at = 0
+  for (const piece of pieces) {
+    whole.set(piece, at)
+    at += piece.length
+  }
+  return whole
+}
+
+/** Maximum depth to which the `cause` chain is searched. */
+const MAX_CAUSES = 8
+
+/** Returns an error followed by its causes. */
+export function causesOf(error: unknown): readonly Error[] {
+  const chain: Error[] = []
+  for (let at = error; isError(at) && chain.length < MAX_CAUSES; at = at.cause) chain.push(at)
+  return chain
+}

@@ -1,8 +1,7 @@
 // Runs an operator command, and turns its failure into a message and an exit code. Each command is loaded on demand, so
 // that `try` and `vote` start without them.
 import { isRaftError, textOf } from '../errors.js'
-import { causesOf } from '../node/failures/failures.js'
-import { hasCode } from '../values.js'
+import { causesOf, hasCode } from '../values.js'
 import { type Command, CommandError, EXIT } from './command.js'
 import { type Streams, Terminal } from './terminal.js'
 

@@ -1,6 +1,7 @@
 // Patches msgpackr's output where it would decode to a different value. MessagePack arrays and maps store an item
 // count, not a byte length, so a single pass over the tokens can resize a string without tracking the nesting.
 import { MAX_SHORT_STRING_BYTES } from './byte-order-mark.js'
+import { joined } from '../values.js'
 
 /**
  * Stands in for -0, which msgpackr would write as 0. The placeholder and the one for bytes are the only values that are
@@ -82,14 +83,4 @@ function header(type: number, length: number): readonly number[] {
   if (length < 0x100) return [type, length]
   if (length < 0x1_0000) return [type + 1, length >>> 8, length & 0xff]
   return [type + 2, length >>> 24, (length >>> 16) & 0xff, (length >>> 8) & 0xff, length & 0xff]
-}
-
-function joined(pieces: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0))
-  let at = 0
-  for (const piece of pieces) {
-    whole.set(piece, at)
-    at += piece.length
-  }
-  return whole
 }

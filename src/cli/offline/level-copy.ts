@@ -7,9 +7,9 @@ import type { LevelStore } from '../../abstract-level/state/level-store.js'
 import { isRaftError, textOf } from '../../errors.js'
 import type { StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
 import { isCorruption } from '../../node/disks/disk-errors.js'
-import { causesOf } from '../../node/failures/failures.js'
 import { copyDatabase, TMPDIR_ADVICE } from '../../stores/level/scratch-copy.js'
 import { CommandError } from '../command.js'
+import { causesOf } from '../../values.js'
 
 const CURRENT = 'current-db'
 

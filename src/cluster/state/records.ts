@@ -3,6 +3,7 @@
 import { msgpackCodec } from '../../codec/msgpack.js'
 import { RaftError } from '../../errors.js'
 import { LENGTH_BYTES, RecordWriter } from './record-writer.js'
+import { joined } from '../../values.js'
 
 /** Target size of a snapshot chunk, in bytes. Records aren't split, so a chunk may be larger. */
 const CHUNK_BYTES = 64 * 1024
@@ -32,7 +33,7 @@ export async function* decodeRecords(chunks: AsyncIterable<Uint8Array>): AsyncGe
     pieces.push(chunk)
     bytes += chunk.length
     if (bytes < neededBytes) continue
-    const whole = joined(pieces, bytes)
+    const whole = pieces.length === 1 ? (pieces[0] as Uint8Array) : joined(pieces)
     const view = new DataView(whole.buffer, whole.byteOffset, whole.length)
     let at = 0
     for (;;) {
@@ -45,16 +46,4 @@ export async function* decodeRecords(chunks: AsyncIterable<Uint8Array>): AsyncGe
     bytes -= at
   }
   if (bytes > 0) throw new RaftError('RAFT_CORRUPTION', 'a snapshot of the cluster state ends within a record')
-}
-
-function joined(pieces: readonly Uint8Array[], bytes: number): Uint8Array {
-  const [first] = pieces
-  if (first !== undefined && pieces.length === 1) return first
-  const whole = new Uint8Array(bytes)
-  let at = 0
-  for (const piece of pieces) {
-    whole.set(piece, at)
-    at += piece.length
-  }
-  return whole
 }

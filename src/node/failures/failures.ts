@@ -2,7 +2,7 @@
 import { HistoryConflict, InvariantViolation } from '../../core/assert.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
-import { isError } from '../../values.js'
+import { causesOf } from '../../values.js'
 
 /** Advice for a node whose directory can't be trusted. Worded to follow a colon. */
 export const CORRUPTION_ADVICE: string =
@@ -66,16 +66,6 @@ export function transportError(error: unknown): RaftError {
   if (isRaftError(error)) return error
   const message = `the transport can't start: ${textOf(error)}`
   return new RaftError('RAFT_INVALID_OPTION', message, { cause: error })
-}
-
-/** Maximum depth to which the `cause` chain is searched. */
-const MAX_CAUSES = 8
-
-/** Returns an error followed by its causes. */
-export function causesOf(error: unknown): readonly Error[] {
-  const chain: Error[] = []
-  for (let at = error; isError(at) && chain.length < MAX_CAUSES; at = at.cause) chain.push(at)
-  return chain
 }
 
 /** The system error code of the failure, such as ENOSPC; null if there is none. */

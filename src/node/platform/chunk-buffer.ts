@@ -1,7 +1,7 @@
 // Reads a stream with chunks of any size, in pieces of the size that the caller needs. Holds the bytes that aren't used yet, and copies
 // them only if they came in several chunks.
 import { RaftError } from '../../errors.js'
-import { isBytes, kindOf } from '../../values.js'
+import { isBytes, joined, kindOf } from '../../values.js'
 
 /** The bytes of a stream that have arrived but aren't consumed yet. */
 export class ChunkBuffer {
@@ -37,7 +37,7 @@ export class ChunkBuffer {
   peek(length: number): Uint8Array {
     const [first] = this.#held
     if (first !== undefined && first.byteLength >= length) return first.subarray(0, length)
-    const whole = joined(this.#held, this.heldBytes)
+    const whole = joined(this.#held)
     this.#held = [whole]
     return whole.subarray(0, length)
   }
@@ -71,15 +71,4 @@ export class ChunkBuffer {
       // Ignore the error, because the stream's data is no longer needed.
     }
   }
-}
-
-/** Concatenates `pieces` into one array. `length` must be their total size in bytes. */
-export function joined(pieces: readonly Uint8Array[], length: number): Uint8Array {
-  const whole = new Uint8Array(length)
-  let at = 0
-  for (const piece of pieces) {
-    whole.set(piece, at)
-    at += piece.byteLength
-  }
-  return whole
 }

@@ -1,7 +1,6 @@
 // Converts a snapshot between bytes and chunks, so that the rest of the node handles only streams.
 import type { SnapshotData } from '../../interfaces/state-machine.js'
-import { isBytes } from '../../values.js'
-import { joined } from './chunk-buffer.js'
+import { isBytes, joined } from '../../values.js'
 
 /** Maximum size of a chunk that is cut from a snapshot given as bytes. */
 export const SNAPSHOT_CHUNK_BYTES: number = 64 * 1024
@@ -22,7 +21,7 @@ export async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<Uint8A
     pieces.push(new Uint8Array(chunk))
     sizeBytes += chunk.length
   }
-  return joined(pieces, sizeBytes)
+  return joined(pieces)
 }
 
 async function* split(bytes: Uint8Array): AsyncGenerator<Uint8Array, void> {

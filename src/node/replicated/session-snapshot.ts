@@ -3,11 +3,11 @@
 // happen to begin like the session header, an empty table is written first.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { RaftError } from '../../errors.js'
-import { joined, ChunkBuffer } from '../platform/chunk-buffer.js'
+import { ChunkBuffer } from '../platform/chunk-buffer.js'
 import { ignore } from '../platform/promises.js'
 import { encodeSessionId } from './session-entry.js'
 import { answersBytes, type SessionAnswer, type SessionRecord } from './session-record.js'
-import { isBytes, kindOf } from '../../values.js'
+import { isBytes, joined, kindOf } from '../../values.js'
 
 /** Magic bytes that mark the start of the sessions in a snapshot: "HRSTSESS" in ASCII. */
 const MAGIC = Uint8Array.of(0x48, 0x52, 0x53, 0x54, 0x53, 0x45, 0x53, 0x53)
@@ -38,11 +38,11 @@ function* encodeSessions(records: readonly SessionRecord[]): Generator<Uint8Arra
     pending.push(encoded)
     bytes += encoded.length
     if (bytes < CHUNK_BYTES) continue
-    yield joined(pending, bytes)
+    yield joined(pending)
     pending = []
     bytes = 0
   }
-  if (bytes > 0) yield joined(pending, bytes)
+  if (bytes > 0) yield joined(pending)
   return undefined
 }
 

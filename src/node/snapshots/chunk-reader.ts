@@ -2,7 +2,7 @@
 // Keeps its read of the store open until `close`, so that a newer snapshot does not delete the file.
 import { isNonRetaining } from '../../buffers.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
-import { joined } from '../platform/chunk-buffer.js'
+import { joined } from '../../values.js'
 
 const NOTHING = new Uint8Array(0)
 /** A chunk above this share of the requested size counts as full. */
@@ -56,7 +56,7 @@ export class ChunkReader {
       length += piece.length
     }
     this.#offset += length
-    return pieces.length === 1 ? (pieces[0] ?? NOTHING) : joined(pieces, length)
+    return pieces.length === 1 ? (pieces[0] ?? NOTHING) : joined(pieces)
   }
 
   /** Releases the snapshot. Never rejects. */

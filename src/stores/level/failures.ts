@@ -5,7 +5,7 @@ import { isRaftError, RaftError } from '../../errors.js'
 import { CORRUPTION_ADVICE } from '../files/failures.js'
 import { lacksDescriptors } from '../files/descriptor-reserve.js'
 import { inodeAdvice, RAISE_LIMIT, exhaustionAdvice } from '../files/exhaustion.js'
-import { hasCode, isError } from '../../values.js'
+import { causesOf, hasCode } from '../../values.js'
 
 /** Maximum number of files that LevelDB and its guard have open concurrently while opening a database. */
 export const OPENING_FILES = 12
@@ -49,15 +49,6 @@ export function lacksFiles(error: unknown): boolean {
 
 const NO_SPACE = /^IO error: (.+): No space left on device$/
 const LACKING = /: (Too many open files|No file descriptors available)/
-
-/** Maximum depth to which an error's `cause` chain is inspected. */
-const MAX_CAUSES = 8
-
-function causesOf(error: unknown): readonly Error[] {
-  const causes: Error[] = []
-  for (let at = error; isError(at) && causes.length < MAX_CAUSES; at = at.cause) causes.push(at)
-  return causes
-}
 
 function codesOf(error: unknown): readonly unknown[] {
   return causesOf(error).map((cause) => ('code' in cause ? cause.code : undefined))

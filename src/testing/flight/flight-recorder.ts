@@ -11,6 +11,7 @@ import { FlightFile } from './flight-file.js'
 import { IncarnationRecorder } from './incarnation-recorder.js'
 import type { FlightSink } from './flight-sink.js'
 import { MemoryRing } from './memory-ring.js'
+import { joined } from '../../values.js'
 
 /** Options of `flightRecorder`. */
 export interface FlightRecorderOptions {
@@ -103,13 +104,6 @@ class Recorder implements FlightRecorder {
 
   dump(): Uint8Array {
     this.#incarnation?.flush()
-    const parts = this.#sink.read()
-    const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
-    let at = 0
-    for (const part of parts) {
-      whole.set(part, at)
-      at += part.length
-    }
-    return whole
+    return joined(this.#sink.read())
   }
 }

@@ -19,10 +19,6 @@ export class LogFixture {
     return this.#store
   }
 
-  get canCrash(): boolean {
-    return this.#factory.crash !== undefined
-  }
-
   async open(): Promise<RestoredLog> {
     this.#store = await this.#factory.create()
     return await this.#store.open()

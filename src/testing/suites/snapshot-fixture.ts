@@ -5,6 +5,7 @@ import type { LogIndex } from '../../core/types.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { expectEqual, expectThat, type StoreFactory } from './conformance.js'
+import { joined } from '../../values.js'
 
 /** Manages the SnapshotStore under test in one conformance case: opens, restarts, crashes and closes it. */
 export class SnapshotFixture {
@@ -93,13 +94,7 @@ export function expectSame(found: Uint8Array, wanted: Uint8Array, what: string):
 export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const found: Uint8Array[] = []
   for await (const chunk of chunks) found.push(chunk)
-  const whole = new Uint8Array(found.reduce((sum, chunk) => sum + chunk.byteLength, 0))
-  let offset = 0
-  for (const chunk of found) {
-    whole.set(chunk, offset)
-    offset += chunk.byteLength
-  }
-  return whole
+  return joined(found)
 }
 
 /**

@@ -12,8 +12,8 @@ import type { NamedDiskStates } from '../../node/disks/find-disks.js'
 import type { Receipt } from '../../node/disks/receipt.js'
 import { ignore } from '../../node/platform/promises.js'
 import { DISK_RULES, type DiskRules } from '../../node/rules/disk-rules.js'
-import { causesOf } from '../../node/failures/failures.js'
 import { memoryDatabases } from '../disk/memory-level.js'
+import { causesOf } from '../../values.js'
 
 /** The guide to which failure messages refer the user. */
 export const DISK_GUIDE = 'docs/how-to/keep-the-state-on-disk.md'

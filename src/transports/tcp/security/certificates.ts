@@ -1,10 +1,10 @@
 // Holds this node's certificate, and decides which peer certificates are trusted for which nodes.
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContext } from 'node:tls'
-import { RaftError, textOf } from '../../../errors.js'
+import { textOf } from '../../../errors.js'
 import { revokedOf } from '../deprecated.js'
 import { type Claim, clusterIdOf, problemOfName } from './certificate-ids.js'
-import { fingerprintsOf, type TcpTlsOptions } from './credential-options.js'
+import { fingerprintsOf, invalid, type TcpTlsOptions } from './credential-options.js'
 import { CERTIFICATE_PROTOCOL } from './protocols.js'
 import type { CredentialTexts } from './text-sources.js'
 
@@ -161,8 +161,4 @@ function adviceFor(text: string): string | null {
   return text.includes('-----BEGIN') || !/^[^\r\n]{1,255}$/.test(text)
     ? null
     : 'the path of a file is given as { file: path }'
-}
-
-function invalid(option: string, problem: string): never {
-  throw new RaftError('RAFT_INVALID_OPTION', `The TcpTransport option ${option} ${problem}.`)
 }

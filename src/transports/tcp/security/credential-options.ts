@@ -117,6 +117,6 @@ function checkSource(option: string, source: unknown): void {
   if (typeof file !== 'string' || file === '') invalid(option, `has a wrong file, ${show(file)}: use a path`)
 }
 
-function invalid(option: string, problem: string): never {
+export function invalid(option: string, problem: string): never {
   throw new RaftError('RAFT_INVALID_OPTION', `The TcpTransport option ${option} ${problem}.`)
 }
