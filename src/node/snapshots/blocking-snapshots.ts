@@ -10,13 +10,13 @@ import type { NodeRuntime } from '../runtime/runtime.js'
  * idle node, at most 0.5 pass.
  */
 const BLOCKING_TIMEOUTS = 0.75
-/**
- * How long a leader postpones its snapshot for a follower that doesn't respond: the default call timeout, in ms, or
- * five election timeouts if that is longer.
- */
-const FOLLOWER_WAIT = { ms: 5_000, timeouts: 5 }
 /** A longer gap counts as this long, in ms. Otherwise a suspended machine could postpone its next snapshot by days. */
 const MAX_BLOCKED_MS = 16_000
+
+/** How long voters allow for another's blocking snapshot: the default call timeout, or five election timeouts. */
+export function blockAllowanceMs({ electionTimeoutMs }: NodeRuntime['settings']): number {
+  return Math.max(5_000, 5 * electionTimeoutMs)
+}
 
 export class BlockingSnapshots {
   readonly #runtime: NodeRuntime
@@ -98,7 +98,7 @@ export class BlockingSnapshots {
    */
   #awaitsFollower(dueAt: number, now: number): boolean {
     const { state, settings } = this.#runtime
-    const waitMs = Math.max(FOLLOWER_WAIT.ms, FOLLOWER_WAIT.timeouts * settings.electionTimeoutMs)
+    const waitMs = blockAllowanceMs(settings)
     if (now - dueAt >= waitMs) return false
     return state.quorum.incoming.some((id) => {
       const progress = state.progress.get(id)

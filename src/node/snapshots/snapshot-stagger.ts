@@ -7,13 +7,12 @@ import type { NodeLog } from '../log/node-log.js'
 import { jitterSeed } from '../options/seed.js'
 import type { ResolvedSnapshotPolicy } from '../options/snapshot-policy.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
+import { blockAllowanceMs } from './blocking-snapshots.js'
 
 /**
  * Snapshot thresholds below these values aren't staggered, because such snapshots are too frequent to be kept apart.
  */
 const MIN_STAGGERED = { entries: 100, bytes: 64 * 1024 }
-/** The shortest slot for a blocking snapshot: the default call timeout, in ms, or five election timeouts if longer. */
-const CLOCK_SLOT = { ms: 5_000, timeouts: 5 }
 /** The share of its slot in which a blocking snapshot may start. The rest is for finishing it. */
 const START_SHARE = 0.2
 /** How long voters keep to the wall clock after two slots of the log were too close, in ms. */
@@ -73,7 +72,7 @@ export class SnapshotStagger {
     const { length } = state.quorum.incoming
     // A learner blocks no quorum, and with fewer than three voters each one does, whenever it starts.
     if (length < 3 || !state.quorum.incoming.includes(options.id)) return true
-    const shortestMs = Math.max(CLOCK_SLOT.ms, CLOCK_SLOT.timeouts * settings.electionTimeoutMs)
+    const shortestMs = blockAllowanceMs(settings)
     let slotMs = shortestMs
     // With this factor, a long slot starts when one of the voter's short ones does, so voters may differ in `blockedMs`.
     while (blockedMs > slotMs - START_SHARE * shortestMs) slotMs *= length + 1

@@ -29,6 +29,8 @@ export interface BlockingClusterOptions {
   readonly blockMs: number
   /** The most by which a node's wall clock is ahead of the shared clock, in ms. @defaultValue 0 */
   readonly skewMs?: number
+  /** One-way delay of each message, in ms. The election timeout is at least five times as long. @defaultValue 1 */
+  readonly latencyMs?: number
 }
 
 export interface Load {
@@ -126,7 +128,7 @@ export class BlockingCluster {
   async start(): Promise<this> {
     for (const id of this.voters) await this.startNode(id)
     const isReady = (): boolean => [...this.nodes.values()].every((node) => node.status().ready)
-    await this.clock.runUntil(isReady, { stepMs: 10, withinMs: 5_000 })
+    await this.clock.runUntil(isReady, { stepMs: 10, withinMs: 20_000 })
     return this
   }
 
@@ -142,6 +144,7 @@ export class BlockingCluster {
       ...memberOptions(id, this.voters, machine.clock),
       ...(this.voters.includes(id) ? {} : { bootstrap: undefined }),
       ...machine,
+      electionTimeoutMs: Math.max(150, 5 * (this.#options.latencyMs ?? 1)),
       seed: this.#random.below(2 ** 31),
       snapshot: this.#options.policy,
       transport: this.#transport(id, machine.clock),
@@ -201,7 +204,7 @@ export class BlockingCluster {
       send: (to, message) => {
         const encoded = encodeMessage(message)
         const deliver = (): void => this.#locals.get(to.id)?.receive(id, decodeMessage(encoded))
-        this.#machines.get(to.id)?.clock.schedule(clock.now() + 1, deliver)
+        this.#machines.get(to.id)?.clock.schedule(clock.now() + (this.#options.latencyMs ?? 1), deliver)
       },
       stop: async () => void this.#locals.delete(id),
     }

@@ -103,6 +103,24 @@ test.each(SEEDS)(
   },
 )
 
+test.each(SEEDS)(
+  'a leader whose handover over a slow link outlasts the start of its slot still snapshots in that round (seed %i)',
+  { timeout: 60_000 },
+  async (seed) => {
+    cluster = await new BlockingCluster({ voterCount: 3, policy: {}, blockMs: 1_500, latencyMs: 300, seed }).start()
+    for (const node of cluster.nodes.values()) {
+      await cluster.settled(node.takeSnapshot())
+      await cluster.clock.run(8_000)
+    }
+    const commands = new Array<Uint8Array>(1_000).fill(new Uint8Array(1))
+    for (let batch = 0; batch < 10; batch++) await cluster.settled(cluster.leader.proposeMany(commands))
+    // One round is three slots of five election timeouts.
+    await cluster.clock.run(3 * 7_500 + 5_000)
+    expect(cluster.snapshots).toHaveLength(6)
+    expect(cluster.longestOverlapMs).toBe(0)
+  },
+)
+
 function followerOf({ voters, leader }: BlockingCluster): string {
   return voters.find((id) => id !== leader.id)!
 }
@@ -116,7 +134,7 @@ async function writeRarely(target: BlockingCluster, load: Load): Promise<void> {
 
 async function growCommands(target: BlockingCluster): Promise<void> {
   await target.write({ perSecond: 100, commandBytes: 1, forMs: 8_000 })
-  await target.write({ perSecond: 10, commandBytes: 2_000, forMs: 25_000 })
+  await target.write({ perSecond: 10, commandBytes: 2_000, forMs: 45_000 })
 }
 
 async function restartFollower(target: BlockingCluster, load: Load): Promise<void> {

@@ -201,11 +201,16 @@ describe('snapshots that block the event loop', () => {
     const { id } = followers[0]!
     const machine = cluster.machine(id)
     const { snapshot } = machine
+    let resume: (() => void) | undefined
     machine.snapshot = async function* () {
-      clock.jump(3_600_000)
+      await new Promise<void>((resolve) => (resume = resolve))
       yield bytes(0)
     }
-    await cluster.settled(cluster.node(id).takeSnapshot(), 4_000_000)
+    const suspended = cluster.node(id).takeSnapshot()
+    await cluster.runUntil(() => resume !== undefined)
+    clock.jump(3_600_000)
+    resume?.()
+    await cluster.settled(suspended)
     machine.snapshot = snapshot
     await clock.run(10_000)
     await write(cluster.leader, 10_000, { batch: 1_000 })
