@@ -5,6 +5,7 @@ import type { StateDisk } from '../../interfaces/state-disk.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
 import type { NodeOpenContext } from '../../node/disks/open-context.js'
 import { hostListeners } from '../../node/layer-access.js'
+import { BoundedMap } from '../../node/platform/bounded-map.js'
 import { memoized } from '../../node/platform/hook-memo.js'
 import { ignore, isThenable } from '../../node/platform/promises.js'
 import { checkCount, checkGivenKeys, refuse } from '../../option-checks.js'
@@ -60,6 +61,8 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
   /** The node calls this for each command. Subclasses implement `execute` instead. */
   readonly apply: (command: Command, context: ApplyContext) => Result | Promise<Result>
   readonly #store: LevelStore
+  /** The encoding objects that commands have used, by name. Reads get a copy, so that only the log decides. */
+  readonly #encodings = new BoundedMap<unknown, unknown>(256)
   /** Throws while a member's program has no `execute`. Unset once a command was applied, which such a member can't pass. */
   #checkMembers: (() => void) | undefined
   #hasWarnedOfAsync = false
@@ -135,7 +138,7 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
     name: string,
     encodings: DatabaseEncodings<K, V> = {},
   ): Pick<TransactionDatabase<K, V>, 'get'> {
-    const database = new TypedDatabase(new OutsideReads(this.#store), name, encodings)
+    const database = new TypedDatabase(new OutsideReads(this.#store), name, encodings, new Map(this.#encodings))
     return { get: (key) => database.get(key) }
   }
 
@@ -248,7 +251,7 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
     this.#checkMembers = undefined
     return this.execute(
       command,
-      { database: (name, encodings = {}) => new TypedDatabase(transaction, name, encodings) },
+      { database: (name, encodings = {}) => new TypedDatabase(transaction, name, encodings, this.#encodings) },
       context,
     )
   }

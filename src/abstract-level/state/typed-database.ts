@@ -7,6 +7,7 @@ import { ownedBytesOf } from './extended-values.js'
 import type { Transaction } from './transaction.js'
 
 const RANGE_KEYS = ['gt', 'gte', 'lt', 'lte', 'reverse', 'limit']
+const BUILT_IN = /^(utf-?8|json|buffer|binary|view|hex|base64)(\+buffer)?$/
 
 export class TypedDatabase<K, V> implements TransactionDatabase<K, V> {
   readonly #transaction: Transaction
@@ -15,12 +16,17 @@ export class TypedDatabase<K, V> implements TransactionDatabase<K, V> {
   readonly #values: Coder<V>
 
   /** Validates the database's name and encodings. @throws RaftError RAFT_INVALID_OPTION */
-  constructor(transaction: Transaction, name: string, encodings: DatabaseEncodings<K, V>) {
+  constructor(
+    transaction: Transaction,
+    name: string,
+    encodings: DatabaseEncodings<K, V>,
+    named: Map<unknown, unknown>,
+  ) {
     checkGivenKeys(encodings, ['keyEncoding', 'valueEncoding'], 'option of database')
     this.#transaction = transaction
     this.#space = new KeySpace(name)
-    this.#keys = coderOf(encodings.keyEncoding)
-    this.#values = coderOf(encodings.valueEncoding)
+    this.#keys = coderIn(named, encodings.keyEncoding)
+    this.#values = coderIn(named, encodings.valueEncoding)
   }
 
   get(key: K): V | undefined {
@@ -55,4 +61,11 @@ export class TypedDatabase<K, V> implements TransactionDatabase<K, V> {
     if (key === undefined || key === null) refuse(`the key is ${String(key)}: give a key`)
     return this.#space.keyOf(this.#keys.encode(key))
   }
+}
+
+/** Like `coderOf`, but records an object in `named`, so that its name resolves later, unless that is a built-in one. */
+function coderIn<T>(named: Map<unknown, unknown>, encoding: unknown): Coder<T> {
+  const name = (encoding as { readonly name?: unknown } | null | undefined)?.name
+  if (typeof name === 'string' && name !== '' && !BUILT_IN.test(name)) named.set(name, encoding)
+  return coderOf(named.get(encoding) ?? encoding)
 }

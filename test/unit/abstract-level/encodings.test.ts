@@ -46,6 +46,18 @@ it("a feed resolves the name of its database's own encoding, as other calls of t
   expect(JSON.stringify((await next).value)).toContain('"altered"')
 })
 
+it("a command can name an encoding that an earlier command of its state has used, but not a reader's or another state's", async () => {
+  const [driver, other] = [await Driver.open(new Runner()), await Driver.open(new Runner())]
+  const byName: Work = (transaction) => transaction.database('prices', { valueEncoding: 'money' }).get('key')
+  const work: Work = (transaction) =>
+    transaction.database('prices', { valueEncoding: altering('money') }).put('key', 'value')
+  await driver.apply({ work })
+  driver.state.database('prices', { valueEncoding: { ...altering('money'), decode: () => 'of a reader' } }).get('key')
+
+  expect(await driver.apply({ work: byName })).toBe('altered')
+  await expect(async () => await other.apply({ work: byName })).rejects.toThrow("Encoding 'money' is not found")
+})
+
 it('encoding objects that commands create in place are garbage-collected', async () => {
   const driver = await Driver.open(new Runner())
   const encodings: WeakRef<object>[] = []
