@@ -41,12 +41,11 @@ export function otherClusterFindings(evidence: Evidence): readonly CurrentFindin
 /** Reports the clusters with the same id that the nodes have met, unless `otherClusterFindings` has their statuses. */
 export function refusedClusterFindings({ nodes, foreignNodes }: Evidence): readonly CurrentFinding[] {
   const peers = new Set([...nodes.values()].flatMap(({ otherClusterPeers }) => otherClusterPeers ?? []))
-  const members = [...peers].filter((peer) => foreignNodes.every(({ id }) => id !== peer))
-  if (members.length === 0) return []
-  const cause = `Another cluster with the same id may accept writes, too: it runs on ${formatIds(members)}.`
-  const fix =
-    'Keep the cluster that has your data. Stop the other nodes, move their directories away, and add them again.'
-  return [finding('otherCluster', 'error', { cause, fix, members })]
+  const ids = [...peers].filter((peer) => foreignNodes.every(({ id }) => id !== peer))
+  if (ids.length === 0) return []
+  const cause = `Another cluster with the same id may accept writes, too. It has its own ${formatIds(ids)}.`
+  const fix = 'Compare the bootstrapId in each status. Keep the cluster that has your data, and stop the other.'
+  return [finding('otherCluster', 'error', { cause, fix, members: ids.filter((id) => !nodes.has(id)) })]
 }
 
 export function failedNodeFindings({ nodes }: Evidence): readonly CurrentFinding[] {

@@ -77,7 +77,10 @@ export interface PeerStatusFacts extends PeerFacts, LogFacts, SnapshotFacts {
 }
 
 export function peersOf(state: CoreView, facts: PeerStatusFacts): readonly PeerStatus[] {
-  const { now, settings, committedForMs, refusalOf, withLaterStore, roundTripMs } = facts
+  const { now, settings, committedForMs, refusalOf, withLaterStore, roundTripMs, otherClusterPeers = [] } = facts
+  // If the member responds, another cluster's node only shares its id, as a restored copy does.
+  const isIdShared = (id: NodeId, contactAt: number | null): boolean =>
+    otherClusterPeers.includes(id) && contactAt !== null && now - contactAt < settings.electionTimeoutMs
   const configuration = currentConfiguration(state)
   return [...state.progress].map(([id, progress]) => ({
     id,
@@ -94,7 +97,7 @@ export function peersOf(state: CoreView, facts: PeerStatusFacts): readonly PeerS
       committedForMs(Math.max(progress.matchIndex + 1, progress.addedAt)),
       Math.max(0, now - state.quorumCheckSince),
     ),
-    refusal: refusalOf(id, REFUSED_FOR_MS)?.error.message ?? null,
+    refusal: isIdShared(id, progress.contactAt) ? null : (refusalOf(id, REFUSED_FOR_MS)?.error.message ?? null),
     lostStore:
       withLaterStore.includes(id) || hasLostStore(findMember(configuration, id), refusalOf(id, REFUSED_FOR_MS)),
     roundTripMs: roundTripMs(id),

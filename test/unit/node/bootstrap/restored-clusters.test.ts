@@ -6,14 +6,16 @@ import {
   MemoryNetwork,
   memoryStorage,
   RaftNode,
+  type RaftNodeOptions,
   type RaftStorage,
   recoverCluster,
   restoreBackup,
+  type TransportLocal,
 } from 'helios-raft'
 import { prometheusInstrumentation } from 'helios-raft/prometheus'
 import { Registry } from 'prom-client'
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest'
-import { SILENT } from '../../../support/fake-runtime.js'
+import { NO_TRANSPORT, SILENT } from '../../../support/fake-runtime.js'
 import { TestClock } from '../../../support/test-cluster.js'
 
 const IDS = ['a', 'b', 'c', 'd']
@@ -31,9 +33,9 @@ beforeEach(() => {
 const settled = <T>(promise: Promise<T>) => clock.settled(promise, { stepMs: 50, withinMs: 60_000 })
 const peersOf = (...nodes: RaftNode<null, number>[]) => nodes.map((node) => node.status().otherClusterPeers)
 
-async function start(id: string, storage: RaftStorage, options: object) {
-  const node = new RaftNode({
-    ...{ id, clock, ...storage, ...options, transport: network.transport(id) },
+async function start(id: string, storage: RaftStorage, options: Partial<RaftNodeOptions<null, number>>) {
+  const node = new RaftNode<null, number>({
+    ...{ id, clock, ...storage, ...options, transport: options.transport ?? network.transport(id) },
     stateMachine: createStateMachine({ initialState: { count: 0 }, apply: (state, _: null) => (state.count += 1) }),
     logger: { ...SILENT, error: (_, text) => void (text.startsWith('Detected another cluster') && logged.push(id)) },
   })
@@ -63,6 +65,30 @@ async function split(how: 'restored' | 'recovered'): Promise<RaftStorage[]> {
     }),
   )
 }
+
+it("a restored copy of a running member is reported as another cluster, and doesn't discredit that member", async () => {
+  const bootstrap = BOOTSTRAP.slice(0, 3)
+  const transports = new Map(bootstrap.map(({ id }) => [id, network.transport(id)]))
+  const locals = new Map<string, TransportLocal>()
+  for (const [id, transport] of transports) {
+    const begin = transport.start.bind(transport)
+    transport.start = (local) => (locals.set(id, local), begin(local))
+  }
+  const nodes = await Promise.all(
+    [...transports].map(([id, transport]) => start(id, memoryStorage(), { bootstrap, transport })),
+  )
+  await settled(Promise.all(nodes.map((node) => node.ready({ timeoutMs: 30_000 }))))
+  const [leader, { id }] = [nodes.find((node) => node.isLeader)!, nodes.find((node) => !node.isLeader)!]
+  const storage = memoryStorage()
+  await settled(restoreBackup({ ...storage, member: { id, address: 'spare' }, backup: leader.backup() }))
+  // A MemoryNetwork has one address per id, so the copy's hello is delivered by hand.
+  const transport = { ...NO_TRANSPORT, start: async (local: TransportLocal) => void locals.set('copy', local) }
+  await start(id, storage, { transport })
+  expect(() => locals.get(leader.id)!.accept(locals.get('copy')!.hello)).toThrow('belongs to another cluster')
+
+  expect(leader.status()).toMatchObject({ otherClusterPeers: [id], peers: [{ refusal: null }, { refusal: null }] })
+  expect(diagnose(nodes.map((node) => node.status()))).toMatchObject([{ kind: 'otherCluster', members: [] }])
+})
 
 describe.each(['restored', 'recovered'] as const)('two %s clusters', (how) => {
   it.each([{ bootstrap: BOOTSTRAP }, { join: IDS }])(
