@@ -15,7 +15,10 @@ export const RESPONSE_TIMEOUT_MS = 2_000
 const HEARTBEAT_MS = 100
 const MAX_POLLS = 4
 
-type ReportedStatus = Pick<RaftStatus, 'currentTerm' | 'commitIndex' | 'lastApplied' | 'ready' | 'quorumOk'> &
+type ReportedStatus = Pick<
+  RaftStatus,
+  'otherClusterPeers' | 'currentTerm' | 'commitIndex' | 'lastApplied' | 'ready' | 'quorumOk'
+> &
   FaultToleranceFields & {
     readonly role: string
     /** Whether the member has detected state divergence. */
@@ -157,6 +160,8 @@ function problemsOf({ leader, nodes, seenBy }: NodesResponse, told: readonly Ans
     if (status === null) continue
     if (typeof status === 'string') problems.push(`${id} ${status}`)
     else if (status.isDiverged) problems.push(`${id} reports that the states of members differ: see its log`)
+    else if (status.otherClusterPeers !== undefined)
+      problems.push(`${id} has met another cluster with the same id: see its log`)
     else if (!status.ready) problems.push(`${id} is not ready`)
     else if (isLeader && !status.quorumOk) problems.push(`${id} leads without a quorum`)
   }
