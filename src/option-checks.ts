@@ -1,11 +1,9 @@
 // Validates caller input, with consistent wording for the options of nodes, calls, members and test tools.
 import { RaftError } from './errors.js'
-import { kindOf } from './values.js'
+import { isFields, kindOf } from './values.js'
 
 /** Returns whether `given` is a valid options object: an object that isn't an array. */
-export function isOptions(given: unknown): given is object {
-  return typeof given === 'object' && given !== null && !Array.isArray(given)
-}
+export const isOptions: (given: unknown) => given is object = isFields
 
 /**
  * Checks that `given` is an object with only known keys.

@@ -135,3 +135,11 @@ export function causesOf(error: unknown): readonly Error[] {
   for (let at = error; isError(at) && chain.length < MAX_CAUSES; at = at.cause) chain.push(at)
   return chain
 }
+
+export function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
+}
+
+export function isFields(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}

@@ -9,6 +9,7 @@ import { text } from './membership-fields.js'
 import { portableCrc32 } from './portable-crc32.js'
 import { Sha256 } from './sha256.js'
 import { digest, DIGEST_BYTES, snapshotMeta } from './snapshot-field.js'
+import { viewOf } from '../values.js'
 
 /** Magic number at the start of a backup: 'HRBK' in ASCII. */
 const MAGIC = 0x4852424b
@@ -203,8 +204,4 @@ export class BackupDecoder {
     if (found.some((byte, at) => byte !== announced[at]))
       throw this.corruptionError('its content does not match the SHA-256 in its trailer')
   }
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

@@ -1,7 +1,7 @@
 // Validates what `others` returns, which may come from another machine or another program.
 import type { RaftStatus } from '../node/reporting/status.js'
+import { isFields } from '../values.js'
 
-type Fields = Readonly<Record<string, unknown>>
 type Check = (value: unknown) => boolean
 
 const MAX_NUMBER = 2 ** 52
@@ -91,8 +91,4 @@ const isWhole = having({
 
 export function isStatus(value: unknown): value is RaftStatus {
   return isWhole(value)
-}
-
-function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

@@ -6,6 +6,7 @@ import type { NewJob } from './bullmq/commands.js'
 import { BULL_LIMITS } from './bullmq/limits.js'
 import { isListOfBullJobs } from './command-schema.js'
 import type { Maps } from './maps/maps.js'
+import { joined } from '../../values.js'
 
 /** The name of the map that holds uploaded parts of flows: the empty string, which applications can't use as a name. */
 export const STAGING_MAP = ''
@@ -18,14 +19,8 @@ export function takeStagedJobs(maps: Maps, keys: readonly string[]): readonly Ne
   const parts = keys.map((key) => maps.take(STAGING_MAP, key)).filter((part) => part !== undefined)
   const size = parts.reduce((sum, { length }) => sum + length, 0)
   if (parts.length < keys.length || size > BULL_LIMITS.flowBytes) return null
-  const whole = new Uint8Array(size)
-  let at = 0
-  for (const part of parts) {
-    whole.set(part, at)
-    at += part.length
-  }
   try {
-    const jobs: unknown = msgpackCodec.decode(whole)
+    const jobs: unknown = msgpackCodec.decode(joined(parts))
     return isListOfBullJobs(jobs) && jobs.length <= BULL_LIMITS.flowJobs ? jobs : null
   } catch {
     return null

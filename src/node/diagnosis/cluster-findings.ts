@@ -12,7 +12,6 @@ import { duration, type CurrentFinding, finding, hasOtherAddress, formatIds, wro
 import { isUnderRepair, findStandstill } from './rollback-findings.js'
 import { ownSnapshotFinding, startupRestoreOf, transferFinding } from './snapshot-findings.js'
 import { hasAutopilot, isAbsenceHarmless, availableSpares, successionText } from './votes.js'
-import { votersOf } from '../../core/membership-change.js'
 
 /**
  * Time without contact after which a peer counts as silent, in ms. Used for older releases, which don't report
@@ -26,7 +25,7 @@ const DISTANT_MS = 10
 
 export function evenVoters(evidence: Evidence): readonly CurrentFinding[] {
   const { configuration } = evidence
-  const voters = votersOf(configuration.members)
+  const voters = membersWithVote(configuration.members)
   // Skip joint configurations, where the voter count is about to change.
   if (voters.length === 0 || voters.length % 2 === 1 || configuration.votersOutgoing.length > 0) return []
   if (hasAutopilot(evidence) && availableSpares(evidence).length > 0) return []
@@ -192,7 +191,7 @@ export function leaderless(evidence: Evidence): readonly CurrentFinding[] {
   if (leader !== null || members.length === 0 || running.some(({ quorumOk }) => quorumOk)) return []
   const isThere = (id: NodeId): boolean => running.some((status) => status.id === id || status.connected?.includes(id))
   const outgoing = configuration.votersOutgoing.map(({ id }) => id)
-  const voters = weakerHalf({ incoming: votersOf(members), outgoing }, isThere)
+  const voters = weakerHalf({ incoming: membersWithVote(members), outgoing }, isThere)
   const up = voters.filter((id) => isRunning(nodes.get(id)))
   const needed = Math.floor(voters.length / 2) + 1
   if (failureTolerance(voters, isThere) < 0) {
@@ -252,4 +251,8 @@ function missingMajority(evidence: Evidence, unheard: readonly NodeId[], needed:
 
 function linksOf({ id, connected = [] }: RaftStatus): string {
   return `'${id}' is connected to ${connected.length === 0 ? 'no other node' : formatIds(connected)}`
+}
+
+function membersWithVote(members: readonly Member[]): readonly NodeId[] {
+  return members.filter(({ suffrage }) => suffrage === 'voter').map(({ id }) => id)
 }

@@ -13,6 +13,7 @@ import {
   type FlightHeader,
   MAX_FRAME_BYTES,
 } from './flight-format.js'
+import { viewOf } from '../../values.js'
 
 export interface FlightFrame {
   readonly kind: number
@@ -98,8 +99,4 @@ function frameAt(bytes: Uint8Array, { offset, length }: { offset: number; length
   const payload = bytes.subarray(FRAME_HEADER_BYTES, length)
   if (crc32(payload) !== viewOf(bytes).getUint32(5)) throw damagedAt(offset, 'frame checksum mismatch')
   return { kind: bytes[0] as number, offset, payload }
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

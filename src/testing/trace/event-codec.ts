@@ -3,6 +3,7 @@
 import type { CoreEvent, LogEntry, Message, RestoredState } from '../../core/index.js'
 import type { CoreStart } from '../../node/runtime/internals.js'
 import type { StepBody } from './format.js'
+import { isFields } from '../../values.js'
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -142,10 +143,6 @@ function charactersOf(base64: string): string | null {
 function decodeList<T>(value: unknown, decode: (item: unknown) => T): readonly T[] {
   expect(Array.isArray(value), 'a list')
   return (value as unknown[]).map(decode)
-}
-
-function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function expect(holds: boolean, what: string): void {
