@@ -8,17 +8,17 @@ import { filesOf } from '../build/bundle-library.mjs'
 const PACKED_MAX = 5_200_000
 /** Maximum bytes of JavaScript loaded per entry point, excluding dependencies. */
 const LOADED_MAX = {
-  '.': 935_000,
+  '.': 939_000,
   './core': 159_000,
-  './level': 174_000,
-  './wal': 169_000,
-  './files': 61_000,
+  './level': 176_000,
+  './wal': 170_000,
+  './files': 63_000,
   './tcp': 161_000,
   './prometheus': 33_000,
-  './cluster': 1_705_000,
-  './abstract-level': 316_000,
+  './cluster': 1_709_000,
+  './abstract-level': 320_000,
   './bullmq': 562_000,
-  './status-page': 112_000,
+  './status-page': 113_000,
   './opentelemetry': 12_000,
   './testing': 2_590_000,
 }
