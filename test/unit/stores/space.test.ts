@@ -5,7 +5,7 @@ import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { defaultReserveBytes } from '../../../src/interfaces/volume-space.js'
-import * as fileCalls from '../../../src/stores/files/file-calls.js'
+import { FILE_THREADS } from '../../../src/stores/files/file-threads.js'
 import { volumeSpaceOf } from '../../../src/stores/files/space.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
@@ -32,7 +32,7 @@ describe('disk space', () => {
     ['FUSE with ordinary blocks, without frsize', { type: 0x65735546, bsize: 4096 }, SPACE],
     ['ZFS without frsize', { type: 0x2fc12fc1, bsize: MIB, blocks: 1024, bavail: 64 }, SPACE],
   ])('the space on %s is correct or unknown', async (_, stats, expected) => {
-    const call = vi.spyOn(fileCalls, 'fileCall').mockResolvedValue({ blocks: 262_144, bavail: 16_384, ...stats })
+    const call = vi.spyOn(FILE_THREADS, 'run').mockResolvedValue({ blocks: 262_144, bavail: 16_384, ...stats })
     onTestFinished(() => call.mockRestore())
     expect(await volumeSpaceOf('/data')).toEqual(expected)
   })
