@@ -11,7 +11,7 @@ import { checkKeys, refuse, show } from '../../option-checks.js'
  * doesn't do so if it is the only voter, if `everyEntries` is below 100, or if `everyBytes` is below 64 KiB. A
  * threshold that you set is therefore an upper limit, unless snapshots block the event loop: a voter then waits
  * until the others are done, and a leader transfers leadership first. With the default thresholds, the first snapshot
- * since startup waits like that too, usually for up to 5 s per voter.
+ * since startup waits like that too, for up to about 20 s with three voters.
  */
 export interface SnapshotPolicy {
   /** Entries applied since the last snapshot; `Infinity` turns it off. @defaultValue 10,000, more for a large state */

@@ -2,6 +2,7 @@
 // event loop for about an election timeout or longer. The followers would otherwise elect a new leader, and the calls
 // in flight would fail. Every wait here is bounded: a snapshot is delayed, never prevented.
 import { heardAt } from '../../core/progress.js'
+import type { NodeId } from '../../core/types.js'
 import type { Transfers } from '../calls/transfers.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
@@ -23,6 +24,8 @@ export class BlockingSnapshots {
   readonly #transfers: Pick<Transfers, 'offer'>
   /** How long this node's last snapshot blocked the event loop, in ms: 0 if it didn't, and null before the first one. */
   blockedMs: number | null = null
+  /** Whether this node, as a leader before its first snapshot, saw a voter stall when that voter's snapshot was due. */
+  hasSeenStall = false
   /** When the node's main loop last ran during the snapshot in progress; null if no snapshot is in progress. */
   #turnAt: number | null = null
   #longestGapMs = 0
@@ -37,7 +40,17 @@ export class BlockingSnapshots {
 
   /** Whether this node is the leader, and expects its next snapshot to block. */
   get isBlockingLeader(): boolean {
-    return (this.blockedMs ?? 0) > 0 && this.#runtime.state.role === 'leader'
+    return (this.blockedMs === null ? this.hasSeenStall : this.blockedMs > 0) && this.#runtime.state.role === 'leader'
+  }
+
+  /** Lets a leader learn from the other voters' snapshots whether its own first one will block. */
+  watchVoters(): void {
+    const { state, options, settings } = this.#runtime
+    if (this.blockedMs !== null || state.role !== 'leader') return
+    const silentMs = (id: NodeId): number => state.now - heardAt(state, state.progress.get(id))
+    this.hasSeenStall ||= state.quorum.incoming.some(
+      (id) => id !== options.id && silentMs(id) >= settings.electionTimeoutMs,
+    )
   }
 
   /** Returns whether the snapshot that is due may start now. If not, ask again in each turn of the node's main loop. */

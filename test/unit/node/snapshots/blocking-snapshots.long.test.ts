@@ -121,6 +121,17 @@ test.each(SEEDS)(
   },
 )
 
+test.each(SEEDS)(
+  "with the default policy, a leader learns from its followers' stalls to hand over before its first snapshot (seed %i)",
+  { timeout: 60_000 },
+  async (seed) => {
+    cluster = await new BlockingCluster({ voterCount: 3, policy: {}, blockMs: BLOCK_MS, seed }).start()
+    await cluster.write({ perSecond: 1_000, forMs: 40_000 })
+    expect(new Set(cluster.snapshots.map(({ id }) => id)).size).toBe(3)
+    expect(cluster.snapshots.filter(({ wasLeader }) => wasLeader)).toEqual([])
+  },
+)
+
 function followerOf({ voters, leader }: BlockingCluster): string {
   return voters.find((id) => id !== leader.id)!
 }
