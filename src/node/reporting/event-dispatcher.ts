@@ -9,7 +9,7 @@ import type { Divergence } from '../digests/divergence.js'
 import { ElectionMeter, RoleSpans } from './elections.js'
 import type { NodeLogger } from './node-logger.js'
 import type { RaftNodeEvents } from './node-events.js'
-import { type Standstill, BlockedElectionWatch } from './standstill.js'
+import { BlockedElectionWatch } from './standstill.js'
 import { memberOf } from './status.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
@@ -25,7 +25,7 @@ export class EventDispatcher {
   readonly #configurations: ConfigurationTracker
   readonly #roleSpans: RoleSpans | null
   readonly #elections: ElectionMeter
-  readonly #standstill: BlockedElectionWatch
+  readonly standstill: BlockedElectionWatch
   #waiting: (() => void)[] = []
 
   constructor(runtime: NodeRuntime, nodeLogger: NodeLogger, emit: Emit) {
@@ -34,23 +34,15 @@ export class EventDispatcher {
     this.#nodeLogger = nodeLogger
     this.#emit = emit
     this.#elections = new ElectionMeter(options)
-    this.#standstill = new BlockedElectionWatch(options, (standstill) => nodeLogger.onStandstill(standstill))
+    this.standstill = new BlockedElectionWatch(options, (standstill) => nodeLogger.onStandstill(standstill))
     this.#configurations = new ConfigurationTracker(state.log.configurations.at(-1) ?? null)
     this.#roleSpans = options.spans === null ? null : new RoleSpans(options.spans)
-  }
-
-  get standstill(): Standstill | null {
-    return this.#standstill.current
-  }
-
-  get leaderlessSince(): number | null {
-    return this.#standstill.leaderlessSince
   }
 
   /** At the end of a turn: emits all queued events. Events added in the meantime wait for the next turn. */
   flush(): void {
     // Update the leaderless state before emitting events, because a listener may call `status()`, which reports it.
-    this.#standstill.update(this.#runtime.state)
+    this.standstill.update(this.#runtime.state)
     const events = this.#waiting
     if (events.length > 0) {
       this.#waiting = []

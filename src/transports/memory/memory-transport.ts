@@ -10,6 +10,7 @@ import { monotonicNow } from '../../timers.js'
 import { refusalHintOf } from '../../values.js'
 import type { Links } from './links.js'
 import type { Mailbox } from './mailbox.js'
+import { refuse } from '../../option-checks.js'
 
 /** State shared by all transports of one network. */
 export interface Exchange {
@@ -203,8 +204,4 @@ function encodeOrDrop(message: Message): Uint8Array | null {
   } catch {
     return null
   }
-}
-
-function refuse(message: string): never {
-  throw new RaftError('RAFT_INVALID_OPTION', message)
 }
