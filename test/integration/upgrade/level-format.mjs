@@ -1,5 +1,8 @@
 // Upgrades a program with a ReplicatedLevel. Its state keeps format 1, so that a rollback works, while a member runs the
-// earlier release or has `maxVersion`. Afterwards it moves to format 2, which the earlier release refuses.
+// earlier release or has `maxVersion`. Afterwards it moves to format 2, which the earlier release refuses. If the
+// earlier release has format 2 already, large writes and rollbacks must work throughout.
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { poll } from '../../support/poll.mjs'
 import { Cluster } from './cluster.mjs'
@@ -21,20 +24,25 @@ export async function upgradeLevelFormat({ directory, earlier, onStep = () => {}
     await cluster.start(process, settings)
     await cluster.newWrite()
   }
+  const awaitFormat2 = () =>
+    poll(async () => (await b.ask('format')) === 2, { description: 'format 2', timeoutMs: 60_000 })
+  const hasFormat2 = existsSync(join(earlier, 'dist/node/channels/format-poll.js'))
+  const whileHeld = hasFormat2 ? 'stored' : 'LEVEL_TOO_LARGE'
   try {
     await cluster.bootstrap()
+    if (hasFormat2) await awaitFormat2()
     for (const process of [a, b]) await change(process, ROOT)
-    expect('a large write while c runs the earlier release', await a.ask('writeLarge'), 'LEVEL_TOO_LARGE')
+    expect('a large write while c runs the earlier release', await a.ask('writeLarge'), whileHeld)
     await change(c, ROOT, { maxVersion: 1 })
-    expect('a large write while c has maxVersion', await a.ask('writeLarge'), 'LEVEL_TOO_LARGE')
+    expect('a large write while c has maxVersion', await a.ask('writeLarge'), whileHeld)
     for (const process of [a, b, c]) await change(process, earlier)
     await cluster.compare()
     for (const process of [c, b, a]) await change(process, ROOT)
-    await poll(async () => (await b.ask('format')) === 2, { description: 'format 2', timeoutMs: 60_000 })
+    await awaitFormat2()
     expect('a large write after the upgrade', await a.ask('writeLarge'), 'stored')
     await c.ask('hasLarge')
     const refusal = await change(c, earlier).catch(({ code }) => code)
-    expect('the earlier release on format 2', refusal, 'RAFT_VERSION')
+    expect('the earlier release on format 2', refusal, hasFormat2 ? undefined : 'RAFT_VERSION')
     await c.kill()
     c.args = [ROOT]
     await cluster.start(c)
