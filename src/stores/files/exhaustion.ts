@@ -6,7 +6,7 @@ import { type FileHandle, open } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { hasCode, isRangeError } from '../../values.js'
 import { DESCRIPTOR_RESERVE, lacksDescriptors } from './descriptor-reserve.js'
-import { blockBytesOf } from './file-system.js'
+import { blockBytesOf } from './block-size.js'
 
 const RETRY_MS = 20
 /**

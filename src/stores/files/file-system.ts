@@ -1,14 +1,13 @@
 // Detects the properties of a directory's file system that matter to a log: whether it survives a reboot, and what it
 // can make durable. The file system type is known only on Linux.
 import { statfs } from 'node:fs/promises'
+import { blockBytesOf } from './block-size.js'
 import { syncDirectory } from './directory.js'
 
 /** The `statfs` type of tmpfs, an in-memory file system. */
 export const TMPFS = 0x01021994
 const RAMFS = 0x858458f6
 const NFS = 0x6969
-/** FUSE, which includes virtiofs, and Docker Desktop's shares. Their `bsize` may be the preferred size of a transfer. */
-const HOST_SHARES: readonly number[] = [0x65735546, 0x6a656a63]
 
 /** File systems that only one machine uses: ext2 to ext4, XFS, Btrfs, F2FS, ZFS, overlayfs, tmpfs. */
 const LOCAL: readonly number[] = [0xef53, 0x58465342, 0x9123683e, 0xf2f52010, 0x2fc12fc1, 0x794c7630, TMPFS]
@@ -18,11 +17,6 @@ const LOCAL: readonly number[] = [0xef53, 0x58465342, 0x9123683e, 0xf2f52010, 0x
  * ignore the flag.
  */
 const SYNCED: ReadonlySet<number> = new Set([...LOCAL, NFS])
-
-/** Returns the unit of `statfs`'s block counts in bytes, or NaN if unknown. Older Node.js releases omit `frsize`. */
-export function blockBytesOf({ type, bsize, frsize }: { type: number; bsize: number; frsize?: number }): number {
-  return frsize || (HOST_SHARES.includes(type) && bsize > 4096 ? Number.NaN : bsize)
-}
 
 /** Returns whether the directory is known to be on a file system that no other machine changes. */
 export async function isLocal(directory: string): Promise<boolean> {

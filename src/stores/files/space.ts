@@ -4,7 +4,7 @@ import { lstat, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { VolumeSpace } from '../../interfaces/volume-space.js'
 import { fileCall } from './file-calls.js'
-import { blockBytesOf } from './file-system.js'
+import { blockBytesOf } from './block-size.js'
 
 /** LevelDB's info logs hold no data, and may be sparse files of any length. */
 const INFO_LOGS = ['LOG', 'LOG.old']
