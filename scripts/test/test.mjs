@@ -7,7 +7,8 @@ import { parseCLI } from 'vitest/node'
 const args = process.argv.slice(2)
 const { filter, options } = parseCLI(['vitest', 'run', ...args])
 const isChosen = filter.length > 0 || options.testNamePattern !== undefined || options.project !== undefined
-if (!isChosen) process.env.TEST_COMPILED ??= '1'
+// `--changed` follows the imports of the sources.
+if (options.changed === undefined) process.env.TEST_COMPILED ??= '1'
 process.argv.splice(2, args.length, 'run', ...(isChosen ? [] : defaults()), ...args)
 await import('../../node_modules/vitest/vitest.mjs')
 
@@ -15,5 +16,5 @@ function defaults() {
   const reporters = [fileURLToPath(new URL('test-reporter.mjs', import.meta.url))]
   // Vitest adds this reporter automatically only if no reporter is specified.
   if (process.env.GITHUB_ACTIONS === 'true') reporters.push('github-actions')
-  return ['--project=!long', ...(options.reporter === undefined ? reporters.map((name) => `--reporter=${name}`) : [])]
+  return ['--project=!long*', ...(options.reporter === undefined ? reporters.map((name) => `--reporter=${name}`) : [])]
 }

@@ -21,6 +21,6 @@ test('npm run test:long selects exactly the *.long.test.ts files, and npm test s
   const files = ['test', 'examples'].flatMap(filesIn).filter(isTest)
   const paths = files.map((path) => path.replaceAll('\\', '/')).sort()
   const isLong = (path: string): boolean => path.endsWith('.long.test.ts')
-  expect([...filesOf('long')].sort()).toEqual(paths.filter(isLong))
-  expect([...filesOf('!long')].sort()).toEqual(paths.filter((path) => !isLong(path)))
+  expect([...filesOf('long*')].sort()).toEqual(paths.filter(isLong))
+  expect([...filesOf('!long*')].sort()).toEqual(paths.filter((path) => !isLong(path)))
 })
