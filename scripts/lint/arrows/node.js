@@ -92,11 +92,15 @@ export const node = [
     ],
     types: ['interfaces', 'node/runtime', 'node/log', 'node/digests', 'node/snapshots', 'node/replicated'],
   }),
+  folder('versions', {
+    values: ['core', 'node/options', 'node/channels'],
+    types: ['node/runtime', 'node/identity', 'node/bootstrap', 'node/reporting'],
+  }),
   folder('driver', {
     values: [
       ...['core', 'option-checks.ts', 'node/platform', 'node/rules', 'node/options', 'node/runtime', 'node/log'],
       ...['node/calls', 'node/proposals', 'node/peers', 'node/sessions', 'node/snapshots', 'node/channels'],
-      ...['node/failures', 'node/identity', 'node/reporting', 'node/space', 'node/reserve'],
+      ...['node/failures', 'node/identity', 'node/reporting', 'node/space', 'node/reserve', 'node/versions'],
     ],
     types: ['interfaces', 'node/recovery', 'node/digests'],
   }),

@@ -11,7 +11,6 @@ import type { Timer } from '../../interfaces/clock.js'
 import type { Destination, Transport } from '../../interfaces/transport.js'
 import type { EarlierCluster } from './earlier-cluster.js'
 import type { Identity } from '../identity/identity.js'
-import { type Agreement, InitialSupport } from './initial-support.js'
 import type { PeerTable } from '../identity/peer-table.js'
 import { probe, type ProbeOutcome } from '../identity/probe.js'
 import type { SplitBrainGuard } from './split-brain-guard.js'
@@ -27,12 +26,29 @@ export interface MemberAddresses {
   candidatesOf(member: Pick<Member, 'id' | 'address'>): Destination
 }
 
+/** The content of a cluster's first configuration. */
+export interface Agreement {
+  readonly members: readonly Member[]
+  readonly stateVersion: number
+}
+
+/** Finds what the initial members support. `InitialSupport` of the `versions` component implements it. */
+export interface Negotiation {
+  /** Returns what the initial members agree on; or null, after asking those that haven't answered. */
+  agreeWith(members: readonly Member[]): Agreement | null
+  /** Answers the bootstrapping node, or records a peer's answer. Returns whether that answer is now complete. */
+  onMessage(from: NodeId, message: Message): boolean
+  /** Discards a peer's answer when its connection changes, because it may have restarted with another program. */
+  discard(peer: NodeId): void
+}
+
 interface Context {
   readonly identity: Identity
   readonly table: PeerTable
   readonly addresses: MemberAddresses
   readonly earlier: EarlierCluster
   readonly guard: Pick<SplitBrainGuard, 'onCreated'>
+  readonly negotiation: Negotiation
 }
 
 /** A no-op message whose only purpose is to make the transport dial the peer. */
@@ -63,7 +79,6 @@ export class Bootstrap {
   readonly #context: Context
   /** Number of `CONNECT_PROBE` messages from each peer since its connection last changed or it last got a reply. */
   readonly #probeCounts = new Map<NodeId, number>()
-  readonly #initialSupport: InitialSupport
   #timer: Timer | undefined
   #hasBootstrapped = false
   /** What the last check of the `join` addresses found at each of them; null until the first check has finished. */
@@ -83,7 +98,6 @@ export class Bootstrap {
     this.#runtime = runtime
     this.#identity = context.identity
     this.#context = context
-    this.#initialSupport = new InitialSupport(runtime, context.identity)
     this.#isDone = wasBootstrapped(runtime.options.id, runtime.state)
     this.#isFirstStart = runtime.state.log.lastIndex === 0
   }
@@ -109,7 +123,7 @@ export class Bootstrap {
   /** Called after the peer table has recorded a new connection status of `peer`. */
   onPeerStatus(peer: NodeId): void {
     this.#probeCounts.delete(peer)
-    this.#initialSupport.discard(peer)
+    this.#context.negotiation.discard(peer)
     if (!this.#isClosed) this.#bootstrapOrWait()
   }
 
@@ -118,7 +132,7 @@ export class Bootstrap {
    * reachable (see `PeerTable.isPresent`). Also exchanges what the initial members support.
    */
   onMessage(from: NodeId, message: Message): void {
-    if (!this.#isClosed && this.#initialSupport.onMessage(from, message)) this.#bootstrapOrWait()
+    if (!this.#isClosed && this.#context.negotiation.onMessage(from, message)) this.#bootstrapOrWait()
     if (message.type !== 'preVoteResponse' || message.term !== 0) return
     if (message.round === PROBE_RESPONSE.round) this.#context.table.onProbeResponse(from)
     else if (message.round === CONNECT_PROBE.round) this.#onProbe(from)
@@ -324,7 +338,7 @@ export class Bootstrap {
     if (list === null || this.#hasBootstrapped) return
     const isBootstrapNode = bootstrapNodeOf({ members: list }) === own
     if (isBootstrapNode && list.every(({ id }) => this.#isPresentAndEmpty(id)) && this.#isFirstCluster) {
-      const agreement = this.#initialSupport.agreeWith(list)
+      const agreement = this.#context.negotiation.agreeWith(list)
       if (agreement !== null) this.#bootstrap(agreement)
       return
     }

@@ -26,7 +26,9 @@ export async function upgradeLevelFormat({ directory, earlier, onStep = () => {}
   }
   const awaitFormat2 = () =>
     poll(async () => (await b.ask('format')) === 2, { description: 'format 2', timeoutMs: 60_000 })
-  const hasFormat2 = existsSync(join(earlier, 'dist/node/channels/format-poll.js'))
+  const hasFormat2 = ['channels', 'versions'].some((folder) =>
+    existsSync(join(earlier, 'dist/node', folder, 'format-poll.js')),
+  )
   const whileHeld = hasFormat2 ? 'stored' : 'LEVEL_TOO_LARGE'
   try {
     await cluster.bootstrap()

@@ -9,6 +9,7 @@ import { EarlierCluster } from '../../../../src/node/bootstrap/earlier-cluster.j
 import type { Identity } from '../../../../src/node/identity/identity.js'
 import { type PeerHello, PeerTable } from '../../../../src/node/identity/peer-table.js'
 import { identityError } from '../../../../src/node/identity/store-identity.js'
+import { InitialSupport } from '../../../../src/node/versions/initial-support.js'
 import { TestClock } from '../../../support/test-cluster.js'
 import { FakeRuntime, NO_TRANSPORT, SILENT } from '../../../support/fake-runtime.js'
 
@@ -45,6 +46,7 @@ function createBootstrap(id: string, initial: typeof LIST | null = LIST) {
     addresses: new AddressBook(runtime, 1),
     earlier: new EarlierCluster(runtime, identity as unknown as Identity),
     guard: { onCreated: () => {} },
+    negotiation: new InitialSupport(runtime, identity as unknown as Identity),
   })
   const report = (peer: string, status: 'up' | 'closed' | 'reset') => {
     table.onStatus(peer, status)

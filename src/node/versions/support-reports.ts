@@ -5,7 +5,7 @@
 // space for its states without commands keeps reporting them to every peer.
 import { findMember, MAX_METADATA_LENGTH, peersOf } from '../../core/configuration.js'
 import { withMemberTag } from '../../core/member-tags.js'
-import type { Message } from '../../core/messages.js'
+import type { Message, SupportReport } from '../../core/messages.js'
 import { stateVersionOf } from '../../core/state-version.js'
 import type { Configuration, MemberTag, NodeId } from '../../core/types.js'
 import type { Channels } from '../channels/channels.js'
@@ -14,6 +14,7 @@ import { hasOverflowed, LIST_TAGS, type Lists } from '../options/member-tags.js'
 import { coreSettings } from '../options/settings.js'
 import type { StateVersionStatus } from '../reporting/version-status.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
+import { memberReport } from './member-report.js'
 
 /** A report expires after this many election timeouts. */
 const EXPIRY_TIMEOUTS = 2
@@ -107,9 +108,9 @@ export class SupportReports {
     }
   }
 
-  /** The newest version that this node accepts. */
-  get #ownVersion(): number {
-    return Math.min(this.#wantedVersion, this.#runtime.settings.maxVersion)
+  get #ownReport(): SupportReport {
+    const program = { wantedVersion: this.#wantedVersion, lists: this.#lists }
+    return memberReport(this.#runtime, this.#runtime.state.currentTerm, program)
   }
 
   get #entryBytes(): number | undefined {
@@ -133,17 +134,16 @@ export class SupportReports {
 
   #report(leaderId: NodeId, configuration: Configuration): void {
     const { state, options, settings } = this.#runtime
-    const [version, lists] = [this.#ownVersion, this.#lists]
     this.#nextReportAt = state.now + settings.heartbeatIntervalMs
-    const report = { type: 'supportReport', term: state.currentTerm, version, ...lists } as const
+    const report = this.#ownReport
     if (hasOverflowed(findMember(configuration, options.id))) {
       for (const id of peersOf(configuration, options.id)) {
         this.#channels.connect(id)
         this.#runtime.send(id, report)
       }
     } else if (state.role !== 'leader') {
-      const isNewer = version > stateVersionOf(configuration)
-      if (isNewer || this.#changedTags(configuration, options.id, lists).length > 0)
+      const isNewer = report.version > stateVersionOf(configuration)
+      if (isNewer || this.#changedTags(configuration, options.id, report).length > 0)
         this.#runtime.send(leaderId, report)
     }
   }
@@ -179,7 +179,7 @@ export class SupportReports {
   #membersBehind(): readonly NodeId[] {
     const { state, configuration, options } = this.#runtime
     if (state.role !== 'leader' || configuration === null) return []
-    const versionOf = (id: NodeId): number => (id === options.id ? this.#ownVersion : (this.#current(id)?.version ?? 0))
+    const versionOf = (id: NodeId): number => (id === options.id ? this.#ownReport : this.#current(id))?.version ?? 0
     const behind = configuration.members.filter(({ id }) => versionOf(id) <= stateVersionOf(configuration))
     return behind.length === configuration.members.length ? [] : behind.map(({ id }) => id)
   }

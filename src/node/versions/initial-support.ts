@@ -4,11 +4,13 @@
 import { withMemberTag } from '../../core/member-tags.js'
 import type { Message, StateVersionRequest, SupportReport } from '../../core/messages.js'
 import type { Configuration, Member, NodeId } from '../../core/types.js'
+import type { Agreement, Negotiation } from '../bootstrap/bootstrap.js'
 import type { Identity } from '../identity/identity.js'
 import { changedListTags } from '../options/list-tags.js'
 import { LISTS } from '../options/member-tags.js'
 import { coreSettings } from '../options/settings.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
+import { memberReport } from './member-report.js'
 
 /** A node with an empty store is in term 0, and answers a request of that term. */
 const REQUEST: StateVersionRequest = { type: 'stateVersionRequest', term: 0, addedAt: 0 }
@@ -31,13 +33,7 @@ interface Support {
 
 const LEAST: Support = { version: 1 }
 
-/** The content of a cluster's first configuration. */
-export interface Agreement {
-  readonly members: readonly Member[]
-  readonly stateVersion: number
-}
-
-export class InitialSupport {
+export class InitialSupport implements Negotiation {
   readonly #runtime: NodeRuntime
   readonly #identity: Pick<Identity, 'heardOf'>
   /** For each peer that was asked over its current connection: when, and what it has answered. */
@@ -48,7 +44,6 @@ export class InitialSupport {
     this.#identity = identity
   }
 
-  /** Returns what the initial members agree on; or null, after asking those that haven't answered. */
   agreeWith(members: readonly Member[]): Agreement | null {
     const { id: ownId, stateMachine, settings } = this.#runtime.options
     const report = this.#report
@@ -65,7 +60,6 @@ export class InitialSupport {
     return { members: this.#tagged(members, supports), stateVersion: isUniform ? report.version : least }
   }
 
-  /** Answers the bootstrapping node, or records a peer's answer. Returns whether that answer is now complete. */
   onMessage(from: NodeId, message: Message): boolean {
     if (message.term !== 0) return false
     if (message.type === REQUEST.type && this.#runtime.state.currentTerm === 0) this.#send(from, this.#report)
@@ -77,17 +71,12 @@ export class InitialSupport {
     return this.#answerOf(from) !== null
   }
 
-  /** Discards a peer's answer when its connection changes, because it may have restarted with another program. */
   discard(peer: NodeId): void {
     this.#asked.delete(peer)
   }
 
   get #report(): SupportReport {
-    const { options, settings } = this.#runtime
-    const { initialVersion, wantedVersion, lists } = options.stateMachine
-    const version =
-      initialVersion <= settings.maxVersion ? initialVersion : Math.min(wantedVersion, settings.maxVersion)
-    return { type: 'supportReport', term: 0, version, ...lists }
+    return memberReport(this.#runtime, 0, this.#runtime.options.stateMachine)
   }
 
   /** Adds each kind of list in which the members differ. The leader later warns of a list that doesn't fit. */

@@ -1,7 +1,7 @@
 // Which answers count in the poll for format 2.
 import { describe, expect, it } from 'vitest'
 import type { Receiver } from '../../../../src/node/channels/channels.js'
-import { FormatPoll } from '../../../../src/node/channels/format-poll.js'
+import { FormatPoll } from '../../../../src/node/versions/format-poll.js'
 import { FakeRuntime } from '../../../support/fake-runtime.js'
 import { settle, type TestClock } from '../../../support/test-cluster.js'
 

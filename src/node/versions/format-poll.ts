@@ -3,7 +3,7 @@
 //   message: kind (1 byte), number of the round (4)
 import type { NodeId } from '../../core/types.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
-import { type Channels, INTERNAL_CHANNEL } from './channels.js'
+import { type Channels, INTERNAL_CHANNEL } from '../channels/channels.js'
 
 const [QUESTION, ACCEPTS, HOLDS_BACK] = [0, 1, 2]
 const MESSAGE_BYTES = 5
