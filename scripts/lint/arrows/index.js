@@ -3,7 +3,8 @@
 //
 // The first arrow whose `zone` contains a file applies to that file. `values` may be imported as they are, `types` only by
 // `import type`; a zone may always import itself. `packages` are the bare specifiers allowed besides `node:*`, which
-// `builtins` allows. With `compiled` a zone may use everything in `dist`. Paths are relative to the tree; `node/*.ts` means
+// `builtins` allows. With `compiled` a zone may use everything in `dist`, and `outside` lists single files of
+// other trees, by their path in the repository. All other paths are relative to the tree; `node/*.ts` means
 // the files right in `node`, not in its folders.
 import { atlas } from './atlas.js'
 import { benchmarks } from './benchmarks.js'

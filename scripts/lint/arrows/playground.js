@@ -9,6 +9,7 @@ function folder(name, folders, packages = []) {
     packages: ['helios-raft', ...packages],
     builtins: BROWSER_SAFE,
     compiled: true,
+    outside: ['test/tools/dist/bugs/node-bugs.js'],
   }
 }
 

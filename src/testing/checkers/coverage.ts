@@ -13,13 +13,6 @@ export class Coverage {
     else held.count += 1
   }
 
-  /** Returns the sum of all buckets whose name starts with `prefix`. */
-  sumOf(prefix: string): number {
-    let sum = 0
-    for (const [name, { count }] of this.#counters) if (name.startsWith(prefix)) sum += count
-    return sum
-  }
-
   /** Returns all buckets that were hit, sorted by name. */
   toRecord(): Readonly<Record<string, number>> {
     const counts = [...this.#counters].map(([name, { count }]) => [name, count] as const)

@@ -263,13 +263,4 @@ export class Invariants {
   resultAt(index: LogIndex): AppliedResult | undefined {
     return this.#results.get(index)
   }
-
-  /** Returns the result of the last command at or below `index`, or undefined if there is none. */
-  lastResultUpTo(index: LogIndex): AppliedResult | undefined {
-    for (let at = index; at > 0; at--) {
-      const held = this.#results.get(at)
-      if (held !== undefined) return held
-    }
-    return undefined
-  }
 }

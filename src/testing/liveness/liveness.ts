@@ -24,16 +24,6 @@ interface RecoveryTargets {
 /** Targets for healthy disks and links. */
 const HEALTHY_TARGETS: RecoveryTargets = { timeouts: 10, callsPerNode: 3, callTimeouts: 2, maxLeaderChanges: 2 }
 
-/**
- * Targets for a cluster in which every write, on every node, permanently takes longer than an election timeout (H125).
- */
-export const SLOW_DISK_TARGETS: RecoveryTargets = {
-  timeouts: 100,
-  callsPerNode: 1,
-  callTimeouts: 30,
-  maxLeaderChanges: 6,
-}
-
 /** Client number used for the liveness calls. */
 const LIVENESS_CLIENT = -1
 

@@ -1,42 +1,39 @@
 // Runs a built-in log store on a simulated disk. The store's real code does the reads and writes, and the restored
 // state is compared with what the disk knows to be durable. Some simulator runs use this instead of plain entries.
 import { isDeepStrictEqual } from 'node:util'
-import type { LogEntry, LogIndex } from '../../core/types.js'
-import { isRaftError } from '../../errors.js'
-import type { LogPosition, LogStore, LogWrite, RestoredLog } from '../../interfaces/log-store.js'
-import { Serial } from '../../stores/serial.js'
-import type { LogMedium, MediumChange, MediumAccess } from './medium.js'
-import type { ProcessGate } from '../world/process-gate.js'
+import type { LogEntry, LogIndex } from '../../../../dist/core/types.js'
+import { isRaftError } from '../../../../dist/errors.js'
+import type { LogPosition, LogStore, LogWrite, RestoredLog } from '../../../../dist/interfaces/log-store.js'
+import { Serial } from '../../../../dist/stores/serial.js'
+import type { StoreHost } from '../../../../dist/testing/disk/medium.js'
+import type { VirtualDisk } from '../../../../dist/testing/disk/virtual-disk.js'
 
-/** The simulated disk's methods that `BuiltInStore` uses. */
-type BuiltInStoreDisk = MediumAccess['disk'] & {
-  readonly isRotten: boolean
-  restored(): RestoredLog
-  willCompact(index: LogIndex): void
-  forget(index: LogIndex): void
-  begin(batch: LogWrite, settle: (error: Error | null) => void, watch: WriteListener): void
+/** A write that takes time on the disk, and may fail there. */
+export interface MediumChange {
+  /** Called when the whole write has reached the disk. */
+  readonly commit: () => void
+  /** Called if the write fails or is interrupted. It may leave part of the data on disk (a torn write). */
+  readonly tear?: (() => void) | undefined
+  /**
+   * Whether the store issued this write for its own housekeeping, rather than to save a batch from the node.
+   * @defaultValue false
+   */
+  readonly isBeside?: boolean | undefined
 }
 
-/** Notified of the outcome of a write. */
-export interface WriteListener {
-  readonly onCommit?: (() => void) | undefined
-  readonly onLost?: (() => void) | undefined
-}
-
-interface BuiltInStoreOptions {
-  readonly disk: BuiltInStoreDisk
-  readonly medium: LogMedium
-  readonly gate: ProcessGate
+/** The interface through which a node's log store reads and writes the simulated disk. */
+export interface MediumAccess {
   /** Settles after the read latency, or never if the process has died. */
   readonly later: <T>(answer: () => T) => Promise<T>
-  readonly onMisuse: (problem: string) => void
-  /** Called when the store detects corruption. */
-  readonly onDamageFound: (place: 'open' | 'read') => void
+  /** Resolves with `answer()` without any simulated delay, or never if the process has died. */
+  readonly now: <T>(answer: () => T) => Promise<T>
+  readonly write: (change: MediumChange) => Promise<void>
+  readonly disk: Pick<VirtualDisk, 'isFull' | 'speed' | 'wasHit' | 'callFailed'>
 }
 
 /** Runs a built-in log store on a simulated disk. A new one is created each time the node starts. */
 export class BuiltInStore implements LogStore {
-  readonly #options: BuiltInStoreOptions
+  readonly #host: StoreHost
   readonly #inner: LogStore
   /** The batch being written; null while the store creates its initial records. */
   #batch: LogWrite | null = null
@@ -50,15 +47,16 @@ export class BuiltInStore implements LogStore {
   /** Target index of the compaction in progress; 0 for none. */
   #compactTo: LogIndex = 0
 
-  constructor(options: BuiltInStoreOptions) {
-    this.#options = options
-    const { disk, later, medium, gate } = options
+  constructor(host: StoreHost, createStore: (access: MediumAccess) => LogStore) {
+    this.#host = host
+    const { disk, gate } = host
+    const later = <T>(answer: () => T): Promise<T> => disk.later(gate, answer)
     const now = async <T>(answer: () => T): Promise<T> => (gate.isDead ? new Promise<T>(() => {}) : answer())
-    this.#inner = medium.store({ later, now, write: (change) => this.#change(change), disk })
+    this.#inner = createStore({ later, now, write: (change) => this.#change(change), disk })
   }
 
   async open(): Promise<RestoredLog> {
-    const { disk, onMisuse } = this.#options
+    const { disk, onMisuse } = this.#host
     const restored = await this.#watchDamage(this.#inner.open(), 'open')
     // Accept whichever commit position was restored, because a crash may lose recent ones. The checkers compare it with
     // the committed log separately.
@@ -76,7 +74,7 @@ export class BuiltInStore implements LogStore {
   }
 
   async #write(batch: LogWrite): Promise<void> {
-    if (this.#options.gate.isDead) return new Promise(() => {})
+    if (this.#host.gate.isDead) return new Promise(() => {})
     this.#batch = batch
     await this.#inner.write(batch)
   }
@@ -111,11 +109,11 @@ export class BuiltInStore implements LogStore {
   #serialized(work: () => Promise<void>): Promise<void> {
     if (!this.#isSerialized) void this.#serial.run(async () => await this.#writing).catch(() => {})
     this.#isSerialized = true
-    return this.#serial.run(() => (this.#options.gate.isDead ? new Promise(() => {}) : work()))
+    return this.#serial.run(() => (this.#host.gate.isDead ? new Promise(() => {}) : work()))
   }
 
   #change({ commit, tear, isBeside = false }: MediumChange): Promise<void> {
-    const { disk, gate } = this.#options
+    const { disk, gate } = this.#host
     gate.effect()
     if (gate.isDead) return new Promise(() => {})
     const batch = isBeside ? {} : (this.#batch ?? {})
@@ -138,7 +136,7 @@ export class BuiltInStore implements LogStore {
     try {
       return await reading
     } catch (error) {
-      if (isRaftError(error, 'RAFT_CORRUPTION') && this.#options.disk.isRotten) this.#options.onDamageFound(place)
+      if (isRaftError(error, 'RAFT_CORRUPTION') && this.#host.disk.isRotten) this.#host.disk.damageFound(place)
       throw error
     }
   }
