@@ -16,6 +16,7 @@ export interface Build {
 
 interface Entries {
   readonly '.': typeof import('helios-raft')
+  readonly './abstract-level': typeof import('helios-raft/abstract-level')
   readonly './bullmq': typeof import('helios-raft/bullmq')
   readonly './cluster': typeof import('helios-raft/cluster')
   readonly './level': typeof import('helios-raft/level')

@@ -1,5 +1,5 @@
-// The arrows of benchmarks/src, from the ground up. Three commands are on top: the files right in it (`npm run bench`),
-// `store` and `peers`. None of them imports another one.
+// The arrows of benchmarks/src, from the ground up. Four commands are on top: the files right in it (`npm run bench`),
+// `store`, `peers` and `write-cost`. None of them imports another one.
 import { NODE_ONLY } from './builtins.js'
 
 const WEB_PACKAGES = [
@@ -29,5 +29,6 @@ export const benchmarks = [
   ),
   folder('store', ['base', 'report', 'measure'], ['helios-raft']),
   folder('peers', ['base', 'report', 'measure', 'cluster']),
+  folder('write-cost', ['base', 'report', 'cluster'], ['helios-raft']),
   folder('*.ts', ['base', 'report', 'measure', 'cluster', 'questions']),
 ]

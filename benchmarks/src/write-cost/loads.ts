@@ -1,0 +1,37 @@
+// The loads whose cost has a budget, and the shape of what is counted for each.
+
+export interface Load {
+  readonly name: string
+  /** `propose` runs on bare nodes, `set` and `put` on `openCluster`. */
+  readonly call: 'propose' | 'set' | 'put'
+  readonly callerCount: number
+  /** Few enough that no garbage collection falls into the load, even at twice today's cost. */
+  readonly writesPerCaller: number
+  readonly valueBytes: number
+}
+
+/** The loads share their clusters, so their order affects the figures. */
+export const LOADS: readonly Load[] = [
+  { name: 'propose x 1', call: 'propose', callerCount: 1, writesPerCaller: 200, valueBytes: 256 },
+  { name: 'propose x 256', call: 'propose', callerCount: 256, writesPerCaller: 10, valueBytes: 256 },
+  { name: 'propose x 16, 16 KiB', call: 'propose', callerCount: 16, writesPerCaller: 3, valueBytes: 16_384 },
+  { name: 'map.set x 1', call: 'set', callerCount: 1, writesPerCaller: 200, valueBytes: 256 },
+  { name: 'map.set x 64', call: 'set', callerCount: 64, writesPerCaller: 10, valueBytes: 256 },
+  { name: 'Level put x 1', call: 'put', callerCount: 1, writesPerCaller: 200, valueBytes: 256 },
+  { name: 'Level put x 64', call: 'put', callerCount: 64, writesPerCaller: 10, valueBytes: 256 },
+]
+
+export const FIGURES = ['calls', 'heapBytes', 'bufferBytes'] as const
+export type Figure = (typeof FIGURES)[number]
+
+/** What one write costs all three members together. */
+export type Cost = Readonly<Record<Figure, number>>
+
+export interface MeasuredLoad {
+  readonly cost: Cost
+  /** Calls per write, by `FILE FUNCTION`. */
+  readonly functions: Readonly<Record<string, number>>
+}
+
+/** The results by the name of the load. */
+export type Measurement = Readonly<Record<string, MeasuredLoad>>
