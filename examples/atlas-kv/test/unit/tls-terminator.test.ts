@@ -1,7 +1,8 @@
 // TLS termination in front of the servers: which connections are accepted, what refused clients are told, and how long
 // a pending connection may hold a slot.
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
-import { X509Certificate } from 'node:crypto'
+import { createHash, X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
 import { createServer as createHttpServer } from 'node:http'
 import { request } from 'node:https'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
@@ -58,6 +59,7 @@ async function open(options: {
     handshakeMs,
     maxWaiting,
   })
+  // `accepted` resolves when the terminator passes a connection to the server, not when the client connects.
   let accept: (value?: unknown) => void = () => {}
   const accepted = new Promise((resolve) => {
     accept = resolve
@@ -112,25 +114,40 @@ function plain(port: number): Socket {
   return socket
 }
 
+/** Returns a text in which no part repeats, so that reordered or duplicated chunks change it. */
+function numberedText(length: number): string {
+  return Array.from({ length: length / 10 }, (_, at) => `${at}\n`.padStart(10)).join('')
+}
+
+/** Stands in for a long text in comparisons, whose failure would otherwise print all of it. */
+function digestOf(text: string) {
+  return { length: text.length, sha256: createHash('sha256').update(text).digest('hex') }
+}
+
 describe('Door', () => {
   it('the TLS listener accepts TLS connections, answers plaintext clients with an error message, and rejects TLS 1.1', async () => {
     const { port } = await open({})
-    const long = 'x'.repeat(300_000)
-    expect((await echo(await secure(port), long)).length).toBe(long.length)
+    const long = numberedText(300_000)
+    expect(digestOf(await echo(await secure(port), long))).toEqual(digestOf(long))
     expect(await echo(plain(port), 'PING but longer\r\n')).toBe('speak TLS\n')
     await expect(
       secure(port, { maxVersion: 'TLSv1.1', minVersion: 'TLSv1', ciphers: 'ALL:@SECLEVEL=0' }),
     ).rejects.toThrow()
   })
 
-  it('when plaintext is allowed (takesPlain), the TLS listener also accepts plaintext clients, even if they stay silent at first', async () => {
+  it('when plaintext is allowed (takesPlain), the TLS listener also accepts plaintext clients', async () => {
     const { port } = await open({ takesPlain: true })
     expect(await echo(plain(port), 'PING')).toBe('PING')
     expect(await echo(await secure(port), 'PING')).toBe('PING')
-    const patient = await open({ takesPlain: true, handshakeMs: 20 })
-    const late = plain(patient.port)
-    await patient.accepted
-    expect(await echo(late, 'PING')).toBe('PING')
+  })
+
+  it('when plaintext is allowed (takesPlain), a client that stays silent past the handshake timeout is served as plaintext', async () => {
+    const { port, accepted } = await open({ takesPlain: true, handshakeMs: 20 })
+    const silent = plain(port)
+    const closed = once(silent, 'close').then(() => 'closed')
+    expect(await Promise.race([accepted.then(() => 'accepted'), closed])).toBe('accepted')
+    // The protocol is settled by now, so even the first byte of a TLS handshake is data.
+    expect(await echo(silent, '\x16PING')).toBe('\x16PING')
   })
 
   it('the TLS listener closes a connection that stays silent or stalls mid-handshake once the handshake timeout (handshakeMs) expires', async () => {
@@ -188,7 +205,7 @@ describe('Door', () => {
     door.guard(server)
     const port = await listening(server)
     ends.push(() => new Promise((resolve) => server.close(resolve)))
-    const body = 'y'.repeat(500_000)
+    const body = numberedText(500_000)
     const answer = await new Promise<string>((resolve, reject) => {
       const call = request(
         { port, host: '127.0.0.1', method: 'POST', ca: readFileSync(files.ca), agent: false },
@@ -200,13 +217,13 @@ describe('Door', () => {
       call.on('error', reject)
       call.end(body)
     })
-    expect(answer.length).toBe(body.length)
+    expect(digestOf(answer)).toEqual(digestOf(body))
     const plainAnswer = await fetch(`http://127.0.0.1:${port}`, {
       method: 'POST',
       body,
       headers: { Connection: 'close' },
     })
-    expect((await plainAnswer.text()).length).toBe(body.length)
+    expect(digestOf(await plainAnswer.text())).toEqual(digestOf(body))
   })
 })
 
