@@ -5,7 +5,7 @@ import { Engine } from '../../src/cluster/engine/engine.js'
 import { ClusterMaps } from '../../src/cluster/maps/map.js'
 import { ClusterState } from '../../src/cluster/state/cluster-state.js'
 import { MemoryNetwork, memoryStorage, RaftNode, type RaftStorage } from '../../src/index.js'
-import { systemClock } from '../../src/node/platform/system-clock.js'
+import { PacedClock } from './paced-clock.js'
 
 const ignore = (): void => undefined
 const SILENT = { debug: ignore, info: ignore, warn: ignore, error: ignore }
@@ -19,6 +19,7 @@ export interface MapProcess {
 
 export class MapProcesses {
   readonly network: MemoryNetwork = new MemoryNetwork({ seed: 1 })
+  readonly #clock = new PacedClock()
   readonly #ids: readonly string[]
   readonly #storages = new Map<string, RaftStorage>()
   readonly #running = new Set<MapProcess>()
@@ -42,6 +43,7 @@ export class MapProcesses {
       bootstrap: this.#ids.map((each) => ({ id: each, address: each })),
       stateMachine: state,
       transport: this.network.transport(id),
+      clock: this.#clock,
       logger: SILENT,
       electionTimeoutMs: 150,
       heartbeatIntervalMs: 30,
@@ -49,7 +51,7 @@ export class MapProcesses {
       ...options,
     }) as unknown as RaftNode
     const wrap = (command: unknown): unknown => command
-    const engine = new Engine({ node, clock: systemClock, logger: SILENT, state, aliveMs: 10_000, wrap })
+    const engine = new Engine({ node, clock: this.#clock, logger: SILENT, state, aliveMs: 10_000, wrap })
     const process = { node, state, engine, maps: new ClusterMaps(engine) }
     this.#running.add(process)
     await node.start()

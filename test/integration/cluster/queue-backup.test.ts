@@ -3,9 +3,12 @@ import { consoleLogger, MemoryNetwork, memoryStorage, restoreBackup } from 'heli
 import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { expect, it, onTestFinished } from 'vitest'
 import { Counter } from '../../support/counter.js'
+import { PacedClock } from '../../support/paced-clock.js'
+
+const clock = new PacedClock()
 
 async function open(network: MemoryNetwork, options: ClusterOptions & { readonly id: string }): Promise<Cluster> {
-  const node = { logger: consoleLogger('silent'), electionTimeoutMs: 200, heartbeatIntervalMs: 40 }
+  const node = { clock, logger: consoleLogger('silent'), electionTimeoutMs: 200, heartbeatIntervalMs: 40 }
   const place = { storage: memoryStorage(), transport: network.transport(options.id) }
   const cluster = await openCluster({ ...place, states: { total: new Counter() }, aliveMs: 1_000, node, ...options })
   onTestFinished(() => cluster.close())

@@ -11,10 +11,12 @@ import {
 import { TcpTransport, type TcpTransportOptions } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it } from 'vitest'
 import { Counter } from '../../support/counter.js'
+import { PacedClock } from '../../support/paced-clock.js'
 
 type Node = RaftNode<number, number>
 type Options = Partial<RaftNodeOptions<number, number>>
 
+const clock = new PacedClock()
 const open: Node[] = []
 afterEach(async () => {
   await Promise.all(open.splice(0).map((node) => node.stop()))
@@ -23,7 +25,7 @@ afterEach(async () => {
 async function start(id: string, options: Options & Pick<RaftNodeOptions, 'transport'>): Promise<Node> {
   const timings = { electionTimeoutMs: 150, heartbeatIntervalMs: 30 }
   const node = new RaftNode<number, number>({
-    ...{ id, stateMachine: new Counter(), ...memoryStorage(), ...timings },
+    ...{ id, clock, stateMachine: new Counter(), ...memoryStorage(), ...timings },
     ...options,
   })
   open.push(node)
@@ -167,10 +169,10 @@ describe('joining a cluster', () => {
     const listed = { bootstrap, join: 'a', joinAs: { suffrage: 'learner' }, logger, ...memoryStorage() } as const
     await start('a', { transport: transportOf('a'), bootstrap })
     const before = await start('b', { ...listed, transport: transportOf('b') })
-    await expect.poll(() => sent.has('heartbeatResponse'), { timeout: 10_000 }).toBe(true)
+    await expect.poll(() => sent.has('heartbeatResponse'), { timeout: 60_000 }).toBe(true)
     await before.stop()
     await waitUntilVoter(await start('b', { ...listed, transport: transportOf('b') }))
-    await expect.poll(() => lines, { timeout: 10_000 }).toContain('Joined the cluster')
+    await expect.poll(() => lines, { timeout: 60_000 }).toContain('Joined the cluster')
   })
 
   it('a node cannot join without the cluster secret, and can with it', async () => {

@@ -3,6 +3,7 @@ import { type Configuration, type Member, memoryStorage, MemoryNetwork, RaftNode
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest'
 import { Counter } from '../../support/counter.js'
+import { PacedClock } from '../../support/paced-clock.js'
 
 type Node = RaftNode<number, number>
 const open: { stop(): Promise<void> }[] = []
@@ -11,7 +12,7 @@ afterEach(async () => {
 })
 const ignore = (): void => undefined
 const SILENT = { debug: ignore, info: ignore, error: ignore }
-const timings = { electionTimeoutMs: 150, heartbeatIntervalMs: 30 }
+const timings = { clock: new PacedClock(), electionTimeoutMs: 150, heartbeatIntervalMs: 30 }
 const votersOf = ({ members }: Configuration): string =>
   members
     .filter(({ suffrage }) => suffrage === 'voter')

@@ -4,6 +4,7 @@ import { memoryStorage, presets, RaftNode, type StateMachine } from 'helios-raft
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it } from 'vitest'
 import { freePorts } from '../../support/free-addresses.js'
+import { PacedClock } from '../../support/paced-clock.js'
 
 const IDS = ['a', 'b', 'c'] as const
 
@@ -27,11 +28,12 @@ afterEach(() => Promise.all(members.map(({ node }) => node.stop({ transferMs: 0 
 async function startAll(): Promise<readonly Member[]> {
   const ports = await freePorts(IDS.length)
   const bootstrap = IDS.map((id, at) => ({ id, address: `127.0.0.1:${ports[at]}` }))
+  const clock = new PacedClock()
   members = bootstrap.map(({ id, address }): Member => {
     const machine = new Sums()
     const transport = new TcpTransport({ listen: address })
     const node = new RaftNode<number, number>({
-      ...{ id, bootstrap, transport, stateMachine: machine },
+      ...{ id, bootstrap, transport, clock, stateMachine: machine },
       ...presets.lan,
       ...memoryStorage(),
     })

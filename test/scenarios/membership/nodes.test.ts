@@ -1,6 +1,7 @@
 // Membership scenarios with full nodes: rolling replacement, restarts, and catching up from a snapshot.
 import { type Configuration, memoryStorage, MemoryNetwork, RaftNode, type RaftStorage } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
+import { PacedClock } from '../../support/paced-clock.js'
 
 class Log {
   readonly lines: string[] = []
@@ -21,6 +22,7 @@ interface Running {
   readonly storage: RaftStorage
 }
 
+const clock = new PacedClock()
 const open = new Set<RaftNode<string, number>>()
 afterEach(async () => {
   await Promise.all([...open].map((node) => node.stop({ transferMs: 0 })))
@@ -36,6 +38,7 @@ function clusterOn(network: MemoryNetwork) {
       ...storage,
       transport: network.transport(id),
       bootstrap: bootstrap?.map((member) => ({ id: member, address: member })),
+      clock,
       electionTimeoutMs: 120,
       heartbeatIntervalMs: 30,
       snapshot: { everyEntries: 5, trailingEntries: 2 },
@@ -144,7 +147,7 @@ describe('adding and removing members', () => {
 describe('a joining node', () => {
   const start = async (network: MemoryNetwork, id: string, clusterId?: string, storage = memoryStorage()) => {
     const bootstrap = clusterId === undefined ? undefined : [{ id, address: id }]
-    const timings = { electionTimeoutMs: 120, heartbeatIntervalMs: 30 }
+    const timings = { clock, electionTimeoutMs: 120, heartbeatIntervalMs: 30 }
     const transport = network.transport(id)
     const node = new RaftNode<string, number>({
       id,

@@ -6,6 +6,7 @@ import { type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { resolveClusterOptions } from '../../../../src/cluster/startup/resolve-options.js'
 import { Counter } from '../../../support/counter.js'
+import { PacedClock } from '../../../support/paced-clock.js'
 
 const members = { a: '10.0.0.1:7100', b: '10.0.0.2:7100' }
 const stored = { storage: memoryStorage() }
@@ -62,7 +63,8 @@ describe('openCluster', () => {
 
   it('openCluster joins through the reachable member of the join list', async () => {
     const network = new MemoryNetwork()
-    const node = { logger: consoleLogger('silent'), electionTimeoutMs: 200, heartbeatIntervalMs: 40 }
+    const clock = new PacedClock()
+    const node = { clock, logger: consoleLogger('silent'), electionTimeoutMs: 200, heartbeatIntervalMs: 40 }
     const first = await openCluster({ id: 'a', storage: memoryStorage(), transport: network.transport('a'), node })
     const later = await openCluster({ id: 'b', join: ['gone', 'a'], transport: network.transport('b'), node })
     onTestFinished(() => later.close().then(() => first.close()))
