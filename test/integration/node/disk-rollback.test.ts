@@ -8,17 +8,11 @@ import { walStorage } from 'helios-raft/wal'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
 import { Counter } from '../../support/counter.js'
+import { PATIENT, STABLE_LEADER } from '../../support/patient-timings.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 type Node = RaftNode<number, number>
 type Storage = typeof levelStorage | typeof walStorage
-
-/**
- * A new leader would catch up the rolled-back disk without needing a repair, so a busy machine must not cause an
- * election.
- */
-const TIMINGS = { electionTimeoutMs: 10_000, heartbeatIntervalMs: 50 }
-const PATIENT = { timeoutMs: 30_000 }
 
 /** Members a, b and c. Each restart advances their wall clock by a minute; the other clocks are unaffected. */
 class Machines {
@@ -78,7 +72,8 @@ class Machines {
   async #start(id: string, transport: TcpTransport): Promise<void> {
     const bootstrap = [...this.#addresses].map(([id, address]) => ({ id, address }))
     const storage = this.#storage({ directory: join(this.#directory, id) })
-    const options = { id, bootstrap, transport, clock: this.#clock, ...storage, ...TIMINGS }
+    // A new leader would catch up the rolled-back disk without needing a repair.
+    const options = { id, bootstrap, transport, clock: this.#clock, ...storage, ...STABLE_LEADER }
     this.#nodes.set(id, new RaftNode<number, number>({ ...options, stateMachine: new Counter() }))
     await this.node(id).start()
   }

@@ -5,6 +5,7 @@ import { RaftNode, type StateMachine } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, expect, it } from 'vitest'
+import { PATIENT, STABLE_LEADER } from '../../support/patient-timings.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const WRITES = 200
@@ -31,6 +32,7 @@ async function start(ids: readonly string[]): Promise<void> {
     (id, at) =>
       new RaftNode({
         ...{ id, bootstrap, transport: transports[at]!, stateMachine: new Count() },
+        ...STABLE_LEADER,
         ...levelStorage({ directory: join(directory, id) }),
       }),
   )
@@ -39,7 +41,7 @@ async function start(ids: readonly string[]): Promise<void> {
 }
 
 const write = (node: RaftNode<number, number>): Promise<unknown>[] =>
-  Array.from({ length: WRITES }, () => node.propose(1))
+  Array.from({ length: WRITES }, () => node.propose(1, PATIENT))
 
 it.each([
   ['a leader', ['a', 'b', 'c'], true],
@@ -49,9 +51,9 @@ it.each([
   await start(ids)
   const stopping = nodes.find((node) => node.isLeader === isLeader)!
   const writes = nodes.flatMap(write)
+  const outcomes = Promise.allSettled(writes)
   // Wait for the first write only, so that the others are at every stage of processing.
   await writes[0]
-  await stopping.stop()
-  const ends = await Promise.allSettled(writes)
-  expect(ends.filter(({ status }) => status === 'rejected')).toEqual([])
+  await stopping.stop({ transferMs: PATIENT.timeoutMs })
+  expect((await outcomes).filter(({ status }) => status === 'rejected')).toEqual([])
 })

@@ -4,7 +4,8 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { MemoryNetwork, RaftNode, type SnapshotMeta, type StateMachine } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
-import { beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest'
+import { PATIENT, STABLE_LEADER } from '../../support/patient-timings.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const IDS = ['a', 'b', 'c'] as const
@@ -42,7 +43,11 @@ interface Member {
   readonly machine: Sum
 }
 
-async function startAll(): Promise<readonly Member[]> {
+/** A restarted cluster needs one election, which would take long with `STABLE_LEADER`. A slow disk mustn't prevent it. */
+const ELECTING = { electionTimeoutMs: 150, heartbeatIntervalMs: 50, storageStallMs: PATIENT.timeoutMs }
+
+/** Resolves once all nodes follow a leader that a busy machine won't depose. */
+async function startAll(timings: typeof STABLE_LEADER | typeof ELECTING): Promise<readonly Member[]> {
   const network = new MemoryNetwork()
   const members = IDS.map((id): Member => {
     const machine = new Sum()
@@ -52,14 +57,17 @@ async function startAll(): Promise<readonly Member[]> {
       transport: network.transport(id),
       bootstrap: IDS.map((member) => ({ id: member, address: member })),
       snapshot: { everyEntries: 20, trailingEntries: 10 },
-      electionTimeoutMs: 150,
-      heartbeatIntervalMs: 50,
+      ...timings,
       ...levelStorage({ directory: join(directory, id) }),
     })
+    onTestFinished(() => node.stop({ transferMs: 0 }))
     return { node, machine }
   })
   await Promise.all(members.map(({ node }) => node.start()))
   await Promise.all(members.map(({ node }) => node.ready()))
+  for (const { node } of members) node.reconfigure(STABLE_LEADER)
+  // An election may have begun before that. It is over once a read has succeeded on every node.
+  await Promise.all(members.map(({ node }) => node.read(() => null, PATIENT)))
   return members
 }
 
@@ -67,27 +75,26 @@ describe('snapshots on disk', () => {
   it('snapshots keep the log bounded, and every node restores its state from them after a restart', {
     timeout: 180_000,
   }, async () => {
-    let members = await startAll()
-    for (let value = 1; value <= 100; value++) await members[value % 3]?.node.propose(value)
+    let members = await startAll(STABLE_LEADER)
+    for (let value = 1; value <= 100; value++) await members[value % 3]?.node.propose(value, PATIENT)
     await Promise.all(
       members.map(({ node }) => node.waitFor((status) => status.snapshotIndex >= 80 && status.firstIndex > 60)),
     )
     await Promise.all(members.map(({ node }) => node.takeSnapshot()))
-    await Promise.all(members.map(({ node }) => node.stop()))
+    await Promise.all(members.map(({ node }) => node.stop({ transferMs: 0 })))
     for (const id of IDS) expect(await readdir(join(directory, id, 'snapshots'))).toHaveLength(1)
 
-    members = await startAll()
+    members = await startAll(ELECTING)
     for (const { machine, node } of members) {
       expect(machine.restored).toHaveLength(1)
       expect(machine.restored[0]?.lastIncludedIndex).toBeGreaterThanOrEqual(80)
       expect(node.status().firstIndex).toBeGreaterThan(60)
     }
-    const { result } = (await members[0]?.node.propose(7)) ?? {}
+    const { result } = (await members[0]?.node.propose(7, PATIENT)) ?? {}
     expect(result).toBe(5_057)
     await Promise.all(members.map(({ node }) => node.waitFor((status) => status.lastApplied >= status.commitIndex)))
-    const totals = await Promise.all(members.map(({ node, machine }) => node.read(() => machine.total)))
+    const totals = await Promise.all(members.map(({ node, machine }) => node.read(() => machine.total, PATIENT)))
     expect(totals.map(({ value }) => value)).toEqual([5_057, 5_057, 5_057])
     for (const { machine } of members) expect(machine.applyCount).toBeLessThan(40)
-    await Promise.all(members.map(({ node }) => node.stop()))
   })
 })
