@@ -3,6 +3,8 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { openCluster } from '../../../src/cluster/index.js'
 import type { StateMachine } from '../../../src/index.js'
 import { combine, createStateMachine, MemoryNetwork, memoryStorage, RaftNode } from '../../../src/index.js'
+import { PacedClock } from '../../support/paced-clock.js'
+import { STABLE_LEADER } from '../../support/patient-timings.js'
 
 const CALL = { timeoutMs: 20_000 }
 
@@ -27,11 +29,12 @@ interface Member<Command> {
 
 async function start<Command>(...members: Member<Command>[]): Promise<RaftNode<Command, string>[]> {
   const network = new MemoryNetwork()
+  const clock = new PacedClock()
   const bootstrap = members.map(({ suffrage }, at) => ({ id: `n${at}`, address: `n${at}`, suffrage }))
   const nodes = members.map(({ stateMachine, maxVersion }, at) => {
     const id = `n${at}`
     const transport = network.transport(id)
-    const node = new RaftNode({ id, bootstrap, stateMachine, maxVersion, transport, ...memoryStorage() })
+    const node = new RaftNode({ id, bootstrap, stateMachine, maxVersion, transport, clock, ...memoryStorage() })
     onTestFinished(() => node.stop({ transferMs: 0 }))
     return node
   })
@@ -159,9 +162,14 @@ describe('the version of a new cluster', () => {
           members,
           transport,
           storage: memoryStorage(),
+          node: STABLE_LEADER,
           states: { data: program(2) },
         })
-        onTestFinished(() => cluster.node.stop({ transferMs: 0 }))
+        onTestFinished(async () => {
+          // With the node stopped first, closing doesn't wait for a quorum that the other processes have left.
+          await cluster.node.stop({ transferMs: 0 })
+          await cluster.close()
+        })
         return cluster.state('data').propose(['new'], CALL)
       }
       expect(await Promise.all(ids.map(open))).toEqual(ids.map(() => 'new by 2'))

@@ -91,7 +91,12 @@ describe('a holder with a blocked event loop', () => {
     await sim.startAll()
     holder = sim.followers[0]!
   })
-  afterEach(() => sim.stop())
+  const endsOfTasks: (() => void)[] = []
+  afterEach(async () => {
+    await sim.stop()
+    // A role's pending task would keep promise hooks on for all later files of this process.
+    for (const end of endsOfTasks.splice(0)) end()
+  })
 
   type Take = (task: (held: Grant) => Promise<void>) => unknown
   const lock: Take = (task) => holder.cluster.lock('door').run({}, task)
@@ -99,7 +104,12 @@ describe('a holder with a blocked event loop', () => {
   const job: Take = (task) => holder.cluster.once('report', { forMs: 60_000 }, task)
 
   async function signalOf(take: Take): Promise<AbortSignal> {
-    const given = new Promise<AbortSignal>((resolve) => void take(({ signal }) => new Promise(() => resolve(signal))))
+    const given = new Promise<AbortSignal>((resolve) => {
+      take(({ signal }) => {
+        resolve(signal)
+        return new Promise((end) => endsOfTasks.push(end))
+      })
+    })
     return sim.settled(given)
   }
 

@@ -7,6 +7,7 @@ let sim: EngineCluster
 let a: Process
 let b: Process
 let warnings: string[]
+const endsOfTasks: (() => void)[] = []
 beforeEach(async () => {
   sim = new EngineCluster()
   ;[a, b] = (await sim.startAll()) as [Process, Process]
@@ -16,6 +17,8 @@ beforeEach(async () => {
 afterEach(async () => {
   vi.restoreAllMocks()
   await sim.stop()
+  // A role's pending task would keep promise hooks on for all later files of this process.
+  for (const end of endsOfTasks.splice(0)) end()
 })
 
 /** A task that ignores its signal, and returns when the test calls `end`. */
@@ -24,7 +27,10 @@ function slowTask() {
   let end = (): void => {}
   const task = (held: Grant): Promise<void> => {
     grants.push(held)
-    return new Promise((resolve) => (end = resolve))
+    return new Promise((resolve) => {
+      end = resolve
+      endsOfTasks.push(resolve)
+    })
   }
   return { task, grants, end: () => end() }
 }
