@@ -2,11 +2,11 @@ import fs from 'node:fs'
 import { AbstractChainedBatch } from 'abstract-level'
 import { afterEach, expect, test, vi } from 'vitest'
 import { MemoryNetwork, memoryStorage, RaftNode } from '../../../src/index.js'
-import { FILE_THREADS } from '../../../src/stores/files/file-threads.js'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { settle, TestClock } from '../../support/test-cluster.js'
+import { withoutFileThreads } from '../../support/without-file-threads.js'
 
 afterEach(() => void vi.restoreAllMocks())
 
@@ -14,9 +14,7 @@ test.each([
   ['walStorage', walStorage, () => vi.spyOn(fs, 'write')],
   ['levelStorage', levelStorage, () => vi.spyOn(AbstractChainedBatch.prototype, 'write')],
 ])('with %s, a node starts writing the next entry before it applies the previous one', async (_, storageOf, spy) => {
-  // Keep the writes on this thread's `fs`.
-  vi.spyOn(FILE_THREADS, 'hold').mockReturnValue()
-  vi.spyOn(FILE_THREADS, 'release').mockResolvedValue()
+  withoutFileThreads()
   const storage = storageOf({ directory: tempDirectory('helios-order-') })
   const diskWrites = spy()
   const node = new RaftNode({

@@ -3,10 +3,13 @@ import fs, { constants } from 'node:fs'
 import { readFile, stat } from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
-import { afterEach, expect, test, vi } from 'vitest'
-import { FILE_THREADS } from '../../../src/stores/files/file-threads.js'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+// Loads the module's imports on the real platform, because later files of this process share them.
+import '../../../src/stores/wal/directory-files.js'
 import { tempDirectory } from '../../support/temp-directory.js'
+import { withoutFileThreads } from '../../support/without-file-threads.js'
 
+beforeEach(withoutFileThreads)
 afterEach(() => {
   vi.unstubAllGlobals()
   vi.restoreAllMocks()
@@ -44,10 +47,6 @@ test.each([
 )
 
 test('a WAL write in several parts stops if the directory lock is lost between two of them', async () => {
-  // Without threads, every call goes through `fs`.
-  vi.spyOn(FILE_THREADS, 'run').mockImplementation(
-    (call) => new Promise((resolve, reject) => call(null, (error, value) => (error ? reject(error) : resolve(value)))),
-  )
   const { DirectoryFiles } = await loadedOn(process.platform)
   const directory = tempDirectory('helios-files-')
   const files = new DirectoryFiles(directory)

@@ -12,6 +12,7 @@ import { SYNC_BYTES } from '../../../src/stores/files/snapshot-sink.js'
 import { collect, contentOf, metaAt, writeAll } from '../../../src/testing/suites/snapshot-fixture.js'
 import { sized } from '../../support/sized.js'
 import { tempDirectory } from '../../support/temp-directory.js'
+import { withoutFileThreads } from '../../support/without-file-threads.js'
 
 const SEVERAL_CHUNKS_BYTES = 3.5 * READ_CHUNK_BYTES
 
@@ -185,6 +186,7 @@ describe('FileSnapshotStore directory', () => {
   })
 
   test('a partial snapshot whose background sync has failed is deleted when the store closes', async () => {
+    withoutFileThreads()
     const datasync = vi.spyOn(fs, 'fdatasync').mockImplementationOnce((_, done) => done(new Error('EIO')))
     onTestFinished(() => datasync.mockRestore())
     const store = make()

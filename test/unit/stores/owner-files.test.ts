@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { OwnerFiles, STATE_OWNER, STATE_STARTING } from '../../../src/stores/files/owner-files.js'
 import { tempDirectory } from '../../support/temp-directory.js'
+import { withoutFileThreads } from '../../support/without-file-threads.js'
 
 const NAME = 'owner-1-a'
 const text = (state: string, beat: number): string => `{${state},"pid":1,"beat":"${beat}"}\n`
@@ -27,8 +28,10 @@ function ownerFiles(): OwnerFiles {
 
 /** Makes every write fail with ENOSPC. Returns a function that undoes this. */
 function fillDisk(): () => void {
+  withoutFileThreads()
   const error = Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' })
   const writes = vi.spyOn(fs, 'write').mockImplementation((...all) => (all.at(-1) as (error: Error) => void)(error))
+  onTestFinished(() => writes.mockRestore())
   return () => writes.mockRestore()
 }
 
