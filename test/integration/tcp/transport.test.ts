@@ -5,6 +5,7 @@ import { encodeMessage, type Message } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { bulk, control, entries, frame, KIND, Node, onFakeTimersOnly, RawSocket, RawServer, until } from './support.js'
+import { recordWarnings } from '../../support/process-warnings.js'
 
 const cleanups: (() => unknown)[] = []
 
@@ -71,18 +72,11 @@ describe('TcpTransport, listening', () => {
   })
 
   it('warnings go to process.emitWarning when there is no onWarning', async () => {
-    const emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined)
-    try {
-      const transport = new TcpTransport({ listen: '0.0.0.0:0', insecure: true })
-      cleanups.push(() => transport.stop())
-      await transport.listen()
-      expect(emitWarning).toHaveBeenCalledExactlyOnceWith(
-        expect.stringMatching(/accepts messages/),
-        'HeliosRaftWarning',
-      )
-    } finally {
-      emitWarning.mockRestore()
-    }
+    const warnings = recordWarnings()
+    const transport = new TcpTransport({ listen: '0.0.0.0:0', insecure: true })
+    cleanups.push(() => transport.stop())
+    await transport.listen()
+    expect(warnings).toEqual([expect.stringMatching(/accepts messages/)])
   })
 
   it('calling TcpTransport.start() a second time rejects with an error', async () => {

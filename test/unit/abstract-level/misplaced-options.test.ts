@@ -1,6 +1,7 @@
 // Tests that a ReplicatedLevel refuses, or warns of, its own options where they would be ignored.
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { Driver } from '../../support/level-driver.js'
+import { recordWarnings } from '../../support/process-warnings.js'
 import { errorOf } from '../../support/test-cluster.js'
 
 const CALLS: Record<string, (level: any, options: object) => unknown> = {
@@ -29,18 +30,16 @@ const WRITES = ['put', 'del', 'batch', 'putOperation', 'delOperation', 'chainedD
 const except = (...names: string[]) => ALL.filter((name) => !names.includes(name))
 
 it.each(ALL)('%s ignores a misplaced consistency and timeoutMs, and warns once of each', async (call) => {
-  const emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-  onTestFinished(() => emitWarning.mockRestore())
+  const warnings = recordWarnings()
   const driver = await Driver.open()
   for (const isSublevel of [false, true]) {
     const db = driver.level('db', { consistency: 'local' })
     const level = isSublevel ? db.sublevel('sub') : db
     await level.open()
-    emitWarning.mockClear()
     for (let round = 0; round < 2; round++) await CALLS[call]!(level, { consistency: 'lease', timeoutMs: 5 })
-    expect(emitWarning.mock.calls).toEqual([
-      [expect.stringMatching(/^consistency .* ignored: pass it to new ReplicatedLevel/), 'HeliosRaftWarning'],
-      [expect.stringMatching(/^timeoutMs .* ignored: pass it to new ReplicatedLevel/), 'HeliosRaftWarning'],
+    expect(warnings.splice(0)).toEqual([
+      expect.stringMatching(/^consistency .* ignored: pass it to new ReplicatedLevel/),
+      expect.stringMatching(/^timeoutMs .* ignored: pass it to new ReplicatedLevel/),
     ])
   }
 })

@@ -1,10 +1,11 @@
 // Tests custom commands on a LevelState, and its snapshots and stored formats.
 import { createHash } from 'node:crypto'
 import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { LevelError } from '../../../src/abstract-level/errors.js'
 import { storeOfState } from '../../../src/abstract-level/state/level-state.js'
 import { encodeBatch, writeCommand } from '../../../src/abstract-level/write-command.js'
+import { recordWarnings } from '../../support/process-warnings.js'
 import { errorOf } from '../../support/test-cluster.js'
 import { Driver, gate } from '../../support/level-driver.js'
 
@@ -26,14 +27,6 @@ async function bytesOf(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
 
 async function* inPieces(bytes: Buffer, size: number) {
   for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size)
-}
-
-/** Returns the texts of the process warnings that the current test causes. */
-function recordWarnings(): unknown[] {
-  const warnings: unknown[] = []
-  const spy = vi.spyOn(process, 'emitWarning').mockImplementation((text) => void warnings.push(text))
-  onTestFinished(() => spy.mockRestore())
-  return warnings
 }
 
 describe('a command of a LevelState', () => {

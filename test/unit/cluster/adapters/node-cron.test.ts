@@ -2,12 +2,13 @@
 // timers.
 import { fileURLToPath } from 'node:url'
 import cron, { type ScheduledTask, type TaskOptions } from 'node-cron'
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Runs } from '../../../../src/cluster/adapters/node-cron-runs.js'
 import { type RunCoordinator, runCoordinator } from '../../../../src/cluster/adapters/node-cron.js'
 import { DEFAULT_LIMITS } from '../../../../src/cluster/state/budgets.js'
 import { RaftError } from '../../../../src/errors.js'
 import { type Process, EngineCluster } from '../engine-cluster.js'
+import { recordWarnings } from '../../../support/process-warnings.js'
 
 const TTL_MS = 3_000
 const MINUTE_MS = 60_000
@@ -25,14 +26,10 @@ beforeEach(async () => {
   await sim.startAll()
   all = [...sim.followers, sim.leader] as typeof all
   lost = []
-  warnings = []
+  warnings = recordWarnings()
   minute = 0
-  vi.spyOn(process, 'emitWarning').mockImplementation((text) => void warnings.push(String(text)))
 })
-afterEach(async () => {
-  vi.restoreAllMocks()
-  await sim.stop()
-})
+afterEach(() => sim.stop())
 
 const keyOf = (at: number): string => `billing:${new Date(at * MINUTE_MS).toISOString()}`
 

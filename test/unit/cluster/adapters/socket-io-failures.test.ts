@@ -3,6 +3,7 @@ import { socketIoAdapter } from 'helios-raft/cluster'
 import { ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { EngineCluster, type Process } from '../engine-cluster.js'
+import { recordWarnings } from '../../../support/process-warnings.js'
 
 let sim: EngineCluster
 let adapters: ClusterAdapterWithHeartbeat[]
@@ -28,13 +29,13 @@ function adapterIn({ cluster }: Process, onEmit: (packet: unknown[]) => void = (
 }
 
 it("the Socket.IO adapter logs a listener's error on one line, even if the error message contains a newline", async () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  const warnings = recordWarnings()
   adapterIn(sim.leader, ([text]) => {
     throw new Error(`unknown command ${text}`)
   })
   await adapterIn(sim.followers[0]!).serverSideEmit(['x\n[INFO] raft: forged'])
-  await sim.runUntil(() => warn.mock.calls.length > 0)
-  expect(warn.mock.calls[0]![0]).toMatch(/^[^\n]*unknown command x[^\n]*forged$/)
+  await sim.runUntil(() => warnings.length > 0)
+  expect(warnings[0]).toMatch(/^[^\n]*unknown command x[^\n]*forged$/)
 })
 
 it('the Socket.IO adapter keeps sending after a serverSideEmit that waited for the other servers has failed', async () => {

@@ -3,7 +3,8 @@
 import fc from 'fast-check'
 import { combine, type StateDisk } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
-import { beforeAll, describe, expect, it, vi } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
+import { recordWarnings } from '../../../support/process-warnings.js'
 import { sized } from '../../../support/sized.js'
 import { Bank, DirectBank, type Mistake, outcomeOf, payment, RebuiltBank, SkippingBank } from './disk-machines.js'
 
@@ -185,10 +186,9 @@ describe('testStateMachine on an incomplete disk', () => {
   })
 
   it('testStateMachine only warns about a `disk` property that has just open and close, as a database handle might, and names it as a possible cause of failures', async () => {
-    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    const warnings = recordWarnings()
     expect(await outcomeOf(METHODS, () => without('commit', new DirectBank()))).toBe('passed')
-    expect(warn.mock.calls).toEqual([[expect.stringContaining('has no method `commit`'), 'HeliosRaftWarning']])
-    warn.mockRestore()
+    expect(warnings).toEqual([expect.stringContaining('has no method `commit`')])
     expect(await outcomeOf('two instances', () => without('commit'))).toMatch(/possible cause: .+ no method `commit`/)
   })
 })

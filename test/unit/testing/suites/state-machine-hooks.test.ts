@@ -4,8 +4,9 @@ import fc from 'fast-check'
 import { type ApplyContext, combine, createStateMachine, type SnapshotContext, type SnapshotMeta } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
 import { text } from 'node:stream/consumers'
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { outcomeOf } from './disk-machines.js'
+import { recordWarnings } from '../../../support/process-warnings.js'
 
 const ALL_NODES = 'all nodes hold the same state'
 const ANY_MOMENT = 'restoring a snapshot of any moment'
@@ -14,14 +15,6 @@ const NO_CLOCK = 'apply reads no clock'
 const amount = fc.integer({ min: 1, max: 9 })
 const outcome = (name: string, create: () => object, options: object = {}) =>
   outcomeOf(name, create as never, { command: amount, numRuns: 30, ...options })
-
-/** Returns the texts of the process warnings that the current test causes. */
-function recordWarnings(): unknown[] {
-  const warnings: unknown[] = []
-  const spy = vi.spyOn(process, 'emitWarning').mockImplementation((warning) => void warnings.push(warning))
-  onTestFinished(() => spy.mockRestore())
-  return warnings
-}
 
 interface Sum {
   total: number
