@@ -2,15 +2,27 @@
 import { consoleLogger } from 'helios-raft'
 import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { onTestFinished } from 'vitest'
+import { STABLE_LEADER } from '../../support/patient-timings.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const secret = 'known to the processes of these tests'
 
+interface Timings {
+  readonly electionTimeoutMs: number
+  readonly heartbeatIntervalMs: number
+  readonly aliveMs: number
+}
+
+/** A busy machine causes no election, and no process loses its locks. */
+const STABLE: Timings = { ...STABLE_LEADER, aliveMs: 10_000 }
+export const FAILOVER: Timings = { electionTimeoutMs: 200, heartbeatIntervalMs: 40, aliveMs: 1_000 }
+
 /**
  * Returns functions that start and stop cluster processes in a shared temporary directory. Any still open are closed
  * after the test.
+ * @param timings - `FAILOVER` for a test that waits for an election, or for a process to be declared dead
  */
-export function clusterOpener() {
+export function clusterOpener({ aliveMs, ...timings }: Timings = STABLE) {
   const directory = tempDirectory('helios-open-')
   const open = new Set<Cluster>()
   onTestFinished(async () => {
@@ -18,8 +30,8 @@ export function clusterOpener() {
   })
 
   async function start(options: ClusterOptions) {
-    const node = { electionTimeoutMs: 200, heartbeatIntervalMs: 40, logger: consoleLogger('silent') }
-    const cluster = await openCluster({ directory, secret, node, aliveMs: 1_000, ...options })
+    const node = { ...timings, logger: consoleLogger('silent') }
+    const cluster = await openCluster({ directory, secret, node, aliveMs, ...options })
     open.add(cluster)
     return cluster
   }

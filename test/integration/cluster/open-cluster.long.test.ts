@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { Cluster } from 'helios-raft/cluster'
 import { describe, expect, it } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
-import { clusterOpener } from './cluster-opener.js'
+import { clusterOpener, FAILOVER } from './cluster-opener.js'
 
 async function membersAt(): Promise<Readonly<Record<string, string>>> {
   const [a = '', b = '', c = ''] = await freeAddresses(3)
@@ -19,7 +19,7 @@ const votersOf = ({ node }: Cluster): string =>
 
 describe('openCluster', () => {
   it('openCluster bootstraps a cluster from the listed members, which reconnect after restarting at new addresses', async () => {
-    const { start, stop } = clusterOpener()
+    const { start, stop } = clusterOpener(FAILOVER)
     const members = await membersAt()
     const before = await Promise.all(['a', 'b', 'c'].map((id) => start({ id, members })))
     const tokens = await Promise.all(
@@ -35,7 +35,7 @@ describe('openCluster', () => {
   })
 
   it('a process that restarts without its disk is re-added as a voter', async () => {
-    const { directory, start, stop } = clusterOpener()
+    const { directory, start, stop } = clusterOpener(FAILOVER)
     const members = await membersAt()
     const [a, b, c] = await Promise.all(['a', 'b', 'c'].map((id) => start({ id, members })))
     if (a === undefined || b === undefined || c === undefined) throw new Error('three were started')
@@ -49,7 +49,7 @@ describe('openCluster', () => {
   })
 
   it('the node that bootstrapped a cluster rejoins that cluster after losing its disk, instead of bootstrapping a second cluster', async () => {
-    const { directory, start, stop } = clusterOpener()
+    const { directory, start, stop } = clusterOpener(FAILOVER)
     const [a = '', b = '', c = ''] = await freeAddresses(3)
     const first = await start({ id: 'a', members: { a } })
     const others = [await start({ id: 'b', listen: b, join: a }), await start({ id: 'c', listen: c, join: a })]
