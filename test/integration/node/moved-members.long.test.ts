@@ -3,9 +3,10 @@ import { memoryStorage, RaftNode } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it } from 'vitest'
 import { Counter } from '../../support/counter.js'
+import { PacedClock } from '../../support/paced-clock.js'
 
 const IDS = ['a', 'b', 'c']
-const timings = { electionTimeoutMs: 150, heartbeatIntervalMs: 30 }
+const timings = { clock: new PacedClock(), electionTimeoutMs: 150, heartbeatIntervalMs: 30 }
 const open: RaftNode<number, number>[] = []
 afterEach(async () => {
   await stopAll()

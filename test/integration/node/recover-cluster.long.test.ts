@@ -6,8 +6,10 @@ import { memoryStorage, MemoryNetwork, RaftNode, type RaftStorage, recoverCluste
 import { levelStorage } from 'helios-raft/level'
 import { afterEach, describe, expect, it } from 'vitest'
 import { Counter } from '../../support/counter.js'
+import { PacedClock } from '../../support/paced-clock.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
+const clock = new PacedClock()
 const open = new Set<RaftNode<number, number>>()
 afterEach(async () => {
   await Promise.all([...open].map((node) => node.stop({ transferMs: 0 })))
@@ -29,6 +31,7 @@ async function start(
     ...storage,
     transport: network.transport(id),
     bootstrap: list?.map(member),
+    clock,
     electionTimeoutMs: 120,
     heartbeatIntervalMs: 30,
     snapshot: { trailingEntries },

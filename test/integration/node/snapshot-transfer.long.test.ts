@@ -15,6 +15,7 @@ import { levelStorage } from 'helios-raft/level'
 import { TcpTransport } from 'helios-raft/tcp'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
+import { PacedClock } from '../../support/paced-clock.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const IDS = ['a', 'b', 'c'] as const
@@ -49,11 +50,14 @@ interface Member {
 type Options = Partial<RaftNodeOptions<string, number>> &
   Pick<RaftNodeOptions<string, number>, 'id' | 'bootstrap' | 'transport' | 'logStore' | 'snapshotStore'>
 
+const clock = new PacedClock()
+
 async function startNode(options: Options): Promise<Member> {
   const machine = new Texts()
   const node = new RaftNode<string, number>({
     stateMachine: machine,
     snapshot: { everyEntries: 40, trailingEntries: 10 },
+    clock,
     electionTimeoutMs: 300,
     heartbeatIntervalMs: 50,
     ...options,
