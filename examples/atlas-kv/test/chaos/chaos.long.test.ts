@@ -32,7 +32,10 @@ async function run(args: string, env: NodeJS.ProcessEnv = {}): Promise<Run> {
     })
   })
   const [, directory = ''] = /histories, logs and data are in (.+)$/m.exec(ended.output) ?? []
-  if (directory !== '') onTestFinished(() => rmSync(directory, { recursive: true }))
+  onTestFinished(({ task }) => {
+    // The output of a failed run refers to the logs of its nodes, which are the only record of the cause.
+    if (directory !== '' && task.result?.state !== 'fail') rmSync(directory, { recursive: true })
+  })
   return { ...ended, directory }
 }
 
@@ -77,7 +80,8 @@ test.each([
 
 test.skipIf(!hasRevision(FIXED_VOTES_RELEASE))(
   "the chaos test's rolling upgrade moves the cluster to a newer state machine version",
-  SLOW,
+  // This run also builds the earlier release.
+  { timeout: 3 * SLOW.timeout },
   async () => {
     const { output } = await run('--seed=2 --seconds=1 --fault=upgrade')
     expect(output).toMatch(PASSED)
