@@ -8,6 +8,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { MemoryNetwork, type RaftStorage, RaftNode, restoreBackup } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
+import { PacedClock } from '../../support/paced-clock.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { Counts } from './counts.mjs'
 
@@ -86,9 +87,12 @@ interface StartOptions {
   readonly storage: RaftStorage
 }
 
+const clock = new PacedClock()
+
 function make({ id, bootstrap, network, storage }: StartOptions) {
   const counts = new Counts()
-  const node = new RaftNode({ id, bootstrap, stateMachine: counts, transport: network.transport(id), ...storage })
+  const transport = network.transport(id)
+  const node = new RaftNode({ id, bootstrap, stateMachine: counts, transport, clock, ...storage })
   onTestFinished(() => node.stop())
   return { node, counts }
 }

@@ -4,6 +4,7 @@ import { memoryStorage, RaftNode } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, expect, it } from 'vitest'
 import { Counter } from '../../support/counter.js'
+import { PacedClock } from '../../support/paced-clock.js'
 
 const lookup = dns.lookup
 const open: RaftNode<number, number>[] = []
@@ -13,6 +14,7 @@ afterEach(async () => {
 })
 
 it('the cluster commits promptly after its leader stops, even while DNS lookups hang', async () => {
+  const clock = new PacedClock()
   const ids = ['a', 'b', 'c']
   const transports = ids.map(() => new TcpTransport({ listen: 'localhost:0' }))
   const addresses = await Promise.all(transports.map((transport) => transport.listen()))
@@ -20,7 +22,14 @@ it('the cluster commits promptly after its leader stops, even while DNS lookups 
   for (const [place, id] of ids.entries()) {
     const transport = transports[place]!
     open.push(
-      new RaftNode<number, number>({ id, stateMachine: new Counter(), transport, bootstrap, ...memoryStorage() }),
+      new RaftNode<number, number>({
+        id,
+        stateMachine: new Counter(),
+        transport,
+        bootstrap,
+        clock,
+        ...memoryStorage(),
+      }),
     )
   }
   await Promise.all(open.map((node) => node.start()))

@@ -4,11 +4,13 @@ import { afterEach, describe, expect, test } from 'vitest'
 import { MemoryNetwork, memoryStorage, type RaftError, RaftNode } from '../../../src/index.js'
 import { LevelLogStore } from '../../../src/stores/level/index.js'
 import { Counter } from '../../support/counter.js'
+import { PacedClock } from '../../support/paced-clock.js'
 import { WatchedDatabase } from '../../support/watched-database.js'
 
 const IDS = ['a', 'b', 'c']
 const EIO = Object.assign(new Error('IO error: fdatasync: Input/output error'), { code: 'LEVEL_IO_ERROR' })
 
+const clock = new PacedClock()
 const running: RaftNode<number, number>[] = []
 afterEach(async () => {
   await Promise.all(running.splice(0).map((node) => node.stop()))
@@ -18,6 +20,7 @@ async function start(id: string, network: MemoryNetwork, database?: WatchedDatab
   const machine = new Counter()
   const node = new RaftNode<number, number>({
     id,
+    clock,
     stateMachine: machine,
     transport: network.transport(id),
     bootstrap: IDS.map((member) => ({ id: member, address: member })),

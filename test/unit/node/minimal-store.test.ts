@@ -1,6 +1,7 @@
 // A cluster can bootstrap on a log store that persists only the required identity fields.
 import { type LogWrite, MemoryLogStore, MemoryNetwork, MemorySnapshotStore, RaftNode } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
+import { PacedClock } from '../../support/paced-clock.js'
 
 class MinimalStore extends MemoryLogStore {
   override write(batch: LogWrite): Promise<void> {
@@ -16,11 +17,12 @@ const stateMachine = { apply: (value: number) => value, async *snapshot() {}, as
 describe('a log store that persists only the required identity fields', () => {
   test('nodes on a minimal log store can be restarted both before and after the cluster bootstraps', async () => {
     const network = new MemoryNetwork()
+    const clock = new PacedClock()
     const stores = bootstrap.map(() => ({ logStore: new MinimalStore(), snapshotStore: new MemorySnapshotStore() }))
     const start = async (at: number): Promise<RaftNode<number, number>> => {
       const { id } = bootstrap[at]!
       const plugins = { ...stores[at]!, transport: network.transport(id), stateMachine }
-      const node = new RaftNode<number, number>({ id, bootstrap, ...plugins })
+      const node = new RaftNode<number, number>({ id, bootstrap, clock, ...plugins })
       await node.start()
       return node
     }

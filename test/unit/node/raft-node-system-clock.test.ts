@@ -1,5 +1,6 @@
-import { MemoryNetwork, memoryStorage, presets, RaftNode } from 'helios-raft'
+import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
+import { STABLE_LEADER } from '../../support/patient-timings.js'
 import { errorOf } from '../../support/test-cluster.js'
 
 describe('a cluster on the system clock', () => {
@@ -14,7 +15,7 @@ describe('a cluster on the system clock', () => {
         async restore() {},
       }
       const transport = network.transport(id)
-      const node = new RaftNode({ id, bootstrap, ...memoryStorage(), transport, stateMachine, ...presets.lan })
+      const node = new RaftNode({ id, bootstrap, ...memoryStorage(), transport, stateMachine })
       return { node, names }
     })
     await Promise.all(nodes.map(({ node }) => node.start()))
@@ -36,7 +37,8 @@ describe('a cluster on the system clock', () => {
     const heard: (string | undefined)[] = []
     const nodes = bootstrap.map(({ id }) => {
       const stateMachine = { apply: () => null, async *snapshot() {}, async restore() {} }
-      const node = new RaftNode({ id, bootstrap, ...memoryStorage(), transport: network.transport(id), stateMachine })
+      const transport = network.transport(id)
+      const node = new RaftNode({ id, bootstrap, ...memoryStorage(), transport, stateMachine, ...STABLE_LEADER })
       node.on('leader', (leader) => heard.push(leader?.address))
       return node
     })
@@ -49,7 +51,7 @@ describe('a cluster on the system clock', () => {
     const { members } = await leader!.changeMembership(leader!.status().configuration.members)
     expect(members).toEqual(leader?.status().configuration.members)
     expect(await errorOf(leader!.changeMembership([]))).toMatchObject({ code: 'RAFT_INVALID_CONFIGURATION' })
-    await Promise.all(nodes.map((node) => node.stop()))
+    await Promise.all(nodes.map((node) => node.stop({ transferMs: 0 })))
   })
 
   test('takeSnapshot yields to the event loop even if neither the state machine nor the store ever waits', async () => {

@@ -11,6 +11,7 @@ import {
 import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { openTelemetryInstrumentation } from 'helios-raft/opentelemetry'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { PacedClock } from '../../support/paced-clock.js'
 
 // Propagates the active span across promises. It has no exporter.
 const contexts = new NodeTracerProvider()
@@ -27,10 +28,11 @@ async function traced(sampler?: Sampler) {
   const spanProcessors = [new SimpleSpanProcessor(exporter)]
   const tracer = new NodeTracerProvider({ spanProcessors, ...(sampler && { sampler }) }).getTracer('test')
   const network = new MemoryNetwork()
+  const clock = new PacedClock()
   const nodes = bootstrap.map(({ id }) => {
     const stateMachine = { apply: (text: string) => text.length, async *snapshot() {}, async restore() {} }
     const instrumentation = [openTelemetryInstrumentation({ tracer })]
-    const options = { id, bootstrap, stateMachine, instrumentation, transport: network.transport(id) }
+    const options = { id, bootstrap, stateMachine, instrumentation, clock, transport: network.transport(id) }
     return new RaftNode<string, number>({ ...options, ...memoryStorage() })
   })
   onTestFinished(() => Promise.all(nodes.map((node) => node.stop({ transferMs: 0 }))).then(() => undefined))

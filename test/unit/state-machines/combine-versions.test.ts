@@ -9,18 +9,20 @@ import {
   type StateMachineParts,
 } from '../../../src/index.js'
 import { Blob, Total, Words } from './samples.js'
+import { PacedClock } from '../../support/paced-clock.js'
 
 const patience = { timeoutMs: 10_000 }
 
 function makeCluster(ids = ['a', 'b', 'c']) {
   const bootstrap = ids.map((id) => ({ id, address: id }))
   const network = new MemoryNetwork()
+  const clock = new PacedClock()
   const stores = new Map(bootstrap.map(({ id }) => [id, memoryStorage()]))
   return async <Parts extends StateMachineParts>(id: string, parts: Parts, maxVersion?: number) => {
     const machine = combine(parts)
     const storage = stores.get(id) ?? memoryStorage()
     const transport = network.transport(id)
-    const node = new RaftNode({ id, bootstrap, stateMachine: machine, maxVersion, transport, ...storage })
+    const node = new RaftNode({ id, bootstrap, stateMachine: machine, maxVersion, transport, clock, ...storage })
     onTestFinished(() => node.stop())
     await node.start()
     return { node, machine, parts, ready: () => node.ready(patience) }

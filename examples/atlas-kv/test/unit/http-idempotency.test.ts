@@ -18,8 +18,6 @@ const node = new RaftNode<KvCommand, KvResult>({
   stateMachine: machine,
   codec: kvCommandCodec,
   transport: new MemoryNetwork().transport('a'),
-  electionTimeoutMs: 30,
-  heartbeatIntervalMs: 10,
   ...memoryStorage(),
 })
 let app: Hono

@@ -70,7 +70,7 @@ describe('the only initial member, with an empty store', () => {
     const storage = memoryStorage()
     const { node } = createAlone(ROUTED, undefined, storage)
     const started = node.start()
-    await expect.poll(() => node.status().role, { interval: 1 }).toBe('follower')
+    await expect.poll(() => node.status().role, { interval: 1, timeout: 60_000 }).toBe('follower')
     await Promise.all([started, node.stop()])
     expect((await storage.logStore.open()).lastIndex).toBe(0)
   })
