@@ -44,6 +44,8 @@ it.each(['buffer', 'view'])(
     }
     const driver = await Driver.open(new Reader())
     const db = driver.level<Uint8Array, Uint8Array>('db', { ...encodings, consistency: 'local' })
+    // The open feed's timer would outlive this file.
+    onTestFinished(() => db.close())
     const change = db.changes().next()
     await db.put(key, key)
     const [{ key: changedKey, value: changedValue }] = (await change).value!.operations as [never]
