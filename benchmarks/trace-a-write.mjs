@@ -1,8 +1,6 @@
 // `npm run trace`: prints the span tree of one write proposed on a follower. Runs three nodes in this process, with
 // logs on disk and TCP over loopback. Each line shows the span, its node, its start offset and its duration.
-import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-node'
@@ -10,6 +8,7 @@ import { RaftNode } from 'helios-raft'
 import { openTelemetryInstrumentation } from 'helios-raft/opentelemetry'
 import { TcpTransport } from 'helios-raft/tcp'
 import { walStorage } from 'helios-raft/wal'
+import { freeAddresses } from '../test/support/free-addresses.js'
 
 const exporter = new InMemorySpanExporter()
 const provider = new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] })
@@ -18,11 +17,8 @@ provider.register()
 const tracer = provider.getTracer('trace-a-write')
 
 const directory = await mkdtemp(join(tmpdir(), 'helios-trace-'))
-// Hold all ports open at the same time, so that they are distinct.
-const servers = ['a', 'b', 'c'].map((id) => ({ id, server: createServer().listen(0, '127.0.0.1') }))
-await Promise.all(servers.map(({ server }) => once(server, 'listening')))
-const bootstrap = servers.map(({ id, server }) => ({ id, address: `127.0.0.1:${server.address().port}` }))
-await Promise.all(servers.map(({ server }) => once(server.close(), 'close')))
+const addresses = await freeAddresses(3)
+const bootstrap = ['a', 'b', 'c'].map((id, at) => ({ id, address: addresses[at] }))
 const nodes = bootstrap.map(({ id, address }) => {
   return new RaftNode({
     ...{ id, bootstrap, stateMachine: { apply: () => 'done', async *snapshot() {}, async restore() {} } },

@@ -8,8 +8,8 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, write
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
+import { freePorts } from '../test/support/free-addresses.js'
 import { fileURLToPath } from 'node:url'
-import { freePorts } from './compat/free-ports.mjs'
 
 const IDS = ['a', 'b', 'c']
 /** A page and a route handler for each kind of cache. */

@@ -25,10 +25,9 @@ function refusal({ root, file, specifier, isTypeOnly }) {
   const arrow = tree.arrows.find(({ zone }) => liesIn(from, zone))
   if (arrow === undefined) return `${from} is in no layer: give it one in scripts/lint/arrows`
   if (!specifier.startsWith('.')) return refusalOfPackage(arrow, specifier, isTypeOnly)
-  const imported = resolve(dirname(file), specifier)
-  if (arrow.compiled && pathIn({ root: 'dist' }, root, imported) !== null) return null
-  if (arrow.outside?.includes(pathIn({ root: '.' }, root, imported))) return null
-  const target = pathIn(tree, root, imported.replace(/\.js$/, '.ts'))
+  if (arrow.compiled && pathIn({ root: 'dist' }, root, resolve(dirname(file), specifier)) !== null) return null
+  if (tree.shared?.some((path) => resolve(root, path) === resolve(dirname(file), specifier))) return null
+  const target = pathIn(tree, root, resolve(dirname(file), specifier).replace(/\.js$/, '.ts'))
   if (target === null) return `${arrow.zone} must not import '${specifier}', which lies outside ${tree.root}`
   if (liesIn(target, arrow.zone)) return null
   if (arrow.values.some((zone) => liesIn(target, zone))) return null

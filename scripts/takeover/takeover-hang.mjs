@@ -4,17 +4,18 @@
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { freeAddresses } from '../../test/support/free-addresses.js'
 
 const IDS = ['a', 'b', 'c']
 const TIMEOUT_MS = 90_000
 
 export async function measureHang() {
   const folder = mkdtempSync(join(tmpdir(), 'helios-raft-takeover-'))
-  const members = await freeAddresses()
+  const addresses = await freeAddresses(IDS.length)
+  const members = Object.fromEntries(IDS.map((id, at) => [id, addresses[at]]))
   const processes = IDS.map((id) => start({ id, members, directory: join(folder, id) }))
   try {
     for (const role of ['follower', 'leader']) console.log(await hangHolder(processes, role))
@@ -22,14 +23,6 @@ export async function measureHang() {
     await Promise.all(processes.map(({ child, exited }) => (child.kill('SIGKILL'), exited)))
     rmSync(folder, { recursive: true, force: true })
   }
-}
-
-async function freeAddresses() {
-  const servers = IDS.map(() => createServer().listen(0, '127.0.0.1'))
-  await Promise.all(servers.map((server) => once(server, 'listening')))
-  const addresses = IDS.map((id, at) => [id, `127.0.0.1:${servers[at].address().port}`])
-  await Promise.all(servers.map((server) => once(server.close(), 'close')))
-  return Object.fromEntries(addresses)
 }
 
 function start(options) {

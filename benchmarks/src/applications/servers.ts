@@ -2,8 +2,8 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { chmodSync, chownSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { freePorts } from '../../../test/support/free-addresses.js'
 import { UsageError } from '../base/command-line.js'
-import { freePorts } from '../cluster/free-ports.js'
 import type { Killable, Sandbox } from '../cluster/sandbox.js'
 import { familyOf, unlessEnded } from '../measure/process-family.js'
 

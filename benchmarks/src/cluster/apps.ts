@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { freePorts } from './free-ports.js'
+import { freePorts } from '../../../test/support/free-addresses.js'
 import type { StartupTimes } from './app-process.js'
 import { running } from './running.js'
 

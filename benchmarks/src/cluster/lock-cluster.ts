@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { freePorts } from './free-ports.js'
+import { freePorts } from '../../../test/support/free-addresses.js'
 import type { LockEvent, LockCommand, LockSetup } from './lock-calls.js'
 
 const PROGRAM = fileURLToPath(new URL('./lock-process.js', import.meta.url))

@@ -1,8 +1,8 @@
 // Opens a member of `helios-raft/cluster` in a measured process, and warms up its cluster so that it behaves as it
 // would after a long time under load.
 import type { Cluster, ClusterOptions } from 'helios-raft/cluster'
+import { freePorts } from '../../../test/support/free-addresses.js'
 import { importFrom, THIS_CHECKOUT } from './checkouts.js'
-import { freePorts } from './free-ports.js'
 
 const OPEN_MS = 60_000
 const BURST = 64

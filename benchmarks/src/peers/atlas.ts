@@ -1,7 +1,7 @@
 // Runs the Atlas KV example server with its defaults: three processes, with redis-benchmark against the leader.
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { freePorts } from '../cluster/free-ports.js'
+import { freePorts } from '../../../test/support/free-addresses.js'
 import type { Program } from './program.js'
 import { startPrograms } from './program-group.js'
 import { RedisBenchmark } from './redis-benchmark.js'

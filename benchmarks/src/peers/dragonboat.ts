@@ -1,7 +1,7 @@
 // dragonboat with its Tan log, and the load in the leader's process, like ours.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { freePorts } from '../cluster/free-ports.js'
+import { freePorts } from '../../../test/support/free-addresses.js'
 import { goProgram, measureIn } from './go-programs.js'
 import { startPrograms } from './program-group.js'
 import { NODES, type System, type SystemOptions } from './system.js'

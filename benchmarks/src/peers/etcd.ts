@@ -1,5 +1,5 @@
 // Runs etcd with its defaults, and drives it through its own client.
-import { freePorts } from '../cluster/free-ports.js'
+import { freePorts } from '../../../test/support/free-addresses.js'
 import { goProgram, measureIn } from './go-programs.js'
 import type { Program } from './program.js'
 import { type ProgramGroup, startPrograms } from './program-group.js'

@@ -1,5 +1,5 @@
 // hashicorp/raft, with the load in the leader's process, like ours. The first member bootstraps the cluster and leads it.
-import { freePorts } from '../cluster/free-ports.js'
+import { freePorts } from '../../../test/support/free-addresses.js'
 import { goProgram, measureIn } from './go-programs.js'
 import { startPrograms } from './program-group.js'
 import { NODES, type SystemOptions, type System } from './system.js'

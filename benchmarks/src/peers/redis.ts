@@ -1,7 +1,7 @@
 // Runs Redis with an fsync before every reply, and two asynchronous in-memory replicas. This is the fastest
 // configuration that a Redis client can consider durable.
 import { spawnSync } from 'node:child_process'
-import { freePorts } from '../cluster/free-ports.js'
+import { freePorts } from '../../../test/support/free-addresses.js'
 import { startPrograms } from './program-group.js'
 import { RedisBenchmark } from './redis-benchmark.js'
 import { pollUntil, serverInfo } from './server-info.js'

@@ -3,8 +3,8 @@
 // with one that is rebuilt at each start. benchmarks/README.md describes the method. Linux only.
 import { type StatsFs, statfsSync } from 'node:fs'
 import { setTimeout as wait } from 'node:timers/promises'
+import { freePorts } from '../../../test/support/free-addresses.js'
 import { UsageError } from '../base/command-line.js'
-import { freePorts } from '../cluster/free-ports.js'
 import { RECORDS_PER_COMMAND, VALUE_BYTES, type Variant, WRITERS } from '../cluster/large-state-calls.js'
 import { HEAP_LIMIT_MB, type LargeStateProcess, LargeStateRun, type MemoryPeak } from '../cluster/large-state-run.js'
 import { SAMPLE_MS } from '../measure/anonymous-memory.js'

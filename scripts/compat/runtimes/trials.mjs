@@ -3,7 +3,7 @@ import { execFile, spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
-import { freePorts } from '../free-ports.mjs'
+import { freePorts } from '../../../test/support/free-addresses.js'
 
 const TIMEOUT_MS = 60_000
 const ERROR = /^(?:error: )?(?:Uncaught )?(?:\(in promise\) )?(?:error: )?((?:\w*Error\b|error:).*)$/im

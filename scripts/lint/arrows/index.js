@@ -1,10 +1,9 @@
 // Which folder may import which. Each tree of sources has a list of arrows, and everything that no arrow allows is
-// refused. An import never leads out of its tree, but for packages.
+// refused. An import never leads out of its tree, but for packages and the files that the tree lists as `shared`.
 //
 // The first arrow whose `zone` contains a file applies to that file. `values` may be imported as they are, `types` only by
 // `import type`; a zone may always import itself. `packages` are the bare specifiers allowed besides `node:*`, which
-// `builtins` allows. With `compiled` a zone may use everything in `dist`, and `outside` lists single files of
-// other trees, by their path in the repository. All other paths are relative to the tree; `node/*.ts` means
+// `builtins` allows. With `compiled` a zone may use everything in `dist`. Paths are relative to the tree; `node/*.ts` means
 // the files right in `node`, not in its folders.
 import { atlas } from './atlas.js'
 import { benchmarks } from './benchmarks.js'
@@ -14,10 +13,12 @@ import { playground } from './playground.js'
 import { testing } from './testing.js'
 import { tools } from './tools.js'
 
+const FREE_ADDRESSES = 'test/support/free-addresses.js'
+
 export const TREES = [
   { root: 'src', arrows: [...library, ...node, ...testing] },
-  { root: 'test/tools/src', arrows: tools },
-  { root: 'benchmarks/src', arrows: benchmarks },
-  { root: 'playground/src', arrows: playground },
+  { root: 'test/tools/src', arrows: tools, shared: [FREE_ADDRESSES] },
+  { root: 'benchmarks/src', arrows: benchmarks, shared: [FREE_ADDRESSES] },
+  { root: 'playground/src', arrows: playground, shared: ['test/tools/dist/bugs/node-bugs.js'] },
   { root: 'examples/atlas-kv/src', arrows: atlas },
 ]

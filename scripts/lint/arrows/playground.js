@@ -9,7 +9,6 @@ function folder(name, folders, packages = []) {
     packages: ['helios-raft', ...packages],
     builtins: BROWSER_SAFE,
     compiled: true,
-    outside: ['test/tools/dist/bugs/node-bugs.js'],
   }
 }
 

@@ -1,7 +1,7 @@
 // The systems that `bench:peers --level` compares, each started with all keys loaded, and the workloads for each
 // system.
 import { fileURLToPath } from 'node:url'
-import { freePorts } from '../../cluster/free-ports.js'
+import { freePorts } from '../../../../test/support/free-addresses.js'
 import { type LevelLoad, VALUE_BYTES } from '../../cluster/level-load.js'
 import type { LevelProcessOptions, LevelRequest } from '../../cluster/level-process.js'
 import { readUsage, usagePerOperation } from '../../measure/processes.js'

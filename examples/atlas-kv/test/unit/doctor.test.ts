@@ -7,21 +7,13 @@ import { resolveAtlasctlOptions } from '../../src/config/atlasctl-options.js'
 import type { OperatorCommand } from '../../src/config/operator-options.js'
 import { diskSpaceOf } from '../../src/node/disk-space.js'
 import { runOperatorCommand } from '../../src/tools/operator.js'
+import { freeAddresses } from '../../../../test/support/free-addresses.js'
 import { TestCluster } from '../../../../test/support/test-cluster.js'
 
 const closes: (() => unknown)[] = []
 afterEach(async () => {
   for (const close of closes.splice(0)) await close()
 })
-
-/** Returns an address where nothing listens. */
-async function unusedAddress(): Promise<string> {
-  const server = createServer()
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  const { port } = server.address() as AddressInfo
-  await new Promise((resolve) => server.close(resolve))
-  return `127.0.0.1:${port}`
-}
 
 /**
  * Starts a cluster whose members serve their status over HTTP, transformed by `answer`.
@@ -106,7 +98,7 @@ describe('atlasctl doctor', () => {
 
   it('atlasctl doctor still examines the cluster when one of the given addresses is unreachable, even if that address is listed first', async () => {
     const doctor = await serve(['a', 'b', 'c'])
-    const place = await unusedAddress()
+    const [place = ''] = await freeAddresses(1)
     const answer = { text: `warning: ${place} does not answer.`, isHealthy: false }
     expect(await doctor('simple', place)).toEqual(answer)
     expect(await doctor('simple', place, 'own')).toEqual(answer)

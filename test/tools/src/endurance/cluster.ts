@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RaftStatus } from '../../../../dist/index.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
-import { freePort, HOST, Links } from './links.js'
+import { freePorts } from '../../../support/free-addresses.js'
+import { HOST, Links } from './links.js'
 import { CallError, Member } from './member.js'
 
 const POLL_MS = 500
@@ -34,7 +35,6 @@ export class Cluster {
   /** The number of calls that failed and were repeated, by error code. */
   readonly retries = new Map<string, number>()
   readonly #options: ClusterOptions
-  readonly #ports: number[] = []
   #restored: Member | null = null
 
   constructor(options: ClusterOptions) {
@@ -42,8 +42,8 @@ export class Cluster {
   }
 
   async start(): Promise<void> {
-    const nodes: { id: string; port: number }[] = []
-    for (const id of MEMBER_IDS) nodes.push({ id, port: await this.#newPort() })
+    const ports = await freePorts(MEMBER_IDS.length)
+    const nodes = MEMBER_IDS.map((id, at) => ({ id, port: ports[at] as number }))
     for (const { id, port } of nodes) {
       const proxyPorts: Record<number, number> = {}
       for (const peer of nodes) if (peer.id !== id) proxyPorts[peer.port] = await this.links.open(id, peer)
@@ -69,7 +69,8 @@ export class Cluster {
 
   /** Returns a new node outside the cluster, on which to restore a backup. */
   async newRestoredNode(): Promise<Member> {
-    this.#restored = this.#newMember('restored', await this.#newPort(), {})
+    const [port] = await freePorts(1)
+    this.#restored = this.#newMember('restored', port as number, {})
     return this.#restored
   }
 
@@ -126,12 +127,6 @@ export class Cluster {
       return isDone
     })
     for (const member of this.members) member.isServing = true
-  }
-
-  async #newPort(): Promise<number> {
-    const port = await freePort(this.#ports)
-    this.#ports.push(port)
-    return port
   }
 
   #newMember(id: string, port: number, proxyPorts: Readonly<Record<number, number>>): Member {

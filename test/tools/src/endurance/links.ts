@@ -1,11 +1,9 @@
 // The network between the members: one TCP proxy for each direction of dialing, which can be slowed down.
 import { once } from 'node:events'
-import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { Transform } from 'node:stream'
 
 export const HOST = '127.0.0.1'
-/** Below the ephemeral range, so that no outgoing connection takes the port of a member that is down. */
-const [MIN_PORT, MAX_PORT] = [10_240, 32_000] as const
 /** 2 Mbit/s for each connection. That is less than the steady load, so the member falls behind. */
 const SLOW = { bytesPerMs: 250, delayMs: 40 }
 
@@ -21,30 +19,9 @@ export class Links {
       forward({ source: near, sink: far }, isSlow)
       forward({ source: far, sink: near }, isSlow)
     })
-    await listen(server, 0)
+    await once(server.listen(0, HOST), 'listening')
     return (server.address() as AddressInfo).port
   }
-}
-
-/** Returns a free port that isn't among `taken`. */
-export async function freePort(taken: readonly number[]): Promise<number> {
-  for (;;) {
-    const port = MIN_PORT + Math.floor(Math.random() * (MAX_PORT - MIN_PORT))
-    if (taken.includes(port)) continue
-    const server = createServer()
-    try {
-      await listen(server, port)
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'EADDRINUSE') continue
-      throw error
-    }
-    await once(server.close(), 'close')
-    return port
-  }
-}
-
-async function listen(server: Server, port: number): Promise<void> {
-  await once(server.listen(port, HOST), 'listening')
 }
 
 function forward({ source, sink }: { readonly source: Socket; readonly sink: Socket }, isSlow: () => boolean): void {

@@ -3,13 +3,13 @@ import { randomBytes } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { freePorts } from '../../../../../../test/support/free-addresses.js'
 import type { Network } from '../network/network.js'
 import { isolatedMembers, Namespaces } from '../network/namespaces.js'
 import { Proxies } from '../network/proxies.js'
 import { CertificateAuthority } from './certificate-authority.js'
 import { Disks } from './disks.js'
 import type { Login, Member } from './member.js'
-import { freeStaticPorts } from './ports.js'
 
 const HOST = '127.0.0.1'
 const IDS = ['node-1', 'node-2', 'node-3', 'node-4']
@@ -76,7 +76,7 @@ export async function openRunResources({
 }
 
 async function localMembers(): Promise<readonly Member[]> {
-  const ports = await freeStaticPorts(HOST, 3 * IDS.length)
+  const ports = await freePorts(3 * IDS.length)
   return IDS.map((id, at) => {
     const [resp = 0, raft = 0, http = 0] = ports.slice(3 * at)
     return { id, host: HOST, resp, raft, http, trust: null }
