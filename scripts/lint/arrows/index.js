@@ -14,10 +14,11 @@ import { testing } from './testing.js'
 import { tools } from './tools.js'
 
 const FREE_ADDRESSES = 'test/support/free-addresses.js'
+const FORKED_NODES = ['test/integration/support/forked-cluster.mjs', 'test/integration/support/node-process.mjs']
 
 export const TREES = [
   { root: 'src', arrows: [...library, ...node, ...testing] },
-  { root: 'test/tools/src', arrows: tools, shared: [FREE_ADDRESSES] },
+  { root: 'test/tools/src', arrows: tools, shared: [FREE_ADDRESSES, ...FORKED_NODES] },
   { root: 'benchmarks/src', arrows: benchmarks, shared: [FREE_ADDRESSES] },
   { root: 'playground/src', arrows: playground, shared: ['test/tools/dist/bugs/node-bugs.js'] },
   { root: 'examples/atlas-kv/src', arrows: atlas },

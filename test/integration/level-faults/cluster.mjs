@@ -1,8 +1,7 @@
-// Runs three processes of node.mjs and their clients. The first failure ends the run, and every later wait rejects with
-// it.
+// Runs three processes of node.mjs and their clients.
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { poll } from '../../support/poll.mjs'
+import { ForkedCluster } from '../support/forked-cluster.mjs'
 import { NodeProcess } from '../support/node-process.mjs'
 import { History } from './history.mjs'
 import { Operations } from './operations.mjs'
@@ -16,10 +15,8 @@ const BACKOFF_MS = 20
 /** Timeout for each wait. Only a stalled cluster reaches it, even on a slow machine. */
 const PATIENCE_MS = 120_000
 
-export class Cluster {
+export class Cluster extends ForkedCluster {
   history = new History()
-  #settings
-  #failure = null
   #isOver = false
   #clients = []
 
@@ -28,30 +25,21 @@ export class Cluster {
    * @param {import('../../../dist/testing/base/prng.js').SimulationRandom} random
    */
   constructor({ directory, store, consistency }, random) {
-    this.processes = ['a', 'b', 'c'].map((id) => new NodeProcess({ id, directory, program: PROGRAM }))
+    const processes = ['a', 'b', 'c'].map((id) => new NodeProcess({ id, directory, program: PROGRAM }))
+    super(processes, { settings: { store, consistency }, polling: { timeoutMs: PATIENCE_MS }, exitsOnlyByKill: true })
     this.operations = new Operations(random)
-    this.#settings = { store, consistency }
   }
 
   /** Bootstraps the cluster and starts the clients. */
   async bootstrap() {
-    await Promise.all(this.processes.map((process) => this.#listen(process)))
-    this.#settings.members = Object.fromEntries(this.processes.map(({ id, address }) => [id, address]))
-    await Promise.all(this.processes.map((process) => process.run(this.#settings)))
+    await super.bootstrap()
     await this.leader()
     const homes = this.processes.flatMap((process) => Array(CLIENTS_PER_PROCESS).fill(process))
     this.#clients = homes.map((process, at) => this.#work(process, at + 1).catch((error) => this.end(error)))
   }
 
-  async restart(process) {
-    await this.#listen(process)
-    await process.run(this.#settings)
-  }
-
-  leader() {
-    return this.until('a leader', async () => {
-      for (const process of this.processes) if ((await process.ask('status')).role === 'leader') return process
-    })
+  run(process) {
+    return super.run(process, { members: Object.fromEntries(this.members.map(({ id, address }) => [id, address])) })
   }
 
   /** Resolves once each of these processes has acknowledged `count` more writes. */
@@ -95,31 +83,8 @@ export class Cluster {
     await this.scanFrom(0)
   }
 
-  /**
-   * Terminates all processes permanently. Returns the first reason that was given.
-   * @param {Error} reason
-   */
-  end(reason) {
-    this.#failure ??= reason
-    this.#isOver = true
-    for (const process of this.processes) process.end()
-    return this.#failure
-  }
-
-  /**
-   * @param {string} description
-   * @param {() => unknown} find - called until it returns a truthy value, which is the result
-   */
-  until(description, find) {
-    const check = () => {
-      if (this.#failure !== null) throw this.#failure
-      return find()
-    }
-    return poll(check, { description, timeoutMs: PATIENCE_MS, retryOnError: false })
-  }
-
   async #work(process, client) {
-    while (!this.#isOver) {
+    while (!this.#isOver && !this.hasEnded) {
       const output = process.isUp ? await this.#operate(process, client) : undefined
       if (output === undefined) await pause(BACKOFF_MS)
     }
@@ -130,14 +95,5 @@ export class Cluster {
     const output = await this.history.call(process, client, input)
     if (input.type !== 'snapshot' || output === undefined) return output
     return await this.history.call(process, client, this.operations.conditionalOn(input, output))
-  }
-
-  async #listen(process) {
-    if (this.#failure !== null) throw this.#failure
-    const listening = process.listen()
-    process.incarnation.once('exit', (code, signal) => {
-      if (signal !== 'SIGKILL') this.end(new Error(`${process.id} ended by itself, with ${signal ?? code}`))
-    })
-    await listening
   }
 }

@@ -68,7 +68,7 @@ export class Rounds {
     await this.#cluster.until('the killed processes to exit', () => victims.every(({ isUp }) => !isUp))
     this.counts.kills += victims.length
     await whileDown?.()
-    await Promise.all(victims.map((victim) => this.#cluster.restart(victim)))
+    await Promise.all(victims.map((victim) => this.#cluster.start(victim)))
   }
 
   async #pause(scene) {

@@ -1,7 +1,6 @@
-// Runs three processes of node.mjs and their clients, and checks their states. The first violation ends the run, and
-// every later wait rejects with it.
+// Runs three processes of node.mjs and their clients, and checks their states.
 import { fileURLToPath } from 'node:url'
-import { poll } from '../../support/poll.mjs'
+import { ForkedCluster } from '../support/forked-cluster.mjs'
 import { NodeProcess } from '../support/node-process.mjs'
 import { ExpectedChain, PARTS } from './chain.mjs'
 import { Client } from './client.mjs'
@@ -13,7 +12,7 @@ const RETRIES = 12
 /** Timeout for each wait. Only a stalled cluster reaches it, even on a slow machine. */
 export const PATIENCE_MS = 60_000
 
-export class Cluster {
+export class Cluster extends ForkedCluster {
   /**
    * Number of retries that got their original answer, and how many of those answers were read from disk, not replayed.
    */
@@ -21,15 +20,13 @@ export class Cluster {
   skipped = 0
   #clients = Array.from({ length: CLIENTS }, (_, at) => new Client(`client-${at}`))
   #chains = new Map(PARTS.map((part) => [part, new ExpectedChain(part)]))
-  #settings
-  #failure = null
   #isOver = false
   #work
 
   /** @param {{ directory: string, store: string }} options */
   constructor({ directory, store }) {
-    this.processes = ['a', 'b', 'c'].map((id) => new NodeProcess({ id, directory, program: PROGRAM }))
-    this.#settings = { store }
+    const processes = ['a', 'b', 'c'].map((id) => new NodeProcess({ id, directory, program: PROGRAM }))
+    super(processes, { settings: { store }, polling: { timeoutMs: PATIENCE_MS }, exitsOnlyByKill: true })
   }
 
   get acknowledged() {
@@ -38,16 +35,14 @@ export class Cluster {
 
   /** Bootstraps the cluster and starts the clients. */
   async bootstrap() {
-    await Promise.all(this.processes.map((process) => this.#listen(process)))
-    this.#settings.bootstrap = this.processes.map(({ id, address }) => ({ id, address }))
-    await Promise.all(this.processes.map((process) => process.run(this.#settings)))
+    await super.bootstrap()
     const run = {
       pickProcess: () => {
         const up = this.processes.filter(({ isUp }) => isUp)
         return up[Math.floor(Math.random() * up.length)]
       },
       isOver: () => this.#isOver,
-      hasEnded: () => this.#failure !== null,
+      hasEnded: () => this.hasEnded,
       onAnswer: ({ part, command, answer }) => this.#chains.get(part).record(command, answer.result),
     }
     this.#work = Promise.all(this.#clients.map((client) => client.work(run).catch((error) => this.end(error))))
@@ -55,14 +50,12 @@ export class Cluster {
   }
 
   /**
-   * Restarts a process from its directory. If `armed` makes the process kill itself, it may be dead again by the time
-   * this resolves.
+   * If `armed` makes the process kill itself, it may be dead again by the time this resolves.
    * @param {NodeProcess} process
-   * @param {object} [armed] - the kill point, for `Trap.arm`
+   * @param {{ armed?: object }} [settings] - the kill point, for `Trap.arm`
    */
-  async start(process, armed) {
-    await this.#listen(process)
-    await process.run({ ...this.#settings, armed }).catch((error) => {
+  async run(process, { armed } = {}) {
+    await super.run(process, { armed }).catch((error) => {
       if (error.code === 'KILLED' && armed !== undefined) return
       throw new Error(`${process.id} didn't start: ${error.code}: ${error.message}`)
     })
@@ -77,12 +70,6 @@ export class Cluster {
   /** @param {NodeProcess} process */
   death({ id, incarnation }) {
     return this.until(`${id} to be killed`, () => incarnation.signalCode === 'SIGKILL')
-  }
-
-  leader() {
-    return this.until('a leader', async () => {
-      for (const process of this.processes) if ((await process.ask('status')).role === 'leader') return process
-    })
   }
 
   /** Returns the last answered commands of each client, for `retry`. */
@@ -134,36 +121,5 @@ export class Cluster {
     void this.#work.then(() => (isIdle = true))
     await this.until('the last answers', () => isIdle)
     await this.compare()
-  }
-
-  /**
-   * Terminates all processes permanently. Returns the first reason that was given.
-   * @param {Error} reason
-   */
-  end(reason) {
-    this.#failure ??= reason
-    for (const process of this.processes) process.end()
-    return this.#failure
-  }
-
-  /**
-   * @param {string} description
-   * @param {() => unknown} find - called until it returns a truthy value, which is the result
-   */
-  until(description, find) {
-    const check = () => {
-      if (this.#failure !== null) throw this.#failure
-      return find()
-    }
-    return poll(check, { description, timeoutMs: PATIENCE_MS, retryOnError: false })
-  }
-
-  async #listen(process) {
-    if (this.#failure !== null) throw this.#failure
-    const listening = process.listen()
-    process.incarnation.once('exit', (code, signal) => {
-      if (signal !== 'SIGKILL') this.end(new Error(`${process.id} ended by itself, with ${signal ?? code}`))
-    })
-    await listening
   }
 }

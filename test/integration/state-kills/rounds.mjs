@@ -65,7 +65,7 @@ export class Rounds {
     counts.kills += 1
     if (killed.length > 1) counts.ofAll += 1
     if (isKilledAgain) {
-      await cluster.start(victim, armed)
+      await cluster.start(victim, { armed })
       await this.#cluster.death(victim)
       counts.atStart += 1
     }
@@ -87,7 +87,7 @@ export class Rounds {
     for (let misses = 0; misses <= MAX_MISSES; misses++) {
       await this.#cluster.kill(victim)
       await this.#compactPastLast(others)
-      await this.#cluster.start(victim, { ...armed, misses })
+      await this.#cluster.start(victim, { armed: { ...armed, misses } })
       const hasCaughtUp = await victim.ask('read', { timeoutMs: PATIENCE_MS }).catch(unlessKilled)
       if (hasCaughtUp === undefined) return await this.#cluster.death(victim)
     }

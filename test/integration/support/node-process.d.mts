@@ -1,3 +1,5 @@
+import type { ChildProcess } from 'node:child_process'
+
 /** The parent's handle to a node that runs in a child process. */
 export class NodeProcess {
   constructor(options: {
@@ -8,12 +10,16 @@ export class NodeProcess {
     readonly args?: readonly string[]
   })
   readonly id: string
-  readonly address: string
+  address: string
   /** True once started and until killed, while the process accepts calls. */
-  readonly isUp: boolean
+  isUp: boolean
   /** Command-line arguments, used from the next start. */
   args: readonly string[]
+  get incarnation(): ChildProcess | undefined
+  /** Starts the child process. When it resolves, `address` is known. */
   listen(): Promise<void>
+  /** Forks the program, with its output in the given file descriptors. */
+  protected spawn(output?: { readonly stdout: number; readonly stderr: number }): ChildProcess
   /** Starts the node in the child process. */
   run(settings: object): Promise<void>
   ask(type: string, args?: object): Promise<unknown>

@@ -30,10 +30,17 @@ export class NodeProcess {
   }
 
   async listen() {
-    this.#child = fork(this.program, this.args, { stdio: ['ignore', 'ignore', 'inherit', 'ipc'] })
+    this.spawn()
+    this.address = await this.ask('listen', { listen: this.address })
+  }
+
+  spawn({ stdout = 'ignore', stderr = 'inherit' } = {}) {
+    this.#child = fork(this.program, this.args, { stdio: ['ignore', stdout, stderr, 'ipc'] })
     const calls = new Map()
     this.#calls = calls
     this.#child.on('message', ({ call, value, error }) => {
+      // Notifications have no call, and a reply can arrive after the exit has rejected its call.
+      if (!calls.has(call)) return
       const { resolve, reject } = calls.get(call)
       calls.delete(call)
       if (error === undefined) resolve(value)
@@ -44,7 +51,7 @@ export class NodeProcess {
       for (const { reject } of calls.values()) reject(gone())
       calls.clear()
     })
-    this.address = await this.ask('listen', { listen: this.address })
+    return this.#child
   }
 
   /** Starts the node in the child process, passing any extra settings that its program needs. */

@@ -2,8 +2,8 @@
 // number on any node until it is acknowledged, so the final counts must equal the acknowledged writes.
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { ForkedCluster } from '../support/forked-cluster.mjs'
 import { NodeProcess } from '../support/node-process.mjs'
-import { poll } from '../../support/poll.mjs'
 import { SessionClient } from '../support/session-client.mjs'
 
 const PROGRAM = fileURLToPath(new URL('./node.mjs', import.meta.url))
@@ -13,7 +13,7 @@ const CLIENT_TIMINGS = { openMs: 500, writeMs: 500, retryMs: 5, idleMs: 5 }
 /** Only a stalled cluster takes this long, even on a slow machine. */
 const PATIENCE_MS = 60_000
 
-export class Cluster {
+export class Cluster extends ForkedCluster {
   /** Number of acknowledged writes. */
   writes = 0
   /** Largest number of one client's acknowledged writes that any node failed to count. */
@@ -23,9 +23,7 @@ export class Cluster {
   /** Writes that got another write's result. */
   wrongResults = 0
   longestGapMs = 0
-  hasEnded = false
   #clients
-  #settings
   #work
   #isOver = false
   #lastWriteAt = null
@@ -36,11 +34,11 @@ export class Cluster {
    * @param program - runs instead of node.mjs, and answers the same calls
    */
   constructor({ directory, release, settings = {}, program = PROGRAM }) {
-    this.processes = IDS.map((id) => new NodeProcess({ id, directory, program, args: [release] }))
-    this.#settings = settings
+    const processes = IDS.map((id) => new NodeProcess({ id, directory, program, args: [release] }))
+    super(processes, { settings, polling: { timeoutMs: PATIENCE_MS, intervalMs: 5, pause: (ms) => this.pause(ms) } })
     const options = {
       ...CLIENT_TIMINGS,
-      processes: this.processes,
+      processes,
       hasEnded: () => this.hasEnded,
       onWrite: (write) => this.#recordWrite(write),
     }
@@ -54,21 +52,10 @@ export class Cluster {
 
   /** Bootstraps the cluster and starts the clients. */
   async bootstrap() {
-    await Promise.all(this.processes.map((each) => this.#listen(each)))
-    this.#settings = { ...this.#settings, bootstrap: this.processes.map(({ id, address }) => ({ id, address })) }
-    await Promise.all(this.processes.map((each) => this.#run(each)))
+    await super.bootstrap()
     this.#work = Promise.all(this.#clients.map((client) => client.work(() => this.#isOver)))
     // The next wait reports the error.
     this.#work.catch(() => {})
-  }
-
-  /**
-   * Restarts an exited process from its directory. Resolves when its node is ready.
-   * @param settings - override those of the cluster for this start
-   */
-  async start(process, settings = {}) {
-    await this.#listen(process)
-    await this.#run(process, settings)
   }
 
   /** Stops a process gracefully, and restarts it on the same disk with another release. */
@@ -89,17 +76,11 @@ export class Cluster {
    */
   async newWrite() {
     const goal = this.writes + CLIENTS + 1
-    await this.#until('a successful write', () => this.writes >= goal)
-  }
-
-  async leader() {
-    return await this.#until('a leader', async () => {
-      for (const process of this.processes) if ((await process.ask('status')).role === 'leader') return process
-    })
+    await this.until('a successful write', () => this.writes >= goal)
   }
 
   async makeLeader(process) {
-    await this.#until(`${process.id} to become the leader`, async () => {
+    await this.until(`${process.id} to become the leader`, async () => {
       const leader = await this.leader()
       // An election may interfere; then retry with the next leader.
       if (leader !== process) await leader.ask('transfer', { to: process.id }).catch(() => {})
@@ -128,20 +109,9 @@ export class Cluster {
     await this.compare()
   }
 
-  /** Terminates all processes permanently, whatever their state. */
-  end() {
-    this.hasEnded = true
-    for (const process of this.processes) process.end()
-  }
-
-  async #listen(process) {
-    if (this.hasEnded) throw new Error('the cluster has ended')
-    await process.listen()
-  }
-
-  async #run(process, settings = {}) {
+  async run(process, settings) {
     const before = this.#startCount
-    await process.run({ ...this.#settings, ...settings })
+    await super.run(process, settings)
     process.readyAt = Date.now()
     const count = await process.ask('startCount')
     if (count === null) return
@@ -155,14 +125,5 @@ export class Cluster {
     this.longestGapMs = Math.max(this.longestGapMs, now - (this.#lastWriteAt ?? now))
     this.#lastWriteAt = now
     this.writes += 1
-  }
-
-  #until(description, find) {
-    const check = () => {
-      if (this.hasEnded) throw new Error(`the cluster ended while waiting for ${description}`)
-      return find()
-    }
-    const pause = (ms) => this.pause(ms)
-    return poll(check, { description, timeoutMs: PATIENCE_MS, intervalMs: 5, pause, retryOnError: false })
   }
 }

@@ -1,6 +1,7 @@
 // A cluster of five processes, with helpers to find its leader. Every wait polls for a condition; bounded waits report
 // whether it was met.
 import { fileURLToPath } from 'node:url'
+import { ForkedCluster } from '../../support/forked-cluster.mjs'
 import { NodeProcess } from '../../support/node-process.mjs'
 import { poll } from '../../../support/poll.mjs'
 
@@ -10,27 +11,18 @@ const POLL_MS = 5
 /** The timings of every node at the start of a fault. */
 export const TIMINGS = Object.freeze({ electionTimeoutMs: 300, heartbeatIntervalMs: 60 })
 
-export class Cluster {
-  processes
-
+export class Cluster extends ForkedCluster {
   constructor(directory) {
-    this.processes = ['a', 'b', 'c', 'd', 'e'].map((id) => new NodeProcess({ id, directory, program: PROGRAM }))
+    const processes = ['a', 'b', 'c', 'd', 'e'].map((id) => new NodeProcess({ id, directory, program: PROGRAM }))
+    super(processes, { settings: { timings: TIMINGS } })
   }
 
   get suspendable() {
     return this.processes.find(isSuspendable)
   }
 
-  async start() {
-    await Promise.all(this.processes.map((each) => each.listen()))
-    this.bootstrap = this.processes.map(({ id, address }) => ({ id, address }))
-    await Promise.all(this.processes.map((each) => this.#run(each, TIMINGS)))
-  }
-
-  /** Restarts a killed process with the given timings. */
-  async restart(process, timings) {
-    await process.listen()
-    await this.#run(process, timings)
+  run(process, settings) {
+    return super.run(process, { ...settings, isSuspendable: isSuspendable(process) })
   }
 
   others(...processes) {
@@ -38,7 +30,7 @@ export class Cluster {
   }
 
   /** Returns the leader of the highest term among the responding nodes, or undefined if there is none. */
-  async leader(among = this.processes, isLeader = () => true) {
+  async findLeader(among = this.processes, isLeader = () => true) {
     const asked = among.filter(({ isUp, isStopped }) => isUp && !isStopped)
     const answers = await Promise.all(asked.map((process) => statusOf(process)))
     const newest = Math.max(...answers.map(({ currentTerm }) => currentTerm))
@@ -48,7 +40,7 @@ export class Cluster {
 
   /** Resolves with the leader once it holds a lease, and so serves reads without a heartbeat round. */
   async leaseholder() {
-    return await settled(() => this.leader(this.processes, holdsLease))
+    return await settled(() => this.findLeader(this.processes, holdsLease))
   }
 
   async reconfigure(processes, timings) {
@@ -67,14 +59,6 @@ export class Cluster {
     for (const each of this.processes) if (each.isStopped) each.sigcont()
     await this.cut(this.processes, [])
     await this.reconfigure(this.processes, TIMINGS)
-  }
-
-  end() {
-    for (const each of this.processes) each.end()
-  }
-
-  async #run(process, timings) {
-    await process.run({ bootstrap: this.bootstrap, timings, isSuspendable: isSuspendable(process) })
   }
 }
 

@@ -53,7 +53,7 @@ export class Faults {
     this.#stop(leader)
     const rest = this.#cluster.others(...side)
     if (isCut) await this.#cluster.cut(rest, side)
-    const next = await settled(() => this.#cluster.leader(rest))
+    const next = await settled(() => this.#cluster.findLeader(rest))
     await this.#history.writeAll(next)
     this.counts.takeovers += 1
     await this.#wakes({ leader, side, isCut })
@@ -109,11 +109,11 @@ export class Faults {
       await this.#reconfigure([each], oneOf([QUICK, TIMINGS, SLOW, PATIENT]))
       await this.#moreReads(50)
     }
-    const leader = await settledWithin(2_000, () => this.#cluster.leader(this.#cluster.processes, holdsLease))
+    const leader = await settledWithin(2_000, () => this.#cluster.findLeader(this.#cluster.processes, holdsLease))
     if (leader !== null) {
       const burst = this.#bursts(this.#cluster.processes)
       this.#stop(leader)
-      await settledWithin(PATIENT.electionTimeoutMs, () => this.#cluster.leader(this.#cluster.others(leader)))
+      await settledWithin(PATIENT.electionTimeoutMs, () => this.#cluster.findLeader(this.#cluster.others(leader)))
       const late = this.#bursts([leader])
       leader.sigcont()
       await Promise.all([burst, late])
@@ -186,7 +186,7 @@ export class Faults {
     this.#stop(leader)
     await Promise.all(voters.map((each) => each.kill()))
     this.counts.kills += voters.length
-    await Promise.all(voters.map((each) => this.#cluster.restart(each, QUICK)))
+    await Promise.all(voters.map((each) => this.#cluster.start(each, { timings: QUICK })))
     const rest = this.#cluster.others(leader)
     await this.#cluster.cut(rest, [leader])
     await this.#writesOfUsurper(voters)
@@ -201,7 +201,7 @@ export class Faults {
   async #longLease(timings = PATIENT) {
     const holdsMost = ({ leaseRemainingMs }) => leaseRemainingMs > 0.7 * timings.electionTimeoutMs
     await this.#reconfigure(this.#cluster.processes, timings)
-    return await settled(() => this.#cluster.leader(this.#cluster.processes, holdsMost))
+    return await settled(() => this.#cluster.findLeader(this.#cluster.processes, holdsMost))
   }
 
   /**
@@ -209,7 +209,7 @@ export class Faults {
    * stale.
    */
   async #writesOfUsurper(among) {
-    const usurper = await settledWithin(WITHIN_LEASE_MS, () => this.#cluster.leader(among))
+    const usurper = await settledWithin(WITHIN_LEASE_MS, () => this.#cluster.findLeader(among))
     const endsAt = performance.now() + WITHIN_LEASE_MS
     if (usurper !== null) await this.#history.writeAll(usurper, () => performance.now() > endsAt)
   }

@@ -30,7 +30,7 @@ export async function run({ directory, seconds, onFault = () => {} }) {
   const beganAt = performance.now()
   let isEnding = false
   try {
-    await cluster.start()
+    await cluster.bootstrap()
     const clients = cluster.processes.flatMap((process) =>
       Array.from({ length: CLIENTS_PER_NODE }, (_, at) =>
         client({ name: `${process.id}-${at}`, process, history, isOver: () => isEnding }),

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { RaftStatus } from '../../../../dist/index.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import { ForkedCluster } from '../../../integration/support/forked-cluster.mjs'
 import { freePorts } from '../../../support/free-addresses.js'
 import { HOST, Links } from './links.js'
 import { CallError, Member } from './member.js'
@@ -27,9 +28,8 @@ interface ClusterOptions {
   readonly onFailure: (error: Error) => void
 }
 
-export class Cluster {
+export class Cluster extends ForkedCluster<Member> {
   readonly links = new Links()
-  readonly members: Member[] = []
   /** What the current step is waiting for. */
   waitingFor: string | null = null
   /** The number of calls that failed and were repeated, by error code. */
@@ -38,33 +38,32 @@ export class Cluster {
   #restored: Member | null = null
 
   constructor(options: ClusterOptions) {
+    super([], { polling: { intervalMs: POLL_MS } })
     this.#options = options
   }
 
-  async start(): Promise<void> {
+  override async bootstrap(): Promise<void> {
     const ports = await freePorts(MEMBER_IDS.length)
     const nodes = MEMBER_IDS.map((id, at) => ({ id, port: ports[at] as number }))
     for (const { id, port } of nodes) {
       const proxyPorts: Record<number, number> = {}
       for (const peer of nodes) if (peer.id !== id) proxyPorts[peer.port] = await this.links.open(id, peer)
-      this.members.push(this.#newMember(id, port, proxyPorts))
+      this.processes.push(this.#newMember(id, port, proxyPorts))
     }
-    const bootstrap = this.members.map(({ settings: { id, address } }) => ({ id, address }))
-    for (const member of this.members) member.bootstrap = bootstrap
-    await Promise.all(this.members.map((member) => member.start()))
+    await super.bootstrap()
     await this.catchUp()
   }
 
   async kill(): Promise<void> {
-    await Promise.all([...this.members, this.#restored].map(async (member) => member?.stop('SIGKILL')))
+    await Promise.all([...this.processes, this.#restored].map(async (member) => member?.stopWith('SIGKILL')))
   }
 
   member(id: MemberId): Member {
-    return this.members[MEMBER_IDS.indexOf(id)] as Member
+    return this.processes[MEMBER_IDS.indexOf(id)] as Member
   }
 
   anyServing(random: SimulationRandom): Member {
-    return random.pick(this.members.filter(({ isServing }) => isServing))
+    return random.pick(this.processes.filter(({ isServing }) => isServing))
   }
 
   /** Returns a new node outside the cluster, on which to restore a backup. */
@@ -87,14 +86,14 @@ export class Cluster {
     }
   }
 
-  async until(description: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
+  override async until(description: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
     this.waitingFor = description
-    while (!(await isDone())) await sleep(POLL_MS)
+    await super.until(description, isDone)
     this.waitingFor = null
   }
 
   statuses(): Promise<RaftStatus[]> {
-    return Promise.all(this.members.filter(({ isUp }) => isUp).map((member) => member.call('status')))
+    return Promise.all(this.processes.filter(({ isUp }) => isUp).map((member) => member.call('status')))
   }
 
   async makeLeader(id: MemberId): Promise<void> {
@@ -126,7 +125,7 @@ export class Cluster {
       this.waitingFor = `all members to catch up with index ${commitIndex}: ${lags.join(', ')}`
       return isDone
     })
-    for (const member of this.members) member.isServing = true
+    for (const member of this.processes) member.isServing = true
   }
 
   #newMember(id: string, port: number, proxyPorts: Readonly<Record<number, number>>): Member {

@@ -98,7 +98,7 @@ export class EnduranceRun {
     const types = await Promise.all(MEMBER_IDS.map((id) => mountVolume(join(directory, id), volumeBytes)))
     this.#onProgress(`volumes of ${volumeBytes / MIB} MiB (${[...new Set(types)].join(', ')}) and logs in ${directory}`)
     this.#monitor.watch().catch(this.#end)
-    await this.#do('start', () => this.#cluster.start())
+    await this.#do('start', () => this.#cluster.bootstrap())
     await this.#do('loading', async () => {
       await this.#workload.fill()
       await this.#cluster.catchUp()
@@ -111,7 +111,7 @@ export class EnduranceRun {
     const durationMs = this.#monitor.elapsedMs
     await this.#workload.stop()
     await this.#do('last expiries and mirrors', () => this.#watched.finish())
-    for (const member of this.#cluster.members)
+    for (const member of this.#cluster.processes)
       await this.#do(`full read of ${member.id}`, () => this.#steps.readInFull(member))
     this.#checkDrift(durationMs)
   }

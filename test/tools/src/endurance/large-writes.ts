@@ -70,8 +70,8 @@ export class LargeWrites {
         if (!(error instanceof CallError && error.isTransient)) throw error
       })
     const entryCount = random.integer(0, Math.floor((1.25 * watchedBytes) / PART_BYTES))
-    await Promise.all([member.call('awaitUpload', entryCount).then(() => member.stop('SIGKILL')), attempt()])
-    await member.start()
+    await Promise.all([member.call('awaitUpload', entryCount).then(() => member.stopWith('SIGKILL')), attempt()])
+    await cluster.start(member)
     await this.#settle()
     const [counter] = await cluster.retry(() => member.call('get', [writer.counterKey]))
     if (counter?.[1] === writer.version) this.counts.abortedUploads += 1
@@ -90,7 +90,7 @@ export class LargeWrites {
   /** The first member is read at once, so that the read may overlap the merge. */
   async #checkAll(writer: GroupWriter): Promise<void> {
     const { cluster, random } = this.#options
-    for (const member of random.shuffle(cluster.members))
+    for (const member of random.shuffle(cluster.processes))
       writer.check(`a range on ${member.id}`, await cluster.retry(() => member.call('range', writer.prefix)))
     await this.#settle()
   }
@@ -98,7 +98,7 @@ export class LargeWrites {
   async #settle(): Promise<void> {
     const { cluster } = this.#options
     await cluster.catchUp()
-    for (const member of cluster.members)
+    for (const member of cluster.processes)
       await cluster.until(`${member.id} to have no upload left`, async () => (await member.call('uploadCount')) === 0)
   }
 }

@@ -152,11 +152,11 @@ function send(message: MemberMessage): void {
 
 async function answer(request: Request): Promise<void> {
   try {
-    const call = calls[request.name] as (...args: readonly unknown[]) => Promise<unknown>
-    send({ type: 'result', id: request.id, value: await call(...request.args) })
+    const call = calls[request.type] as (...args: readonly unknown[]) => Promise<unknown>
+    send({ type: 'result', call: request.call, value: await call(...request.args) })
   } catch (error) {
     const { code = 'ERROR', message = '', outcome = 'unknown', retryable = false } = error as Partial<CallFailure>
-    send({ type: 'failure', id: request.id, failure: { code, message, outcome, retryable } })
+    send({ type: 'failure', call: request.call, error: { code, message, outcome, retryable } })
   }
 }
 

@@ -58,8 +58,8 @@ export interface MemberCalls {
 }
 
 export interface Request {
-  readonly id: number
-  readonly name: keyof MemberCalls
+  readonly call: number
+  readonly type: keyof MemberCalls
   readonly args: readonly unknown[]
 }
 
@@ -68,11 +68,11 @@ export interface CallFailure {
   readonly code: string
   readonly message: string
   readonly outcome: 'rejected' | 'unknown'
-  readonly retryable: boolean
+  readonly retryable?: boolean
 }
 
 export type MemberMessage =
-  | { readonly type: 'result'; readonly id: number; readonly value: unknown }
-  | { readonly type: 'failure'; readonly id: number; readonly failure: CallFailure }
+  | { readonly type: 'result'; readonly call: number; readonly value: unknown }
+  | { readonly type: 'failure'; readonly call: number; readonly error: CallFailure }
   | { readonly type: 'snapshotReceived' }
   | { readonly type: 'fatal'; readonly reason: string }

@@ -1,12 +1,11 @@
-// The run's handle to a member: starts, calls and stops its process, and reports when it stops by itself.
-import { type ChildProcess, fork } from 'node:child_process'
-import { once } from 'node:events'
+// The run's handle to a member: a NodeProcess with typed calls and a log file, which reports when it stops by itself.
 import { closeSync, openSync } from 'node:fs'
+import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { NodeProcess } from '../../../integration/support/node-process.mjs'
 import type { Address, CallFailure, MemberCalls, MemberMessage, MemberSettings } from './member-protocol.js'
 
 const PROGRAM = fileURLToPath(new URL('./member-main.js', import.meta.url))
-const EXITED: CallFailure = { code: 'EXITED', message: 'the process has exited', outcome: 'unknown', retryable: false }
 /**
  * What a call may fail with, even if it isn't `retryable`: the leader changes, the machine is busy, or a backup doesn't
  * fit beside the previous snapshot. A write that is refused for space has another code, and fails the run.
@@ -31,82 +30,81 @@ interface MemberOptions {
   readonly onFailure: (error: Error) => void
 }
 
-export class Member {
-  readonly id: string
+interface StartSettings {
+  readonly bootstrap: readonly Address[]
+  /** A file to restore first, on a node that doesn't bootstrap. */
+  readonly backup?: string
+}
+
+export class Member extends NodeProcess {
   readonly settings: MemberSettings
-  /** The first members, which it is given at each start; null if it is to be added. */
-  bootstrap: readonly Address[] | null = null
+  /** A replaced member must be added, and so doesn't bootstrap. */
+  wasReplaced = false
   /** Whether the writers may call it. */
   isServing = false
   /** Whether a snapshot from the leader is justified. */
   expectsSnapshot = false
   snapshotCount = 0
   readonly #options: MemberOptions
-  readonly #pending = new Map<number, (answer: { value: unknown } | { failure: CallFailure }) => void>()
-  #child: ChildProcess | null = null
-  #isStarted = false
+  #closed: Promise<unknown> = Promise.resolve()
   #isStopping = false
-  #lastCall = 0
 
   constructor(options: MemberOptions) {
-    this.id = options.settings.id
-    this.settings = options.settings
+    const { settings } = options
+    super({ id: settings.id, directory: dirname(options.logFile), program: PROGRAM, args: [JSON.stringify(settings)] })
+    this.address = settings.address
+    this.settings = settings
     this.#options = options
   }
 
-  /** Whether its node has started, and isn't being stopped. */
-  get isUp(): boolean {
-    return this.#isStarted && !this.#isStopping
-  }
-
+  /** Undefined while no process runs. */
   get pid(): number | undefined {
-    return this.#child?.pid
+    return this.incarnation?.connected ? this.incarnation.pid : undefined
   }
 
-  /** @param backup - a file to restore first */
-  async start(backup?: string): Promise<void> {
+  override async listen(): Promise<void> {
     const log = openSync(this.#options.logFile, 'a')
     this.#isStopping = false
-    this.#child = fork(PROGRAM, [JSON.stringify(this.settings)], { stdio: ['ignore', log, log, 'ipc'] })
+    const child = this.spawn({ stdout: log, stderr: log })
       .on('message', (message: MemberMessage) => this.#receive(message))
       .on('close', (code, signal) => this.#exited(signal ?? `exit code ${code}`))
       .on('error', this.#options.onFailure)
+    this.#closed = new Promise((resolve) => child.once('close', resolve))
     closeSync(log)
+  }
+
+  override async run({ bootstrap, backup }: StartSettings): Promise<void> {
     if (backup !== undefined) await this.call('restore', backup)
-    await this.call('start', this.bootstrap)
-    this.#isStarted = true
+    await this.call('start', this.wasReplaced || backup !== undefined ? null : bootstrap)
+    this.isUp = true
   }
 
   /** Resolves when the process has exited. @throws Error if SIGTERM didn't stop it cleanly */
-  async stop(signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
-    const child = this.#child
-    if (child === null) return
+  async stopWith(signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
+    const child = this.incarnation
+    if (child === undefined) return
+    this.isUp = false
     this.isServing = false
     this.#isStopping = true
     child.kill(signal)
-    await once(child, 'close')
+    await this.#closed
     if (signal === 'SIGTERM' && child.exitCode !== 0)
       throw new Error(`${this.id} answered SIGTERM with ${child.signalCode ?? `exit code ${child.exitCode}`}`)
   }
 
   /** @throws CallError */
-  call<Name extends keyof MemberCalls>(
+  async call<Name extends keyof MemberCalls>(
     name: Name,
     ...args: Parameters<MemberCalls[Name]>
   ): Promise<Awaited<ReturnType<MemberCalls[Name]>>> {
-    return new Promise((resolve, reject) => {
-      const fail = (failure: CallFailure): void =>
-        reject(new CallError(`${name} on ${this.id}`, failure, this.#isStopping))
-      if (this.#child === null) return fail(EXITED)
-      const id = ++this.#lastCall
-      this.#pending.set(id, (answer) => {
-        this.#pending.delete(id)
-        if ('failure' in answer) fail(answer.failure)
-        else resolve(answer.value as Awaited<ReturnType<MemberCalls[Name]>>)
-      })
-      // Sending fails only if the process is exiting, which fails the call.
-      this.#child.send({ id, name, args }, () => {})
-    })
+    try {
+      return (await this.ask(name, { args })) as Awaited<ReturnType<MemberCalls[Name]>>
+    } catch (error) {
+      const failure = error as CallFailure
+      // The run reports its first failure, which must be the reason for the exit and not this call.
+      if (failure.code === 'KILLED') await this.#closed
+      throw new CallError(`${name} on ${this.id}`, failure, this.#isStopping)
+    }
   }
 
   /** Called when it receives a snapshot. Fails the run unless that is justified. */
@@ -117,18 +115,14 @@ export class Member {
 
   #receive(message: MemberMessage): void {
     if (message.type === 'fatal') this.#fail(message.reason)
-    else if (message.type !== 'snapshotReceived') this.#pending.get(message.id)?.(message)
-    else {
+    else if (message.type === 'snapshotReceived') {
       this.snapshotCount += 1
       this.checkSnapshotExpected()
     }
   }
 
   #exited(how: string): void {
-    this.#child = null
-    this.#isStarted = false
     if (!this.#isStopping) this.#fail(`ended by itself, with ${how}`)
-    for (const settle of this.#pending.values()) settle({ failure: EXITED })
   }
 
   #fail(reason: string): void {

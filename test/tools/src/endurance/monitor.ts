@@ -71,7 +71,7 @@ export class Monitor {
   /** Samples the members until the process exits. @throws Error when a volume is full */
   async watch(): Promise<never> {
     for (;;) {
-      for (const member of this.#cluster.members) await this.#sample(member)
+      for (const member of this.#cluster.processes) await this.#sample(member)
       await sleep(SAMPLE_MS)
     }
   }
@@ -89,7 +89,7 @@ export class Monitor {
   /** Measures the cost of calls for a time without faults. Only such times are comparable with each other. */
   async measureQuiet(durationMs: number): Promise<void> {
     const usedMs = async (): Promise<number> => {
-      const times = await Promise.all(this.#cluster.members.map(({ pid }) => processorMsOf(pid as number)))
+      const times = await Promise.all(this.#cluster.processes.map(({ pid }) => processorMsOf(pid as number)))
       return times.reduce((sum, ms) => sum + ms)
     }
     const beforeMs = await usedMs()

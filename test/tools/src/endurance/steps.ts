@@ -71,12 +71,12 @@ export class Steps {
 
   async #reboot(member: Member, { signal, load }: Reboot): Promise<void> {
     const { cluster, workload, outageMs } = this.#options
-    await member.stop(signal)
+    await member.stopWith(signal)
     const beforeBytes = workload.writtenBytes
     await this.#time('outage', () => Promise.all([sleep(outageMs), load === 'peak' ? this.#peak() : null]))
     this.#record('missed in an outage, MiB', (workload.writtenBytes - beforeBytes) / MIB)
     await this.#time('restart and catch-up', async () => {
-      await member.start()
+      await cluster.start(member)
       await cluster.catchUp()
     })
   }
@@ -101,11 +101,11 @@ export class Steps {
     checker.opened()
     const restored = await cluster.newRestoredNode()
     await this.#time('restore of a backup', async () => {
-      await restored.start(file)
+      await cluster.start(restored, { backup: file })
       await cluster.until('the restored node to be ready', async () => (await restored.call('status')).ready)
     })
     await this.#scan(restored, checker)
-    await restored.stop('SIGKILL')
+    await restored.stopWith('SIGKILL')
     await rm(file)
     await rm(dirname(restored.settings.directory), { recursive: true })
     await cluster.catchUp()
@@ -121,14 +121,14 @@ export class Steps {
       workload.load = isCompacted ? 'steady' : 'unlimited'
       return isCompacted
     })
-    await member.stop('SIGKILL')
+    await member.stopWith('SIGKILL')
     await rm(directory, { recursive: true })
     await cluster.retry(() => operator.call('removeMember', id))
     const beforeCount = member.snapshotCount
-    member.bootstrap = null
+    member.wasReplaced = true
     member.expectsSnapshot = true
     await this.#time('replacement', async () => {
-      await member.start()
+      await cluster.start(member)
       await cluster.retry(() => operator.call('addMember', { id, address }))
       await cluster.catchUp()
     })

@@ -74,7 +74,7 @@ export class WatchedLoad {
     await this.#running
     await this.resumeOn(cluster.member('a'))
     const [{ index }] = this.#consumers as [Consumer]
-    for (const member of cluster.members) {
+    for (const member of cluster.processes) {
       const expected = new Map(await cluster.retry(() => member.call('range', WATCHED)))
       for (const { name, mirror } of this.#consumers)
         checkSame(`compared with ${member.id}, the mirror of ${name}`, { found: mirror, expected })
