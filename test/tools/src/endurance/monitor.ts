@@ -5,16 +5,15 @@ import { availableParallelism, loadavg } from 'node:os'
 import { dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Cluster } from './cluster.js'
-import type { Sample, Tolerance } from './drift.js'
+import { PROCESSOR_TOLERANCE, type Sample, type Tolerance } from './drift.js'
 import { MIB } from './endurance-arguments.js'
 import type { Member } from './member.js'
+import { machineTimes, otherLoadOf, processorMsOf } from './processor-time.js'
 import { spaceOf } from './volumes.js'
 import { type Operation, OPERATIONS } from './workload.js'
 
 const SAMPLE_MS = 1_000
 const MIN_FREE_BYTES = 4 * MIB
-/** The unit of the times in /proc/PID/stat. */
-const TICK_MS = 10
 
 /** A figure that must not drift. */
 interface Series {
@@ -47,8 +46,7 @@ export class Monitor {
     this.#addSeries('disk of a, MiB', disk)
     this.#addSeries('disk of b, MiB', disk)
     this.#addSeries('memory of a, MiB', { factor: 1.25, slack: 48 })
-    // The same work takes up to twice the processor time on an overloaded machine.
-    this.#addSeries('processor time per call, ms', { factor: 3, slack: 0 })
+    this.#addSeries('processor time per call, ms', PROCESSOR_TOLERANCE)
     // A write also waits for a disk that other programs use.
     for (const operation of OPERATIONS)
       this.#addSeries(`${operation} latency ÷ load, ms`, { factor: 3, slack: operation === 'write' ? 50 : 20 })
@@ -92,13 +90,16 @@ export class Monitor {
       const times = await Promise.all(this.#cluster.processes.map(({ pid }) => processorMsOf(pid as number)))
       return times.reduce((sum, ms) => sum + ms)
     }
-    const beforeMs = await usedMs()
+    const [beforeMs, runBeforeMs, before] = await Promise.all([usedMs(), processorMsOf(process.pid), machineTimes()])
     this.#isQuiet = true
     this.#quietCallCount = 0
     await sleep(durationMs)
     this.#isQuiet = false
-    const spentMs = (await usedMs()) - beforeMs
-    if (this.#quietCallCount > 0) this.#record('processor time per call, ms', spentMs / this.#quietCallCount)
+    const [afterMs, runAfterMs, after] = await Promise.all([usedMs(), processorMsOf(process.pid), machineTimes()])
+    if (this.#quietCallCount === 0) return
+    const spentMs = afterMs - beforeMs
+    const otherLoad = otherLoadOf({ before, after }, spentMs + runAfterMs - runBeforeMs)
+    this.#record('processor time per call, ms', spentMs / this.#quietCallCount, { otherLoad })
   }
 
   async #sample({ id, pid, settings }: Member): Promise<void> {
@@ -118,20 +119,9 @@ export class Monitor {
     this.#series.set(name, { name, tolerance, samples: [] })
   }
 
-  #record(name: string, value: number): void {
-    this.#series.get(name)?.samples.push({ atMs: this.elapsedMs, value })
+  #record(name: string, value: number, conditions: Pick<Sample, 'otherLoad'> = {}): void {
+    this.#series.get(name)?.samples.push({ atMs: this.elapsedMs, value, ...conditions })
   }
-}
-
-/** Returns the processor time of a process, and of its children that have exited. */
-export async function processorMsOf(pid: number): Promise<number> {
-  const text = await readFile(`/proc/${pid}/stat`, 'latin1')
-  // Fields 14 to 17 of proc(5). The second field is the program's name in parentheses, which may contain spaces.
-  const ticks = text
-    .slice(text.lastIndexOf(')') + 2)
-    .split(' ')
-    .slice(11, 15)
-  return ticks.reduce((sum, count) => sum + Number(count) * TICK_MS, 0)
 }
 
 /** Returns 0 if the process has exited. */

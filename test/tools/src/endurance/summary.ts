@@ -73,9 +73,14 @@ export function usageText({ usage }: Pick<Monitor, 'usage'>, which: 'latest' | '
   return `disk ${list('disk')} MiB, memory ${list('memory')} MiB`
 }
 
-function driftText(drift: Drift | null): string {
+/** Returns the figures of a verdict, and the tolerance that applied if it depends on the machine's load. */
+export function driftText(drift: Drift | null): string {
   if (drift === null) return 'too few samples'
-  return `early median ${rounded(drift.early)}, late p10 ${rounded(drift.late)}, limit ${rounded(drift.limit)}`
+  const figures = `early median ${rounded(drift.early)}, late p10 ${rounded(drift.late)}, limit ${rounded(drift.limit)}`
+  if (drift.machine === undefined) return figures
+  const { factor, isBusy, otherLoad } = drift.machine
+  const reason = `other programs used ${Math.round(100 * otherLoad)}% of the processors`
+  return `${figures} (factor ${factor} for ${isBusy ? 'a busy' : 'an idle'} machine: ${reason})`
 }
 
 function rounded(value: number): string {
