@@ -16,3 +16,8 @@ export const MEMORY_STATES_RELEASE: string
 
 /** The last release whose LevelState has only format 1. */
 export const FIRST_LEVEL_RELEASE: string
+
+export function extractRevision(
+  revision: string,
+  target: { readonly folder: string; readonly paths: readonly string[] },
+): void

@@ -28,7 +28,7 @@ export function hasRevision(revision) {
 }
 
 /**
- * Builds a release unless it is cached, and returns its commit and folder.
+ * Builds a release unless it is cached, and returns its commit and folder. Processes may call it concurrently.
  * @param revision - any git revision: a commit, a tag or a branch
  */
 export function buildRelease(revision) {
@@ -38,15 +38,28 @@ export function buildRelease(revision) {
   mkdirSync(CACHE, { recursive: true })
   const unfinished = mkdtempSync(`${folder}-`)
   try {
-    const archive = git('archive', '--format=tar', commit, 'package.json', 'tsconfig.base.json', 'src')
-    run('tar', ['-x'], { cwd: unfinished, input: archive })
+    extractRevision(commit, { folder: unfinished, paths: ['package.json', 'tsconfig.base.json', 'src'] })
     checkDependencies(unfinished, revision)
     run(process.execPath, [COMPILER, '-b', 'src', '--noCheck'], { cwd: unfinished })
-    renameSync(unfinished, folder)
+    publish(unfinished, folder)
   } finally {
     rmSync(unfinished, { recursive: true, force: true })
   }
   return { commit, folder }
+}
+
+/** Writes the given paths of a revision into an existing folder. */
+export function extractRevision(revision, { folder, paths }) {
+  run('tar', ['-x'], { cwd: folder, input: git('archive', '--format=tar', revision, ...paths) })
+}
+
+/** Moves a finished build into the cache. If a concurrent process was first, its identical build stays. */
+function publish(unfinished, folder) {
+  try {
+    renameSync(unfinished, folder)
+  } catch (error) {
+    if (!existsSync(folder)) throw error
+  }
 }
 
 /** Warns if the release wants other dependency versions, because it runs with those installed here. */
