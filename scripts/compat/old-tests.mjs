@@ -1,0 +1,52 @@
+// Runs the previous release's tests that use only public entry points against the working tree's build.
+// Usage: node scripts/compat/old-tests.mjs [--list] [PART_OF_A_PATH...]
+import { spawnSync } from 'node:child_process'
+import { copyFileSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { parseArgs } from 'node:util'
+import { extractRevision, ROOT } from '../../test/integration/upgrade/release.mjs'
+import { exitUnlessCloned, PREVIOUS_RELEASE } from './old-releases.mjs'
+import { EXCLUSIONS } from './old-tests/exclusions.mjs'
+import { publicTests } from './old-tests/public-tests.mjs'
+
+const { values, positionals } = parseArgs({ allowPositionals: true, options: { list: { type: 'boolean' } } })
+exitUnlessCloned([PREVIOUS_RELEASE])
+
+const checkout = mkdtempSync(join(tmpdir(), 'helios-old-tests-'))
+try {
+  extractRevision(PREVIOUS_RELEASE, { folder: checkout, paths: ['package.json', 'tsconfig.base.json', 'test'] })
+  const files = selectTests()
+  if (values.list) console.log(files.join('\n'))
+  else if (!runTests(files)) {
+    console.error(`Tests of ${PREVIOUS_RELEASE} fail on today's build. Keep the old behavior working.`)
+    process.exitCode = 1
+  }
+} finally {
+  rmSync(checkout, { recursive: true, force: true })
+}
+
+function selectTests() {
+  const candidates = publicTests(checkout)
+  const stale = EXCLUSIONS.find(({ path }) => !candidates.some((file) => file.startsWith(path)))
+  if (stale) throw new Error(`The exclusion ${stale.path} matches no test of ${PREVIOUS_RELEASE}. Remove it.`)
+  const files = candidates
+    .filter((file) => !EXCLUSIONS.some(({ path }) => file.startsWith(path)))
+    .filter((file) => positionals.length === 0 || positionals.some((part) => file.includes(part)))
+  if (files.length === 0) throw new Error(`No test of ${PREVIOUS_RELEASE} is selected. --list prints the choices.`)
+  return files
+}
+
+function runTests(files) {
+  // With these, the programs that tests start get today's build too, whether they import it by name or by path.
+  copyFileSync(join(ROOT, 'package.json'), join(checkout, 'package.json'))
+  for (const name of ['dist', 'node_modules']) symlinkSync(join(ROOT, name), join(checkout, name), 'junction')
+  writeFileSync(join(checkout, 'selected.json'), JSON.stringify(files))
+  console.log(`Running ${files.length} test files of ${PREVIOUS_RELEASE} on today's build`)
+  const vitest = join(ROOT, 'node_modules/vitest/vitest.mjs')
+  const config = fileURLToPath(new URL('./old-tests/vitest.config.mjs', import.meta.url))
+  return (
+    spawnSync(process.execPath, [vitest, 'run', '--config', config], { cwd: checkout, stdio: 'inherit' }).status === 0
+  )
+}
