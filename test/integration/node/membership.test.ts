@@ -1,4 +1,5 @@
 // A cluster of real nodes grows, is replaced and shrinks, over the memory network and over TCP.
+import { setImmediate } from 'node:timers/promises'
 import { type Configuration, type Member, memoryStorage, MemoryNetwork, RaftNode } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest'
@@ -127,7 +128,9 @@ describe('membership changes', () => {
       while (!isOver) {
         const node = [...cluster.nodes.values()].find(({ leader: known, id }) => known !== null && 'def'.includes(id))
         const written = await (node ?? leader).propose(1).catch(() => null)
-        if (written !== null) acknowledged += 1
+        // The removed leader refuses at once, so without a turn of the event loop no other node could take over.
+        if (written === null) await setImmediate()
+        else acknowledged += 1
       }
     })()
     await leader.changeMembership(['d', 'e', 'f'].map((id) => ({ id, address: id })))
