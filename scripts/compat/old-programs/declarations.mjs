@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join, sep } from 'node:path'
+import { fileURLToPath } from 'node:url'
 
 /** Loaded with `require`, because `import` first scans its 9 MB for export names. */
 export const ts = createRequire(import.meta.url)('typescript')
@@ -13,7 +14,9 @@ const OPTIONS = {
   target: ts.ScriptTarget.ES2023,
   module: ts.ModuleKind.NodeNext,
   lib: ['lib.es2023.d.ts', 'lib.esnext.disposable.d.ts'],
-  types: [],
+  // Without them, `AbortSignal`, `Buffer` and the like would silently count as `any`.
+  types: ['node'],
+  typeRoots: [fileURLToPath(new URL('../../../node_modules/@types', import.meta.url))],
   noEmit: true,
 }
 /** Shared by all programs, because parsing is most of their cost. */

@@ -5,9 +5,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { ROOT } from '../../../test/integration/upgrade/release.mjs'
+import { freeAddresses } from '../../../test/support/free-addresses.js'
 import { COMPILER } from '../../build/compiler.mjs'
 
 const FROZEN = fileURLToPath(new URL('frozen', import.meta.url))
+const ADDRESSES = await freeAddresses(3)
 /** Only a program that hangs takes so long, also on a busy machine. */
 const TIMEOUT_MS = 180_000
 /** Not the project's own settings, which may change while the programs don't. */
@@ -35,7 +37,7 @@ export function runFrozen(programs, packageFolder) {
     return [
       failureOf('Frozen programs no longer compile', node(COMPILER, '-p', '.', '--pretty', 'false')),
       ...programs.map((file) =>
-        failureOf(`${file} fails`, node('--enable-source-maps', file.replace(/\.mts$/, '.mjs'))),
+        failureOf(`${file} fails`, node('--enable-source-maps', file.replace(/\.mts$/, '.mjs'), ...ADDRESSES)),
       ),
     ].filter((failure) => failure !== null)
   } finally {

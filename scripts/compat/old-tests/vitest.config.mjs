@@ -1,5 +1,5 @@
 // Vitest's configuration for old-tests.mjs, which starts it in a copy of the previous release's tests.
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { COMPILED } from '../../test/compiled-modules.mjs'
@@ -28,7 +28,9 @@ export default {
     testTimeout: 90_000,
     hookTimeout: 90_000,
     maxWorkers: Math.max(2, Math.floor(availableParallelism() / 2)),
-    setupFiles: ['test/support/same-inputs.ts', 'test/support/temp-directory-setup.ts'],
+    setupFiles: ['same-inputs', 'temp-directory-setup', 'shared-process']
+      .map((name) => `test/support/${name}.ts`)
+      .filter((file) => existsSync(file)),
     server: { deps: { external: [COMPILED] } },
   },
 }

@@ -29,6 +29,7 @@ const BREAKS = [
     'function open(o: { a: 1 }): 1',
     'open(o).b is removed',
   ],
+  ['wait', 'replaces a type of Node.js', 'function wait(a: AbortSignal): 1', 'function wait(a: URL): 1', 'uses it'],
   ['stop', 'loses a parameter', 'function stop(a?: 1): 1', 'function stop(): 1', 'stop(a) is removed'],
   ['Pair', 'swaps its type parameters', 'type Pair<A, B> = [A, B]', 'type Pair<B, A> = [A, B]', 'receives it'],
   [

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { isRaftError, RaftNode, type StateMachine } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { TcpTransport } from 'helios-raft/tcp'
-import { freeAddresses, typeOf } from './support.mjs'
+import { FREE_ADDRESSES, typeOf } from './support.mjs'
 
 type Deposit = { account: string; amount: number }
 type Receipt = { ok: boolean; balance: number }
@@ -33,7 +33,7 @@ class Bank implements StateMachine<Deposit, Receipt> {
 }
 
 const patient = { timeoutMs: 60_000 }
-const bootstrap = Object.entries(await freeAddresses(['a', 'b', 'c'])).map(([id, address]) => ({ id, address }))
+const bootstrap = FREE_ADDRESSES.map((address, at) => ({ id: 'abc'.charAt(at), address }))
 
 async function startAll() {
   const members = bootstrap.map(({ id, address }) => {
