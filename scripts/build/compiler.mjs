@@ -1,6 +1,7 @@
 // Locates the project's TypeScript compiler: the native one, which is four times as fast. The `typescript` package is
 // an older JavaScript version, kept because the linter and the API reference generator parse the sources with it.
-import { statSync } from 'node:fs'
+import { existsSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { join, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const at = (path) => fileURLToPath(new URL(`../../${path}`, import.meta.url))
@@ -20,3 +21,16 @@ export const COMMONJS_MARK = at(`dist/${COMMONJS}/.tsbuildinfo`)
 /** Returns whether the library has been recompiled since the last CommonJS build. */
 export const isCommonJsStale = () =>
   ['dist/core/.tsbuildinfo', 'dist/.src.tsbuildinfo'].some((file) => timeOf(at(file)) > timeOf(COMMONJS_MARK))
+
+/**
+ * Removes the library's compiled files whose source is gone, which the compiler leaves in `dist` and npm would pack.
+ * Call it only after a build: until then the compiler takes them for up to date, should their source come back.
+ */
+export function removeLeftOvers() {
+  if (!existsSync(at('dist'))) return
+  for (const file of readdirSync(at('dist'), { recursive: true })) {
+    const [, name] = /^(.+)\.(?:js|d\.ts)(?:\.map)?$/.exec(file) ?? []
+    if (name === undefined || name.startsWith(COMMONJS + sep)) continue
+    if (!existsSync(join(at('src'), `${name}.ts`))) rmSync(join(at('dist'), file))
+  }
+}

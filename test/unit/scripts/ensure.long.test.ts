@@ -3,7 +3,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { delimiter, join } from 'node:path'
+import { delimiter, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, describe, expect, it } from 'vitest'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -68,6 +68,25 @@ afterEach(() => {
 })
 
 describe('ensure.mjs', () => {
+  it('a build removes the compiled files whose source is gone, and no others', async () => {
+    const tree = createTree()
+    const kept = [
+      'src/a/here.ts',
+      'dist/a/here.js',
+      'dist/a/here.d.ts.map',
+      'dist/commonjs/index.d.ts',
+      'dist/.src.tsbuildinfo',
+    ]
+    const leftOver = ['dist/a/gone.js', 'dist/a/gone.js.map', 'dist/a/gone.d.ts', 'dist/a/gone.d.ts.map']
+    for (const file of [...kept, ...leftOver]) {
+      mkdirSync(dirname(join(tree, file)), { recursive: true })
+      writeFileSync(join(tree, file), '')
+    }
+    writeFileSync(join(tree, 'dist/commonjs/.tsbuildinfo'), '')
+    expect(await end(ensure(tree, ['--build=src']))).toEqual({ code: 0, signal: null })
+    expect([...kept, ...leftOver].filter((file) => existsSync(join(tree, file)))).toEqual(kept)
+  })
+
   it("the launcher script ensure.mjs installs dependencies, compiles, runs the given program and exits with the program's exit code", async () => {
     const tree = createTree()
     const child = ensure(tree, ['node', '-e', 'process.exit(Number(process.argv[1]))', '23'])
