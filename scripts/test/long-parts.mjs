@@ -1,6 +1,6 @@
 // Splits the long tests into parts, and runs as many of them as the time allows.
 import { readdirSync, readFileSync } from 'node:fs'
-import { join, sep } from 'node:path'
+import { join } from 'node:path'
 
 /** Enough for the slowest part to take well under 15 minutes on two slow cores. */
 export const PART_COUNT = 8
@@ -8,9 +8,8 @@ export const PART_COUNT = 8
 /** Returns the files of `.ci/every-commit.txt`, and all other long test files in `PART_COUNT` parts. */
 export function longTestsOf(root) {
   const all = ['test', 'examples']
-    .flatMap((folder) => readdirSync(join(root, folder), { recursive: true }).map((file) => join(folder, file)))
-    .map((file) => file.replaceAll(sep, '/'))
-    .filter((file) => file.endsWith('.long.test.ts') && !file.includes('/node_modules/'))
+    .flatMap((folder) => filesIn(root, folder))
+    .filter((file) => file.endsWith('.long.test.ts'))
     .sort()
   const everyCommit = readFileSync(join(root, '.ci/every-commit.txt'), 'utf8').split(/\s+/).filter(Boolean)
   const stale = everyCommit.filter((file) => !all.includes(file))
@@ -19,6 +18,13 @@ export function longTestsOf(root) {
   // Slow files tend to share a folder, so neighbours go to different parts.
   const parts = Array.from({ length: PART_COUNT }, (_, part) => rest.filter((_, at) => at % PART_COUNT === part))
   return { everyCommit, parts }
+}
+
+/** Doesn't enter node_modules: in an installed example it links back to the root, and `recursive` would follow that. */
+function filesIn(root, folder) {
+  return readdirSync(join(root, folder), { withFileTypes: true })
+    .filter(({ name }) => name !== 'node_modules')
+    .flatMap((entry) => (entry.isDirectory() ? filesIn(root, `${folder}/${entry.name}`) : `${folder}/${entry.name}`))
 }
 
 /**

@@ -1,5 +1,5 @@
 // How `.ci/run` splits the long tests into parts, and which of them it runs.
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { longTestsOf, PART_COUNT, runParts } from '../../../scripts/test/long-parts.mjs'
@@ -29,6 +29,15 @@ test('every long test file runs either on every commit or in exactly one part, a
   expect(everyCommit).toEqual(['test/unit/7.long.test.ts'])
   expect([...everyCommit, ...parts.flat()].sort()).toEqual(LONG.toSorted())
   expect(parts.map((files) => files.length)).toEqual(Array(PART_COUNT).fill(3))
+})
+
+test("the search for long test files doesn't follow the links of installed examples back to the root", () => {
+  const root = repository('')
+  for (const example of ['kv', 'lock']) {
+    mkdirSync(join(root, 'examples', example, 'node_modules'), { recursive: true })
+    symlinkSync(root, join(root, 'examples', example, 'node_modules/helios-raft'), 'junction')
+  }
+  expect(longTestsOf(root).parts.flat().sort()).toEqual(LONG.toSorted())
 })
 
 test('a name in every-commit.txt that is no long test file is refused', () => {
