@@ -94,8 +94,8 @@ export const ACCEPTED_DIFFERENCES = {
       step: UNIONS_STEP,
       edits: [
         insert(
-          `{ type: 'spaceReport'; term: number; isAnnouncement: boolean; isFull: boolean; spareBytes: number } |
-           { type: 'supportReport'; term: number; version: number; withoutCommands: string; parts: string } |`,
+          `Readonly<{ type: 'spaceReport'; term: number; isAnnouncement: boolean; isFull: boolean; spareBytes: number }> |
+           Readonly<{ type: 'supportReport'; term: number; version: number; withoutCommands: string; parts: string }> |`,
           { file: 'core/messages.d.ts', after: 'type Message =' },
         ),
       ],

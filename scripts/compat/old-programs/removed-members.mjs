@@ -1,4 +1,4 @@
-// Finds the properties and parameters that an old type has and today's lacks. Assignability ignores a removed option or
+// Finds the properties, setters and parameters that an old type has and today's lacks. Assignability ignores a removed option or
 // trailing parameter, although a program that passes it no longer compiles.
 import { ts } from './declarations.mjs'
 
@@ -43,6 +43,7 @@ export function removedMembers(types, { checker, isOld }) {
       if (property.name.startsWith('__@')) return []
       if (!todays.has(property.name)) return [`.${property.name}`]
       if (!property.declarations?.some(isOld)) return []
+      if (isWritable(property) && !isWritable(todays.get(property.name))) return [`.${property.name}'s setter`]
       return inSymbols({ old: property, today: todays.get(property.name) }, parents).map(after(`.${property.name}`))
     })
   }
@@ -54,7 +55,8 @@ export function removedMembers(types, { checker, isOld }) {
       return inSymbols({ old: parameter, today: today.parameters[at] }, parents).map(after(label))
     })
     const inResult = inTypes({ old: old.getReturnType(), today: today.getReturnType() }, parents)
-    return [...inParameters, ...inResult.map(after('()'))]
+    const typeParameters = (old.typeParameters ?? []).slice(today.typeParameters?.length ?? 0)
+    return [...typeParameters.map(({ symbol }) => `<${symbol.name}>`), ...inParameters, ...inResult.map(after('()'))]
   }
 
   function inSymbols({ old, today }, parents) {
@@ -65,6 +67,11 @@ export function removedMembers(types, { checker, isOld }) {
 }
 
 const hasMembers = (type) => (type.flags & (ts.TypeFlags.Object | ts.TypeFlags.Intersection)) !== 0
+const isReadonly = (node) =>
+  ts.isGetAccessor(node) || (ts.getCombinedModifierFlags(node) & ts.ModifierFlags.Readonly) !== 0
+/** A mapped type such as `Readonly<T>` marks the symbol, and leaves the declaration as it is. */
+const isWritable = (property) =>
+  (ts.getCheckFlags(property) & ts.CheckFlags.Readonly) === 0 && !(property.declarations ?? []).every(isReadonly)
 const isReference = (type) => !type.isIntersection() && (type.objectFlags & ts.ObjectFlags.Reference) !== 0
 const after = (prefix) => (path) => prefix + path
 /** Of several variants or overloads, the closest one counts as the successor. */

@@ -30,6 +30,14 @@ const BREAKS = [
     'open(o).b is removed',
   ],
   ['wait', 'replaces a type of Node.js', 'function wait(a: AbortSignal): 1', 'function wait(a: URL): 1', 'uses it'],
+  [
+    'Limits',
+    'makes a field readonly',
+    'interface Limits { a: 1 }',
+    'interface Limits { readonly a: 1 }',
+    "a's setter is",
+  ],
+  ['map', 'loses a type parameter', 'function map<T>(): 1', 'function map(): 1', 'map<T> is removed'],
   ['stop', 'loses a parameter', 'function stop(a?: 1): 1', 'function stop(): 1', 'stop(a) is removed'],
   ['Pair', 'swaps its type parameters', 'type Pair<A, B> = [A, B]', 'type Pair<B, A> = [A, B]', 'receives it'],
   [
