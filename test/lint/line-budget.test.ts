@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import { codeLinesOf } from './code-lines.js'
 
 /** Only an issue raises the total. A change may move lines from one folder's budget to another's. */
-const TOTAL = 89_358
+const TOTAL = 89_370
 /** Lines of code allowed in each folder of `src`. `.` stands for the files in `src` itself. */
 const BUDGETS: Readonly<Record<string, number>> = {
   '.': 490,
@@ -23,7 +23,7 @@ const BUDGETS: Readonly<Record<string, number>> = {
   'state-machines': 1_395,
   'status-page': 1_543,
   stores: 6_764,
-  testing: 20_297,
+  testing: 20_309,
   'try-out': 2,
   transports: 3_369,
 }

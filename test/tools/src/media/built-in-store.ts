@@ -5,8 +5,7 @@ import type { LogEntry, LogIndex } from '../../../../dist/core/types.js'
 import { isRaftError } from '../../../../dist/errors.js'
 import type { LogPosition, LogStore, LogWrite, RestoredLog } from '../../../../dist/interfaces/log-store.js'
 import { Serial } from '../../../../dist/stores/serial.js'
-import type { StoreHost } from '../../../../dist/testing/disk/medium.js'
-import type { VirtualDisk } from '../../../../dist/testing/disk/virtual-disk.js'
+import type { MediumDisk, StoreHost } from '../../../../dist/testing/disk/medium.js'
 
 /** A write that takes time on the disk, and may fail there. */
 export interface MediumChange {
@@ -28,7 +27,7 @@ export interface MediumAccess {
   /** Resolves with `answer()` without any simulated delay, or never if the process has died. */
   readonly now: <T>(answer: () => T) => Promise<T>
   readonly write: (change: MediumChange) => Promise<void>
-  readonly disk: Pick<VirtualDisk, 'isFull' | 'speed' | 'wasHit' | 'callFailed'>
+  readonly disk: MediumDisk
 }
 
 /** Runs a built-in log store on a simulated disk. A new one is created each time the node starts. */
