@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { filesOf } from '../build/bundle-library.mjs'
 
 /** Maximum tarball size, in bytes. Like the other limits, it is slightly above the current size. */
-const PACKED_MAX = 5_200_000
+const PACKED_MAX = 5_100_000
 /** Maximum bytes of JavaScript loaded per entry point, excluding dependencies. */
 const LOADED_MAX = {
   '.': 939_000,
@@ -20,7 +20,7 @@ const LOADED_MAX = {
   './bullmq': 562_000,
   './status-page': 113_000,
   './opentelemetry': 12_000,
-  './testing': 2_590_000,
+  './testing': 2_230_000,
 }
 
 /** Returns the total size of the package files that `entry` imports statically. Dynamic `import()` is not counted. */
