@@ -1,23 +1,23 @@
 // Writes a snapshot's entries into an empty database. The entries arrive in order, so LevelDB needn't compact them as
-// long as no two tables overlap. A table with both values and witnesses would overlap every other one. The witnesses
-// are therefore collected in memory, and get tables of their own.
+// long as no two tables overlap. A table with both values and checksum records would overlap every other one. The
+// checksum records are therefore collected in memory, and get tables of their own.
 import { RaftError, textOf } from '../../errors.js'
 import { ignore } from '../../node/platform/promises.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import type { Database, Operation } from './database.js'
-import { NO_KEY, recordOf, type StateFormat, type Summary, VALUES, WITNESSES, witnessOf } from './records.js'
+import { checksumRecordOf, CHECKSUMS, NO_KEY, recordOf, type StateFormat, type Summary, VALUES } from './records.js'
 import { decodeSnapshot, type SnapshotEntry } from './snapshot-format.js'
 import { CATALOG } from './system-keys.js'
 
 /** Size of a batch, in pages. Each batch costs a sync, and two are in memory at a time. */
 const BATCH_PAGES = 4
-/** Approximate memory of a collected witness, besides its key. */
-const WITNESS_OVERHEAD_BYTES = 40
-/** The witnesses are written once they take this much memory. */
+/** Approximate memory of a collected checksum record, besides its key. */
+const CHECKSUM_OVERHEAD_BYTES = 40
+/** The checksum records are written once they take this much memory. */
 const MAX_COLLECTED_BYTES = 8 * 1024 * 1024
 
-/** The witnesses of one batch of values, packed to save memory. */
-interface Witnesses {
+/** The checksum records of one batch of values, packed to save memory. */
+interface Checksums {
   readonly keys: readonly string[]
   readonly bytes: Buffer
 }
@@ -48,7 +48,7 @@ class Loader {
   #batch: SnapshotEntry[] = []
   #batchBytes = 0
   #format: StateFormat = 1
-  #collected: Witnesses[] = []
+  #collected: Checksums[] = []
   #collectedBytes = 0
 
   constructor(database: Database) {
@@ -62,17 +62,17 @@ class Loader {
       // Copy the value, because the stream may reuse its chunks.
       this.#batch.push([key, Buffer.from(sealed)])
       this.#batchBytes += key.length + sealed.length
-      this.#collectedBytes += key.length + WITNESS_OVERHEAD_BYTES
+      this.#collectedBytes += key.length + CHECKSUM_OVERHEAD_BYTES
       const pages = Math.max(this.#batchBytes / LEVEL_LIMITS.pageBytes, this.#batch.length / LEVEL_LIMITS.pageEntries)
       if (pages < BATCH_PAGES) continue
       await this.#writeValues()
-      if (this.#collectedBytes >= MAX_COLLECTED_BYTES) await this.#writeWitnesses()
+      if (this.#collectedBytes >= MAX_COLLECTED_BYTES) await this.#writeChecksums()
     }
   }
 
   async finish(): Promise<void> {
     await this.#writeValues()
-    await this.#writeWitnesses()
+    await this.#writeChecksums()
     await this.writing
   }
 
@@ -80,20 +80,20 @@ class Loader {
     const batch = this.#batch
     this.#batch = []
     this.#batchBytes = 0
-    const bytes = Buffer.concat(batch.map(([, sealed]) => witnessOf(sealed, this.#format)))
+    const bytes = Buffer.concat(batch.map(([, sealed]) => checksumRecordOf(sealed, this.#format)))
     this.#collected.push({ keys: batch.map(([key]) => key), bytes })
     await this.#write(
       batch.map(([key, sealed]) => ({ type: 'put', key: VALUES + key, value: recordOf(sealed, this.#format) })),
     )
   }
 
-  async #writeWitnesses(): Promise<void> {
+  async #writeChecksums(): Promise<void> {
     this.#collectedBytes = 0
     await this.#flush()
     for (const { keys, bytes } of this.#collected.splice(0)) {
       const size = bytes.length / keys.length
-      const witnessAt = (at: number): Buffer => bytes.subarray(at * size, (at + 1) * size)
-      await this.#write(keys.map((key, at) => ({ type: 'put', key: WITNESSES + key, value: witnessAt(at) })))
+      const recordAt = (at: number): Buffer => bytes.subarray(at * size, (at + 1) * size)
+      await this.#write(keys.map((key, at) => ({ type: 'put', key: CHECKSUMS + key, value: recordAt(at) })))
     }
     await this.#flush()
   }

@@ -10,7 +10,7 @@ import { LevelError, notOpenError } from '../errors.js'
 import { ALL_KEYS, isEmpty, type Range } from '../keys.js'
 import type { Database, Operation, Table, Tables } from './database.js'
 import { bestSpan, budgetOf, DELETED_RANGES_KEY, DeletedRanges, type Span } from './deleted-ranges.js'
-import { FENCED_KEY, NO_KEY, REPLACED_VALUES, VALUES, WITNESSES } from './records.js'
+import { CHECKSUMS, FENCED_KEY, NO_KEY, REPLACED_VALUES, VALUES } from './records.js'
 
 /** What a compactor needs from the owner of its database. */
 export interface CompactorHost {
@@ -113,7 +113,7 @@ export class Compactor {
     this.#schedule()
   }
 
-  /** Compacts a span, and the witnesses of its values. @throws LevelError; LevelDB's errors */
+  /** Compacts a span, and the checksum records of its values. @throws LevelError; LevelDB's errors */
   compact(span: Span): Promise<void> {
     return this.#runs.run(() => this.#compact(span))
   }
@@ -201,8 +201,8 @@ export class Compactor {
     if (budgetOf(ranges) < costOf(0)) return null
     const offsets = new Map<string, number>()
     for (const key of ranges.flatMap(({ first, last }) => [first, last])) {
-      const witnessBytes = key < VALUES ? 0 : await this.#tables.sizeOf(WITNESSES, witnessKeyOf(key))
-      offsets.set(key, (await this.#tables.sizeOf('', key)) + witnessBytes)
+      const checksumBytes = key < VALUES ? 0 : await this.#tables.sizeOf(CHECKSUMS, checksumKeyOf(key))
+      offsets.set(key, (await this.#tables.sizeOf('', key)) + checksumBytes)
     }
     return bestSpan(ranges, ({ first, last }) => costOf((offsets.get(last) as number) - (offsets.get(first) as number)))
   }
@@ -214,7 +214,7 @@ export class Compactor {
       await this.#write(async () => this.#deleted.take(span))
       await this.#compactPiece(NO_KEYS)
       await this.#write(() => this.#database.write(OVERLAP))
-      for (const piece of withWitnesses(span).flatMap((each) => piecesOf(each, this.#tables))) {
+      for (const piece of withChecksums(span).flatMap((each) => piecesOf(each, this.#tables))) {
         await this.#requireSpace()
         this.#hasLeftovers = true
         await this.#compactPiece(piece)
@@ -274,15 +274,18 @@ export class Compactor {
   }
 }
 
-/** Returns the span, and the span of the witnesses of the values in it. */
-function withWitnesses(span: Span): readonly Span[] {
-  if (span.last < VALUES || span.first >= WITNESSES || span.last >= WITNESSES) return [span]
-  return [span, { first: witnessKeyOf(span.first), last: witnessKeyOf(span.last) }]
+/** Returns the span, and the span of the checksum records of the values in it. */
+function withChecksums(span: Span): readonly Span[] {
+  if (span.last < VALUES || span.first >= CHECKSUMS || span.last >= CHECKSUMS) return [span]
+  return [span, { first: checksumKeyOf(span.first), last: checksumKeyOf(span.last) }]
 }
 
-/** Returns the key of a value's witness. For a key before or after all values, it returns a bound of the witnesses. */
-function witnessKeyOf(key: string): string {
-  return WITNESSES + (key.startsWith(VALUES) ? key.slice(1) : key < VALUES ? '' : ALL_KEYS.lt)
+/**
+ * Returns the key of a value's checksum record. For a key before or after all values, it returns a bound of the
+ * checksum records.
+ */
+function checksumKeyOf(key: string): string {
+  return CHECKSUMS + (key.startsWith(VALUES) ? key.slice(1) : key < VALUES ? '' : ALL_KEYS.lt)
 }
 
 /** Splits a span at the starts of tables. */

@@ -31,7 +31,7 @@ export const DELETED_RANGES_KEY = '\x03'
 export const MAX_RANGES = 32
 /** The bounds of a range are cut to this length, which widens the range. */
 const MAX_BOUND_LENGTH = 256
-/** Approximate size of the tombstones and the witness of one deleted key, besides the key itself. */
+/** Approximate size of the tombstones and the checksum record of one deleted key, besides the key itself. */
 const OVERHEAD_BYTES = 48
 /** A compaction may rewrite this many bytes for each deleted byte. */
 const BYTES_PER_DELETED_BYTE = 4

@@ -13,7 +13,7 @@ import { corruptionError, type Sealed, type Summary, valueOf } from './records.j
 import { historyKey, partKey } from './system-keys.js'
 
 const HEADER_BYTES = 17
-/** Approximate size of the key and the witness of a record. */
+/** Approximate size of a history record's key and checksum record. */
 const OVERHEAD_BYTES = 64
 /** A write evicts at most this many changes. Ticks evict the rest. */
 const EVICTIONS_PER_WRITE = 8

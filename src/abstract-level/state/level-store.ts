@@ -23,6 +23,7 @@ import { hasOverlays, MergedView } from './merged-view.js'
 import type { Direction } from './pinned-scan.js'
 import {
   addRecords,
+  CHECKSUMS,
   corruptionError,
   decodeSummary,
   encodeSummary,
@@ -34,7 +35,6 @@ import {
   type Summary,
   SUMMARY_KEY,
   VALUES,
-  WITNESSES,
 } from './records.js'
 import { Scrubber } from './scrubber.js'
 import { encodeSnapshot } from './snapshot-format.js'
@@ -222,7 +222,7 @@ export class LevelStore {
     const { tables } = opened.database.database
     if (tables === undefined) return 0
     try {
-      const prefixes = this.#tablesOf(gte).flatMap((table) => [VALUES + table, WITNESSES + table])
+      const prefixes = this.#tablesOf(gte).flatMap((table) => [VALUES + table, CHECKSUMS + table])
       const sizes = await Promise.all(prefixes.map((prefix) => tables.sizeOf(prefix + gte, prefix + lt)))
       return sizes.reduce((sum, size) => sum + size)
     } catch (error) {

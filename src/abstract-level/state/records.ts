@@ -1,10 +1,11 @@
 // The layout of a state in LevelDB. classic-level verifies no checksums on reads, and a flipped bit can
 // also hide a record, so that LevelDB returns nothing or an older value. Each key therefore has a second, small record
-// (the witness) in another part of the key space, with the value's checksum and size. Every read compares the two.
+// (its checksum record) in another part of the key space, with the value's checksum and size. Every read compares the
+// two.
 //
-// In format 1, the witness is binary, and the value record repeats the checksum. Format 2 writes the witness as ASCII
-// and the value bare, and reads both kinds. Allocating a Buffer is most of a read's cost, and this needs one, not three.
-// An older key gains that when it is written again, or received in a snapshot.
+// In format 1, the checksum record is binary, and the value record repeats the checksum. Format 2 writes the checksum
+// record as ASCII and the value bare, and reads both kinds. Allocating a Buffer is most of a read's cost, and this
+// needs one, not three. An older key gains that when it is written again, or received in a snapshot.
 import { crc32 } from 'node:zlib'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
@@ -15,7 +16,7 @@ import type { Operation } from './database.js'
 export const SUMMARY_KEY = '\x01'
 export const RECEIPTS: { readonly gte: string; readonly lt: string } = { gte: '\x02', lt: '\x03' }
 export const VALUES = '\x05'
-export const WITNESSES = '\x06'
+export const CHECKSUMS = '\x06'
 /**
  * The prefix of overwritten values that are saved for open views. Used only in the scratch database of an `UndoStore`.
  */
@@ -33,11 +34,11 @@ export const NO_KEY = '\x09'
 export type StateFormat = 1 | 2
 
 const CHECKSUM_BYTES = 4
-/** Size of a binary witness: the checksum (4 bytes), and the size of the value with it (4 bytes). */
-export const WITNESS_BYTES = 8
-/** An ASCII witness has each of the two numbers as this many digits of 7 bits. */
+/** Size of a binary checksum record: the checksum (4 bytes), and the size of the value with it (4 bytes). */
+export const CHECKSUM_RECORD_BYTES = 8
+/** An ASCII checksum record has each of the two numbers as this many digits of 7 bits. */
 const DIGITS = 5
-export const ASCII_WITNESS_BYTES: number = 2 * DIGITS
+export const ASCII_CHECKSUM_RECORD_BYTES: number = 2 * DIGITS
 const MAX_SHORT_KEY = 64
 /** Starting from an empty register, the CRC of one byte is its entry in the usual table. */
 const CRC_TABLE = Int32Array.from({ length: 256 }, (_, byte) => ~crc32(Uint8Array.of(byte), 0xffffffff))
@@ -63,12 +64,12 @@ export class BareValue {
 /** A value with the CRC-32 of its key and its content. In a Buffer, the checksum comes first. */
 export type Sealed = Buffer | BareValue
 
-/** What a witness states about the value record of a key. */
-export interface Witness {
+/** What a checksum record states about the value record of a key. */
+export interface ChecksumRecord {
   readonly key: string
   /** Signed, because V8 stores such a number without an allocation. */
   readonly checksum: number
-  /** The size of the value with its checksum; -1 if the witness is damaged. */
+  /** The size of the value with its checksum; -1 if the checksum record is damaged. */
   readonly sizeBytes: number
   readonly isBare: boolean
 }
@@ -111,38 +112,41 @@ export function isIntact(key: string, sealed: Buffer): boolean {
   return sealed.length >= CHECKSUM_BYTES && checksumIn(sealed) === checksumOf(key, valueOf(sealed))
 }
 
-/** Returns a key's value if its record is intact and from the same write as its witness; otherwise null. */
-export function matching(record: Buffer, { key, checksum, sizeBytes, isBare }: Witness): Sealed | null {
+/** Returns a key's value if its record is intact and from the same write as its checksum record; otherwise null. */
+export function matching(record: Buffer, { key, checksum, sizeBytes, isBare }: ChecksumRecord): Sealed | null {
   if (!isBare)
     return record.length === sizeBytes && isIntact(key, record) && checksumIn(record) === checksum ? record : null
   const isRight = CHECKSUM_BYTES + record.length === sizeBytes && checksumOf(key, record) === checksum
   return isRight ? new BareValue(record, checksum) : null
 }
 
-/** Returns a key's value, given its two records; undefined if both are missing. @throws LevelError LEVEL_CORRUPTION */
-export function verified(key: string, record: Buffer | undefined, witness: Buffer | undefined): Sealed | undefined {
-  if (record === undefined && witness === undefined) return undefined
-  const sealed = record === undefined || witness === undefined ? null : matching(record, parseWitness(key, witness))
+/**
+ * Returns a key's value, given its value record and its checksum record; undefined if both are missing.
+ * @throws LevelError LEVEL_CORRUPTION
+ */
+export function verified(key: string, record: Buffer | undefined, checksum: Buffer | undefined): Sealed | undefined {
+  if (record === undefined && checksum === undefined) return undefined
+  const sealed = record === undefined || checksum === undefined ? null : matching(record, parseChecksum(key, checksum))
   if (sealed === null) throw corruptionError()
   return sealed
 }
 
-export function witnessOf(sealed: Sealed, format: StateFormat = 1): Buffer {
-  const witness = Buffer.allocUnsafe(format === 1 ? WITNESS_BYTES : ASCII_WITNESS_BYTES)
+export function checksumRecordOf(sealed: Sealed, format: StateFormat = 1): Buffer {
+  const checksumRecord = Buffer.allocUnsafe(format === 1 ? CHECKSUM_RECORD_BYTES : ASCII_CHECKSUM_RECORD_BYTES)
   const [checksum, { length }] = [checksumIn(sealed), sealed]
-  if (format === 1) witness.writeUInt32BE(length, witness.writeInt32BE(checksum))
+  if (format === 1) checksumRecord.writeUInt32BE(length, checksumRecord.writeInt32BE(checksum))
   else {
     for (let at = 0; at < DIGITS; at++) {
-      witness[at] = (checksum >>> (7 * at)) & 0x7f
-      witness[DIGITS + at] = (length >>> (7 * at)) & 0x7f
+      checksumRecord[at] = (checksum >>> (7 * at)) & 0x7f
+      checksumRecord[DIGITS + at] = (length >>> (7 * at)) & 0x7f
     }
   }
-  return witness
+  return checksumRecord
 }
 
-/** @param record - only an ASCII witness may be given as a string */
-export function parseWitness(key: string, record: Buffer | string): Witness {
-  if (typeof record !== 'string' && record.length === WITNESS_BYTES)
+/** @param record - only an ASCII checksum record may be given as a string */
+export function parseChecksum(key: string, record: Buffer | string): ChecksumRecord {
+  if (typeof record !== 'string' && record.length === CHECKSUM_RECORD_BYTES)
     return { key, checksum: record.readInt32BE(), sizeBytes: record.readUInt32BE(CHECKSUM_BYTES), isBare: false }
   let [checksum, sizeBytes, allBits] = [0, 0, 0]
   for (let at = 0; at < DIGITS; at++) {
@@ -151,13 +155,13 @@ export function parseWitness(key: string, record: Buffer | string): Witness {
     sizeBytes |= high << (7 * at)
     allBits |= low | high
   }
-  const isValid = record.length === ASCII_WITNESS_BYTES && allBits <= 0x7f
+  const isValid = record.length === ASCII_CHECKSUM_RECORD_BYTES && allBits <= 0x7f
   return { key, checksum, sizeBytes: isValid ? sizeBytes : -1, isBare: true }
 }
 
-/** Returns `Witness.sizeBytes`. */
-export function sizeIn(witness: Buffer): number {
-  return parseWitness('', witness).sizeBytes
+/** Returns `ChecksumRecord.sizeBytes`. */
+export function sizeIn(checksumRecord: Buffer): number {
+  return parseChecksum('', checksumRecord).sizeBytes
 }
 
 /** Returns the content of a key's value record. */
@@ -168,12 +172,12 @@ export function recordOf(sealed: Sealed, format: StateFormat): Buffer {
 /** Appends the operations that store a key's value, or delete the key. */
 export function addRecords(operations: Operation[], key: string, sealed: Sealed | null, format: StateFormat = 1): void {
   if (sealed === null) {
-    operations.push({ type: 'del', key: VALUES + key }, { type: 'del', key: WITNESSES + key })
+    operations.push({ type: 'del', key: VALUES + key }, { type: 'del', key: CHECKSUMS + key })
     return
   }
   operations.push(
     { type: 'put', key: VALUES + key, value: recordOf(sealed, format) },
-    { type: 'put', key: WITNESSES + key, value: witnessOf(sealed, format) },
+    { type: 'put', key: CHECKSUMS + key, value: checksumRecordOf(sealed, format) },
   )
 }
 

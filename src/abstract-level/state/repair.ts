@@ -1,8 +1,8 @@
 // Repairs and verifies, in place, a database written by an earlier release that didn't avoid google/leveldb#320 (see
 // `fenced-database.ts`). Its tables may be in the wrong order, so lookups by key can return old values, although
-// iterators are correct. If LevelDB has already undone a deletion, only one of the key's two records (value and
-// witness) is back, which is reported as corruption. The last step marks the database as repaired, so the next start
-// repeats an interrupted repair.
+// iterators are correct. If LevelDB has already undone a deletion, only one of the key's two records (the value and the
+// checksum record) is back, which is reported as corruption. The last step marks the database as repaired, so the next
+// start repeats an interrupted repair.
 import type { ProgressLog } from '../../node/disks/open-context.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { lacksFiles } from '../../stores/level/failures.js'

@@ -1,7 +1,7 @@
 // Keeps the values that commits have replaced, for as long as an open view (iterator or snapshot) needs them. They are
 // in a scratch database, so memory stays bounded. Each replaced key has a list of undo entries, which is stored and
-// verified like an ordinary value. An undo entry holds a commit's version, and the checksum and size (the witness) of
-// the key's value before that commit. The old value itself is a separate record.
+// verified like an ordinary value. An undo entry holds a commit's version, and the checksum record (checksum and size)
+// of the key's value before that commit. The old value itself is a separate record.
 import { ignore } from '../../node/platform/promises.js'
 import { Serial } from '../../stores/serial.js'
 import { ALL_KEYS, isEmpty, lowerBound, type Range, remainder, through } from '../keys.js'
@@ -12,6 +12,8 @@ import { FencedDatabase } from './fenced-database.js'
 import {
   addRecords,
   asOneBuffer,
+  CHECKSUM_RECORD_BYTES,
+  checksumRecordOf,
   NO_VALUE,
   REPLACED_VALUES,
   seal,
@@ -20,8 +22,6 @@ import {
   valueOf,
   VALUES,
   verified,
-  WITNESS_BYTES,
-  witnessOf,
 } from './records.js'
 import { type PageRequest, readPage } from './verified-pages.js'
 import { type Lookup, readBounded, readMany, readSync } from './verified-reads.js'
@@ -41,16 +41,17 @@ export interface UndoCommit {
 interface UndoEntry {
   /** The version in which the value was replaced. */
   readonly version: number
-  readonly witness: Buffer
+  /** The replaced value's checksum record, in binary form. */
+  readonly checksum: Buffer
 }
 
 const VERSION_BYTES = 8
-const ENTRY_BYTES = VERSION_BYTES + WITNESS_BYTES
+const ENTRY_BYTES = VERSION_BYTES + CHECKSUM_RECORD_BYTES
 /**
- * The witness (checksum and size) for a key that didn't exist. No stored value has size 0, because each includes its
- * checksum.
+ * The checksum record (checksum and size) for a key that didn't exist. No stored value has size 0, because each
+ * includes its checksum.
  */
-const ABSENT = Buffer.alloc(WITNESS_BYTES)
+const ABSENT = Buffer.alloc(CHECKSUM_RECORD_BYTES)
 
 export class UndoStore {
   readonly #scratch: Database
@@ -121,7 +122,7 @@ export class UndoStore {
       const entry = entryFor(list, version)
       if (entry === undefined) continue
       found.push([key, entry])
-      bytes += key.length + (keysOnly ? 0 : sizeIn(entry.witness))
+      bytes += key.length + (keysOnly ? 0 : sizeIn(entry.checksum))
       if (bytes < LEVEL_LIMITS.pageBytes) continue
       range = through(range, key)
       break
@@ -148,7 +149,7 @@ export class UndoStore {
       for await (const replaced of readReplaced([...needed.keys()])) {
         const operations: Operation[] = []
         for (const [key, sealed] of replaced) {
-          const entry = { version, witness: sealed === undefined ? ABSENT : witnessOf(sealed) }
+          const entry = { version, checksum: sealed === undefined ? ABSENT : checksumRecordOf(sealed) }
           if (sealed !== undefined)
             operations.push({ type: 'put', key: recordKey(key, entry), value: asOneBuffer(sealed) })
           addList(operations, key, [...this.#prune(operations, key, needed.get(key) as UndoEntry[]), entry])
@@ -209,7 +210,7 @@ export class UndoStore {
       if (hasViewIn(this.#views, { gte: entries[at - 1]?.version ?? 0, lt: entry.version })) return true
       if (!hasValue(entry)) return false
       operations.push({ type: 'del', key: recordKey(key, entry) })
-      this.#deletions.push([recordKey(key, entry), sizeIn(entry.witness)])
+      this.#deletions.push([recordKey(key, entry), sizeIn(entry.checksum)])
       return false
     })
   }
@@ -220,8 +221,8 @@ function entryFor(list: Sealed | undefined, version: number): UndoEntry | undefi
   return decodeList(list).find((entry) => entry.version > version)
 }
 
-function hasValue({ witness }: UndoEntry): boolean {
-  return sizeIn(witness) > 0
+function hasValue({ checksum }: UndoEntry): boolean {
+  return sizeIn(checksum) > 0
 }
 
 /**
@@ -232,8 +233,8 @@ function recordKey(key: string, { version }: UndoEntry): string {
   return `${REPLACED_VALUES}${Number.MAX_SAFE_INTEGER - version}${key}`
 }
 
-function savedValue(key: string, { witness }: UndoEntry, record: Buffer | undefined): Sealed {
-  return verified(key, record, witness) as Sealed
+function savedValue(key: string, { checksum }: UndoEntry, record: Buffer | undefined): Sealed {
+  return verified(key, record, checksum) as Sealed
 }
 
 function hasViewIn(views: readonly number[], { gte, lt }: { readonly gte: number; readonly lt: number }): boolean {
@@ -245,13 +246,13 @@ function decodeList(list: Sealed | undefined): UndoEntry[] {
   if (list === undefined) return entries
   const bytes = valueOf(list)
   for (let at = 0; at < bytes.length; at += ENTRY_BYTES)
-    entries.push({ version: bytes.readDoubleBE(at), witness: bytes.subarray(at + VERSION_BYTES, at + ENTRY_BYTES) })
+    entries.push({ version: bytes.readDoubleBE(at), checksum: bytes.subarray(at + VERSION_BYTES, at + ENTRY_BYTES) })
   return entries
 }
 
 /** Appends the operations that store a key's undo list, or that delete the list if it is empty. */
 function addList(operations: Operation[], key: string, entries: readonly UndoEntry[]): void {
   const bytes = Buffer.allocUnsafe(entries.length * ENTRY_BYTES)
-  entries.forEach(({ version, witness }, at) => bytes.set(witness, bytes.writeDoubleBE(version, at * ENTRY_BYTES)))
+  entries.forEach(({ version, checksum }, at) => bytes.set(checksum, bytes.writeDoubleBE(version, at * ENTRY_BYTES)))
   addRecords(operations, key, entries.length === 0 ? null : seal(key, bytes))
 }

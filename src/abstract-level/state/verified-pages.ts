@@ -1,19 +1,19 @@
-// Reads a range of committed keys a page at a time, and checks each value against its witness (see `records.ts`). A
-// mismatch throws LEVEL_CORRUPTION; LevelDB's errors are passed on.
+// Reads a range of committed keys a page at a time, and checks each value against its checksum record (see
+// `records.ts`). A mismatch throws LEVEL_CORRUPTION; LevelDB's errors are passed on.
 import type { AbstractIterator, AbstractSnapshot } from 'abstract-level'
 import { contains, type Range, remainder, through } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import type { Reader } from './database.js'
 import {
-  ASCII_WITNESS_BYTES,
+  ASCII_CHECKSUM_RECORD_BYTES,
+  type ChecksumRecord,
+  CHECKSUMS,
   corruptionError,
   matching,
   NO_VALUE,
-  parseWitness,
+  parseChecksum,
   type Sealed,
   VALUES,
-  type Witness,
-  WITNESSES,
 } from './records.js'
 import type { Entry, Page } from './verified-reads.js'
 
@@ -40,34 +40,37 @@ type Values = 'buffer' | 'utf8' | 'none'
 /** Opens a range of LevelDB keys. */
 export type Iterate = (records: Range, values: Values) => Records
 
-/** The first witnesses of a range, in its direction. */
-interface Witnesses {
-  readonly witnesses: readonly Witness[]
+/** The first checksum records of a range, in its direction. */
+interface Checksums {
+  readonly checksums: readonly ChecksumRecord[]
   /** Whether the range is known to have no others. */
   readonly isAll: boolean
 }
 
 export type LevelIterator = AbstractIterator<unknown, string, Buffer>
 
-/** Consecutive witnesses whose values are either all read or all skipped. */
+/** Consecutive checksum records whose values are either all read or all skipped. */
 interface Run {
-  readonly witnesses: readonly Witness[]
+  readonly checksums: readonly ChecksumRecord[]
   readonly isSkipped: boolean
 }
 
 /**
  * A read of keys skips the values of at least this size, and only compares the keys of their two records. A smaller
- * value can share a compressed block with its witness, where one flipped bit changes both keys alike and only the
- * checksum reveals it. This must therefore be at least LevelDB's `blockSize`.
+ * value can share a compressed block with its checksum record, where one flipped bit changes both keys alike and only
+ * the checksum reveals it. This must therefore be at least LevelDB's `blockSize`.
  */
 export const LARGE_VALUE_BYTES: number = 8 * 1024
 /** Maximum size of the values that an iterator may still hold when it is closed (see `readValues`). */
 const MAX_HELD_BYTES = 32 * 1024
-/** Size of the first batch of witnesses. classic-level allocates memory for a full batch, however short the range is. */
+/**
+ * Size of the first batch of checksum records. classic-level allocates memory for a full batch, however short the range
+ * is.
+ */
 const FIRST_BATCH_ENTRIES = 256
 
-/** The databases whose last page had only ASCII witnesses, so that the next is first read as strings. */
-const withAsciiWitnesses = new WeakSet<object>()
+/** The databases whose last page had only ASCII checksum records, so that the next is first read as strings. */
+const withAsciiChecksums = new WeakSet<object>()
 
 /** Reads a page, from the snapshot if one is given and otherwise as of the call. */
 export async function readPage(
@@ -105,32 +108,32 @@ export function openIterator(
 
 /**
  * Reads a page. A LevelDB iterator skips an unreadable table file, and classic-level reports the error only at the end
- * of the iterator's range. So the page's key range is first determined from the checksum records (witnesses), and then
+ * of the iterator's range. So the page's key range is first determined from the checksum records, and then
  * the values are read to the very end of that range.
  * @param database - any object that stands for the database
  */
 export async function readPageFrom(iterate: Iterate, request: PageRequest, database: object): Promise<Page> {
   const inTable = (table: string, { gte, lt, reverse }: Range, values: Values): Records =>
     iterate({ gte: table + gte, lt: table + lt, reverse }, values)
-  let witnessRecords = inTable(WITNESSES, request.range, withAsciiWitnesses.has(database) ? 'utf8' : 'buffer')
-  let found = await readWitnesses(witnessRecords, request)
+  let checksumRecords = inTable(CHECKSUMS, request.range, withAsciiChecksums.has(database) ? 'utf8' : 'buffer')
+  let found = await readChecksums(checksumRecords, request)
   if (found === null) {
-    witnessRecords = inTable(WITNESSES, request.range, 'buffer')
-    found = (await readWitnesses(witnessRecords, request)) as Witnesses
+    checksumRecords = inTable(CHECKSUMS, request.range, 'buffer')
+    found = (await readChecksums(checksumRecords, request)) as Checksums
   }
-  if (found.witnesses.some(({ isBare }) => !isBare)) withAsciiWitnesses.delete(database)
-  else if (found.witnesses.length > 0) withAsciiWitnesses.add(database)
-  const witnesses = found.witnesses.slice(0, countInPage(found.witnesses, request))
-  const isAll = found.isAll && witnesses.length === found.witnesses.length
-  const range = isAll ? request.range : throughLast(request.range, witnesses)
-  const runs = runsOf(witnesses, request)
+  if (found.checksums.some(({ isBare }) => !isBare)) withAsciiChecksums.delete(database)
+  else if (found.checksums.length > 0) withAsciiChecksums.add(database)
+  const checksums = found.checksums.slice(0, countInPage(found.checksums, request))
+  const isAll = found.isAll && checksums.length === found.checksums.length
+  const range = isAll ? request.range : throughLast(request.range, checksums)
+  const runs = runsOf(checksums, request)
   const entries: Entry[] = []
   let left = range
   for (const run of runs) {
-    const part = run === runs.at(-1) ? left : throughLast(left, run.witnesses)
+    const part = run === runs.at(-1) ? left : throughLast(left, run.checksums)
     const valueRecords = inTable(VALUES, part, run.isSkipped ? 'none' : 'buffer')
     if (!addVerified(entries, await readValues(valueRecords, run), run)) {
-      for (const records of [witnessRecords, valueRecords]) await throwIfUnreadable(records)
+      for (const records of [checksumRecords, valueRecords]) await throwIfUnreadable(records)
       throw corruptionError()
     }
     left = remainder(left, part)
@@ -163,65 +166,68 @@ export function withChanges(
   return at === 0 && merged.length === 0 ? page : { entries: merged.concat(entries.slice(at)), range }
 }
 
-/** Reads up to `count` witnesses. They may be more than fit in a page. Returns null if a string isn't an ASCII witness. */
-async function readWitnesses(iterator: Records, request: PageRequest): Promise<Witnesses | null> {
-  const witnesses: Witness[] = []
-  for (let size = Math.min(request.count, FIRST_BATCH_ENTRIES); size > 0; size = request.count - witnesses.length) {
+/**
+ * Reads up to `count` checksum records. They may be more than fit in a page. Returns null if a string isn't an ASCII
+ * checksum record.
+ */
+async function readChecksums(iterator: Records, request: PageRequest): Promise<Checksums | null> {
+  const checksums: ChecksumRecord[] = []
+  for (let size = Math.min(request.count, FIRST_BATCH_ENTRIES); size > 0; size = request.count - checksums.length) {
     const records = await iterator.nextv(size)
-    if (records.length === 0) return { witnesses, isAll: true }
+    if (records.length === 0) return { checksums, isAll: true }
     // Drop the records at once, because keeping them while the values are read is much work for the garbage collector.
     for (const [key, record] of records.splice(0) as (readonly [string, Buffer | string])[]) {
-      if (typeof record === 'string' && record.length !== ASCII_WITNESS_BYTES) return null
-      witnesses.push(parseWitness(key.slice(1), record))
+      if (typeof record === 'string' && record.length !== ASCII_CHECKSUM_RECORD_BYTES) return null
+      checksums.push(parseChecksum(key.slice(1), record))
     }
-    if (countInPage(witnesses, request) < witnesses.length) break
+    if (countInPage(checksums, request) < checksums.length) break
   }
-  return { witnesses, isAll: false }
+  return { checksums, isAll: false }
 }
 
-/** Returns how many of the witnesses are within the size limit of a page, which the last of them may exceed. */
-function countInPage(witnesses: readonly Witness[], request: PageRequest): number {
+/** Returns how many of the checksum records are within the size limit of a page, which the last of them may exceed. */
+function countInPage(checksums: readonly ChecksumRecord[], request: PageRequest): number {
   let [count, bytes, wasSkipped] = [0, 0, false]
-  for (const witness of witnesses) {
+  for (const checksumRecord of checksums) {
     if (bytes >= LEVEL_LIMITS.pageBytes) break
-    const isSkipped = skips(request, witness)
+    const isSkipped = skips(request, checksumRecord)
     // Each run of skipped values needs an iterator, so it counts as one large value.
-    bytes += witness.key.length + (isSkipped ? (wasSkipped ? 0 : LARGE_VALUE_BYTES) : witness.sizeBytes)
+    bytes += checksumRecord.key.length + (isSkipped ? (wasSkipped ? 0 : LARGE_VALUE_BYTES) : checksumRecord.sizeBytes)
     wasSkipped = isSkipped
     count += 1
   }
   return count
 }
 
-function skips({ keysOnly }: PageRequest, { sizeBytes }: Witness): boolean {
+function skips({ keysOnly }: PageRequest, { sizeBytes }: ChecksumRecord): boolean {
   return keysOnly === true && sizeBytes >= LARGE_VALUE_BYTES
 }
 
-function throughLast(range: Range, witnesses: readonly Witness[]): Range {
-  return through(range, (witnesses.at(-1) as Witness).key)
+function throughLast(range: Range, checksums: readonly ChecksumRecord[]): Range {
+  return through(range, (checksums.at(-1) as ChecksumRecord).key)
 }
 
-/** Returns at least one run, because a range without witnesses must be checked to have no values either. */
-function runsOf(witnesses: readonly Witness[], request: PageRequest): Run[] {
-  const runs: { readonly witnesses: Witness[]; readonly isSkipped: boolean }[] = []
-  for (const witness of witnesses) {
-    const [run, isSkipped] = [runs.at(-1), skips(request, witness)]
-    if (run?.isSkipped === isSkipped) run.witnesses.push(witness)
-    else runs.push({ witnesses: [witness], isSkipped })
+/** Returns at least one run, because a range without checksum records must be checked to have no values either. */
+function runsOf(checksums: readonly ChecksumRecord[], request: PageRequest): Run[] {
+  const runs: { readonly checksums: ChecksumRecord[]; readonly isSkipped: boolean }[] = []
+  for (const checksumRecord of checksums) {
+    const [run, isSkipped] = [runs.at(-1), skips(request, checksumRecord)]
+    if (run?.isSkipped === isSkipped) run.checksums.push(checksumRecord)
+    else runs.push({ checksums: [checksumRecord], isSkipped })
   }
-  return runs.length === 0 ? [{ witnesses, isSkipped: false }] : runs
+  return runs.length === 0 ? [{ checksums, isSkipped: false }] : runs
 }
 
 /**
- * Reads to the end of the range, or one entry past the last witness. classic-level keeps a copy of an iterator's
- * last batch until a full garbage collection, which V8 may put off because it can't see that memory. So after large
- * values, the end of the range is read as a batch of its own.
+ * Reads to the end of the range, or one entry past the last checksum record. classic-level keeps a copy of an
+ * iterator's last batch until a full garbage collection, which V8 may put off because it can't see that memory. So
+ * after large values, the end of the range is read as a batch of its own.
  */
-async function readValues(iterator: Records, { witnesses, isSkipped }: Run): Promise<StoredRecord[]> {
-  const heldBytes = isSkipped ? 0 : witnesses.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
-  const wantedCount = witnesses.length + (heldBytes > MAX_HELD_BYTES ? 0 : 1)
+async function readValues(iterator: Records, { checksums, isSkipped }: Run): Promise<StoredRecord[]> {
+  const heldBytes = isSkipped ? 0 : checksums.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
+  const wantedCount = checksums.length + (heldBytes > MAX_HELD_BYTES ? 0 : 1)
   let records: StoredRecord[] = []
-  while (records.length <= witnesses.length) {
+  while (records.length <= checksums.length) {
     const more = await iterator.nextv(Math.max(1, wantedCount - records.length))
     if (more.length === 0) break
     records = records.length === 0 ? more : records.concat(more)
@@ -229,15 +235,18 @@ async function readValues(iterator: Records, { witnesses, isSkipped }: Run): Pro
   return records
 }
 
-/** Moves value records to `entries`. Returns false unless they are intact, and exactly those that the witnesses state. */
-function addVerified(entries: Entry[], records: StoredRecord[], { witnesses, isSkipped }: Run): boolean {
-  if (records.length !== witnesses.length) return false
+/**
+ * Moves value records to `entries`. Returns false unless they are intact, and exactly those that the checksum records
+ * state.
+ */
+function addVerified(entries: Entry[], records: StoredRecord[], { checksums, isSkipped }: Run): boolean {
+  if (records.length !== checksums.length) return false
   for (let at = 0; at < records.length; at++) {
     const [recordKey, record] = records[at] as StoredRecord
-    const witness = witnesses[at] as Witness
-    const { key } = witness
+    const checksumRecord = checksums[at] as ChecksumRecord
+    const { key } = checksumRecord
     if (recordKey.length !== key.length + 1 || !recordKey.endsWith(key)) return false
-    const sealed = isSkipped ? NO_VALUE : matching(record, witness)
+    const sealed = isSkipped ? NO_VALUE : matching(record, checksumRecord)
     if (sealed === null) return false
     entries.push([key, sealed])
   }

@@ -1,11 +1,11 @@
-// Reads committed values, and checks each against its witness: a second record with the value's checksum and size (see
+// Reads committed values, and checks each against its checksum record, which holds the value's checksum and size (see
 // `records.ts`). A mismatch throws LEVEL_CORRUPTION; LevelDB's errors are passed on.
 import type { AbstractSnapshot } from 'abstract-level'
 import type { Range } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import type { Operation, Reader } from './database.js'
 import type { Read } from './fenced-database.js'
-import { type Sealed, sizeIn, VALUES, verified, WITNESSES } from './records.js'
+import { CHECKSUMS, type Sealed, sizeIn, VALUES, verified } from './records.js'
 
 export type Entry = readonly [key: string, sealed: Sealed]
 
@@ -27,8 +27,8 @@ export function readSync(reader: Reader, key: string, snapshot?: AbstractSnapsho
   // Pass the key as bytes, because classic-level 3.0.0's `getSync` can truncate a non-ASCII string key.
   const options = { keyEncoding: 'buffer', valueEncoding: 'buffer', snapshot }
   const sealed = reader.getSync<Buffer, Buffer>(Buffer.from(VALUES + key), options)
-  const witness = reader.getSync<Buffer, Buffer>(Buffer.from(WITNESSES + key), options)
-  return verified(key, sealed, witness)
+  const checksumRecord = reader.getSync<Buffer, Buffer>(Buffer.from(CHECKSUMS + key), options)
+  return verified(key, sealed, checksumRecord)
 }
 
 /** Reads and verifies several keys, from the snapshot if one is given and otherwise as of the call. */
@@ -38,7 +38,7 @@ export async function readMany(
   snapshot?: AbstractSnapshot,
 ): Promise<(Sealed | undefined)[]> {
   const wanted: string[] = []
-  for (const key of keys) wanted.push(VALUES + key, WITNESSES + key)
+  for (const key of keys) wanted.push(VALUES + key, CHECKSUMS + key)
   const found = await (snapshot === undefined ? reader.getMany(wanted) : reader.getMany(wanted, { snapshot }))
   return keys.map((key, at) => verified(key, found[2 * at], found[2 * at + 1]))
 }
@@ -61,14 +61,14 @@ export async function* readBounded(
     )
   for (let first = 0; first < keys.length; first += pageEntries) {
     const some = keys.slice(first, first + pageEntries)
-    const witnesses = await readTable(WITNESSES, some)
+    const checksums = await readTable(CHECKSUMS, some)
     let [start, bytes] = [0, 0]
-    for (const [last, witness] of witnesses.entries()) {
-      bytes += witness === undefined ? 0 : sizeIn(witness)
+    for (const [last, checksumRecord] of checksums.entries()) {
+      bytes += checksumRecord === undefined ? 0 : sizeIn(checksumRecord)
       if (bytes < pageBytes && last < some.length - 1) continue
       const page = some.slice(start, last + 1)
       const values = await readTable(VALUES, page)
-      yield page.map((key, at) => [key, verified(key, values[at], witnesses[start + at])])
+      yield page.map((key, at) => [key, verified(key, values[at], checksums[start + at])])
       start = last + 1
       bytes = 0
     }
@@ -77,8 +77,8 @@ export async function* readBounded(
 
 /**
  * Yields the keys that operations delete, with the sizes of their current values, in slices that are quick to process.
- * Witnesses are left out. The sizes only guide compaction, so they aren't verified. Among many deletions, one size
- * chosen at random stands for a few neighbours, which leaves the expected total unchanged.
+ * Checksum records are left out. The sizes only guide compaction, so they aren't verified. Among many deletions, one
+ * size chosen at random stands for a few neighbours, which leaves the expected total unchanged.
  */
 export async function* readDeletions(
   reader: Reader,
@@ -87,7 +87,7 @@ export async function* readDeletions(
   for (let first = 0; first < operations.length; first += SLICE_OPERATIONS) {
     const keys = operations
       .slice(first, first + SLICE_OPERATIONS)
-      .filter(({ type, key }) => type === 'del' && key < WITNESSES)
+      .filter(({ type, key }) => type === 'del' && key < CHECKSUMS)
       .map(({ key }) => key)
     if (keys.length === 0) continue
     const stride = Math.ceil(keys.length / MAX_SAMPLES)
@@ -96,7 +96,7 @@ export async function* readDeletions(
       samples.push(keys[at + Math.floor(Math.random() * Math.min(stride, keys.length - at))] as string)
     // A failed read must not fail the write.
     const records = await reader
-      .getMany(samples.map((key) => (key < VALUES ? key : WITNESSES + key.slice(1))))
+      .getMany(samples.map((key) => (key < VALUES ? key : CHECKSUMS + key.slice(1))))
       .catch(() => [])
     const sizes = samples.map((key, at) => {
       const record = records[at]

@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Compactor } from '../../../src/abstract-level/state/compactor.js'
 import type { Database, Tables } from '../../../src/abstract-level/state/database.js'
 import { GuardedLevel } from '../../../src/abstract-level/state/guarded-level.js'
-import { FENCED_KEY, NO_KEY, VALUES, WITNESSES } from '../../../src/abstract-level/state/records.js'
+import { CHECKSUMS, FENCED_KEY, NO_KEY, VALUES } from '../../../src/abstract-level/state/records.js'
 import { ignore } from '../../../src/node/platform/promises.js'
 import * as space from '../../../src/stores/files/space.js'
 import { MAX_INFO_LOG_BYTES } from '../../../src/stores/level/info-log.js'
@@ -47,10 +47,10 @@ async function openGuarded(reserveBytes?: number): Promise<GuardedLevel> {
 }
 
 describe('Compactor', () => {
-  it('a range is compacted in pieces of eight tables, followed by its witnesses', async () => {
+  it('a range is compacted in pieces of eight tables, followed by its checksum records', async () => {
     const pieces: string[] = []
     await compactorOf(async (first, last) => void pieces.push(first + last)).compact(ALL)
-    const [v, w] = [VALUES, WITNESSES]
+    const [v, w] = [VALUES, CHECKSUMS]
     expect(pieces).toEqual([`${v}0${v}18`, `${v}18${v}26`, `${v}26${v}9`, `${w}0${w}9`])
   })
 

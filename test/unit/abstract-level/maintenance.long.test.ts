@@ -8,7 +8,7 @@ import type { Database, Databases, Tables } from '../../../src/abstract-level/st
 import type { GuardedLevel } from '../../../src/abstract-level/state/guarded-level.js'
 import { LevelDatabases } from '../../../src/abstract-level/state/level-databases.js'
 import { LevelState } from '../../../src/abstract-level/state/level-state.js'
-import { VALUES, WITNESSES } from '../../../src/abstract-level/state/records.js'
+import { CHECKSUMS, VALUES } from '../../../src/abstract-level/state/records.js'
 import { journalsAmong } from '../../../src/stores/level/file-names.js'
 import { keysInTable } from '../../../src/stores/level/table.js'
 import { Driver, gate } from '../../support/level-driver.js'
@@ -96,13 +96,13 @@ async function open({ reserveBytes = 0 } = {}) {
       .filter((file) => pattern.test(file))
       .map((file) => join(driver.folder, name, file))
   const diskBytes = (name?: string) => files(/\.(ldb|log)$/, name).reduce((sum, path) => sum + statSync(path).size, 0)
-  /** Counts the values, witnesses and their tombstones in the tables. Fails while the journal holds any. */
+  /** Counts the values, checksum records and their tombstones in the tables. Fails while the journal holds any. */
   const recordCount = async () => {
     expect(files(/\.log$/).map((path) => statSync(path).size)).toEqual([0])
     let count = 0
     for (const path of files(/\.ldb$/))
       for await (const keys of keysInTable(path, statSync(path).size))
-        count += keys.filter(([prefix]) => [VALUES, WITNESSES].includes(String.fromCharCode(prefix!))).length
+        count += keys.filter(([prefix]) => [VALUES, CHECKSUMS].includes(String.fromCharCode(prefix!))).length
     return count
   }
   const expectKeys = (count: number) => eventually(async () => expect(await recordCount()).toBe(2 * count))
@@ -110,7 +110,7 @@ async function open({ reserveBytes = 0 } = {}) {
 }
 
 describe('deleted data of a LevelState', { timeout: 120_000 }, () => {
-  it('cleared values, witnesses and tombstones leave the disk without a further write', async () => {
+  it('cleared values, checksum records and tombstones leave the disk without a further write', async () => {
     const { driver, db, put, expectKeys } = await open()
     await put(numbers(500), 1_000)
     await db.clear()

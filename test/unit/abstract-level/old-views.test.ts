@@ -236,7 +236,7 @@ describe('an old view of a LevelState', () => {
   )
 
   it.each([false, true])(
-    "an iterator that stays open across commits reports corruption if a value's verification record is missing (reverse: %s)",
+    "an iterator that stays open across commits reports corruption if a value's checksum record is missing (reverse: %s)",
     async (reverse) => {
       const { driver, db, levels, commit } = await openExposed()
       for (const key of ['a', 'b', 'c']) await commit(key, 'value')

@@ -1,7 +1,8 @@
-// The two layouts of a key's records: a sealed value with a binary witness, and a bare one with an ASCII witness.
+// The two layouts of a key's records: a sealed value with a binary checksum record, and a bare one with an ASCII
+// checksum record.
 import { crc32 } from 'node:zlib'
 import { describe, expect, it } from 'vitest'
-import { recordOf, seal, valueOf, verified, witnessOf } from '../../../src/abstract-level/state/records.js'
+import { checksumRecordOf, recordOf, seal, valueOf, verified } from '../../../src/abstract-level/state/records.js'
 import { Driver } from '../../support/level-driver.js'
 
 describe('the layouts of records', () => {
@@ -12,20 +13,20 @@ describe('the layouts of records', () => {
     },
   )
 
-  it('format 2 stores the bare value, and a witness of ten ASCII bytes', () => {
+  it('format 2 stores the bare value, and a checksum record of ten ASCII bytes', () => {
     const sealed = seal('db\0key', Buffer.from('value'))
     const digits = (number: number) => [0, 7, 14, 21, 28].map((shift) => (number >>> shift) % 128)
-    expect([recordOf(sealed, 2).toString(), [...witnessOf(sealed, 2)]]).toEqual([
+    expect([recordOf(sealed, 2).toString(), [...checksumRecordOf(sealed, 2)]]).toEqual([
       'value',
       [...digits(sealed.readUInt32BE()), ...digits(9)],
     ])
   })
 
-  it('no flipped bit in a bare value or its witness yields another value, nor does a record of the other layout', () => {
+  it('no flipped bit in a bare value or its checksum record yields another value, nor does a record of the other layout', () => {
     const sealed = seal('db\0key', Buffer.from('value'))
-    const outcomeOf = (record: Buffer, witness: Buffer) => {
+    const outcomeOf = (record: Buffer, checksumRecord: Buffer) => {
       try {
-        return valueOf(verified('db\0key', record, witness)!).toString()
+        return valueOf(verified('db\0key', record, checksumRecord)!).toString()
       } catch (error) {
         return (error as { code: string }).code
       }
@@ -34,15 +35,15 @@ describe('the layouts of records', () => {
       Array.from({ length: 8 * bytes.length }, (_, bit) =>
         Buffer.from(bytes).fill(bytes[bit >> 3]! ^ (1 << (bit & 7)), bit >> 3, (bit >> 3) + 1),
       )
-    const [record, witness] = [recordOf(sealed, 2), witnessOf(sealed, 2)]
+    const [record, checksumRecord] = [recordOf(sealed, 2), checksumRecordOf(sealed, 2)]
     const damaged = [
-      ...flips(record).map((each) => outcomeOf(each, witness)),
-      outcomeOf(sealed, witness),
-      outcomeOf(record, witnessOf(sealed)),
+      ...flips(record).map((each) => outcomeOf(each, checksumRecord)),
+      outcomeOf(sealed, checksumRecord),
+      outcomeOf(record, checksumRecordOf(sealed)),
     ]
     expect(new Set(damaged)).toEqual(new Set(['LEVEL_CORRUPTION']))
     // The last digit of each number has three unused bits.
-    expect(flips(witness).filter((each) => outcomeOf(record, each) !== 'LEVEL_CORRUPTION').length).toBe(6)
+    expect(flips(checksumRecord).filter((each) => outcomeOf(record, each) !== 'LEVEL_CORRUPTION').length).toBe(6)
   })
 
   it('a state with records in both layouts is read, snapshotted and seen by an old iterator like any other', async () => {

@@ -4,7 +4,7 @@ import { Level } from 'level'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ALL_KEYS, type Range } from '../../../src/abstract-level/keys.js'
 import type { Operation } from '../../../src/abstract-level/state/database.js'
-import { addRecords, seal, VALUES, WITNESSES, witnessOf } from '../../../src/abstract-level/state/records.js'
+import { addRecords, checksumRecordOf, CHECKSUMS, seal, VALUES } from '../../../src/abstract-level/state/records.js'
 import {
   LARGE_VALUE_BYTES,
   type LevelIterator,
@@ -115,14 +115,14 @@ describe('a read of keys', () => {
   const large = seal('x', new Uint8Array(LARGE))
   it.each<[string, Operation[]]>([
     ['a value record is hidden', [{ type: 'del', key: `${VALUES}b` }]],
-    ['a witness is hidden', [{ type: 'del', key: `${WITNESSES}b` }]],
+    ['a checksum record is hidden', [{ type: 'del', key: `${CHECKSUMS}b` }]],
     ['a deleted value record is back', [{ type: 'put', key: `${VALUES}x`, value: large }]],
-    ['a deleted witness is back', [{ type: 'put', key: `${WITNESSES}x`, value: witnessOf(large) }]],
+    ['a deleted checksum record is back', [{ type: 'put', key: `${CHECKSUMS}x`, value: checksumRecordOf(large) }]],
     [
-      "a witness's key has changed",
+      "a checksum record's key has changed",
       [
-        { type: 'del', key: `${WITNESSES}c` },
-        { type: 'put', key: `${WITNESSES}x`, value: witnessOf(large) },
+        { type: 'del', key: `${CHECKSUMS}c` },
+        { type: 'put', key: `${CHECKSUMS}x`, value: checksumRecordOf(large) },
       ],
     ],
   ])('a read of the keys of large values fails if %s', async (_, damage) => {
@@ -131,7 +131,7 @@ describe('a read of keys', () => {
     await expect(readPage(level, undefined, KEYS)).rejects.toMatchObject({ code: 'LEVEL_CORRUPTION' })
   })
 
-  it('a read of keys fails if one bit in a compressed block changes the keys of both a value and its witness', async () => {
+  it('a read of keys fails if one bit in a compressed block changes the keys of both a value and its checksum record', async () => {
     const key = 'a key that Snappy stores only once'
     const level = new Level<string, Buffer>(tempDirectory(), { valueEncoding: 'buffer' })
     onTestFinished(() => level.close())
@@ -145,7 +145,7 @@ describe('a read of keys', () => {
     bytes[bytes.indexOf('Snappy')]! ^= 1
     writeFileSync(table, bytes)
     await level.open()
-    expect(await level.keys().all()).toEqual([VALUES, WITNESSES].map((each) => each + key.replace('S', 'R')))
+    expect(await level.keys().all()).toEqual([VALUES, CHECKSUMS].map((each) => each + key.replace('S', 'R')))
     await expect(readPage(level, undefined, KEYS)).rejects.toMatchObject({ code: 'LEVEL_CORRUPTION' })
   })
 })
