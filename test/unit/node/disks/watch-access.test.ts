@@ -66,18 +66,18 @@ describe('watchAccess', () => {
 
   it('watched fields, accessors and methods work as before, and keep their new values when the watch ends', () => {
     const sample = new Sample()
-    const members: string[] = []
-    const unwatch = watchAccess(sample, (member) => members.push(member))
+    const properties: string[] = []
+    const unwatch = watchAccess(sample, (property) => properties.push(property))
     sample.field = 10
     expect([sample.hidden, sample.sum(), Object.keys(sample)]).toEqual([2, 12, ['field']])
-    expect(members).toEqual(['hidden', 'sum', 'field'])
+    expect(properties).toEqual(['hidden', 'sum', 'field'])
     sample.hidden = 20
     unwatch()
     expect(sample.sum()).toBe(30)
     expect(Object.getOwnPropertyDescriptors(sample)).toEqual(Object.getOwnPropertyDescriptors({ field: 10 }))
   })
 
-  it('a frozen state machine is left as it is', () => {
+  it('watchAccess leaves a frozen state machine unchanged', () => {
     const sample = Object.freeze(new Sample())
     watchAccess(sample, () => expect.unreachable())()
     expect(sample.sum()).toBe(3)
