@@ -35,12 +35,17 @@ interface EncodingTable {
   keyEncoding(encoding: unknown): unknown
 }
 
-/** Creating a table takes longer than a command, so each serves this many encoding objects before it is discarded. */
+/**
+ * Creating a table takes longer than a command, so each table serves this many encoding objects before it is discarded.
+ */
 const OBJECTS_PER_TABLE = 64
 const codersOfObjects = new WeakMap<object, unknown>()
-/** Never gets an object, so that a name means the same in every command, on every member. */
+/**
+ * The table that resolves names. It is never given an encoding object, so that a name means the same in every command,
+ * on every member.
+ */
 let builtIns: EncodingTable | null = null
-/** Never gets a name. */
+/** The table that resolves encoding objects. It is never given a name. */
 let forObjects: { readonly table: EncodingTable; count: number } | null = null
 
 /**

@@ -3,11 +3,11 @@
 const MIB = 1024 * 1024
 
 interface LevelLimits {
-  /** Maximum number of open iterators and snapshots on one `LevelState`. */
+  /** Maximum number of open iterators and read snapshots on one `LevelState`. */
   readonly views: number
   /**
-   * Maximum total size of the write buffers that are already on disk, but that open iterators and snapshots keep in
-   * memory.
+   * Maximum total size of the write buffers that are already on disk, but that open iterators and read snapshots keep
+   * in memory.
    */
   readonly viewBytes: number
   /**
@@ -20,13 +20,16 @@ interface LevelLimits {
   readonly queuedBytes: number
   /** Maximum size of one write, as `encodeBatch` counts it. */
   readonly writeBytes: number
-  /** The keys that one log entry stages, merges or expires. This bounds the time that it blocks the event loop. */
+  /**
+   * The most keys that one log entry stages, merges or expires. This bounds how long applying the entry blocks the
+   * event loop.
+   */
   readonly stepKeys: number
   /** An upload is aborted when it has received no part for this long, in log time. */
   readonly uploadIdleMs: number
   /** The default size of a database's history. */
   readonly retentionBytes: number
-  /** Concurrent writes share a log entry up to this size, which is also that of a part of an upload. */
+  /** Concurrent writes share a log entry up to this size, which is also the size of a part of an upload. */
   readonly groupBytes: number
   /** A range is read in pages of at most this many entries. */
   readonly pageEntries: number

@@ -35,9 +35,9 @@ export interface LevelStateOptions {
 
 /** What `LevelState.stats` returns. The counts cover only this process, since the `LevelState` was constructed. */
 export interface LevelStateStats {
-  /** Number of open iterators and snapshots. At 10,000, new ones are refused. */
+  /** Number of open iterators and read snapshots (`db.snapshot()`). At 10,000, new ones are refused. */
   readonly openViews: number
-  /** Bytes of old writes that only open iterators and snapshots retain. Above 256 MiB, new ones are refused. */
+  /** Bytes of old writes that only open iterators and read snapshots retain. Above 256 MiB, new ones are refused. */
   readonly viewBytes: number
   /** Number of calls that were refused with LEVEL_OVERLOADED. */
   readonly overloads: number
@@ -45,7 +45,10 @@ export interface LevelStateStats {
   readonly conflicts: number
   /** Number of change feeds that ended with LEVEL_FEED_GAP. */
   readonly feedGaps: number
-  /** The state's format. Large writes, expiry and histories need 2, which it reaches once every member supports it. */
+  /**
+   * The storage format of the `LevelState`. Large writes, expiry and histories need format 2, to which the `LevelState`
+   * upgrades once every member supports that format.
+   */
   readonly format: number
   /** Number of large writes, from any process, that are being sent, merged or discarded. */
   readonly uploads: number
@@ -143,21 +146,24 @@ export interface ExpiryOptions {
 
 /** Options of `ReplicatedLevel.snapshot`. */
 export interface SnapshotOptions {
-  /** Records the keys that are read, for `ifUnchanged`. Such a snapshot can't be iterated. @defaultValue false */
+  /** Records the keys that are read, for `ifUnchanged`. Such a read snapshot can't be iterated. @defaultValue false */
   readonly track?: boolean | undefined
 }
 
-/** A consistent view of the state at one log index. Close the snapshot after use. */
+/** A read snapshot, from `db.snapshot()`: a consistent view of the state at one log index. Close it after use. */
 export interface ReplicatedSnapshot extends AbstractSnapshot {
-  /** Resolves with the cursor of the last change that the snapshot includes. Pass it to `changes` as `after`, on any node. */
+  /**
+   * Resolves with the cursor of the last change that the read snapshot includes. Pass the cursor to `changes` as
+   * `after`, on any node.
+   */
   cursor(): Promise<string>
 }
 
 /** The option that makes a write conditional. */
 export interface WriteCondition {
   /**
-   * A `snapshot({ track: true })`. The write is rejected with LEVEL_CONFLICT unless every key that was read from it still has
-   * the same value, or is still missing.
+   * A read snapshot from `db.snapshot({ track: true })`. The write is rejected with LEVEL_CONFLICT unless every key
+   * that was read from it still has the same value, or is still missing.
    * @defaultValue none
    */
   readonly ifUnchanged?: AbstractSnapshot | undefined
@@ -214,7 +220,7 @@ export interface ChangesOptions<K, V>
   extends KeyspaceOptions<K, V>,
     Pick<EntriesOptions<NoInfer<K>>, 'gt' | 'gte' | 'lt' | 'lte'> {
   /**
-   * The feed starts after this position: the `cursor` of a change or a snapshot.
+   * The feed starts after this position: the `cursor` of a change or of a read snapshot.
    * @defaultValue the last change that this node has applied
    */
   readonly after?: string | undefined

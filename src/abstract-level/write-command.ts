@@ -36,13 +36,13 @@ interface Position {
   readonly hash: number
 }
 
-/** What a command does with its batches. Format 1 is a `write`. */
+/** What a command does with its batches. A command in format 1 is always a `write`. */
 export type Action =
   /** Applies the batches. Returns `Conflicts`. */
   | { readonly type: 'write' }
   /**
    * Adds the writes to an upload that has `offset` parts, or begins one if `id` is 0. Returns the upload's id, or null
-   * if it is gone.
+   * if the upload is gone.
    */
   | { readonly type: 'stage'; readonly id: number; readonly offset: number }
   /** Applies an upload if the conditions hold. Returns `Conflicts`, or null if the upload is gone. */
@@ -51,8 +51,8 @@ export type Action =
   /** Sets the size of a database's history. Unless `replaces` is set, an existing history keeps its size. */
   | { readonly type: 'retain'; readonly database: string; readonly sizeBytes: number; readonly replaces: boolean }
   /**
-   * Extends a history backwards, if it still begins at the last of `positions`. Each batch has sealed values, and leads
-   * from one position to the next.
+   * Extends a history backwards, if the history still begins at the last of `positions`. Each batch has checksummed
+   * values, and leads from one position to the next.
    */
   | { readonly type: 'backfill'; readonly database: string; readonly positions: readonly Position[] }
   /**
@@ -131,7 +131,7 @@ export function encodeBatch(batch: Batch, allocate: (bytes: number) => Buffer = 
   return bytes
 }
 
-/** @param action - selects format 2, which stops a member that runs a release without it */
+/** @param action - if given, the command is in format 2, which stops a member whose release can't decode that format */
 export function writeCommand(encodedBatches: readonly Buffer[], action?: Action): WriteCommand {
   if (action === undefined) return { $level: Buffer.concat([Uint8Array.of(1), ...encodedBatches]) }
   const json = Buffer.from(JSON.stringify(action))

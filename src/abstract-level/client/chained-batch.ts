@@ -1,4 +1,4 @@
-// Chained batches that copy each key and value when it is added, as classic-level's does. abstract-level's default
+// Chained batches that copy each key and value when it is added, as classic-level's do. abstract-level's default batch
 // keeps references until `write`, so a caller that reuses a buffer would store only its last content.
 import { AbstractChainedBatch } from 'abstract-level'
 import { refuse } from '../../option-checks.js'
@@ -47,7 +47,7 @@ export class CopyingBatch extends Base {
 interface Target<Given> {
   /** @throws if the operation is invalid */
   writeOf(operation: Given): Pair
-  /** @param snapshots - the operations' values of `ifUnchanged` */
+  /** @param snapshots - the read snapshots that the operations give as `ifUnchanged` */
   write(writes: readonly Pair[], snapshots: Iterable<unknown>, options: WriteCondition): Promise<void>
 }
 
@@ -56,7 +56,7 @@ export class EncodingBatch<Given extends WriteCondition> extends Base {
   readonly #target: Target<Given>
   #writes: Pair[] = []
   #snapshots = new Set<unknown>()
-  /** Thrown by `write`, so that no part of the batch is written. */
+  /** The error of an invalid operation. `write` throws it, so that no part of the batch is written. */
   #failure: { readonly error: unknown } | null = null
 
   constructor(db: object, target: Target<Given>) {

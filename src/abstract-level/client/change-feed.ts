@@ -1,4 +1,4 @@
-// One change feed: the changes in a range of one database, at the reader's pace.
+// One change feed: the changes in a range of one database, as fast as the application consumes them.
 import type { LogIndex } from '../../core/types.js'
 import { unlessAborted, unwatchAbort, watchAbort, withAnySignal } from '../../node/platform/abort-watch.js'
 import { ignore } from '../../node/platform/promises.js'
@@ -30,7 +30,7 @@ export interface FeedOptions<K, V> {
   readonly probe: FeedProbe
 }
 
-/** What all feeds of a state share. */
+/** What all feeds of a `LevelState` share. */
 interface Shared {
   /** Feeds that are behind read one at a time, so that they don't each keep a page of the history in memory. */
   readonly catchUps: Serial
@@ -40,8 +40,8 @@ interface Shared {
 }
 
 /**
- * Holds a change until the reader takes it. A suspended generator keeps what it has last yielded, so an idle feed would
- * otherwise keep a large change in memory.
+ * Holds a change until the application takes it. A suspended generator keeps what it has last yielded, so an idle feed
+ * would otherwise keep a large change in memory.
  */
 type Box<K, V> = LevelChange<K, V>[]
 
@@ -117,7 +117,10 @@ class Feed<K, V> {
     checkCursor(store, this.#database, after)
   }
 
-  /** This is a gap only once the node has caught up, because a later entry may extend the history backwards. */
+  /**
+   * Missing changes count as a gap only once the node has caught up, because a later entry may extend the history
+   * backwards.
+   */
   #lacksChangesAfter(index: LogIndex): boolean {
     const { changes, catalog } = this.#link.store
     return index < changes.floor.index && index < (catalog.infoOf(this.#database).history?.floor ?? Infinity)
@@ -182,7 +185,7 @@ class Feed<K, V> {
     }
   }
 
-  /** Resolves when the feed is woken, and with true if it is time to report progress. @throws LevelError */
+  /** Resolves when the feed is woken; the result is true if the feed should report progress. @throws LevelError */
   #wait(): Promise<boolean> {
     const { probe, progress } = this.#options
     return new Promise((resolve, reject) => {
@@ -245,7 +248,7 @@ function sharedOf({ store, nextTurn }: Link): Shared {
   return shared
 }
 
-/** Splits writes into slices that each take about one turn to decode. */
+/** Splits writes into slices that each take about one event loop turn to decode. */
 function* slicesOf(writes: readonly Pair[]): Generator<readonly Pair[]> {
   let [first, sizeBytes] = [0, 0]
   for (const [at, pair] of writes.entries()) {

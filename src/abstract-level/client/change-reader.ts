@@ -12,14 +12,14 @@ import { type Cursor, cursorOf } from './cursor.js'
 
 export interface StoredChange extends Summary {
   readonly sizeBytes: number
-  /** A batch with sealed values, or the upload whose parts hold the writes. */
+  /** A batch with checksummed (`Sealed`) values, or the upload whose parts hold the writes. */
   readonly content: Buffer | RecordedUpload
 }
 
 const PAGE_CHANGES = 256
 const ADVICE = 'read a snapshot, and continue after its cursor()'
 
-/** The reader's next change is not kept. */
+/** The error for a feed whose next change is neither in memory nor in the history. */
 export class Gap extends LevelError {
   constructor(problem: string) {
     super('LEVEL_FEED_GAP', `${problem}: ${ADVICE}`)
@@ -39,12 +39,12 @@ export class ChangeReader {
     this.#database = database
   }
 
-  /** Whether the reader holds changes from the history that it hasn't returned yet. */
+  /** Whether `next` has yet to return some of the changes that were read from the history. */
   get hasPage(): boolean {
     return (this.#page.last?.index ?? 0) > this.position
   }
 
-  /** Whether this node has applied no later change. @throws LevelError LEVEL_DATABASE_NOT_OPEN */
+  /** Whether this node has applied no change after `position`. @throws LevelError LEVEL_DATABASE_NOT_OPEN */
   isAtHead(): boolean {
     const { changes, catalog, summary, isOpen } = this.#store
     if (!isOpen) throw notOpenError()
@@ -72,8 +72,8 @@ export class ChangeReader {
   }
 
   /**
-   * Yields the writes of a change in slices of bounded size. Those of an upload may repeat a key.
-   * @param isWanted - tells whether to put a chunked value together
+   * Yields the writes of a change in slices of bounded size. The writes of an upload may repeat a key.
+   * @param isWanted - returns whether to reassemble a value that is stored in chunks
    * @throws LevelError
    */
   async *slicesOf({ content, index }: StoredChange, isWanted: (key: string) => boolean): AsyncGenerator<Pair[]> {
@@ -134,7 +134,7 @@ export function checkCursor(store: LevelStore, database: string, { position, anc
   if (changes.has(position)) return
   if (position.index < changes.floor.index) {
     const { history } = catalog.infoOf(database)
-    // The reader reports this gap.
+    // `ChangeReader.next` reports this gap.
     if (history === null || position.index < history.floor) return
     if (anchor.index === history.head.index && anchor.hash === history.head.hash) return
     const sealed = store.readRecord(historyKey(database, anchor.index))

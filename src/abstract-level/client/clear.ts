@@ -1,7 +1,7 @@
 // Deletes a range of keys, one page at a time. As in LevelDB, the deletion is not atomic.
 //
-// It deletes key by key, because feeds and open iterators need the keys, and every read would have to check a range
-// tombstone.
+// `clear` deletes key by key, because feeds and open iterators need the keys, and every read would have to check a
+// range tombstone.
 import { LevelError } from '../errors.js'
 import type { Range } from '../keys.js'
 import type { ValueEntry } from '../state/merged-view.js'
@@ -10,7 +10,7 @@ import type { RangeSource } from './iterator.js'
 
 interface Clearing {
   readonly range: Range
-  /** Negative for no limit. */
+  /** The most keys to delete; negative for no limit. */
   readonly limit: number
   /** The node's limit on the size of a command. */
   readonly commandBytes: number

@@ -45,7 +45,7 @@ export class ConflictRetries {
     }
   }
 
-  /** Queues a retry behind earlier retries of the same key. */
+  /** Queues a retry after earlier retries of the same key. */
   #queueFor(key: string): { readonly line: Line; readonly previous: Promise<void>; readonly end: () => void } {
     const line = this.#lines.get(key) ?? { last: Promise.resolve(), successMs: 0 }
     const previous = line.last

@@ -2,7 +2,7 @@
 import { refuse, show } from '../../option-checks.js'
 import type { Pair } from '../write-command.js'
 
-/** As for the keys of a map: over 3,000 years. */
+/** The longest time to live: over 3,000 years, as for the keys of a replicated map. */
 const MAX_TTL_MS = 1e14
 
 /**

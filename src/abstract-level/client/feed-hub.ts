@@ -1,5 +1,6 @@
-// Serves all feeds of one database that have caught up. It decodes each change once, and passes it only to the feeds
-// whose range it touches. A feed that doesn't keep up is detached, and reads at its own pace until it has caught up again.
+// Serves the feeds of one database that have caught up. The hub decodes each change once, and passes it only to the
+// feeds whose range the change touches. A feed that doesn't keep up is detached, and reads at its own pace until it has
+// caught up again.
 import type { LogIndex } from '../../core/types.js'
 import { Queue } from '../../node/platform/queue.js'
 import type { Range } from '../keys.js'
@@ -23,10 +24,10 @@ export interface Match {
   readonly writes: Pair[]
 }
 
-/** A feed's place in a hub. */
+/** A feed's registration with a hub. */
 export class Subscription {
   readonly range: Range
-  /** Changes up to this index are not for the feed. Once it is detached, this is where it must continue. */
+  /** Changes up to this index are not passed to the feed. A detached feed continues after this index. */
   position: LogIndex
   isAttached = true
   readonly #wake: () => void
@@ -72,7 +73,7 @@ export class FeedHub {
   #isBehind = false
   /** The last change that the feeds have been given. */
   #served: Summary | null = null
-  /** The writes that were passed to feeds since the hub last waited for a turn. */
+  /** The writes that were passed to feeds since the hub last waited for an event loop turn. */
   #passedCount = 0
 
   private constructor({ store, nextTurn }: Link, database: string) {

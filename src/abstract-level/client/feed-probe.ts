@@ -1,5 +1,5 @@
-// Tells a quiet feed from one on a process that is cut off. While feeds of a database object are waiting, it makes one
-// linearizable read per interval for all of them.
+// Distinguishes an idle feed from a feed whose node can't reach a majority. While feeds of a `ReplicatedLevel` are
+// waiting, the probe makes one linearizable read per interval for all of them.
 import type { Timer } from '../../interfaces/clock.js'
 import { hasCode } from '../../values.js'
 import { LevelError } from '../errors.js'
@@ -22,7 +22,7 @@ export class FeedProbe {
     this.#onConnected = onConnected
   }
 
-  /** Calls `listener` after each read. Returns a function that stops that. */
+  /** Calls `listener` after each read. Returns a function that removes the listener. */
   listen(listener: Listener): () => void {
     this.#listeners.add(listener)
     this.#schedule()

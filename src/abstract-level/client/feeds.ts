@@ -1,4 +1,4 @@
-// The change feeds of one database object.
+// The change feeds of one `ReplicatedLevel`.
 import { checkMethods, refuse, show } from '../../option-checks.js'
 import { type Coder, coderOf } from '../encodings.js'
 import { notOpenError } from '../errors.js'
@@ -69,12 +69,13 @@ export class Feeds {
   async cursorOf(view: MergedView): Promise<string> {
     const head = await view.headOf(this.#space.prefix)
     const retaining = this.#retention.require(view.summary)
-    // Don't wait for an upgrade, or where reads promise not to wait for the cluster.
+    // Don't wait for the history to start if the `LevelState` must first be upgraded to format 2, or if reads are
+    // `local`, which promise not to wait for the cluster.
     if (this.#link.store.catalog.header !== null && this.#link.consistency !== 'local') await retaining
     return cursorOf(view.summary, head)
   }
 
-  /** Ends all feeds. Later ones are unaffected. */
+  /** Ends all open feeds. Feeds that are opened later are unaffected. */
   end(): void {
     this.#opened.abort()
     this.#opened = new AbortController()

@@ -1,5 +1,6 @@
-// Refuses or warns of a ReplicatedLevel's options where they would be ignored. Other options pass, because hooks and
-// packages have their own. So does an option that is in effect anyway, because callers share one object between calls.
+// Refuses or warns of a ReplicatedLevel's options where they would be ignored. Other options are accepted, because
+// hooks and packages define their own. So is an option that is in effect anyway, because callers share one object
+// between calls.
 import { refuse } from '../../option-checks.js'
 import type { Link } from './link.js'
 import { Snapshot } from './snapshot.js'
@@ -49,7 +50,8 @@ export function checkOptions(call: Call, given: unknown, link: Link, batch: Opti
   if (differs(ttlMs, batch.ttlMs) && call !== 'put' && call !== 'batch' && call !== 'update')
     refuseOption('ttlMs', call, 'pass it to put, update, batch or a put operation')
   if (call === 'put' || call === 'del' || call === 'batch') {
-    // Other snapshots pass, as in classic-level: code that was written for it can't mean a condition.
+    // A read snapshot without `track` is accepted, as in classic-level: code written for classic-level can't intend it
+    // as a condition.
     if (differs(snapshot, ifUnchanged ?? batch.ifUnchanged) && Snapshot.isTracking(snapshot))
       refuseOption('snapshot', call, 'to make the write conditional, pass the snapshot as ifUnchanged')
   } else if (differs(ifUnchanged, snapshot))
@@ -60,7 +62,7 @@ function differs(given: unknown, inEffect: unknown): boolean {
   return given !== undefined && given !== null && given !== inEffect
 }
 
-/** Doesn't throw, because existing programs pass these options and work. */
+/** Warns of an ignored option instead of throwing, because existing programs pass these options and work. */
 function warnOnce(name: keyof Options, call: Call, { warnedOptions }: Link): void {
   if (warnedOptions.has(name)) return
   warnedOptions.add(name)

@@ -1,4 +1,4 @@
-// A point-in-time view of a database that may not be ready yet. `iterator()` and `snapshot()` must return
+// A point-in-time view of a database that may not be ready yet. `db.iterator()` and `db.snapshot()` must return
 // synchronously, but the view must first wait until the local state is recent enough (the read barrier).
 import { ignore } from '../../node/platform/promises.js'
 import { rejectThrottled } from '../../node/platform/retry-throttle.js'

@@ -106,7 +106,7 @@ export class ReadQueue {
     const { consistency, store } = this.#link
     return this.#afterBarrier(consistency, () => {
       const last = this.#shared?.deref()
-      // Each write, restore and restart replaces the summary object, and expiry the header.
+      // Each write, restore and restart replaces the `summary` object, and the expiry of keys replaces `header`.
       if (last?.summary === store.summary && last.header === store.catalog.header && last.retain()) return last
       const view = store.clientView()
       this.#shared = new WeakRef(view)

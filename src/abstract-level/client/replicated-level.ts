@@ -152,7 +152,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   }
 
   /**
-   * Runs a serializable transaction. `prepare` reads any keys of the state from the snapshot that it is given, and
+   * Runs a serializable transaction. `prepare` reads any keys of the state from the read snapshot that it is given, and
    * returns a batch for this database. The batch is written only if none of the keys read has changed. Otherwise
    * `prepare` is called again, so it must have no side effects.
    * @throws LevelError LEVEL_CONFLICT if conflicts persist for `timeoutMs`; any error that `prepare` throws
@@ -163,8 +163,8 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   }
 
   /**
-   * Yields the changes of this database, or of a key or range, in log order, whichever process made them. A slow reader
-   * delays nobody. The feed ends when the database closes.
+   * Yields the changes of this database, or of a key or range, in log order, whichever process made them. A slow
+   * consumer delays neither writes nor other feeds. The feed ends when the database closes.
    * @throws LevelError from the iteration: LEVEL_FEED_GAP if the next change is no longer kept, and
    * LEVEL_CONNECTION_LOST if this process has reached no majority for `timeoutMs`
    */

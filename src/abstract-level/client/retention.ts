@@ -1,5 +1,5 @@
-// Asks the state to keep a database's history (see `state/history.ts`), once a cursor is in use or the option
-// `retentionBytes` is given. A database that nobody watches has none, and so pays nothing for feeds.
+// Asks the `LevelState` to keep a database's history (see `state/history.ts`), once a cursor is in use or the option
+// `retentionBytes` is given. A database that no feed watches has no history, and so pays nothing for feeds.
 import { textOf } from '../../errors.js'
 import { hasCode } from '../../values.js'
 import { LEVEL_LIMITS } from '../limits.js'
@@ -12,9 +12,12 @@ export class Retention {
   readonly #link: Link
   readonly #database: string
   #requesting: Promise<void> | null = null
-  /** Whether the option has taken effect. It does so once, so that the values of two processes don't alternate. */
+  /**
+   * Whether `retentionBytes` has taken effect. It is applied only once, so that the values of two processes don't
+   * alternate.
+   */
   #isApplied = false
-  /** The oldest position that was handed out before the history began. */
+  /** The position of the oldest cursor that was returned before the history began. */
   #oldest: Summary | null = null
 
   constructor(link: Link, database: string) {
@@ -29,7 +32,7 @@ export class Retention {
 
   /**
    * Starts the history, or gives it the configured size. Never rejects: the next call tries again.
-   * @param position - that of a cursor that must stay valid
+   * @param position - the position of a cursor that must stay valid
    */
   require(position?: Summary): Promise<void> {
     const { store } = this.#link

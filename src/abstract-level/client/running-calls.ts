@@ -14,7 +14,7 @@ interface Level {
 export class RunningCalls {
   readonly #link: Link
   readonly #calls = new Map<Promise<unknown>, Level>()
-  /** For a level whose `close` is waiting: resolves when its last `open` or `close` may begin. */
+  /** For a database or sublevel whose `close` is waiting: resolves when its last `open` or `close` may begin. */
   readonly #turns = new Map<Level, Promise<unknown>>()
 
   constructor(link: Link) {

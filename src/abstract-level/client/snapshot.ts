@@ -1,5 +1,6 @@
-// The result of `db.snapshot()`. With `track`, it records each read, so that a later write can require those values to
-// be unchanged. `update` records its one read in the same way, without a snapshot.
+// A read snapshot: the result of `db.snapshot()`, unrelated to Raft snapshots. With `track`, it records each read, so
+// that a later write can require those values to be unchanged. `update` records its one read in the same way, without a
+// read snapshot.
 import { AbstractSnapshot } from 'abstract-level'
 import { ignore } from '../../node/platform/promises.js'
 import { refuse, show } from '../../option-checks.js'
@@ -20,7 +21,7 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
   readonly #store: LevelStore
   readonly #pinned: PinnedView
   readonly #feeds: Feeds
-  /** The fingerprint of each value read through this snapshot; null unless the option `track` is set. */
+  /** The fingerprint of each value read through this read snapshot; null unless the option `track` is set. */
   readonly #reads: Map<string, Buffer | null> | null
 
   constructor(options: SnapshotOptions, store: LevelStore, pinned: PinnedView, feeds: Feeds) {
@@ -32,15 +33,15 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
   }
 
   /**
-   * Validates an option that must be a snapshot.
-   * @throws RaftError RAFT_INVALID_OPTION unless `given` is a snapshot of `store`
+   * Validates an option that must be a read snapshot.
+   * @throws RaftError RAFT_INVALID_OPTION unless `given` is a read snapshot of `store`
    */
   static of(option: string, given: unknown, store: LevelStore): Snapshot {
     if (given instanceof Snapshot && given.#store === store) return given
     return refuse(`${option} is ${show(given)}: give a snapshot of this database, or of another on the same LevelState`)
   }
 
-  /** Whether `given` is a snapshot with the option `track`. */
+  /** Whether `given` is a read snapshot with the option `track`. */
   static isTracking(given: unknown): boolean {
     return given instanceof Snapshot && given.#reads !== null
   }
@@ -55,8 +56,8 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
   }
 
   async getMany(keys: readonly string[], keysOnly: boolean): Promise<readonly (Value | undefined)[]> {
-    // Hold an extra reference to the snapshot, because abstract-level 3.1 releases its own reference too early in `has`
-    // and `hasMany`.
+    // Hold an extra reference to the read snapshot, because abstract-level 3.1 releases its own reference too early in
+    // `has` and `hasMany`.
     this.ref()
     try {
       const values = await (await this.#pinned.ready()).getMany(keys, keysOnly)
@@ -80,7 +81,7 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
   }
 
   /**
-   * Returns the view for reading a range. If the snapshot has the option `track`, reading the view rejects with
+   * Returns the view for reading a range. If the read snapshot has the option `track`, reading the view rejects with
    * LEVEL_NOT_SUPPORTED.
    */
   forRange(): RangeSource {
@@ -99,7 +100,7 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
   }
 }
 
-/** Stands in for a snapshot with `track` in one `get`. It reads the current state, so it keeps no view open. */
+/** Stands in for a read snapshot with `track` in one `get`. It reads the current state, so it keeps no view open. */
 export class TrackedRead {
   /** The recorded read, as conditions for a write. */
   conditions: readonly Pair[] = []

@@ -35,7 +35,7 @@ export class Transactions {
     this.#retries = new ConflictRetries(link.clock, link.timeoutMs)
   }
 
-  /** Implements `update`. One key needs no snapshot, so the limits on open snapshots don't apply. */
+  /** Implements `update`. One key needs no read snapshot, so the limits on open read snapshots don't apply. */
   async update<Key, Value>(
     level: Keyspace,
     givenKey: Key,
@@ -76,7 +76,7 @@ export class Transactions {
 
   #run(level: Keyspace, attempt: () => Promise<Conflict | null>): Promise<void> {
     const run = (): Promise<void> => this.#retries.run(attempt)
-    // Wait for the database to open: `snapshot` doesn't, and a deferred `get` would encode its key too late.
+    // Wait for the database to open: `db.snapshot()` doesn't wait, and a deferred `get` would encode its key too late.
     return this.running.add(level, level.status === 'opening' ? level.deferAsync(run) : run())
   }
 }

@@ -1,4 +1,5 @@
-// Sends a write that doesn't fit in one log entry: in parts, and then a commit (see `state/uploads.ts`).
+// Sends a write that doesn't fit in one log entry as an upload: in parts, and then a command that commits them (see
+// `state/uploads.ts`).
 import { ignore } from '../../node/platform/promises.js'
 import { hasCode } from '../../values.js'
 import { LevelError } from '../errors.js'
@@ -14,14 +15,16 @@ import {
 } from '../write-command.js'
 import type { Link } from './link.js'
 
-/** An upload is lost if its writer pauses, or if a history begins meanwhile. It is sent this many times at most. */
+/**
+ * An upload is lost if its writer pauses, or if a history begins meanwhile. The write is sent at most this many times.
+ */
 const MAX_ATTEMPTS = 3
 /** An upper bound on what a command, its session and its part add to the pairs in a log entry. */
 export const COMMAND_OVERHEAD_BYTES = 384
 
 export interface LargeWrite {
   readonly conditions: readonly Pair[]
-  /** Returns the writes, which don't change. */
+  /** Returns the same writes at every call. */
   writes(): Iterable<Pair>
 }
 

@@ -30,14 +30,14 @@ const NO_BYTES = Buffer.alloc(0)
 interface Write {
   /** The encoded batch. It is empty if `run` doesn't need it. */
   readonly bytes: Buffer
-  /** What it counts toward the limit on queued writes. */
+  /** What the write counts toward the limit on queued writes. */
   readonly sizeBytes: number
   readonly conditions: readonly Pair[]
   readonly hasPuts: boolean
-  /** Whether it has an expiring key and is no upload, which checks the format itself. */
+  /** Whether the write has an expiring key. False for an upload, which checks the `LevelState`'s format itself. */
   readonly expires: boolean
   readonly expiringCount: number
-  /** Set for a write that doesn't fit in a log entry. It uploads that write. */
+  /** Uploads a write that doesn't fit in a log entry; null for any other write. */
   run: (() => Promise<Conflicts>) | null
   /**
    * The last pending read that was called before this write and must not return its value. The write waits for that
@@ -73,7 +73,10 @@ export class WriteQueue {
   #groupBytes = LEVEL_LIMITS.groupBytes
   /** Set while disk space is short. Puts are then sent apart from deletions, which would be refused with them. */
   #separatesPuts = false
-  /** The expiring keys that were sent during a backlog, minus those that this queue's ticks have deleted. */
+  /**
+   * The expiring keys that were sent while expired keys awaited deletion, minus those that this queue's ticks have
+   * deleted.
+   */
   #unmatchedCount = 0
   #draining: Promise<void> | null = null
 
@@ -137,7 +140,7 @@ export class WriteQueue {
     for (let next = this.#queued.at(1); next !== undefined; next = this.#queued.at(group.length)) {
       bytes += next.bytes.length
       if (bytes > this.#groupBytes || next.after?.isPending === true || first.run !== null || next.run !== null) break
-      // While the state is in format 1, an expiring write may be refused, and that must affect no other.
+      // A `LevelState` in format 1 may refuse an expiring write, which must not fail any other write.
       if ((first.expires || next.expires) && this.#link.store.catalog.header === null) break
       if (this.#separatesPuts && next.hasPuts !== first.hasPuts) break
       group.push(next)
@@ -261,7 +264,7 @@ function tooLargeError(sizeBytes: number): LevelError {
   return new LevelError('LEVEL_TOO_LARGE', `${text}: split the batch or the value`)
 }
 
-/** The error for a write that needs format 2 while `members` hold it back. */
+/** The error for a write that needs the `LevelState` in format 2, while `members` block that upgrade. */
 function heldBackError(code: 'LEVEL_TOO_LARGE' | 'LEVEL_NOT_SUPPORTED', members: readonly NodeId[]): LevelError {
   const what = code === 'LEVEL_TOO_LARGE' ? 'a write above limits.commandBytes' : 'ttlMs'
   const who = members.map((id) => `'${id}'`).join(', ')

@@ -75,7 +75,7 @@ function stage(draft: Draft, action: Extract<Action, { type: 'stage' }>, { write
 
 function commit(draft: Draft, action: Extract<Action, { type: 'commit' }>, batch: Batch): Conflicts | null {
   const given = openUpload(draft, action)
-  // A history may also end by eviction, which no `retain` accompanies.
+  // A history may also end by eviction, without a `retain` command.
   if (given !== undefined) abortMismatched(draft, given.database)
   const upload = openUpload(draft, action)
   if (upload === undefined) return null

@@ -1,5 +1,5 @@
-// Writes a snapshot's entries into an empty database. The entries arrive in order, so LevelDB needn't compact them as
-// long as no two tables overlap. A table with both values and checksum records would overlap every other one. The
+// Writes a Raft snapshot's entries into an empty database. The entries arrive in order, so LevelDB needn't compact them
+// as long as no two tables overlap. A table with both values and checksum records would overlap every other one. The
 // checksum records are therefore collected in memory, and get tables of their own.
 import { RaftError, textOf } from '../../errors.js'
 import { ignore } from '../../node/platform/promises.js'
@@ -22,7 +22,7 @@ interface Checksums {
   readonly bytes: Buffer
 }
 
-/** Fills the database, and resolves to the snapshot's summary. @throws RaftError; what the stream throws */
+/** Fills the database, and resolves to the Raft snapshot's summary. @throws RaftError; what the stream throws */
 export async function loadSnapshot(database: Database, chunks: AsyncIterable<Uint8Array>): Promise<Summary> {
   const loader = new Loader(database)
   try {
@@ -57,7 +57,7 @@ class Loader {
 
   async add(entries: readonly SnapshotEntry[]): Promise<void> {
     for (const [key, sealed] of entries) {
-      // A state in format 2 has this key, which sorts first.
+      // A `LevelState` in format 2 has this key, which sorts first.
       if (key === CATALOG) this.#format = 2
       // Copy the value, because the stream may reuse its chunks.
       this.#batch.push([key, Buffer.from(sealed)])
@@ -102,7 +102,7 @@ class Loader {
     return this.#begin(() => this.#database.write(operations, { isBulkLoad: true }))
   }
 
-  /** Ends the current table. */
+  /** Flushes the memtable, so that later writes go to a new table file. */
   #flush(): Promise<void> {
     return this.#begin(async () => await (await this.#database.tables?.startCompaction(NO_KEY, NO_KEY))?.done)
   }

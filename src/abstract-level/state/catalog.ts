@@ -1,5 +1,5 @@
-// What a state in format 2 knows about its uploads, expiring keys and histories. It is stored under system keys, and
-// cached in memory so that a database that uses none of them costs no extra read.
+// The catalog: the metadata of a `LevelState`'s uploads, expiring keys and histories, which need format 2. The catalog
+// is stored under system keys, and cached in memory so that a database that uses none of them costs no extra read.
 import type { LogIndex } from '../../core/types.js'
 import { databaseOf, isEmpty, type Range, remainder, withPrefix } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
@@ -9,19 +9,19 @@ import type { Page } from './verified-reads.js'
 
 /** A write that is staged over several log entries. */
 export interface Upload {
-  /** The index of its first part. */
+  /** The log index of the upload's first part. */
   readonly id: LogIndex
   readonly database: string
   /** A committed upload is visible while it is being merged. An aborted one is being deleted. */
   readonly stage: 'open' | 'committed' | 'aborted'
-  /** The log time of its last part, and then of its commit. */
+  /** The log time of the upload's last part, or of its commit once it is committed. */
   readonly at: number
   readonly partCount: number
   readonly sizeBytes: number
   readonly hash: number
   readonly hasPuts: boolean
   readonly hasChunks: boolean
-  /** Whether its parts are kept for the database's history. */
+  /** Whether the upload's parts are kept for the database's history. */
   readonly isRecorded: boolean
   /** No staged key is below this one. */
   readonly firstKey: string
@@ -34,7 +34,7 @@ export interface Header {
   readonly tickedAt: number
   /** No key of the expiry table is below this one; null if that table is empty. */
   readonly firstExpiry: string | null
-  /** The committed ones are in the order of their commits. */
+  /** The committed uploads are in the order of their commits. */
   readonly uploads: readonly Upload[]
   /** The databases whose history is too long. */
   readonly trimming: readonly string[]
@@ -61,7 +61,7 @@ export interface DatabaseInfo {
 /** A range of system keys whose records take precedence over a database's ordinary ones. */
 export interface Overlay {
   readonly prefix: string
-  /** The log time at which its times to live began. */
+  /** The log time at which the records' times to live began. */
   readonly at: number
 }
 
@@ -71,11 +71,14 @@ const UNUSED: DatabaseInfo = { isExtended: false, history: null }
 const NO_OVERLAYS: readonly Overlay[] = []
 
 export class Catalog {
-  /** Null for a state in format 1. */
+  /** Null while the `LevelState` is in format 1. */
   header: Header | null
-  /** What a draft has changed. */
+  /** The `DatabaseInfo`s that a draft has changed. */
   readonly edits: Map<string, DatabaseInfo> = new Map()
-  /** Shared with later catalogs. An older view doesn't mind, because it reads only `isExtended`, which never reverts. */
+  /**
+   * Shared with later catalogs. Their changes don't affect an older view, because it reads only `isExtended`, which
+   * never reverts.
+   */
   readonly #databases: Map<string, DatabaseInfo>
 
   constructor(header: Header | null = null, databases: Map<string, DatabaseInfo> = new Map()) {

@@ -1,4 +1,4 @@
-// Keeps the most recent changes of all databases in memory, for change feeds. Writes never wait for a feed. One that
+// Keeps the most recent changes of all databases in memory, for change feeds. Writes never wait for a feed. A feed that
 // falls further behind reads its database's history (see `history.ts`).
 import type { LogIndex } from '../../core/types.js'
 import { Queue } from '../../node/platform/queue.js'
@@ -8,12 +8,14 @@ import type { Summary } from './records.js'
 
 export interface RecentChange extends Summary {
   readonly databases: readonly string[]
-  /** The writes as a batch with sealed values; null for an upload, whose writes only the history has. */
+  /**
+   * The writes as a batch with checksummed (`Sealed`) values; null for an upload, whose writes only the history has.
+   */
   readonly bytes: Buffer | null
 }
 
 /**
- * Called inside `apply`, so it must do no more than wake a reader.
+ * Called inside `apply`, so it must do no more than wake a feed.
  * @param previous - the state's position just before the call
  */
 export type ChangeListener = (previous: Summary) => void

@@ -1,4 +1,5 @@
-// Checks the fields of a write command before it is proposed. Applying trusts them, so a wrong one would stop every node.
+// Checks the fields of a write command before it is proposed. `apply` trusts the fields, so an invalid one would stop
+// every node.
 import { databaseOf } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import type { DecodedCommand, Pair } from '../write-command.js'

@@ -16,7 +16,7 @@ import { CHECKSUMS, FENCED_KEY, NO_KEY, REPLACED_VALUES, VALUES } from './record
 export interface CompactorHost {
   /** Runs `work` as a write that changes no key of the state, under the rules of `FencedDatabase`. */
   asWrite(work: () => Promise<void>): Promise<void>
-  /** Whether a long iterator keeps replaced tables on the disk. */
+  /** Whether a long-lived iterator (`PinnedScan`) keeps replaced tables on the disk. */
   pinsTables(): boolean
   /** Makes those iterators fail with `error`, and resolves once they no longer keep any table. */
   releaseTables(error: LevelError): Promise<void>
@@ -52,7 +52,7 @@ export class Compactor {
   #timer: NodeJS.Timeout | null = null
   /** The write in progress, which never rejects. */
   #writing: Promise<void> = Promise.resolve()
-  /** Whether a long iterator has kept the files that a compaction replaced. */
+  /** Whether a long-lived iterator has kept the files that a compaction replaced. */
   #hasLeftovers = false
   /** The number of range reads since the previous check, and the last range, which stands for all of them. */
   #reads: { readonly range: Range; readonly count: number } | null = null
@@ -88,8 +88,8 @@ export class Compactor {
 
   /**
    * Returns the operations that a write must include. LevelDB repeats a requested compaction of level 0 as long as a new
-   * table reaches the last key of the oldest one that it took. Under steady writes it would never end, and would rewrite
-   * an ever larger level 1. So while a piece runs, each write ends with a lower key than the one before.
+   * table reaches the last key of the oldest one that it took. Under steady writes that compaction would never end, and
+   * would rewrite an ever larger level 1. So while a piece runs, each write ends with a lower key than the one before.
    */
   boundsOfWrite(): readonly Operation[] {
     if (this.#writesDuringPiece === null) return []
@@ -103,12 +103,12 @@ export class Compactor {
     if (this.#deleted.recordRead(range)) this.#schedule()
   }
 
-  /** Call it when a long iterator begins to keep tables, so that the free space is watched. */
+  /** Call it when a long-lived iterator begins to keep tables, so that the free space is watched. */
   onTablesPinned(): void {
     this.#startTimer()
   }
 
-  /** Call it when a long iterator has closed, because LevelDB doesn't delete that iterator's files by itself. */
+  /** Call it when a long-lived iterator has closed, because LevelDB doesn't delete that iterator's files by itself. */
   onTablesReleased(): void {
     this.#schedule()
   }
@@ -167,7 +167,10 @@ export class Compactor {
     else if (this.#hasLeftovers && !this.#host.pinsTables()) await this.#deleteLeftovers()
   }
 
-  /** Fails the long iterators if they keep replaced tables. LevelDB's own compactions would otherwise fill the disk. */
+  /**
+   * Fails the long-lived iterators if they keep replaced tables. LevelDB's own compactions would otherwise fill the
+   * disk.
+   */
   async #releaseReplacedTables(): Promise<void> {
     if (!this.#host.pinsTables() || !(await this.#tables.hasReplacedTables())) return
     const reason = 'the files that an open iterator keeps would use the disk reserve'

@@ -39,8 +39,8 @@ export interface Tables {
 
 export interface WriteOptions {
   /**
-   * Whether the write fills a database that isn't in use yet. It then isn't numbered, because the write counter would
-   * make every table overlap all others.
+   * Whether the write fills a database that isn't in use yet. Such a write isn't numbered, because the write counter
+   * would make every table overlap all others.
    */
   readonly isBulkLoad?: boolean
 }
@@ -56,7 +56,9 @@ export interface Database {
   destroy(): Promise<void>
 }
 
-/** The databases of one state: the current one, one that a snapshot is being restored into, and scratch databases. */
+/**
+ * The databases of one state: the current one, one that a Raft snapshot is being restored into, and scratch databases.
+ */
 export interface Databases {
   /** Opens the database that holds the state's last commit to disk, and deletes those left over from restores and views. */
   openCurrent(log: ProgressLog): Promise<Database>

@@ -1,5 +1,5 @@
-// What one log entry writes, before it takes effect. It turns an application's writes into records: ordinary ones, or
-// those of the extended table with their chunks and expiry.
+// A draft holds the writes of one log entry before they take effect. It turns an application's writes into records:
+// ordinary ones, or those of the extended table with their chunks and expiry.
 import type { LogIndex } from '../../core/types.js'
 import type { ApplyContext } from '../../interfaces/state-machine.js'
 import { databaseOf, type Range } from '../keys.js'
@@ -44,7 +44,7 @@ export class Draft {
   readonly catalog: Catalog
   /** For each of the application's keys, the last value written; null if it was deleted. Feeds report these. */
   readonly changes: Map<string, Buffer | null> = new Map()
-  /** The records to store. As long as they are the changes themselves, this is the same map. */
+  /** The records to store. The same map as `changes`, for as long as the two have the same content. */
   records: Map<string, Buffer | null> = this.changes
   /** The upload that the entry has committed. */
   upload: Upload | null = null
@@ -64,7 +64,7 @@ export class Draft {
     return this.catalog.header ?? FIRST_HEADER
   }
 
-  /** The first call moves the state to format 2. */
+  /** The first call upgrades the `LevelState` to format 2. */
   updateHeader(fields: Partial<Header>): void {
     this.catalog.header = { ...this.header, ...fields }
   }
@@ -88,7 +88,10 @@ export class Draft {
     return this.#base.view(range, this.#buffer)
   }
 
-  /** Reads the records for one step of work. Unlike a page, they are the same on every node. @throws LevelError */
+  /**
+   * Reads the records for one step of work. Unlike a page of a range read, the result is the same on every node.
+   * @throws LevelError
+   */
   async readStep(range: Range): Promise<{ readonly entries: readonly Entry[]; readonly isAll: boolean }> {
     const { stepKeys, pageBytes } = LEVEL_LIMITS
     const view = this.view(range)
@@ -150,13 +153,14 @@ export class Draft {
       if (record.content !== null || !wasExtended) this.set(key, record.content)
       return
     }
-    // Look before deleting, because range reads would have to skip a tombstone for every expiring key.
+    // Check that the key exists before deleting it, because range reads would have to skip a tombstone for every
+    // expiring key.
     if (!wasExtended && this.read(key) !== undefined) this.set(key, null)
     if (!isExtended) this.updateDatabase(database, { isExtended: true })
     this.set(EXTENDED + key, encodeRecord(record))
     if (record.expiry === 0) return
     const due = expiryKey(-record.expiry, key)
-    // Repeat where the chunks are, so that expiry needs no further read.
+    // Repeat the chunks' location in the expiry table, so that deleting the expired key needs no further read.
     this.set(due, encodeRecord({ expiry: 0, content: isChunks(record.content) ? record.content : null }))
     const { firstExpiry } = this.header
     if (firstExpiry === null || due < firstExpiry) this.updateHeader({ firstExpiry: resumePoint(due) })

@@ -1,4 +1,5 @@
-// The records of overlays. Unlike an ordinary record, one can be a deletion, expire, or keep its value in chunks.
+// The records of overlays (see `catalog.ts`). Unlike an ordinary record, an overlay's record can be a deletion, expire,
+// or keep its value in chunks.
 //   kind (1 byte), expiry (binary64), then the value, or else id (binary64), size (4) and the size of a chunk (4)
 import { createHash } from 'node:crypto'
 import { type Coder, copyFor } from '../encodings.js'
@@ -12,7 +13,7 @@ const HEADER_BYTES = 9
 
 /** Where the chunks of a value are. */
 export interface Chunks {
-  /** The index of the entry or upload that wrote them. */
+  /** The index of the entry or upload that wrote the chunks. */
   readonly id: number
   readonly sizeBytes: number
   readonly chunkBytes: number
@@ -109,7 +110,10 @@ export function chunkKeysOf(key: string, { content }: ExtendedRecord): readonly 
   return Array.from({ length: Math.ceil(sizeBytes / chunkBytes) }, (_, at) => chunkKey(key, id, at * chunkBytes))
 }
 
-/** Puts a value together. It yields the key of each chunk, and must be given that chunk. @throws LevelError */
+/**
+ * Reassembles a value from its chunks. The generator yields the key of each chunk, and must be given that chunk.
+ * @throws LevelError
+ */
 export function* assemble(key: string, found: Found): Generator<string, Value | undefined, Sealed | undefined> {
   if (found === undefined || isSealed(found)) return found
   const { content } = found

@@ -1,8 +1,9 @@
 // Ensures that no LevelDB snapshot stays open across two writes, including the implicit snapshots of `getMany` and
-// iterators. This rule (the fence) avoids the bug google/leveldb#320 in classic-level's LevelDB 1.20. If a snapshot is
-// older than a write in a compaction's input tables, the compaction keeps several versions of a key, and may split them
-// over two tables. A later compaction can then expose the old version, or undo a deletion. The rule suffices because a
-// write reaches a table only after the next write has begun. The start of a requested compaction counts as a write.
+// iterators. This rule (the fence) avoids the bug google/leveldb#320 in classic-level's LevelDB 1.20. If a LevelDB
+// snapshot is older than a write in a compaction's input tables, the compaction keeps several versions of a key, and
+// may split them over two tables. A later compaction can then expose the old version, or undo a deletion. The rule
+// suffices because a write reaches a table only after the next write has begun. The start of a requested compaction
+// counts as a write.
 import type { AbstractSnapshot } from 'abstract-level'
 import type { Database, Reader } from './database.js'
 
@@ -13,8 +14,8 @@ import type { Database, Reader } from './database.js'
 export type ReadPoint = 'latest' | 'previous'
 
 /**
- * A function that reads the database. It must close its iterators and snapshots before it ends, and must not wait for a
- * write.
+ * A function that reads the database. It must close its iterators and LevelDB snapshots before it ends, and must not
+ * wait for a write.
  */
 export type Read<T> = (reader: Reader, snapshot: AbstractSnapshot | undefined) => T
 

@@ -1,4 +1,4 @@
-// Tracks the open databases of a store. A database that a restore has replaced is deleted when its last reader closes.
+// Tracks the open databases of a store. A database that a restore has replaced is deleted when its last view closes.
 import { textOf } from '../../errors.js'
 import type { Database } from './database.js'
 

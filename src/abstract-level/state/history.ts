@@ -1,9 +1,10 @@
-// Keeps the changes of a watched database in the state, so that every member has them, also after a restart or a snapshot.
-// Each change is stored under the index of the previous one, so the oldest can be found without a range read.
+// Keeps the changes of a watched database in the state, so that every member has them, also after a restart or a
+// restore from a Raft snapshot. Each change is stored under the index of the previous one, so the oldest can be found
+// without a range read.
 //   record: previous hash (4), index (binary64), hash (4), then 0 and a batch, or 1 and an upload as JSON
 //
-// A local file would be missing after a snapshot. A history begins on first use, because recording every database would
-// double all writes.
+// A local file would be missing after such a restore. A history begins on first use, because recording every database
+// would double all writes.
 import type { LogIndex } from '../../core/types.js'
 import { databaseOf } from '../keys.js'
 import { type Batch, encodeBatch, type Pair } from '../write-command.js'
@@ -22,7 +23,7 @@ export type RecordedUpload = Pick<Upload, 'id' | 'partCount' | 'sizeBytes'>
 
 export interface HistoryRecord extends Summary {
   readonly previousHash: number
-  /** A batch with sealed values, or the upload whose parts hold the writes. */
+  /** A batch with checksummed (`Sealed`) values, or the upload whose parts hold the writes. */
   readonly content: Buffer | RecordedUpload
   /** What the change counts toward the retention. */
   readonly sizeBytes: number

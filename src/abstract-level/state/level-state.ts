@@ -61,9 +61,15 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
   /** The node calls this for each command. Subclasses implement `execute` instead. */
   readonly apply: (command: Command, context: ApplyContext) => Result | Promise<Result>
   readonly #store: LevelStore
-  /** The encoding objects that commands have used, by name. Reads get a copy, so that only the log decides. */
+  /**
+   * The encoding objects that commands have used, by name. Reads get a copy of this map, so that only log entries
+   * change what a name means.
+   */
   readonly #encodings = new BoundedMap<unknown, unknown>(256)
-  /** Throws while a member's program has no `execute`. Unset once a command was applied, which such a member can't pass. */
+  /**
+   * Throws while a member's program has no `execute`. Unset once a command was applied, because such a member can't get
+   * past that log entry anyway.
+   */
   #checkMembers: (() => void) | undefined
   #hasWarnedOfAsync = false
   readonly #validateOnce = memoized((command, context) => this.#validate(command as Command, context))
@@ -142,7 +148,9 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
     return { get: (key) => database.get(key) }
   }
 
-  /** Returns statistics for this process: its open iterators and snapshots, and how many of its calls were refused. */
+  /**
+   * Returns statistics for this process: its open iterators and read snapshots, and how many of its calls were refused.
+   */
   stats(): LevelStateStats {
     const { viewUsage, refusals, catalog } = this.#store
     return { ...viewUsage, ...refusals, format: catalog.format, uploads: catalog.header?.uploads.length ?? 0 }
@@ -176,12 +184,12 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
     return `${hash.toString(16)}@${index}`
   }
 
-  /** Streams all keys and values. The node calls this to take a snapshot. */
+  /** Streams all keys and values. The node calls this to take a Raft snapshot. */
   snapshot(): AsyncIterable<Uint8Array> {
     return this.#store.snapshot()
   }
 
-  /** Replaces all keys and values. The node calls this to restore a snapshot. */
+  /** Replaces all keys and values. The node calls this to restore a Raft snapshot. */
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     return this.#store.restore(chunks)
   }

@@ -73,8 +73,8 @@ export class LevelStore {
   /** Called when the store has been opened, restored or closed. */
   onReset: () => void = ignore
   /**
-   * Whether write commands are known to reach this state unchanged. Until then it must propose none for itself: a
-   * wrapper or subclass might pass one to `execute`, which would stop every node.
+   * Whether write commands are known to reach this state unchanged. Until then the `LevelState` must propose no
+   * maintenance command: a wrapper or subclass might pass that command to `execute`, which would stop every node.
    */
   isReachable = false
   /** Resolves when `isReachable` is set. */
@@ -130,7 +130,10 @@ export class LevelStore {
     this.isReachable = true
   }
 
-  /** Makes the writes of one log entry take effect. If it throws, none has. @throws LevelError */
+  /**
+   * Makes the writes of one log entry take effect. If this method throws, no write has taken effect.
+   * @throws LevelError
+   */
   write(draft: Draft): void {
     const { layers, reportBuffered } = this.#required()
     const { changes, upload } = draft
@@ -154,7 +157,7 @@ export class LevelStore {
     return readValue(key, this.catalog, (each) => this.readRecord(each))
   }
 
-  /** Reads one record synchronously, whatever the overlays say. @throws LevelError */
+  /** Reads one record synchronously, ignoring the overlays. @throws LevelError */
   readRecord(key: string): Sealed | undefined {
     const opened = this.#required()
     try {

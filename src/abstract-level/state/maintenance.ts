@@ -1,6 +1,6 @@
-// Proposes the entries that a state needs for itself: the one that moves it to format 2, and the ticks that merge uploads,
-// delete expired keys and trim histories. The leader does so at once. Another member steps in after a delay, because the
-// leader's process may have no way to propose to this state.
+// Proposes the entries that a `LevelState` needs for itself: the upgrade to format 2, and the ticks that merge uploads,
+// delete expired keys and trim histories. The leader proposes them immediately. Another member steps in after a delay,
+// because the leader's process may have no way to propose to this state.
 import type { NodeId } from '../../core/types.js'
 import { isRaftError, textOf } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
@@ -17,7 +17,7 @@ import type { LevelStore } from './level-store.js'
 /** How long due work may wait before followers propose ticks, and before reads wait for one. */
 const OVERDUE_MS = 1_000
 
-/** The pause after a poll that members hold back, and after a failure. */
+/** The pause after a poll in which members block the upgrade to format 2, and after a failure. */
 const RETRY_MS = 1_000
 
 const maintenances = new WeakMap<LevelStore, Maintenance>()
@@ -63,7 +63,10 @@ export class Maintenance {
     return Math.max(nextExpiry, header.now) + OVERDUE_MS < this.#clock.wallTime()
   }
 
-  /** Moves the state to format 2, unless members hold that back. Resolves with those members. @throws RaftError */
+  /**
+   * Upgrades the `LevelState` to format 2, unless members block that. Resolves with those members.
+   * @throws RaftError
+   */
   async upgrade(options: CallOptions = {}): Promise<readonly NodeId[]> {
     // The read brings the state and the configuration up to date.
     if (this.#store.catalog.header === null) await this.#node.read(ignore, options)
@@ -72,7 +75,10 @@ export class Maintenance {
     return await this.#upgrading
   }
 
-  /** Resolves with whether another such tick has work to do. @throws RaftError */
+  /**
+   * Proposes a tick, and resolves with whether another tick with the same `merges` has work to do.
+   * @throws RaftError
+   */
   #tick(merges = false): Promise<boolean> {
     return this.#host.propose(tickCommand(merges) as never) as Promise<boolean>
   }

@@ -1,5 +1,5 @@
 // A point-in-time view as an application sees it: the overlays of a database over its ordinary records, without the keys
-// that have expired, and with chunked values put together. A database without overlays is read directly.
+// that have expired, and with chunked values reassembled. A database without overlays is read directly.
 import { contains, isEmpty, type Range, remainder, successor, through, withPrefix } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import { type Catalog, type DatabaseInfo, type Header, type Overlay, parseRecord } from './catalog.js'
@@ -79,8 +79,8 @@ export class MergedView {
     const overlays = this.#catalog.overlaysOf(range.gte)
     if (overlays.length === 0) return yield* this.#view.pages(range, limit, keysOnly)
     for (let [left, count] = [range, limit]; !isEmpty(left) && count > 0; ) {
-      // Keep to the first overlays. One that the database gains meanwhile is outside the narrowed ranges, so the view
-      // would show its later writes.
+      // Use only the overlays that existed at the start. A newer overlay is outside the narrowed ranges, so the view
+      // would show later writes to that overlay.
       const page = await this.#using(() => this.#page(overlays, { range: left, count, keysOnly }))
       left = remainder(left, page.range)
       // Values may need chunks, which are outside these ranges.

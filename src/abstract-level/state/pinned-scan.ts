@@ -1,6 +1,6 @@
 // Reads ranges of a past version of the state in one direction, through LevelDB iterators that stay open after their
-// snapshot is closed. An iterator retains the memtables and tables that existed when it was created. Commits therefore
-// needn't save overwritten values for the scan, and compactions don't keep old versions of keys for it.
+// LevelDB snapshot is closed. An iterator retains the memtables and tables that existed when it was created. Commits
+// therefore needn't save overwritten values for the scan, and compactions don't keep old versions of keys for it.
 import type { AbstractSnapshot } from 'abstract-level'
 import { ignore } from '../../node/platform/promises.js'
 import { ALL_KEYS, contains, type Range } from '../keys.js'
@@ -29,16 +29,16 @@ export class PinnedScan {
   #failure: Error | null = null
 
   /**
-   * @param given - a snapshot of the state to read, which may be closed as soon as the constructor returns. If
+   * @param given - a LevelDB snapshot of the state to read, which may be closed as soon as the constructor returns. If
    * undefined, the current state is read.
    */
   constructor(reader: Reader, given: AbstractSnapshot | undefined, { reverse }: Direction) {
     const snapshot = given ?? reader.snapshot()
-    // Throw if the snapshot is already closed. `openIterator` can't detect that, because it gets only the wrapper
-    // below.
+    // Throw if the LevelDB snapshot is already closed. `openIterator` can't detect that, because it gets only the
+    // wrapper below.
     snapshot.ref()
     snapshot.unref()
-    // Wrap the snapshot to disable `ref`, which abstract-level calls before each read and which throws once the
+    // Wrap the LevelDB snapshot to disable `ref`, which abstract-level calls before each read and which throws once the
     // snapshot is closed.
     const detached = Object.create(snapshot, { ref: { value: ignore }, unref: { value: ignore } }) as AbstractSnapshot
     const range = { ...ALL_KEYS, gte: FIRST_KEY, reverse }

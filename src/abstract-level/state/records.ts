@@ -3,9 +3,10 @@
 // (its checksum record) in another part of the key space, with the value's checksum and size. Every read compares the
 // two.
 //
-// In format 1, the checksum record is binary, and the value record repeats the checksum. Format 2 writes the checksum
-// record as ASCII and the value bare, and reads both kinds. Allocating a Buffer is most of a read's cost, and this
-// needs one, not three. An older key gains that when it is written again, or received in a snapshot.
+// In a `LevelState` of format 1, the checksum record is binary, and the value record repeats the checksum. Format 2
+// writes the checksum record as ASCII and the value bare, and reads both kinds. Allocating a Buffer is most of a read's
+// cost, and the new layout needs one, not three. An older key gets the new layout when it is written again, or received
+// in a Raft snapshot.
 import { crc32 } from 'node:zlib'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
@@ -30,7 +31,10 @@ export const FENCED_KEY = '\x08'
 /** Sorts after every key. Compacting it only flushes the memtable, and deletes the files that no iterator needs. */
 export const NO_KEY = '\x09'
 
-/** Format 2 also has system keys (see `system-keys.ts`). An older release refuses it. */
+/**
+ * The storage format of a `LevelState`. Format 2 also has system keys (see `system-keys.ts`), and an older release
+ * refuses it.
+ */
 export type StateFormat = 1 | 2
 
 const CHECKSUM_BYTES = 4
@@ -45,7 +49,10 @@ const CRC_TABLE = Int32Array.from({ length: 256 }, (_, byte) => ~crc32(Uint8Arra
 /** Size of the encoded summary: format (1 byte), hash (4 bytes) and index (8 bytes). */
 const SUMMARY_BYTES = 13
 
-/** A value that was read from a bare record, and verified. No one else refers to its memory. */
+/**
+ * A value that was read from a record without a checksum of its own (bare), and verified. Nothing else refers to its
+ * memory.
+ */
 export class BareValue {
   readonly bytes: Buffer
   readonly checksum: number

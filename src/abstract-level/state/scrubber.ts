@@ -1,6 +1,6 @@
-// Reads all records of a state slowly and endlessly (scrubbing), so that damage is found before a snapshot for another
-// member needs them. It uses the same verified reads as a snapshot. That also finds damage that a compaction has copied
-// into a table with valid checksums, and it is unaffected by compactions that remove tables.
+// Reads all records of a state slowly and endlessly (scrubbing), so that damage is found before a Raft snapshot for
+// another member needs them. The scrubber uses the same verified reads as a Raft snapshot. That also finds damage that
+// a compaction has copied into a table with valid checksums, and it is unaffected by compactions that remove tables.
 import { textOf } from '../../errors.js'
 import type { ProgressLog } from '../../node/disks/open-context.js'
 import { hasCode } from '../../values.js'

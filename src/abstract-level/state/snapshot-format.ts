@@ -1,6 +1,6 @@
-// The snapshot format of a LevelState: magic bytes, then records, each with key length (4 bytes), value size (4 bytes),
-// key and checksummed value. The summary record comes last, so that truncation is detected. Equal states give equal
-// bytes.
+// The Raft snapshot format of a LevelState: magic bytes, then records, each with key length (4 bytes), value size (4
+// bytes), key and checksummed value. The summary record comes last, so that truncation is detected. Equal states give
+// equal bytes.
 import { RaftError } from '../../errors.js'
 import { ChunkBuffer } from '../../node/platform/chunk-buffer.js'
 import { equalBytes } from '../../values.js'
@@ -16,7 +16,7 @@ import {
 } from './records.js'
 import type { Entry } from './verified-reads.js'
 
-/** The first bytes of a snapshot: "HRSTLEVL" in ASCII, and the format number. */
+/** The first bytes of a Raft snapshot: "HRSTLEVL" in ASCII, and the format number. */
 const MAGIC = Uint8Array.of(0x48, 0x52, 0x53, 0x54, 0x4c, 0x45, 0x56, 0x4c, 1)
 const HEADER_BYTES = 8
 
@@ -33,7 +33,7 @@ export async function* encodeSnapshot(
 }
 
 /**
- * Decodes a snapshot, passing its entries to `store` as they arrive, and returns its summary record.
+ * Decodes a Raft snapshot, passing its entries to `store` as they arrive, and returns its summary record.
  * @throws RaftError RAFT_VERSION, RAFT_CORRUPTION; what the stream or `store` throws
  */
 export async function decodeSnapshot(
@@ -57,7 +57,7 @@ export async function decodeSnapshot(
       const summary = entries.at(-1)?.[0] === SUMMARY_KEY ? entries.pop() : undefined
       await store(entries)
       if (summary === undefined) continue
-      // Read the stream to its end, because a checksum mismatch of the snapshot is thrown only there.
+      // Read the stream to its end, because a checksum mismatch of the Raft snapshot is thrown only there.
       if (await stream.has(1)) throw damaged('continues after its end')
       return decodeSummary(summary[1])
     }
@@ -82,8 +82,8 @@ function encodeRecords(entries: readonly Entry[]): Uint8Array {
 }
 
 /**
- * Decodes the complete records in `held`, stopping after the summary record that ends a snapshot. Also returns how many
- * bytes the next record needs.
+ * Decodes the complete records in `held`, stopping after the summary record that ends a Raft snapshot. Also returns how
+ * many bytes the next record needs.
  */
 function decodeRecords(held: Uint8Array): { entries: SnapshotEntry[]; usedBytes: number; nextBytes: number } {
   const bytes = Buffer.from(held.buffer, held.byteOffset, held.length)

@@ -1,24 +1,24 @@
-// The keys that a state in format 2 keeps for itself. They belong to the database with the empty name, which
-// applications can't use, so they are verified, committed, compacted and sent in snapshots like any other key.
+// The keys that a `LevelState` in format 2 keeps for itself. They belong to the database with the empty name, which
+// applications can't use, so they are verified, committed, compacted and sent in Raft snapshots like any other key.
 import type { LogIndex } from '../../core/types.js'
 
 /** The `Header`. Followed by a database's prefix, it is the key of that database's `DatabaseInfo`. */
 export const CATALOG = '\0c'
-/** Followed by a key that expires or has chunks. Such a key has no ordinary record. */
+/** A prefix, followed by a key that expires or has chunks. Such a key has no ordinary record. */
 export const EXTENDED = '\0e'
-/** Followed by a key, and the position of one chunk of its value. */
+/** A prefix, followed by a key and the position of one chunk of its value. */
 export const CHUNKS = '\0k'
-/** Followed by a time, and a key that expires then. */
+/** A prefix, followed by a log time and a key that expires then. */
 export const EXPIRIES = '\0t'
 
 const DIGITS = 14
 
-/** Followed by a key that an upload writes. */
+/** Returns the prefix of the keys that an upload has staged. */
 export function stagedTable(uploadId: number): string {
   return `\0s${hex(uploadId)}`
 }
 
-/** One part of an upload as it arrived, for the history. */
+/** Returns the key under which the history keeps one part of an upload, as that part arrived. */
 export function partKey(uploadId: number, part: number): string {
   return `\0p${hex(uploadId)}${hex(part)}`
 }
@@ -27,7 +27,7 @@ export function chunkKey(key: string, id: number, offset: number): string {
   return CHUNKS + key + hex(id) + hex(offset)
 }
 
-/** The first change of a database after the index `previous`. */
+/** Returns the key of a database's first change after the index `previous`. */
 export function historyKey(database: string, previous: LogIndex): string {
   return `\0h${database}${hex(previous)}`
 }

@@ -1,4 +1,4 @@
-// The reads and writes of one log entry. The writes take effect atomically at the end, so no reader sees a partial
+// The reads and writes of one log entry. The writes take effect atomically at the end, so no read sees a partial
 // result, and the entry can be run again if a read failed for lack of file descriptors.
 import { refuse, show } from '../../option-checks.js'
 import { ignore } from '../../node/platform/promises.js'

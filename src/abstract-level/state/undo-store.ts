@@ -1,5 +1,5 @@
-// Keeps the values that commits have replaced, for as long as an open view (iterator or snapshot) needs them. They are
-// in a scratch database, so memory stays bounded. Each replaced key has a list of undo entries, which is stored and
+// Keeps the values that commits have replaced, for as long as an open view (iterator or read snapshot) needs them. They
+// are in a scratch database, so memory stays bounded. Each replaced key has a list of undo entries, which is stored and
 // verified like an ordinary value. An undo entry holds a commit's version, and the checksum record (checksum and size)
 // of the key's value before that commit. The old value itself is a separate record.
 import { ignore } from '../../node/platform/promises.js'
@@ -86,8 +86,8 @@ export class UndoStore {
 
   getSync(key: string, version: number): Replaced {
     return this.#database.readSync('latest', (reader) => {
-      // Use a snapshot, because a concurrent `save` could change the undo list between the reads of the list and its
-      // checksum.
+      // Use a LevelDB snapshot, because a concurrent `save` could change the undo list between the reads of the list
+      // and its checksum.
       const snapshot = reader.snapshot()
       try {
         const entry = entryFor(readSync(reader, key, snapshot), version)

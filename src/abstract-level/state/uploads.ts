@@ -1,9 +1,10 @@
-// Applies a write that is too large for one log entry. Its parts are staged in a table of their own, which no reader
-// sees. One entry commits it by making that table an overlay of the database. Later entries merge the overlay into the
-// database, or delete an aborted one. So the write is atomic, and yet every entry does a bounded amount of work.
+// Applies a write that is too large for one log entry. The parts of such an upload are staged under a key prefix
+// (table) of their own, which no read sees. One entry commits it by making that table an overlay of the database. Later
+// entries merge the overlay into the database, or delete an aborted one. So the write is atomic, and yet every entry
+// does a bounded amount of work.
 //
-// Applying it in one entry would hold it all in memory and block the event loop. BullMQ's uploads are map keys in
-// memory, so the two share no code.
+// Applying the write in one entry would hold all of it in memory and block the event loop. BullMQ's uploads are map
+// keys in memory, so they share no code with these uploads.
 import { crc32 } from 'node:zlib'
 import { databaseOf, withPrefix } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'
@@ -62,7 +63,7 @@ export function abortUpload(draft: Draft, upload: Upload): void {
   moveToEnd(draft, { ...upload, stage: 'aborted', at: draft.timestamp })
 }
 
-/** Aborts the open uploads of a database whose history has begun or ended, because they don't match it any more. */
+/** Aborts the open uploads of a database whose history has begun or ended, because their `isRecorded` is then wrong. */
 export function abortMismatched(draft: Draft, database: string): void {
   const isRecorded = draft.catalog.infoOf(database).history !== null
   for (const upload of draft.header.uploads)
@@ -70,7 +71,7 @@ export function abortMismatched(draft: Draft, database: string): void {
       abortUpload(draft, upload)
 }
 
-/** Returns the upload that a tick works on. Committed ones are merged in order. @param merges - as in `Action` */
+/** Returns the upload that a tick works on. Committed uploads are merged in order. @param merges - as in `Action` */
 export function nextUpload({ header: { uploads } }: Draft, merges: boolean): Upload | undefined {
   const committed = uploads.find(({ stage }) => stage === 'committed')
   return (
@@ -78,7 +79,7 @@ export function nextUpload({ header: { uploads } }: Draft, merges: boolean): Upl
   )
 }
 
-/** Aborts the uploads whose writer has fallen silent, then does one step for an upload that has ended. */
+/** Aborts the uploads that have been idle for `uploadIdleMs`, then does one step for an upload that has ended. */
 export async function advanceUploads(draft: Draft, merges: boolean): Promise<void> {
   for (const upload of draft.header.uploads)
     if (upload.stage === 'open' && upload.at + LEVEL_LIMITS.uploadIdleMs <= draft.timestamp) abortUpload(draft, upload)

@@ -69,10 +69,10 @@ const MAX_HELD_BYTES = 32 * 1024
  */
 const FIRST_BATCH_ENTRIES = 256
 
-/** The databases whose last page had only ASCII checksum records, so that the next is first read as strings. */
+/** The databases whose last page had only ASCII checksum records, so that the next page is first read as strings. */
 const withAsciiChecksums = new WeakSet<object>()
 
-/** Reads a page, from the snapshot if one is given and otherwise as of the call. */
+/** Reads a page, from the LevelDB snapshot if one is given and otherwise as of the call. */
 export async function readPage(
   reader: Reader,
   given: AbstractSnapshot | undefined,
@@ -98,7 +98,7 @@ export function openIterator(
   { gte, lt, reverse }: Range,
   values: Values,
 ): LevelIterator {
-  // `ref` throws if the snapshot is closed, which keeps classic-level from using freed memory.
+  // `ref` throws if the LevelDB snapshot is closed, which keeps classic-level from using freed memory.
   snapshot.ref()
   snapshot.unref()
   const encoding = { values: values !== 'none', valueEncoding: values === 'utf8' ? 'utf8' : 'buffer' }

@@ -22,7 +22,7 @@ export interface Page {
 const SLICE_OPERATIONS = 8_192
 const MAX_SAMPLES = 512
 
-/** Reads and verifies one key. Without a snapshot, no commit of this key may be in progress. */
+/** Reads and verifies one key. Without a LevelDB snapshot, no commit of this key may be in progress. */
 export function readSync(reader: Reader, key: string, snapshot?: AbstractSnapshot): Sealed | undefined {
   // Pass the key as bytes, because classic-level 3.0.0's `getSync` can truncate a non-ASCII string key.
   const options = { keyEncoding: 'buffer', valueEncoding: 'buffer', snapshot }
@@ -31,7 +31,7 @@ export function readSync(reader: Reader, key: string, snapshot?: AbstractSnapsho
   return verified(key, sealed, checksumRecord)
 }
 
-/** Reads and verifies several keys, from the snapshot if one is given and otherwise as of the call. */
+/** Reads and verifies several keys, from the LevelDB snapshot if one is given and otherwise as of the call. */
 export async function readMany(
   reader: Reader,
   keys: readonly string[],

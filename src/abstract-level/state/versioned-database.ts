@@ -1,5 +1,5 @@
-// Lets views (iterators and snapshots) read a database as it was at an earlier commit, without a long-lived LevelDB
-// snapshot (see `fenced-database.ts`). A view that is one commit old reads the state before the last write, so
+// Lets views (iterators and read snapshots) read a database as it was at an earlier commit, without a long-lived
+// LevelDB snapshot (see `fenced-database.ts`). A view that is one commit old reads the state before the last write, so
 // short-lived views cost nothing. An older view that reads only ranges gets a `PinnedScan`, while their number is below
 // the limit. For all other views, each commit first saves in an `UndoStore` the values that the previous commit
 // replaced.
@@ -40,7 +40,9 @@ export interface Version extends Lookups {
 
 /** A view that reads only ranges, in one direction. */
 interface Scanner extends Direction {
-  /** The version that it reads. It advances with each write that changes no key in the scanner's unread range. */
+  /**
+   * The version that the scanner reads. It advances with each write that changes no key in the scanner's unread range.
+   */
   version: number
 }
 

@@ -1,5 +1,5 @@
-// Counts a store's open views (iterators and snapshots) and the memory that they retain, and enforces the limits on
-// both.
+// Counts a store's open views (iterators and read snapshots) and the memory that they retain, and enforces the limits
+// on both.
 import { LevelError } from '../errors.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import type { WriteBuffer } from './write-buffer.js'

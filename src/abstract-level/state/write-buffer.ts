@@ -1,5 +1,5 @@
-// Buffers the writes between two commits. A reader pins the buffer instead of copying it: a write after the pin keeps
-// the value that it replaces, so that the reader can still get the old value.
+// Buffers the writes between two commits. A view pins the buffer instead of copying it: a write after the pin keeps
+// the value that it replaces, so that the view can still get the old value.
 import { contains, lowerBound, type Range } from '../keys.js'
 import { WRITE_OVERHEAD_BYTES } from '../limits.js'
 import type { Sealed } from './records.js'

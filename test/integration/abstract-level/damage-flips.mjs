@@ -28,7 +28,7 @@ if (!existsSync(original)) {
   mkdirSync(original)
   for (const operations of [...rounds, []]) {
     const { state, db, apply, commit } = await openBare(original)
-    // The first round is in format 1, so that both layouts of records are damaged and exposed.
+    // The first round uses the `LevelState`'s format 1, so that both layouts of records are damaged and exposed.
     if (operations === rounds[1]) await apply(tickCommand())
     await db.batch(operations)
     await commit()

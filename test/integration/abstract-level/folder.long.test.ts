@@ -37,7 +37,7 @@ async function open(folder: string, values?: Values) {
   return { state, reportCorruption, indexes: receipts.map(([index]) => index), commit, get, close }
 }
 
-/** Returns the folder of a state that had the value `old` and then restored a snapshot with the value `new`. */
+/** Returns the folder of a state that had the value `old` and then restored a Raft snapshot with the value `new`. */
 async function restoredFolder({ isCommitted }: { readonly isCommitted: boolean }): Promise<string> {
   const folder = tempDirectory()
   const source = await open(tempDirectory(), { key: 'new' })
@@ -156,7 +156,7 @@ describe('the database of a LevelState', () => {
     expect([get('ab'), get(key)]).toEqual(['short', 'long'])
   })
 
-  it('a LevelState reports a value that was altered on disk as corruption, and keeps it out of snapshots', async () => {
+  it('a LevelState reports a value that was altered on disk as corruption, and keeps it out of Raft snapshots', async () => {
     const folder = tempDirectory()
     await (await open(folder, { key: '100' })).close()
     const db = new Level(join(folder, 'db-0'), { valueEncoding: 'hex' })

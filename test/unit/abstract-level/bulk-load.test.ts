@@ -1,4 +1,4 @@
-// Tests the tables that restoring a snapshot leaves in a real LevelDB.
+// Tests the tables that restoring a Raft snapshot leaves in a real LevelDB.
 import { randomBytes } from 'node:crypto'
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'

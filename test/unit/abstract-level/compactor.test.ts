@@ -65,7 +65,7 @@ describe('Compactor', () => {
     expect(most).toBe(1)
   })
 
-  it('only while a piece runs, each write ends with a lower key than the last, so that LevelDB finishes level 0', async () => {
+  it('only while a piece of a compaction runs, each write ends with a lower key than the last, so that LevelDB finishes level 0', async () => {
     const keys: string[] = []
     const compactor: Compactor = compactorOf(async () => {
       await turn()
@@ -84,7 +84,7 @@ describe('Compactor', () => {
   })
 })
 
-describe('the LevelDB of a state', () => {
+describe('the LevelDB of a LevelState', () => {
   it.each([
     [100, 1],
     [1_000, 2],
@@ -112,7 +112,7 @@ describe('the LevelDB of a state', () => {
   })
 
   it.skipIf(process.platform === 'win32')(
-    "a compaction frees the space of LevelDB's info log only beyond its limit",
+    "a compaction frees the space of LevelDB's info log only once that log exceeds its size limit",
     async () => {
       const database = await openGuarded()
       const path = join(database.location, 'LOG')
@@ -127,7 +127,7 @@ describe('the LevelDB of a state', () => {
   )
 
   it.skipIf(process.platform === 'win32')(
-    "a state that only overwrites keys, and so requests no compaction, frees the space of LevelDB's info log",
+    "a LevelState that only overwrites keys, and so requests no compaction, frees the space of LevelDB's info log",
     async () => {
       const database = await openGuarded()
       const path = join(database.location, 'LOG')
@@ -138,13 +138,13 @@ describe('the LevelDB of a state', () => {
     },
   )
 
-  it("the info logs don't count toward the size of a state", async () => {
+  it("LevelDB's info logs don't count toward the size of a LevelState", async () => {
     const { location } = await openGuarded()
     for (const name of ['LOG', 'LOG.old']) appendFileSync(join(location, name), Buffer.alloc(MIB))
     expect(await space.directoryBytes(location)).toBeLessThan(10_000)
   })
 
-  it('no write is accepted after a failed one, which may have torn the journal', async () => {
+  it('a LevelState accepts no LevelDB write after a failed one, which may have torn the journal', async () => {
     const database = await openGuarded()
     const failure = new Error('no space left')
     vi.spyOn(database.reader as unknown as { _batch(): Promise<void> }, '_batch').mockRejectedValueOnce(failure)

@@ -245,7 +245,7 @@ describe('reads of a ReplicatedLevel', () => {
     expect(iterators.mock.calls.length).toBeLessThanOrEqual(8)
   })
 
-  it('ReplicatedLevel iterators and snapshots that are aborted or closed while waiting for a majority leave no read view open', async () => {
+  it('ReplicatedLevel iterators and read snapshots that are aborted or closed while waiting for a majority leave no read view open', async () => {
     const driver = await Driver.open()
     const db = driver.level()
     const { opened, open } = gate()
@@ -263,7 +263,7 @@ describe('reads of a ReplicatedLevel', () => {
     expect(driver.state.stats().openViews).toBe(0)
   })
 
-  it('at the limit of open iterators and snapshots, ReplicatedLevel refuses new ones, while commands and Raft snapshots still work', async () => {
+  it('at the limit of open iterators and read snapshots, ReplicatedLevel refuses new ones, while commands and Raft snapshots still work', async () => {
     lower('views', 2)
     const driver = await Driver.open()
     const db = driver.level()
@@ -280,7 +280,7 @@ describe('reads of a ReplicatedLevel', () => {
     expect(await db.keys().all()).toEqual(['key'])
   })
 
-  it('ReplicatedLevel refuses new iterators once open snapshots retain too many committed writes in memory', async () => {
+  it('ReplicatedLevel refuses new iterators once open read snapshots retain too many committed writes in memory', async () => {
     lower('viewBytes', 1_000)
     const driver = await Driver.open()
     const db = driver.level()
@@ -346,7 +346,7 @@ describe('conditional writes', () => {
     },
   )
 
-  it('ReplicatedLevel refuses range reads on a tracking snapshot, and ifUnchanged with clear or with an untracked or foreign snapshot', async () => {
+  it('ReplicatedLevel refuses range reads on a tracking read snapshot, and ifUnchanged with clear or with an untracked or foreign read snapshot', async () => {
     const db = (await Driver.open()).level()
     const foreign = (await Driver.open()).level()
     await Promise.all([db.open(), foreign.open()])

@@ -32,14 +32,14 @@ describe('DeletedRanges', () => {
     expect(waiting.filter(({ first, last }) => first[1] !== last[1])).toEqual([])
   })
 
-  it('the stored record stays small when a deleted key is long', () => {
+  it('the stored record of deleted ranges stays small when a deleted key is long', () => {
     const key = VALUES + 'k'.repeat(100_000)
     const ranges = deleted([[key, 0]])
     expect(ranges.encode().length).toBeLessThan(1_000)
     expect(ranges.waiting.map(({ first, last }) => first <= key && key <= last)).toEqual([true])
   })
 
-  it('the stored record includes a range until its compaction has completed', () => {
+  it('the stored record of deleted ranges includes a range until its compaction has completed', () => {
     const ranges = deleted(keys('a', 5))
     const stored = () => {
       const loaded = new DeletedRanges()
@@ -53,7 +53,7 @@ describe('DeletedRanges', () => {
     expect(stored()).toBe(2)
   })
 
-  it('reads raise the budget of the deleted keys that they skip, up to a limit', () => {
+  it('range reads raise the compaction budget of the tombstones that they skip, up to a limit', () => {
     const ranges = deleted(keys('q', 100))
     const budgetAfter = (reads: number, gte: string) => {
       for (let read = 0; read < reads; read++) ranges.recordRead({ gte, lt: 'z', reverse: false })

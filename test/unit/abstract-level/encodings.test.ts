@@ -46,7 +46,7 @@ it("a feed resolves the name of its database's own encoding, as other calls of t
   expect(JSON.stringify((await next).value)).toContain('"altered"')
 })
 
-it("a command can name an encoding that an earlier command of its state has used, but not a reader's or another state's", async () => {
+it('a command can name an encoding that an earlier command of its state has used, but not one that only a read or another LevelState has used', async () => {
   const [driver, other] = [await Driver.open(new Runner()), await Driver.open(new Runner())]
   const byName: Work = (transaction) => transaction.database('prices', { valueEncoding: 'money' }).get('key')
   const work: Work = (transaction) =>

@@ -38,7 +38,7 @@ describe('keys that expire', () => {
     expect((await driver.systemKeys()).filter((table) => table !== 'h')).toEqual([])
   })
 
-  it('put replaces an expiry, update keeps it unless given one, and Infinity removes it', async () => {
+  it('put replaces the expiry of a key, update keeps the expiry unless given ttlMs, and a ttlMs of Infinity removes it', async () => {
     const driver = await smallDriver()
     const db = driver.level()
     for (const key of ['put', 'renewed', 'updated', 'updated again', 'updated forever'])
@@ -57,7 +57,7 @@ describe('keys that expire', () => {
     expect([await db.keys().all(), await driver.systemKeys()]).toEqual([['put', 'updated forever'], []])
   })
 
-  it('an update does not undo a renewal that came between its read and its write', async () => {
+  it('an update does not undo a renewal of the expiry that came between its read and its write', async () => {
     const driver = await smallDriver()
     const db = driver.level()
     await db.put('session', '1', { ttlMs: 1_000 })
@@ -71,7 +71,7 @@ describe('keys that expire', () => {
     expect([calls, await db.get('session')]).toEqual([2, '2'])
   })
 
-  it('an expiry survives a restart and a snapshot, and that of a large write begins at its commit', async () => {
+  it('an expiry survives a restart and a Raft snapshot, and the ttlMs of a large write counts from its commit', async () => {
     const driver = await smallDriver()
     driver.beforeProposal = () => (driver.now += 100)
     await driver.level().put('big', 'x'.repeat(5_000), { ttlMs: 300 })
@@ -98,7 +98,7 @@ describe('keys that expire', () => {
     expect(await driver.level().get('session')).toBeUndefined()
   })
 
-  it("a key that a hook adds doesn't inherit the expiry of the write, and a chained batch takes one only per put", async () => {
+  it("a key that a hook adds doesn't inherit the expiry of the write, and a chained batch takes ttlMs only per put", async () => {
     const driver = await smallDriver()
     const db = driver.level()
     const sublevel = db.sublevel('sub')
@@ -158,16 +158,19 @@ describe('keys that expire', () => {
     expect([await Promise.all([first, db.get('a')]), timeouts]).toEqual([[undefined, undefined], [123_000]])
   })
 
-  it.each([1, 9])('a steady writer of %i expiring keys at a time deletes expired ones as fast', async (size) => {
-    const driver = await smallDriver()
-    const db = driver.level()
-    for (let round = 0; round < 20; round += 1, driver.now += 10)
-      await db.batch(
-        Array.from({ length: size }, (_, at) => ({ type: 'put', key: `${round}/${at}`, value: '', ttlMs: 1 })),
-      )
-    const storedCount = (await driver.systemKeys()).filter((table) => table === 'e').length
-    expect(storedCount).toBeLessThanOrEqual(3 * size + 3)
-  })
+  it.each([1, 9])(
+    'a steady writer of %i expiring keys at a time deletes expired keys as fast as it adds keys',
+    async (size) => {
+      const driver = await smallDriver()
+      const db = driver.level()
+      for (let round = 0; round < 20; round += 1, driver.now += 10)
+        await db.batch(
+          Array.from({ length: size }, (_, at) => ({ type: 'put', key: `${round}/${at}`, value: '', ttlMs: 1 })),
+        )
+      const storedCount = (await driver.systemKeys()).filter((table) => table === 'e').length
+      expect(storedCount).toBeLessThanOrEqual(3 * size + 3)
+    },
+  )
 
   it('a write of one expiring key does not wait for a backlog of expired keys to be deleted', async () => {
     const driver = await smallDriver()

@@ -68,7 +68,7 @@ describe('the change feed', () => {
     }
   })
 
-  it("a change feed reports a gap exactly when its next change was evicted, and can resume from a snapshot's cursor", async () => {
+  it("a change feed reports a gap exactly when its next change was evicted, and can resume from a read snapshot's cursor", async () => {
     const driver = await Driver.open(new LevelState({ feedBytes: 600 }))
     const db = driver.level()
     await db.put('a', '')

@@ -99,7 +99,7 @@ describe("a LevelState's first execute", () => {
     },
   )
 
-  it('a member that is rolled back before the first command holds that command back again', async () => {
+  it('a member that is rolled back to a program without execute blocks the first command of a LevelState again', async () => {
     const { node, run, propose, heldBackBy } = await startCluster(WithCommands)
     await node('b').ready(CALL)
     await run('c', LevelState)
@@ -123,7 +123,7 @@ describe("a LevelState's first execute", () => {
     }
   })
 
-  it("the leader warns if the application's metadata leaves no way to mark a member", async () => {
+  it("the leader warns if the application's metadata leaves no way to mark a member that has no execute", async () => {
     const { node, run, warnings } = await startCluster(WithCommands)
     await node('b').updateMember('c', { metadata: { '': 'x'.repeat(1_024) } }, CALL)
     await run('c', LevelState)
@@ -131,7 +131,7 @@ describe("a LevelState's first execute", () => {
     expect(node('b').status().configuration.members[2]!.metadata).toEqual({ '': 'x'.repeat(1_024) })
   })
 
-  it('a validate runs once for a command that is proposed before its node is ready', async () => {
+  it('LevelState.validate runs once for a command that is proposed before its node is ready', async () => {
     let count = 0
     class Counting extends WithCommands {
       protected override validate(): void {
@@ -161,7 +161,7 @@ describe("a LevelState's first execute", () => {
     expect([status.configuration.stateVersion, marked(status)]).toEqual([undefined, ''])
   })
 
-  it('a member that is rolled back after the first command does not stop the commands of the others', async () => {
+  it('a member that is rolled back to a program without execute after the first command does not block the commands of the other members', async () => {
     const { node, run, propose, heldBackBy } = await startCluster(WithCommands)
     await propose('b')
     await node('c').stop()

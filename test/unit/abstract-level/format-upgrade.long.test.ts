@@ -1,4 +1,5 @@
-// A LevelState moves to format 2 only once every member accepts it, and real nodes then do its background work.
+// A LevelState upgrades to format 2 only once every member accepts that format, and real nodes then merge uploads and
+// expire keys.
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { LevelState, ReplicatedLevel } from '../../../src/abstract-level/index.js'
@@ -36,7 +37,7 @@ async function startNodes(optionsOf: (id: string) => object = () => ({})) {
 }
 
 describe("a LevelState's format 2", () => {
-  it('maxVersion on one member refuses large and expiring writes, and no others, until it is lifted', async () => {
+  it('a LevelState refuses large and expiring writes, and no others, while one member sets maxVersion', async () => {
     const [a, , c] = await startNodes((id) => (id === 'c' ? { maxVersion: 1 } : {}))
     const db = new ReplicatedLevel(a!, 'db')
     const refused = [db.put('large', LARGE), db.put('expiring', '', { ttlMs: 1 })].map(errorOf)
@@ -53,7 +54,7 @@ describe("a LevelState's format 2", () => {
     expect(await new ReplicatedLevel(c!, 'db').get('large')).toBe(LARGE)
   })
 
-  it("a member's earlier acceptance doesn't count once it holds the format back", async () => {
+  it("a member that accepted a LevelState's format upgrade earlier can still block the upgrade", async () => {
     const [a, b, c] = await startNodes((id) => (id === 'c' ? { maxVersion: 1 } : {}))
     const db = new ReplicatedLevel(a!, 'db')
     await errorOf(db.put('large', LARGE))
@@ -63,7 +64,7 @@ describe("a LevelState's format 2", () => {
     expect(a!.machine.stats().format).toBe(1)
   })
 
-  it('stopping a node during a poll leaves no timer that keeps the process alive', async () => {
+  it('stopping a node while it polls the members for a LevelState format upgrade leaves no timer that keeps the process alive', async () => {
     const timers = new Set<object>()
     const schedule = (atMs: number, fire: () => void) => {
       const timer = systemClock.schedule(atMs, () => (timers.delete(timer), fire()))
@@ -77,7 +78,7 @@ describe("a LevelState's format 2", () => {
     expect(timers.size).toBe(0)
   })
 
-  it('the log names the member that holds the format back, before any write needs it', async () => {
+  it('a node logs which member blocks the format upgrade of a LevelState, before any write needs the upgrade', async () => {
     const reasons: unknown[] = []
     const info = (fields: { reason?: unknown }, text: string) =>
       void (text === 'Maintenance of the state postponed' && reasons.push(fields.reason))
@@ -87,13 +88,13 @@ describe("a LevelState's format 2", () => {
     await expect.poll(() => reasons, { timeout: CALL.timeoutMs }).toContainEqual(expect.stringContaining("for 'c':"))
   })
 
-  it('a member that is down holds the format back', async () => {
+  it('a member that is down blocks the format upgrade of a LevelState', async () => {
     const [a, , c] = await startNodes()
     await c!.node.stop()
     expect((await errorOf(new ReplicatedLevel(a!, 'db').put('large', LARGE))).message).toContain("held back by 'c'")
   })
 
-  it("a follower merges an upload and expires keys if the leader's process has no database object", async () => {
+  it("a follower merges an upload and expires keys if the leader's process has no ReplicatedLevel", async () => {
     const members = await startNodes()
     const db = new ReplicatedLevel(members.find(({ node }) => !node.isLeader)!, 'db')
     const feed = db.changes({ key: 'large' })
@@ -102,7 +103,7 @@ describe("a LevelState's format 2", () => {
     expect([types, await db.has('large')]).toEqual([['put', 'del'], false])
   })
 
-  it('openCluster upgrades the format without any database object', async () => {
+  it('openCluster upgrades the format of a LevelState without any ReplicatedLevel', async () => {
     const data = new LevelState()
     const transport = new MemoryNetwork().transport('a')
     const cluster = await openCluster({ directory: tempDirectory(), transport, node: { logger }, states: { data } })

@@ -1,4 +1,4 @@
-// Change feeds on a state in format 2: ranges, the history on disk, progress, and a process that is cut off.
+// Change feeds on a LevelState in format 2: ranges, the history on disk, progress, and a process that is cut off.
 import { Readable } from 'node:stream'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -61,7 +61,7 @@ describe('feeds with a history', () => {
     expect(() => db.changes({ key: 'a', lt: 'b' })).toThrow(/both a key and a range/)
   })
 
-  it('a cursor resumes after a restart, and on a member that got a snapshot, whatever other databases write', async () => {
+  it('a cursor resumes after a restart, and on a member that installed a Raft snapshot, whatever other databases write', async () => {
     const driver = await smallDriver()
     await driver.level('other').put('before', '')
     const first = await cursorOf(driver)
@@ -101,7 +101,7 @@ describe('feeds with a history', () => {
   })
 
   it.each(['before', 'after'])(
-    'a feed opened %s a snapshot that lacks the start of its history catches up instead of reporting a gap',
+    'a feed opened %s a Raft snapshot that lacks the start of the history catches up instead of reporting a gap',
     async (when) => {
       const [leader, follower] = [await smallDriver(), await Driver.open()]
       const db = leader.level()
@@ -121,7 +121,7 @@ describe('feeds with a history', () => {
     },
   )
 
-  it('a waiting feed continues through a snapshot that its node installs', async () => {
+  it('a waiting feed continues through a Raft snapshot that its node installs', async () => {
     const [leader, follower] = [await smallDriver(), await Driver.open()]
     await cursorOf(leader)
     await follower.restoreFrom(leader)
@@ -220,7 +220,7 @@ describe('feeds with a history', () => {
     await feed.return()
   })
 
-  it('a feed whose reader stalls loses nothing', async () => {
+  it('a feed whose consumer stalls loses no change', async () => {
     const driver = await smallDriver(new LevelState({ feedBytes: 1_000 }))
     driver.commandBytes = 2 ** 20
     const db = driver.level()

@@ -23,14 +23,17 @@ async function openLevel(): Promise<Level<string, Buffer>> {
 }
 
 describe('writeEncoded', () => {
-  it.each([0, 1])('batches %i above the operations of one turn are each written whole, and once', async (extra) => {
-    const level = await openLevel()
-    const [first, second] = [keysOf(OPERATIONS_PER_TURN + extra, 'a'), keysOf(OPERATIONS_PER_TURN + extra, 'b')]
-    await writeEncoded(level, putsOf(first), {})
-    await level.del(first[0]!)
-    await writeEncoded(level, [...putsOf(second.slice(1)), { type: 'del', key: first[1]! }], {})
-    expect(await level.keys().all()).toEqual([...first.slice(2), ...second.slice(1)])
-  })
+  it.each([0, 1])(
+    'batches with %i more operations than fit in one event loop turn are each written whole, and once',
+    async (extra) => {
+      const level = await openLevel()
+      const [first, second] = [keysOf(OPERATIONS_PER_TURN + extra, 'a'), keysOf(OPERATIONS_PER_TURN + extra, 'b')]
+      await writeEncoded(level, putsOf(first), {})
+      await level.del(first[0]!)
+      await writeEncoded(level, [...putsOf(second.slice(1)), { type: 'del', key: first[1]! }], {})
+      expect(await level.keys().all()).toEqual([...first.slice(2), ...second.slice(1)])
+    },
+  )
 
   it('a batch of many operations lets the event loop turn, and is refused if the database closes meanwhile', async () => {
     const level = await openLevel()
@@ -44,7 +47,7 @@ describe('writeEncoded', () => {
 })
 
 describe('readDeletions', () => {
-  it('many deletions are all reported, each with the size of its own value or of a near neighbour', async () => {
+  it('readDeletions reports all of many deletions, each with the size of its own value or of a near neighbour', async () => {
     const level = await openLevel()
     const keys = keysOf(5_000)
     const [puts, deletions]: [Operation[], Operation[]] = [[], []]

@@ -13,7 +13,7 @@ const rows = (count: number, value = text(100)) =>
   Array.from({ length: count }, (_, at) => ({ type: 'put' as const, key: `row/${String(at).padStart(2, '0')}`, value }))
 
 describe('large writes', () => {
-  it('a large batch becomes visible all at once, also across restarts and snapshots at every step', async () => {
+  it('a large batch becomes visible all at once, also across restarts and Raft snapshots at every step', async () => {
     const driver = await smallDriver()
     const counts = new Set<number>()
     const look = async () => {
@@ -33,7 +33,7 @@ describe('large writes', () => {
     expect(await driver.systemKeys()).toEqual([])
   })
 
-  it('writes that follow a large batch win over it, whether or not it has been merged', async () => {
+  it('writes that follow a large batch overwrite its values, whether or not the batch has been merged', async () => {
     const driver = await smallDriver()
     const db = driver.level()
     await db.put('old', '1')
@@ -93,7 +93,7 @@ describe('large writes', () => {
     expect([await db.keys().all(), await driver.systemKeys()]).toEqual([[], []])
   })
 
-  it('the parts of a writer that falls silent are deleted after the idle time, and the write counts as rejected', async () => {
+  it('the parts of a large write whose writer stalls are deleted after the idle time, and the write counts as rejected', async () => {
     const driver = await smallDriver()
     driver.beforeProposal = () => {
       if (driver.proposals > 4) throw new RaftError('RAFT_TIMEOUT', 'no answer', { outcome: 'unknown' })
@@ -108,7 +108,7 @@ describe('large writes', () => {
     expect([await driver.systemKeys(), await driver.level().keys().all()]).toEqual([[], []])
   })
 
-  it('a writer that paused beyond the idle time sends its write again', async () => {
+  it('a large write is sent again if its writer paused for longer than the idle time', async () => {
     const driver = await smallDriver()
     driver.beforeProposal = async () => {
       if (driver.proposals !== 3) return
@@ -120,7 +120,7 @@ describe('large writes', () => {
     expect([(await driver.level().keys().all()).length, await driver.systemKeys()]).toEqual([20, []])
   })
 
-  it('a large write that runs out of space is aborted at once, and later writes go on', async () => {
+  it('a large write that runs out of space is aborted immediately, and later writes succeed', async () => {
     const driver = await smallDriver()
     driver.beforeProposal = () => {
       if (driver.proposals === 3) throw new RaftError('RAFT_NO_SPACE', 'full')
@@ -131,7 +131,7 @@ describe('large writes', () => {
     expect([error.code, await driver.systemKeys()]).toEqual(['LEVEL_NO_SPACE', []])
   })
 
-  it('only a tick that counts as adding data merges values, and other ticks still expire keys', async () => {
+  it('only a tick that counts as adding data merges the values of a large write, and other ticks still expire keys', async () => {
     const driver = await smallDriver()
     const db = driver.level()
     await db.put('expiring', '', { ttlMs: 1 })
@@ -142,7 +142,7 @@ describe('large writes', () => {
     expect([true, false].map((merges) => driver.state.addsData(tickCommand(merges)))).toEqual([true, false])
   })
 
-  it('a write above the limit, or with a key that fills a part, is refused without affecting others', async () => {
+  it('a write above the size limit, or with a key that fills a part of an upload, is refused without affecting other writes', async () => {
     const driver = await smallDriver()
     lower('writeBytes', 10_000)
     const db = driver.level()

@@ -30,7 +30,7 @@ function write(level: SmallLevel, key: string, value: string | null): Promise<vo
 }
 
 describe('classic-level', () => {
-  it('the installed classic-level is the version whose native code was reviewed for snapshot, flush and iterator behaviour', () => {
+  it('the installed classic-level is the version whose native code was reviewed for LevelDB snapshot, flush and iterator behaviour', () => {
     const requireFromLevel = createRequire(createRequire(import.meta.url).resolve('level'))
     expect(requireFromLevel('classic-level/package.json').version).toBe('3.0.0')
   })
@@ -63,7 +63,7 @@ describe('classic-level', () => {
     expect(newestJournal()).not.toBe(first)
   })
 
-  it("a LevelDB iterator still returns its snapshot's data after the snapshot is closed and every key is deleted and compacted", async () => {
+  it('a LevelDB iterator still returns the data of its LevelDB snapshot after that snapshot is closed and every key is deleted and compacted', async () => {
     const level = await openLevel()
     await write(level, 'in table', 'old').then(() => flush(level))
     await write(level, 'in memtable', 'old')

@@ -24,8 +24,8 @@ const newestJournal = (folder: string) => journalsAmong(readdirSync(folder)).at(
 const numbers = (count: number) => Array.from({ length: count }, (_, at) => at)
 
 /**
- * Opens a LevelState whose databases the test can observe. Compaction is scaled down to tables of 64 KiB, and the
- * snapshot fence is checked.
+ * Opens a LevelState whose databases the test can observe. Compaction is scaled down to tables of 64 KiB, and the rule
+ * that no LevelDB snapshot spans two writes (the fence) is checked.
  */
 async function open({ reserveBytes = 0 } = {}) {
   const databases: Database[] = []
@@ -163,7 +163,7 @@ describe('deleted data of a LevelState', { timeout: 120_000 }, () => {
     await eventually(() => expect(diskBytes()).toBeLessThan(10_000))
   })
 
-  it('old views keep their data during a compaction, and its files leave the disk when they close', async () => {
+  it('old views keep their data during a compaction, and the replaced table files leave the disk when the views close', async () => {
     const { driver, db, put, del, diskBytes } = await open()
     await put(numbers(500), 1_000)
     await db.compactRange('0', '9')
@@ -274,7 +274,7 @@ describe('deleted data of a LevelState', { timeout: 120_000 }, () => {
 })
 
 describe('the scratch database of a LevelState', { timeout: 120_000 }, () => {
-  it('a long snapshot fails instead of using the disk reserve, and commits continue', async () => {
+  it('a long-lived read snapshot fails instead of using the disk reserve, and commits continue', async () => {
     const { db, put } = await open({ reserveBytes: Number.MAX_SAFE_INTEGER })
     const snapshot = db.snapshot()
     for (const at of numbers(3)) await put([at], 1)
@@ -300,7 +300,7 @@ describe('the scratch database of a LevelState', { timeout: 120_000 }, () => {
   })
 
   it.each([0, LEVEL_LIMITS.pinnedScans])(
-    'beside %i long iterators, a clear spares a key that was added meanwhile, and saves none of its own deletions',
+    'beside %i long-lived iterators, a clear spares a key that was added meanwhile, and saves none of its own deletions',
     async (count) => {
       const { driver, db, put, databases, diskBytes } = await open()
       await put(numbers(1_000), PAGED_BYTES)
@@ -320,7 +320,7 @@ describe('the scratch database of a LevelState', { timeout: 120_000 }, () => {
     },
   )
 
-  it('the values saved for a closed snapshot leave the disk while another snapshot stays open', async () => {
+  it('the values saved for a closed read snapshot leave the disk while another read snapshot stays open', async () => {
     const { db, put, diskBytes } = await open()
     await put(numbers(20), MIB / 10)
     const first = db.snapshot()

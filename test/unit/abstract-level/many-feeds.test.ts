@@ -37,7 +37,7 @@ async function watchedDatabase(state?: LevelState) {
 }
 
 describe('many change feeds', () => {
-  it('feeds on one large value decode it in separate turns', async () => {
+  it('feeds on one large value decode it in separate event loop turns', async () => {
     lower('feedTurnBytes', 1_000)
     const { db } = await watchedDatabase()
     const decode = vi.fn((text: string) => text.length)
@@ -48,7 +48,7 @@ describe('many change feeds', () => {
     for (const { value } of await changes) expect(value?.operations).toEqual([{ type: 'put', key: 'a', value: 1_000 }])
   })
 
-  it('feeds that resume together read the changes in memory in separate turns', async () => {
+  it('feeds that resume together read the changes in memory in separate event loop turns', async () => {
     lower('feedTurnBytes', 1_000)
     const { db, after } = await watchedDatabase()
     for (const key of ['a', 'b', 'c']) await db.put(key, 'x'.repeat(1_000))
@@ -69,7 +69,7 @@ describe('many change feeds', () => {
     expect(Math.max(...openViews)).toBe(1)
   })
 
-  it('a batch that many feeds wait for is passed to them over several turns', async () => {
+  it('a batch that many feeds wait for is passed to them over several event loop turns', async () => {
     const { db } = await watchedDatabase()
     const changes = Promise.all(Array.from({ length: 128 }, () => db.changes().next()))
     await turn()

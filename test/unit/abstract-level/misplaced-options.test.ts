@@ -50,7 +50,7 @@ it.each([
   ['ifUnchanged', null, 'put, del or batch', except(...WRITES, 'clear')],
   ['snapshot', null, 'as ifUnchanged', WRITES],
 ])(
-  'a ReplicatedLevel and its sublevels refuse a misplaced %s, and name its place',
+  'a ReplicatedLevel and its sublevels refuse a misplaced %s, and name the calls that take it',
   async (name, value, place, calls) => {
     const db = (await Driver.open()).level('db', { consistency: 'local' })
     for (const level of [db, db.sublevel('sub')]) {

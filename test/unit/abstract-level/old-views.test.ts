@@ -1,4 +1,4 @@
-// Tests iterators and snapshots that stay open across commits, on real LevelDB with small tables.
+// Tests iterators and read snapshots that stay open across commits, on real LevelDB with small tables.
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
@@ -112,7 +112,7 @@ describe('an old view of a LevelState', () => {
     expect(events).toEqual(['read 1', 'slow read', 'write'])
   })
 
-  it('snapshots and iterators opened at different times each return the data as of their opening, even during a commit (seed 1)', async () => {
+  it('read snapshots and iterators opened at different times each return the data as of their opening, even during a commit (seed 1)', async () => {
     let seed = 1
     const random = (bound: number) => (seed = (seed * 48271) % 2147483647) % bound
     const driver = await Driver.open()
@@ -155,7 +155,7 @@ describe('an old view of a LevelState', () => {
     expect(readdirSync(driver.folder)).toEqual(['db-0'])
   })
 
-  it('a snapshot returns large values that were deleted after it was taken, in pages of bounded size', async () => {
+  it('a read snapshot returns large values that were deleted after it was taken, in pages of bounded size', async () => {
     const { driver, db, commit } = await openExposed()
     const value = 'x'.repeat(LEVEL_LIMITS.pageBytes / 2)
     const keys = ['a', 'b', 'c', 'd', 'e']
@@ -185,7 +185,7 @@ describe('an old view of a LevelState', () => {
     },
   )
 
-  it('a snapshot that stays open across only one commit needs no temporary database for overwritten values', async () => {
+  it('a read snapshot that stays open across only one commit needs no temporary database for overwritten values', async () => {
     const { db, levels, commit } = await openExposed()
     for (const value of ['1', '2', '3']) {
       const snapshot = db.snapshot()
@@ -194,7 +194,7 @@ describe('an old view of a LevelState', () => {
     expect(levels).toHaveLength(1)
   })
 
-  it('the old values kept for snapshots stay bounded, even if some snapshot is always open while keys are added and deleted', async () => {
+  it('the old values kept for read snapshots stay bounded, even if some read snapshot is always open while keys are added and deleted', async () => {
     const { db, levels, commit } = await openExposed()
     const snapshots = []
     for (let round = 0; round < 60; round++) {
@@ -216,7 +216,7 @@ describe('an old view of a LevelState', () => {
     ],
     ['has lost a value', ({ levels }) => levels[1]!.clear({ gte: REPLACED_VALUES })],
   ])(
-    'reads from an old snapshot fail, but current reads succeed, if the temporary database of overwritten values %s',
+    'reads from an old read snapshot fail, but current reads succeed, if the temporary database of overwritten values %s',
     async (_, injectFault) => {
       const exposed = await openExposed()
       const { driver, db, commit } = exposed

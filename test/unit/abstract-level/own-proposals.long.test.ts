@@ -53,7 +53,7 @@ const upgradeOf = (state: LevelState<any, any>) =>
   expect.poll(() => state.stats().format, { timeout: CALL.timeoutMs }).toBe(2)
 
 describe("a LevelState's own proposals", () => {
-  it('a subclass whose beforePropose wraps every command gets none from openCluster or from a feed', async () => {
+  it('a LevelState whose beforePropose wraps every command gets no maintenance command from openCluster or from a feed', async () => {
     const [names, plain] = [new WrappingNames(), new LoggingNames()]
     const cluster = await openCluster({
       directory: tempDirectory(),
@@ -69,7 +69,7 @@ describe("a LevelState's own proposals", () => {
     expect([(await feed.next()).value!.operations[0]!.key, names.stats().format]).toEqual(['ada', 1])
   })
 
-  it('a state behind a wrapper gets none from a database that only reads', async () => {
+  it('a LevelState inside a wrapper gets no maintenance command from a ReplicatedLevel that only reads', async () => {
     const [names, plain] = [new Names(), new Names()]
     const wrapper = {
       disk: names.disk,
@@ -86,7 +86,7 @@ describe("a LevelState's own proposals", () => {
     expect([await db.keys().all(), names.stats().format]).toEqual([['ada'], 1])
   })
 
-  it("a source with its own propose upgrades the state with its first write, in time for a feed's history", async () => {
+  it("a ReplicatedLevel with a custom propose upgrades the LevelState's format with its first write, in time for a feed's history", async () => {
     const machine = new LevelState()
     const node = await start(createNode(machine))
     const session = await node.openSession(CALL)

@@ -13,7 +13,7 @@ describe('the layouts of records', () => {
     },
   )
 
-  it('format 2 stores the bare value, and a checksum record of ten ASCII bytes', () => {
+  it('a LevelState in format 2 stores a value without its checksum, and a checksum record of ten ASCII bytes', () => {
     const sealed = seal('db\0key', Buffer.from('value'))
     const digits = (number: number) => [0, 7, 14, 21, 28].map((shift) => (number >>> shift) % 128)
     expect([recordOf(sealed, 2).toString(), [...checksumRecordOf(sealed, 2)]]).toEqual([
@@ -46,7 +46,7 @@ describe('the layouts of records', () => {
     expect(flips(checksumRecord).filter((each) => outcomeOf(record, each) !== 'LEVEL_CORRUPTION').length).toBe(6)
   })
 
-  it('a state with records in both layouts is read, snapshotted and seen by an old iterator like any other', async () => {
+  it('reads, Raft snapshots and old iterators work on a LevelState with records in both layouts', async () => {
     const driver = await Driver.open()
     const db = driver.level()
     const put = async (keys: string, value: string) => {
@@ -69,7 +69,7 @@ describe('the layouts of records', () => {
     ])
   })
 
-  it('bare values that are read twice in one call share no memory', async () => {
+  it('values stored without a checksum that are read twice in one call share no memory', async () => {
     const driver = await Driver.open()
     await driver.tick()
     const db = driver.level<string, Buffer>('db', { valueEncoding: 'buffer' })

@@ -77,7 +77,8 @@ async function start(folder: string): Promise<object[]> {
 }
 
 /**
- * Compacts the table file that holds the tombstone again. No snapshot is open any more, so LevelDB drops the tombstone.
+ * Compacts the table file that holds the tombstone again. No LevelDB snapshot is open any more, so LevelDB drops the
+ * tombstone.
  */
 async function dropTombstone(level: SmallLevel): Promise<void> {
   const neighbour = '\x05db\0c'

@@ -1,4 +1,4 @@
-// Tests a disk failure while a node restores a snapshot into a LevelState.
+// Tests a disk failure while a node restores a Raft snapshot into a LevelState.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -6,7 +6,7 @@ import { GuardedLevel } from '../../../src/abstract-level/state/guarded-level.js
 import { restore } from '../../../src/node/snapshots/restore-state.js'
 import { Driver, gate, turn } from '../../support/level-driver.js'
 
-/** Returns a state whose snapshot a restore writes in three batches. */
+/** Returns a state whose Raft snapshot a restore writes in three batches. */
 async function largeState(): Promise<Driver> {
   const driver = await Driver.open()
   const level = driver.level()
@@ -51,7 +51,7 @@ describe('a restore of a LevelState', () => {
     },
   )
 
-  it('a LevelState restore keeps reading during a write, and reports a broken stream only after it', async () => {
+  it('a LevelState restore keeps reading during a write, and reports a broken stream only after that write', async () => {
     const [leader, follower] = [await largeState(), await Driver.open()]
     const [written, broken] = [gate(), gate()]
     const write = spyOnWrites().mockImplementation(() => written.opened)

@@ -1,4 +1,4 @@
-// Tests custom commands on a LevelState, and its snapshots and stored formats.
+// Tests custom commands on a LevelState, and its Raft snapshots and stored formats.
 import { createHash } from 'node:crypto'
 import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
 import { describe, expect, it } from 'vitest'
@@ -250,7 +250,7 @@ describe('a LevelState', () => {
     expect(bytes.buffer.byteLength).toBe(bytes.length)
   })
 
-  it('a LevelState applies a format 1 write command and produces the expected format 1 snapshot bytes', async () => {
+  it('a LevelState applies a format 1 write command and produces the expected format 1 Raft snapshot bytes', async () => {
     const driver = await Driver.open()
     const pair = (key: string, value: string) => `00000004${key}${value}`
     const long = Buffer.alloc(32, 'x')
@@ -265,7 +265,7 @@ describe('a LevelState', () => {
     )
   })
 
-  it('a LevelState restores a snapshot from chunks of any size, and keeps its data if the snapshot is truncated or has a flipped bit', async () => {
+  it('a LevelState restores a Raft snapshot from chunks of any size, and keeps its data if the Raft snapshot is truncated or has a flipped bit', async () => {
     const [leader, follower] = [await Driver.open(), await Driver.open()]
     await Promise.all([leader.level().put('a', '1'), leader.level().put('b', '')])
     await follower.level().put('old', '')

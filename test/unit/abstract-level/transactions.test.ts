@@ -8,7 +8,7 @@ const names = (count: number) => Array.from({ length: count }, (_, at) => String
 const increment = (count = 0) => count + 1
 
 describe('concurrent update and transact calls', () => {
-  it('ReplicatedLevel.update works, also nested, while unclosed iterators of another database are at the limit', async () => {
+  it('ReplicatedLevel.update works, also nested, while unclosed iterators of another database have reached the limit on open views', async () => {
     lower('views', 2)
     const driver = await Driver.open()
     const [db, leaky] = [driver.level<string, number>('db', JSON_VALUES), driver.level('leaky')]
@@ -18,7 +18,7 @@ describe('concurrent update and transact calls', () => {
   })
 
   it.each(['linearizable', 'local'] as const)(
-    'concurrent ReplicatedLevel.transact calls with %s reads share a view, so they stay within the limit',
+    'concurrent ReplicatedLevel.transact calls with %s reads share a view, so they stay within the limit on open views',
     async (consistency) => {
       lower('views', 2)
       const driver = await Driver.open()
@@ -30,7 +30,7 @@ describe('concurrent update and transact calls', () => {
     },
   )
 
-  it('a tracking snapshot shares no view that is released, or that is older than a write', async () => {
+  it('a tracking read snapshot shares no view that is released, or that is older than a write', async () => {
     const driver = await Driver.open()
     const db = driver.level('db', { consistency: 'local' })
     await db.open()

@@ -97,20 +97,23 @@ describe('a read of keys', () => {
     expect(largest()).toBeLessThan(LARGE)
   })
 
-  it.each(['iterator', 'snapshot'])('a long %s returns its old keys without reading large values', async (kind) => {
-    const driver = await Driver.open()
-    const db = driver.level()
-    await db.batch(['a', 'b', 'c'].map((key) => ({ type: 'put', key, value: 'x'.repeat(LARGE) })))
-    await driver.commit()
-    const largest = watchValues()
-    const iterator = db.keys(kind === 'snapshot' ? { snapshot: db.snapshot() } : {})
-    for (const key of ['a', 'b', 'c']) {
-      await db.batch().del(key).put(`new ${key}`, '').write()
+  it.each(['iterator', 'snapshot'])(
+    'a long-lived db.%s() returns its old keys without reading large values',
+    async (kind) => {
+      const driver = await Driver.open()
+      const db = driver.level()
+      await db.batch(['a', 'b', 'c'].map((key) => ({ type: 'put', key, value: 'x'.repeat(LARGE) })))
       await driver.commit()
-    }
-    expect(await iterator.all()).toEqual(['a', 'b', 'c'])
-    expect(largest()).toBeLessThan(LARGE)
-  })
+      const largest = watchValues()
+      const iterator = db.keys(kind === 'snapshot' ? { snapshot: db.snapshot() } : {})
+      for (const key of ['a', 'b', 'c']) {
+        await db.batch().del(key).put(`new ${key}`, '').write()
+        await driver.commit()
+      }
+      expect(await iterator.all()).toEqual(['a', 'b', 'c'])
+      expect(largest()).toBeLessThan(LARGE)
+    },
+  )
 
   const large = seal('x', new Uint8Array(LARGE))
   it.each<[string, Operation[]]>([
