@@ -166,6 +166,15 @@ function builtIn(id: string): readonly string[] {
   ]
 }
 
+/**
+ * Lowers two of the node's lines to debug level, because they repeat their neighbours: the leader has just logged that
+ * it "is the LEADER", and `runService` logs its own "Shutdown complete".
+ */
+function withoutRepeats(logger: Logger, nodeId: string): Logger {
+  const repeats = [`Leader is ${nodeId}`, 'Shutdown complete']
+  return { ...logger, info: (fields, message) => logger[repeats.includes(message) ? 'debug' : 'info'](fields, message) }
+}
+
 async function main(): Promise<void> {
   const settings = settingsOf(process.argv.slice(2))
   if (settings === 'help') return void process.stdout.write(`${USAGE}\n`)
@@ -173,7 +182,7 @@ async function main(): Promise<void> {
   const options = (await loadAtlasOptions(settings, {})) as AtlasOptions
   const storage = await serverStorage(options)
   const form = { level: options.logLevel, format: () => options.logFormat }
-  const logger = raftLogAdapter(textLogger(form))
+  const logger = withoutRepeats(raftLogAdapter(textLogger(form)), options.nodeId)
   await runService(
     NAME,
     textLogger({ ...form, source: 'example' }),

@@ -1,8 +1,9 @@
 // The demonstration programs: the demo, and raft-example in three terminals.
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
-import { AtlasProcess, cleanUp } from './atlas-process.js'
+import { AtlasProcess, cleanUp, freePorts } from './atlas-process.js'
 
 afterEach(cleanUp)
 
@@ -53,6 +54,23 @@ describe('raft-example', () => {
     await Promise.race(second.map((node) => node.waitForOutput('Sample keys already exist')))
     for (const node of second) await node.kill()
     expect(second.map((node) => node.stdout).join('')).not.toContain('Writing test data...')
+  }, 180_000)
+
+  it('raft-example logs "Leader is" only on followers, and "Shutdown complete" once', async () => {
+    const cwd = tempDirectory()
+    const members = (await freePorts(3)).map((port, at) => ({ id: `node-${at + 1}`, address: `127.0.0.1:${port}` }))
+    const lines = members.map(({ id, address }) => `    - id: "${id}"\n      address: "${address}"\n`)
+    writeFileSync(join(cwd, 'raft.yaml'), `cluster:\n  nodes:\n${lines.join('')}`)
+    const nodes = members.map(({ id }) => new AtlasProcess('raft-example.js', [id, '--config', 'raft.yaml'], { cwd }))
+    await Promise.all(nodes.map((node) => node.waitForOutput(/Leader is node-|is the LEADER/)))
+    for (const [at, node] of nodes.entries()) {
+      expect(await node.kill('SIGINT')).toEqual({ code: 0, signal: null })
+      expect(node.stdout).not.toContain(`Leader is node-${at + 1}`)
+      expect(node.stdout.match(/Shutdown complete/g)).toHaveLength(1)
+    }
+    const output = nodes.map((node) => node.stdout).join('')
+    for (const text of ['Won election', 'Entering leader state', 'Became leader', 'is the LEADER', 'Leader is node-'])
+      expect(output).toContain(text)
   }, 180_000)
 })
 
