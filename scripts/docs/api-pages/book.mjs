@@ -76,11 +76,13 @@ class ApiReference {
       if (home.file === file || (isClear && !names.has(home.name))) names.set(home.name, this.#linkFrom(file, symbol))
     }
     for (const { name } of methods) names.set(name, `#${anchorOf(name)}`)
+    const exported = this.#types.entries.flatMap((entry) => entry.names)
     return new Page({
       ...this.#types,
       linkTo: (symbol) => this.#linkFrom(file, symbol),
       linkToName: (name) => names.get(name),
-      isExported: (symbol) => this.#types.entries.some((entry) => entry.names.some((each) => each.symbol === symbol)),
+      isExported: (symbol) => exported.some((each) => each.symbol === symbol),
+      isConstructible: (symbol) => exported.some((each) => each.symbol === symbol && each.kind === 'class'),
     })
   }
 
@@ -91,7 +93,7 @@ class ApiReference {
   #index() {
     const file = 'README.md'
     const rows = this.#types.entries.map(({ name, specifier, names }) => {
-      const tools = names.filter(({ symbol }) => kindOf(symbol) !== 'type')
+      const tools = names.filter(({ kind }) => kind !== 'type')
       const [purpose] = ABOUT[name].split(/(?<=\.) /)
       return `| [\`${specifier}\`](${name}.md) | ${purpose} | ${this.#linksFrom(file, tools)} |`
     })
@@ -171,7 +173,7 @@ class ApiReference {
 }
 
 function ofKind(names, kind) {
-  return names.filter(({ symbol }) => kindOf(symbol) === kind)
+  return names.filter((each) => each.kind === kind)
 }
 
 /** Returns a heading's anchor, as GitHub and the documentation tests compute it. */

@@ -20,9 +20,14 @@ export function readEntries(root) {
   const checker = program.getTypeChecker()
   const entries = places.map(([place], at) => {
     const module = checker.getSymbolAtLocation(program.getSourceFile(files[at]))
+    // A class that is exported with `export type` is no property of the module, so programs get only its type.
+    const isValue = ({ name }) => checker.getPropertyOfType(checker.getTypeOfSymbol(module), name) !== undefined
     const found = checker
       .getExportsOfModule(module)
-      .map((each) => ({ name: each.name, symbol: resolved(checker, each) }))
+      .map((each) => {
+        const symbol = resolved(checker, each)
+        return { name: each.name, symbol, kind: isValue(each) ? kindOf(symbol) : 'type' }
+      })
       .filter(({ symbol }) => !isDeprecated(symbol))
     const names = found.sort((one, other) => (one.name.toLowerCase() < other.name.toLowerCase() ? -1 : 1))
     return { name: place === '.' ? 'helios-raft' : place.slice(2), specifier: posix.join('helios-raft', place), names }
@@ -49,7 +54,7 @@ const KINDS = [
   [ts.SymbolFlags.Variable, 'value'],
 ]
 
-/** Returns 'class', 'function', 'value' or 'type'. */
+/** Returns how a symbol is declared, whichever way it is exported: 'class', 'function', 'value' or 'type'. */
 export function kindOf(symbol) {
   return KINDS.find(([flag]) => symbol.flags & flag)?.[1] ?? 'type'
 }

@@ -11,13 +11,15 @@ export class Page {
   #linkTo
   #linkToName
   #isExported
+  #isConstructible
 
-  constructor({ checker, isOurs, linkTo, linkToName, isExported }) {
+  constructor({ checker, isOurs, linkTo, linkToName, isExported, isConstructible }) {
     this.#checker = checker
     this.#isOurs = isOurs
     this.#linkTo = linkTo
     this.#linkToName = linkToName
     this.#isExported = isExported
+    this.#isConstructible = isConstructible
   }
 
   /** Renders the body of an export's section. */
@@ -35,7 +37,7 @@ export class Page {
 
   constructorOf(symbol, name) {
     const constructor = symbol.declarations.find(ts.isClassDeclaration)?.members.find(ts.isConstructorDeclaration)
-    if (constructor === undefined) return []
+    if (constructor === undefined || !this.#isConstructible(symbol)) return []
     const comment = commentOf(constructor.symbol, this.#checker)
     return [
       code(declared(constructor).replace(/^constructor/, `new ${name}`)),

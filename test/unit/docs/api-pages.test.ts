@@ -1,7 +1,7 @@
 // Checks the API reference against the type declarations that it is generated from.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { expect, it } from 'vitest'
 import { expectNoFaults } from './check-report.js'
 
@@ -37,6 +37,24 @@ it('the API reference is up to date with the types and their doc comments', () =
     return `docs/reference/api/${name}:${firstDifference(pages.get(name) ?? '', shown.get(name) ?? '')}: npm run api:docs writes it anew`
   })
   expectNoFaults('reference equals the types', parts.length, faults)
+})
+
+it('the API index lists only names that exist at run time, and only those names have a constructor', async () => {
+  const pages = pagesOf(root)
+  const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+  const rows = [...pages.get('README.md')!.matchAll(/^\| \[`helios-raft(.*?)`\].* \| (.*) \|$/gm)]
+  expect(rows.length).toBe(pages.size - 2)
+  const values: string[] = []
+  for (const [, subpath, links] of rows) {
+    const file = join(root, exports[`.${subpath}`].types.replace(/\.d\.ts$/, '.js'))
+    const names = Object.keys(await import(pathToFileURL(file).href))
+    const listed = [...links!.matchAll(/`(\w+)`/g)].map(([, name]) => name!)
+    expect(listed.filter((name) => !names.includes(name))).toEqual([])
+    values.push(...listed)
+  }
+  const constructed = [...[...pages.values()].join('').matchAll(/^```ts\nnew (\w+)/gm)].map(([, name]) => name!)
+  expect(constructed).toContain('RaftNode')
+  expect(constructed.filter((name) => !values.includes(name))).toEqual([])
 })
 
 /** Returns the number of the first line that differs. */
