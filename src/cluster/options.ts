@@ -6,7 +6,7 @@ import type { RaftNodeOptions } from '../node/raft-node.js'
 import type { TcpCredentials, TcpTlsOptions } from '../transports/tcp/index.js'
 import type { ClusterLimits } from './budgets/types.js'
 
-/** Options of `openCluster`. */
+/** Options of `openCluster`, for a real cluster. The type of this name in `helios-raft/testing` is unrelated. */
 export interface ClusterOptions {
   /**
    * The name of this process, unique in the cluster: 1 to 64 of `A-Z a-z 0-9 . _ -`.

@@ -165,7 +165,10 @@ export interface FaultPlan {
   readonly faults: readonly Fault[]
 }
 
-/** Options of every node of a simulated cluster. They have the same meaning as for a RaftNode. */
+/**
+ * Options of every node of a simulated cluster. They have the same meaning as for a RaftNode. The type of this name in
+ * `helios-raft/cluster`, which `openCluster` takes, is unrelated.
+ */
 export type ClusterOptions = {
   /** How long a node waits for a leader before it campaigns, in ms. */
   readonly electionTimeoutMs?: number | undefined
