@@ -30,10 +30,13 @@ const UNSEEN = ' (if this field is not state, use the `digest` option to define 
 const MERGED = '. Does `restore` replace the whole state, instead of adding to it, and read every chunk?'
 const STALE_CACHE = '. Does something of the older state survive the restore, such as a cache?'
 
-/** Explains a state machine's own digest that differs although no other difference was found. */
+/**
+ * Explains a state machine's own digest that differs although no other difference was found. The digest may be right,
+ * and be the only thing that shows what a restore has lost.
+ */
 export const DIGEST_ADVICE: string =
-  ', although the states seem equal, so nodes would report a divergence: compute it only from what a snapshot holds, ' +
-  'and in a fixed order'
+  ', although nothing else shows a difference, so nodes would report a divergence: either `snapshot` and `restore` ' +
+  "lose a part of the state, or `digest` depends on something that isn't state, such as the order of insertion"
 
 export interface MachineUnderTest {
   /** Creates a new state machine on each call. */
