@@ -27,6 +27,8 @@ export function encodeEarly({ state, maxVersion, encode }: EarlyContext): Pick<P
   const needsLists =
     (state.memberParts !== undefined && state.version === 1) || state.disks?.ownCommands.names(true).length
   if (!mayUpgrade && !needsLists) return { commands: encode(state.version) }
+  // There are up to three passes. The memo spares most hooks the repeats, but one that reads `version` runs once for each
+  // version, and one that wraps `combine` or a `LevelState` runs in every pass.
   const memo = new HookMemo()
   const encodeFor = (version: number): Attempt<Encoded> => attempt(() => memo.pass(() => encode(version)))
   const current = encodeFor(state.version)
