@@ -50,8 +50,11 @@ export async function runCases<Subject>(options: {
   /** Creates the fixture for one test case, and a cleanup function that runs afterwards even if the case fails. */
   readonly prepare: () => { readonly subject: Subject; readonly finish: () => Promise<void> }
   readonly run: Run | undefined
+  /** Whether a runner reports only the first failure. That suits cases that are ordered by the clarity of their messages. */
+  readonly skipsAfterFailure?: boolean
 }): Promise<void> {
-  const { title, cases, prepare, run } = options
+  const { title, cases, prepare, run, skipsAfterFailure = false } = options
+  const attempts: Attempt[] = []
   for (const { name, body } of cases) {
     const test = async () => {
       const { subject, finish } = prepare()
@@ -64,12 +67,50 @@ export async function runCases<Subject>(options: {
     if (run !== undefined) {
       // Don't await `run`: vitest returns undefined, and node:test returns a promise that settles only when the whole
       // test file is done.
-      run(`${title}: ${name}`, test)
+      run(`${title}: ${name}`, skipsAfterFailure ? skippable(name, test, attempts) : test)
       continue
     }
     await test().catch((error: unknown) => {
       const reason = textOf(error)
       throw new Error(`${title}: ${name}: ${reason}`, { cause: error })
+    })
+  }
+}
+
+/** The latest run of a case. A retry replaces it, so that a case that passes in the end holds no other back. */
+interface Attempt {
+  readonly name: string
+  hasFailed: boolean
+  ended?: Promise<unknown>
+}
+
+/** The part of a runner's test context that skips the running test. It throws in vitest and Mocha, but not in node:test. */
+type Skipper = { readonly skip?: () => void } | undefined
+
+/**
+ * Adds a case to `attempts`, and returns a test that is skipped if an earlier case in that list has failed. Later cases
+ * don't count, so that a shuffled run still shows the clearest message. If the runner can't skip, as in Jest, the case
+ * runs, because it would otherwise count as passed.
+ */
+function skippable(name: string, test: () => Promise<void>, attempts: Attempt[]): () => Promise<void> {
+  const earlier = [...attempts]
+  const attempt: Attempt = { name, hasFailed: false }
+  attempts.push(attempt)
+  const firstFailed = (): Attempt | undefined => earlier.find(({ hasFailed }) => hasFailed)
+  return async function (this: Skipper) {
+    // Declare no parameter: Jest and Mocha would take it for a callback, and vitest for fixtures.
+    const context = [arguments[0] as Skipper, this].find((each) => typeof each?.skip === 'function')
+    if (context !== undefined && firstFailed() !== undefined) return context.skip?.()
+    attempt.hasFailed = false
+    const running = test()
+    attempt.ended = running.catch(() => (attempt.hasFailed = true))
+    await running.catch(async (error: unknown) => {
+      // In a concurrent run, an earlier case may still be shrinking its counterexample.
+      for (const { ended } of earlier) await ended
+      const first = firstFailed()
+      if (first === undefined) throw error
+      if (context === undefined) throw new Error(`fix the failure of '${first.name}' first`)
+      context.skip?.()
     })
   }
 }

@@ -57,8 +57,9 @@ const MAX_SEED = 0x7fff_ffff
  * @param factory - creates a new state machine, and may be asynchronous; instances must share nothing. It may read a
  * temporary `folder` from its argument during the call. The folder is either empty or, to simulate a restart, holds the
  * files of an earlier instance
- * @param run - `test` from vitest or node:test. Without it, the cases run immediately, one after another, and the
- * promise rejects on the first failure, naming the case
+ * @param run - `test` from vitest or node:test. The cases after a failed one are skipped, because one bug often breaks
+ * many rules. Without `run`, the cases run immediately, one after another, and the promise rejects on the first
+ * failure, naming the case
  * @throws RaftError RAFT_INVALID_OPTION if fast-check is not installed
  * @example
  * import fc from 'fast-check'
@@ -104,5 +105,6 @@ export async function testStateMachine<
     // `finish` has nothing to do, because each run releases its own replicas.
     prepare: () => ({ subject: new StateMachineFixture(options), finish: async () => {} }),
     run,
+    skipsAfterFailure: true,
   })
 }
