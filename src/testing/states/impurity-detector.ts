@@ -22,7 +22,8 @@ interface Source {
 /** The other machine. Its clock is about 400 days ahead, so that every field of a date differs. */
 const OTHER = { skewMs: 34_567_890_123, timeZone: 'Pacific/Chatham', locale: 'sv', hostname: 'other-host' } as const
 
-const WALL_CLOCK = 'the wall clock'
+/** How the description of each source of the wall clock begins. */
+export const WALL_CLOCK = 'the wall clock'
 const CLOCK = 'a clock'
 const CHANCE = 'random numbers'
 const TIME_ZONE = 'the time zone'

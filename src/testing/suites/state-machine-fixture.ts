@@ -48,7 +48,7 @@ const DISK_BASE_INDEX = 96
 const COMMIT_EVERY = 5
 
 /** The most commands in a long log. */
-const LONG_LOG = 80
+export const LONG_LOG = 80
 
 /**
  * Index of the first command passed to `findFault`. It is high enough that an index can't be mistaken for one of the
@@ -112,6 +112,7 @@ interface CreateOptions {
 /** Creates replicas and checks properties over them. Each case has its own fixture. */
 export class StateMachineFixture {
   readonly fc: FastCheck
+  readonly command: Arbitrary<unknown>
   readonly #options: FixtureOptions
   /** The replicas of the current run that haven't been released. */
   readonly #replicas = new Set<Replica>()
@@ -124,6 +125,7 @@ export class StateMachineFixture {
   constructor(options: FixtureOptions) {
     this.#options = options
     this.fc = options.fc
+    this.command = options.command
     this.#history = new History(options.proposer, [], DEFAULT_STEP_MS)
   }
 

@@ -54,6 +54,8 @@ export class History {
   readonly #upgrades: readonly Upgrade[]
   readonly #stepMs: number
   readonly #starts = new Map<string, Position>()
+  /** The timestamps that `setGap` has chosen, in place of the even steps. */
+  readonly #timestamps = new Map<LogIndex, number>()
 
   constructor(proposer: Proposer, upgrades: readonly Upgrade[], stepMs: number) {
     this.#proposer = proposer
@@ -62,7 +64,12 @@ export class History {
   }
 
   contextOf({ index, version }: Pick<Position, 'index' | 'version'>): ApplyContext {
-    return { index, term: 1, timestamp: FIRST_TIMESTAMP + index * this.#stepMs, version }
+    return { index, term: 1, timestamp: this.#timestampOf(index), version }
+  }
+
+  /** Sets the log time between an entry and the one before it. Call it for each entry of the run, in order. */
+  setGap(index: LogIndex, gapMs: number): void {
+    this.#timestamps.set(index, this.#timestampOf(index - 1) + gapMs)
   }
 
   /** Returns the position of a new state machine. */
@@ -101,6 +108,10 @@ export class History {
     }
     position.next.set(proposal, next)
     return next
+  }
+
+  #timestampOf(index: LogIndex): number {
+    return this.#timestamps.get(index) ?? FIRST_TIMESTAMP + index * this.#stepMs
   }
 }
 

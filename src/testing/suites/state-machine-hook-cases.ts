@@ -67,7 +67,7 @@ export const COVERAGE_CASES: readonly StateMachineCase[] = [
 ]
 
 /** Throws unless a replica has the same state as those that only applied the log. */
-async function expectUnaffected(
+export async function expectUnaffected(
   fixture: Fixture,
   what: string,
   [replica, log]: readonly [Replica, readonly unknown[]],

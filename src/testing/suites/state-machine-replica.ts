@@ -82,6 +82,15 @@ export class Replica {
     return this.position.index
   }
 
+  get nextContext(): ApplyContext {
+    return this.#options.history.contextOf({ index: this.lastApplied + 1, version: this.position.version })
+  }
+
+  /** Sets the log time until the next command, for all replicas of the run. */
+  passTime(gapMs: number): void {
+    this.#options.history.setGap(this.lastApplied + 1, gapMs)
+  }
+
   /** Opens a new instance and its on-disk states. */
   async open(): Promise<void> {
     await this.instance.disks.open()
@@ -274,9 +283,8 @@ export class Replica {
   }
 
   async #advance(proposal: Proposal, command: unknown): Promise<unknown> {
-    const { position } = this
+    const { position, nextContext: context } = this
     const { history, method } = this.#options
-    const context = history.contextOf({ index: position.index + 1, version: position.version })
     let result: unknown = REFUSED
     try {
       if (proposal.decode !== null)

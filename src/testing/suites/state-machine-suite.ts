@@ -3,18 +3,27 @@
 // that.
 import { checkFunction, checkGivenKeys, checkObject, refuse, show } from '../../option-checks.js'
 import type { Codec } from '../../interfaces/codec.js'
+import type { ApplyContext } from '../../interfaces/state-machine.js'
 import { type Run, checkSuite, runCases } from './conformance.js'
 import { checkIntegerOption } from '../base/constraints.js'
 import { type Arbitrary, checkArbitrary, fastCheckFor } from '../base/fast-check.js'
 import type { AnyStateMachine, CommandOf } from '../../interfaces/state-machine-types.js'
 import { type FixtureOptions, StateMachineFixture } from './state-machine-fixture.js'
 import { Proposer } from './state-machine-proposals.js'
+import { type Invariant, invariantCase } from './state-machine-invariant.js'
 import { STATE_MACHINE_CASES } from './state-machine-cases.js'
 
 /** Options of `testStateMachine`. */
 export interface StateMachineTest<SM extends AnyStateMachine> {
   /** Generates the commands, as you would propose them. Those that `beforePropose` refuses aren't applied. */
   command: Arbitrary<CommandOf<NoInfer<SM>>>
+  /**
+   * Checks your own rules, as in `simulate`: it reads the state, and throws to report a violation. A test of its own calls
+   * it after each applied command, also on a restored state machine, in logs of up to 80 commands that are between 0 ms
+   * and a year of log time apart. Unlike in `simulate`, a promise is awaited, and returning false is a violation.
+   * @defaultValue none: a mistake that every node makes alike passes
+   */
+  invariant?: ((stateMachine: NoInfer<SM>, context: ApplyContext) => unknown) | undefined
   /**
    * Returns a value that must be structurally equal on all replicas. Like a query, it must reflect changes that aren't
    * committed to disk yet.
@@ -79,7 +88,7 @@ export async function testStateMachine<
   checkObject('the second argument of testStateMachine', arbitraries, 'an object, { command: fc.… }')
   checkGivenKeys(
     arbitraries,
-    ['command', 'digest', 'codec', 'seed', 'numRuns', 'cleanup', 'previous'],
+    ['command', 'digest', 'codec', 'seed', 'numRuns', 'cleanup', 'previous', 'invariant'],
     'option of testStateMachine',
   )
   checkArbitrary('command', arbitraries.command)
@@ -89,11 +98,13 @@ export async function testStateMachine<
     codec = null,
     cleanup = null,
     previous = null,
+    invariant = null,
     seed = Math.floor(Math.random() * MAX_SEED),
   } = arbitraries
   if (!Number.isSafeInteger(seed)) refuse(`seed is ${show(seed)}: use a whole number`)
   if (cleanup !== null) checkFunction('cleanup', cleanup, 'a function that releases a state machine')
   if (previous !== null) checkFunction('previous', previous, 'a function that creates a state machine')
+  if (invariant !== null) checkFunction('invariant', invariant, '(stateMachine, context) => void, which throws')
   const givenRuns = arbitraries.numRuns ?? null
   const numRuns = givenRuns === null ? null : checkIntegerOption('numRuns', givenRuns, { min: 1 })
   const fc = fastCheckFor('testStateMachine')
@@ -101,7 +112,8 @@ export async function testStateMachine<
   const options = { fc, create: factory, previous, command, digest, proposer, cleanup, seed, numRuns } as FixtureOptions
   await runCases({
     title: 'StateMachine',
-    cases: STATE_MACHINE_CASES,
+    // The invariant comes last, because a broken contract may break it too, and the other cases name the cause.
+    cases: invariant === null ? STATE_MACHINE_CASES : [...STATE_MACHINE_CASES, invariantCase(invariant as Invariant)],
     // `finish` has nothing to do, because each run releases its own replicas.
     prepare: () => ({ subject: new StateMachineFixture(options), finish: async () => {} }),
     run,

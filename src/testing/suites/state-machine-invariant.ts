@@ -1,0 +1,72 @@
+// The case of testStateMachine for the user's own invariant. The other cases compare replicas, so they pass a mistake that
+// all replicas make alike. This one varies the log time between commands, so that deadlines of any length pass.
+import { textOf } from '../../errors.js'
+import type { ApplyContext } from '../../interfaces/state-machine.js'
+import { detectImpurity, WALL_CLOCK } from '../states/impurity-detector.js'
+import { warnOnce } from '../states/warn-once.js'
+import { expectUnaffected } from './state-machine-hook-cases.js'
+import type { Machine } from './state-machine-instances.js'
+import { type Replica, streamOf } from './state-machine-replica.js'
+import { rule, type StateMachineCase } from './state-machine-rule.js'
+import { LONG_LOG } from './state-machine-fixture.js'
+
+export type Invariant = (stateMachine: Machine, context: ApplyContext) => unknown
+
+const DAY_MS = 86_400_000
+
+/** The log time before a command: from none to a year. The values are round, so that some deadlines are met exactly. */
+const GAPS_MS = [0, 100, 1_000, 10_000, 60_000, 600_000, DAY_MS / 24, DAY_MS / 4, DAY_MS, 7 * DAY_MS, 30 * DAY_MS, 365 * DAY_MS]
+
+/**
+ * How many of `GAPS_MS` one log draws from: up to a second, a minute, an hour, a day, or all. If every log had long gaps,
+ * little could happen before a short deadline.
+ */
+const GAP_COUNTS = [3, 5, 7, 9, GAPS_MS.length]
+
+/** Returns the case that checks `invariant` after each command, on a replica that applies the log and on a restored one. */
+export function invariantCase(invariant: Invariant): StateMachineCase {
+  return rule({
+    name: 'the invariant holds after each command, as log time passes',
+    contract: 'your `invariant`. `afterMs` is the log time since the previous command',
+    input: ({ fc, command }) => {
+      const afterMs = (count: number) => fc.nat(count - 1).map((at) => GAPS_MS[at] ?? 0)
+      const steps = GAP_COUNTS.map((count) => fc.record({ afterMs: afterMs(count), command }))
+      return fc.oneof(...steps.map((step) => fc.array(step, { maxLength: LONG_LOG, size: 'max' })))
+    },
+    upgradeAfter: (steps) => Math.floor(steps.length / 2),
+    body: async (fixture, steps) => {
+      const [replica, restored] = [await fixture.create(), await fixture.create({ isLagging: true })]
+      const middle = Math.floor(steps.length / 2)
+      for (const [at, { afterMs, command }] of steps.entries()) {
+        if (at === middle) await restored.restore(streamOf(await replica.snapshot()), replica.position)
+        replica.passTime(afterMs)
+        await applyAndCheck(replica, { command, invariant, when: `after command ${at + 1}` })
+        // As in `simulate`, the check waits for a command, because a restore has no context and may leave caches empty.
+        const when = `after command ${at + 1}, but only if \`snapshot\` and \`restore\` came before command ${middle + 1}`
+        if (at >= middle) await applyAndCheck(restored, { command, invariant, when })
+      }
+      await fixture.release(restored)
+      const log = steps.map(({ command }) => command)
+      await expectUnaffected(fixture, 'the invariant must only read the state, but after its calls', [replica, log])
+    },
+  })
+}
+
+async function applyAndCheck(
+  replica: Replica,
+  { command, invariant, when }: { readonly command: unknown; readonly invariant: Invariant; readonly when: string },
+): Promise<void> {
+  const [proposal, context, read] = [replica.propose(command), replica.nextContext, new Set<string>()]
+  await replica.applyProposal(proposal)
+  if (proposal.decode === null) return
+  try {
+    if ((await detectImpurity(read, () => invariant(replica.instance.stateMachine, context))) === false)
+      throw new Error('it returned false. Make it throw instead, because `simulate` ignores what it returns')
+  } catch (error) {
+    throw new Error(`the invariant does not hold ${when}: ${textOf(error).trimEnd()}`, { cause: error })
+  } finally {
+    // Log time is unrelated to the wall clock, so such an invariant may pass or fail for no reason.
+    const clocks = [...read].filter((source) => source.startsWith(WALL_CLOCK))
+    warnOnce(clocks.map((clock) => `the invariant reads ${clock}, which isn't log time: use \`context.timestamp\``))
+  }
+}
