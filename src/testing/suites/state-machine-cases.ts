@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { Printed, printPair } from '../states/difference.js'
 import { findFault } from '../states/find-fault.js'
 import { adviceFor, isForbidden } from '../states/impurity-detector.js'
+import { ContractViolation } from '../states/replica.js'
 import { warnOnce } from '../states/warn-once.js'
 import { DISK_COMMIT_CASES, DISK_SNAPSHOT_CASES } from './state-machine-disk-cases.js'
 import { COVERAGE_CASES, HOOK_CASES } from './state-machine-hook-cases.js'
@@ -29,7 +30,7 @@ const applying: readonly StateMachineCase[] = [
     upgradeAfter: (log) => Math.floor(log.length / 2),
     body: async (fixture, log) => {
       const { fault, warnings } = await findFault(await fixture.underTest(log))
-      if (fault !== null) throw new Error(fault)
+      if (fault !== null) throw new ContractViolation(fault)
       warnOnce(warnings)
     },
   }),

@@ -8,7 +8,7 @@ import { type Contrast, exactDifferenceOf, type Pair, printPair } from '../state
 import { DIGEST_ADVICE, type TriedMachine } from '../states/find-fault.js'
 import { withPatchedSources } from '../states/impurity-detector.js'
 import { LevelStateWatch } from '../states/level-state-watch.js'
-import type { LoggedCommand } from '../states/replica.js'
+import { ContractViolation, type LoggedCommand } from '../states/replica.js'
 import { snapshotDifferenceOf } from '../states/snapshot-difference.js'
 import { warnOnce } from '../states/warn-once.js'
 import {
@@ -266,7 +266,9 @@ export class StateMachineFixture {
       ...(stepMs === DEFAULT_STEP_MS ? [] : [`  log time between commands: ${stepMs} ms`]),
       `  replay: testStateMachine(factory, { …the same, seed: ${seed} })`,
     ]
-    throw new Error(lines.join('\n'), { cause: errorInstance })
+    // Runners print each cause with its stack, and that of a diagnosis shows none of the user's code.
+    const cause: unknown = errorInstance instanceof ContractViolation ? errorInstance.cause : errorInstance
+    throw new Error(lines.join('\n'), cause === undefined ? {} : { cause })
   }
 
   /** Throws unless both replicas have the same state and return the same results for further commands. */

@@ -3,6 +3,7 @@
 import { textOf } from '../../errors.js'
 import type { ApplyContext } from '../../interfaces/state-machine.js'
 import { detectImpurity, WALL_CLOCK } from '../states/impurity-detector.js'
+import { ContractViolation } from '../states/replica.js'
 import { warnOnce } from '../states/warn-once.js'
 import { expectUnaffected } from './state-machine-hook-cases.js'
 import type { Machine } from './state-machine-instances.js'
@@ -15,7 +16,20 @@ export type Invariant = (stateMachine: Machine, context: ApplyContext) => unknow
 const DAY_MS = 86_400_000
 
 /** The log time before a command: from none to a year. The values are round, so that some deadlines are met exactly. */
-const GAPS_MS = [0, 100, 1_000, 10_000, 60_000, 600_000, DAY_MS / 24, DAY_MS / 4, DAY_MS, 7 * DAY_MS, 30 * DAY_MS, 365 * DAY_MS]
+const GAPS_MS = [
+  0,
+  100,
+  1_000,
+  10_000,
+  60_000,
+  600_000,
+  DAY_MS / 24,
+  DAY_MS / 4,
+  DAY_MS,
+  7 * DAY_MS,
+  30 * DAY_MS,
+  365 * DAY_MS,
+]
 
 /**
  * How many of `GAPS_MS` one log draws from: up to a second, a minute, an hour, a day, or all. If every log had long gaps,
@@ -63,7 +77,7 @@ async function applyAndCheck(
     if ((await detectImpurity(read, () => invariant(replica.instance.stateMachine, context))) === false)
       throw new Error('it returned false. Make it throw instead, because `simulate` ignores what it returns')
   } catch (error) {
-    throw new Error(`the invariant does not hold ${when}: ${textOf(error).trimEnd()}`, { cause: error })
+    throw new ContractViolation(`the invariant does not hold ${when}: ${textOf(error).trimEnd()}`, { cause: error })
   } finally {
     // Log time is unrelated to the wall clock, so such an invariant may pass or fail for no reason.
     const clocks = [...read].filter((source) => source.startsWith(WALL_CLOCK))

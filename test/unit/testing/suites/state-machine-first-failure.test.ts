@@ -52,6 +52,19 @@ describe('testStateMachine after a failure', () => {
     expect(outcomes).toEqual([expect.stringMatching(CLOCK_ADVICE), ...outcomes.slice(1).map(() => 'skipped')])
   })
 
+  it("a diagnosis has no cause that repeats it, and an invariant's failure has the user's error as its cause", async () => {
+    const diagnosis = await named(await casesOf(readsClock), ALL_NODES)
+      .body()
+      .catch((error: unknown) => error)
+    expect(diagnosis).toBeInstanceOf(Error)
+    expect(diagnosis).not.toHaveProperty('cause')
+    const thrown = new Error('broken')
+    const invariant = () => Promise.reject(thrown)
+    const cases: Case[] = []
+    await testStateMachine(readsClock, { ...OPTIONS, invariant }, (name, body) => cases.push({ name, body }))
+    await expect(named(cases, 'the invariant holds').body()).rejects.toHaveProperty('cause', thrown)
+  })
+
   it('concurrent cases report only the first failure in the order of the suite', async () => {
     const outcomes = await Promise.all((await casesOf(readsClock)).map(outcomeOf))
     expect(outcomes.filter((each) => each.startsWith('failed'))).toEqual([expect.stringMatching(CLOCK_ADVICE)])
