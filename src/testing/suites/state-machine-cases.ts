@@ -8,6 +8,7 @@ import { ContractViolation } from '../states/replica.js'
 import { warnOnce } from '../states/warn-once.js'
 import { DISK_COMMIT_CASES, DISK_SNAPSHOT_CASES } from './state-machine-disk-cases.js'
 import { COVERAGE_CASES, HOOK_CASES } from './state-machine-hook-cases.js'
+import { type Invariant, invariantCase } from './state-machine-invariant.js'
 import { RELEASE_CASES } from './state-machine-release-cases.js'
 import { RESTART_CASES } from './state-machine-restart-cases.js'
 import { MANUAL, rule, type StateMachineCase } from './state-machine-rule.js'
@@ -118,15 +119,18 @@ const applying: readonly StateMachineCase[] = [
 ]
 
 /**
- * All StateMachine conformance cases. If one mistake fails several cases, the case with the clearest message comes
+ * Returns all StateMachine conformance cases. If one mistake fails several cases, the case with the clearest message comes
  * first.
  */
-export const STATE_MACHINE_CASES: readonly StateMachineCase[] = [
+export const stateMachineCases = (invariant: Invariant | null): readonly StateMachineCase[] => [
   ...RESTART_CASES,
   ...applying,
   ...DISK_COMMIT_CASES,
   ...SNAPSHOT_CASES,
   ...DISK_SNAPSHOT_CASES,
+  // A broken contract may break the invariant too. And any new bug differs from the previous release, but a new version
+  // won't fix it.
+  ...(invariant === null ? [] : [invariantCase(invariant)]),
   ...RELEASE_CASES,
   ...COVERAGE_CASES,
 ]

@@ -10,8 +10,8 @@ import { type Arbitrary, checkArbitrary, fastCheckFor } from '../base/fast-check
 import type { AnyStateMachine, CommandOf } from '../../interfaces/state-machine-types.js'
 import { type FixtureOptions, StateMachineFixture } from './state-machine-fixture.js'
 import { Proposer } from './state-machine-proposals.js'
-import { type Invariant, invariantCase } from './state-machine-invariant.js'
-import { STATE_MACHINE_CASES } from './state-machine-cases.js'
+import type { Invariant } from './state-machine-invariant.js'
+import { stateMachineCases } from './state-machine-cases.js'
 
 /** Options of `testStateMachine`. */
 export interface StateMachineTest<SM extends AnyStateMachine> {
@@ -112,8 +112,7 @@ export async function testStateMachine<
   const options = { fc, create: factory, previous, command, digest, proposer, cleanup, seed, numRuns } as FixtureOptions
   await runCases({
     title: 'StateMachine',
-    // The invariant comes last, because a broken contract may break it too, and the other cases name the cause.
-    cases: invariant === null ? STATE_MACHINE_CASES : [...STATE_MACHINE_CASES, invariantCase(invariant as Invariant)],
+    cases: stateMachineCases(invariant as Invariant | null),
     // `finish` has nothing to do, because each run releases its own replicas.
     prepare: () => ({ subject: new StateMachineFixture(options), finish: async () => {} }),
     run,

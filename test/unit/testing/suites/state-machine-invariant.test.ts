@@ -53,6 +53,11 @@ describe('the invariant of testStateMachine', () => {
     ])
   })
 
+  it('a new bug that breaks the invariant is not reported as a rule that needs a version', async () => {
+    const options = { command: customer, invariant: keepsSeats, previous: correct, seed: 1, numRuns: 10 }
+    await expect(testStateMachine(officeOf(MINUTE_MS, true), options)).rejects.toThrow('seats were lost')
+  })
+
   it('one invariant serves testStateMachine and simulate, and passes on a correct state machine', async () => {
     await testStateMachine(correct, { command: customer, invariant: keepsSeats, seed: 1, numRuns: 5 })
     const workload = [{ atMs: 3_000, client: 0, on: 'any', action: { type: 'propose', command: 'ann' } }] as const
