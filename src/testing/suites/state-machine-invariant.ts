@@ -13,47 +13,35 @@ import { LONG_LOG } from './state-machine-fixture.js'
 
 export type Invariant = (stateMachine: Machine, context: ApplyContext) => unknown
 
-const DAY_MS = 86_400_000
+/** The unit of time of a log, from 100 ms to 30 days. Each log has one, so that some have many commands before a deadline. */
+const UNITS_MS = [100, 1_000, 10_000, 60_000, 600_000, 3_600_000, 86_400_000, 30 * 86_400_000]
 
-/** The log time before a command: from none to a year. The values are round, so that some deadlines are met exactly. */
-const GAPS_MS = [
-  0,
-  100,
-  1_000,
-  10_000,
-  60_000,
-  600_000,
-  DAY_MS / 24,
-  DAY_MS / 4,
-  DAY_MS,
-  7 * DAY_MS,
-  30 * DAY_MS,
-  365 * DAY_MS,
-]
-
-/**
- * How many of `GAPS_MS` one log draws from: up to a second, a minute, an hour, a day, or all. If every log had long gaps,
- * little could happen before a short deadline.
- */
-const GAP_COUNTS = [3, 5, 7, 9, GAPS_MS.length]
+/** The time of a log's latest command, in its unit. */
+const MAX_UNIT_COUNT = 100
 
 /** Returns the case that checks `invariant` after each command, on a replica that applies the log and on a restored one. */
 export function invariantCase(invariant: Invariant): StateMachineCase {
   return rule({
     name: 'the invariant holds after each command, as log time passes',
-    contract: 'your `invariant`. `afterMs` is the log time since the previous command',
+    contract: 'your `invariant`. `atMs` is the log time since the start',
     input: ({ fc, command }) => {
-      const afterMs = (count: number) => fc.nat(count - 1).map((at) => GAPS_MS[at] ?? 0)
-      const steps = GAP_COUNTS.map((count) => fc.record({ afterMs: afterMs(count), command }))
-      return fc.oneof(...steps.map((step) => fc.array(step, { maxLength: LONG_LOG, size: 'max' })))
+      // Times are drawn instead of gaps, so that shrinking can drop a command without moving the later ones.
+      const steps = fc.array(fc.tuple(fc.nat(MAX_UNIT_COUNT), command), { maxLength: LONG_LOG, size: 'max' })
+      return fc
+        .tuple(steps, fc.nat(UNITS_MS.length - 1))
+        .map(([drawn, unit]) =>
+          drawn
+            .map(([count, command]) => ({ atMs: count * (UNITS_MS[unit] ?? 0), command }))
+            .sort((a, b) => a.atMs - b.atMs),
+        )
     },
     upgradeAfter: (steps) => Math.floor(steps.length / 2),
     body: async (fixture, steps) => {
       const [replica, restored] = [await fixture.create(), await fixture.create({ isLagging: true })]
       const middle = Math.floor(steps.length / 2)
-      for (const [at, { afterMs, command }] of steps.entries()) {
+      for (const [at, { atMs, command }] of steps.entries()) {
         if (at === middle) await restored.restore(streamOf(await replica.snapshot()), replica.position)
-        replica.passTime(afterMs)
+        replica.passTime(atMs - (steps[at - 1]?.atMs ?? 0))
         await applyAndCheck(replica, { command, invariant, when: `after command ${at + 1}` })
         // As in `simulate`, the check waits for a command, because a restore has no context and may leave caches empty.
         const when = `after command ${at + 1}, but only if \`snapshot\` and \`restore\` came before command ${middle + 1}`

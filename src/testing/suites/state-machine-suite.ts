@@ -19,8 +19,8 @@ export interface StateMachineTest<SM extends AnyStateMachine> {
   command: Arbitrary<CommandOf<NoInfer<SM>>>
   /**
    * Checks your own rules, as in `simulate`: it reads the state, and throws to report a violation. A test of its own calls
-   * it after each applied command, also on a restored state machine, in logs of up to 80 commands that are between 0 ms
-   * and a year of log time apart. Unlike in `simulate`, a promise is awaited, and returning false is a violation.
+   * it after each applied command, also on a restored state machine, in logs of up to 80 commands that span from seconds
+   * to eight years of log time. Unlike in `simulate`, a promise is awaited, and returning false is a violation.
    * @defaultValue none: a mistake that every node makes alike passes
    */
   invariant?: ((stateMachine: NoInfer<SM>, context: ApplyContext) => unknown) | undefined

@@ -48,9 +48,13 @@ describe('the invariant of testStateMachine', () => {
     expect(lines).toEqual([
       'the invariant does not hold after command 2: seats were lost',
       expect.stringContaining('contract: '),
-      expect.stringMatching(/: \[\{"afterMs":0,"command":"ann"\},\{"afterMs":3600000,"command":"ann"\}\]$/),
+      expect.stringMatching(/: \[\{"atMs":0,"command":"ann"\},\{"atMs":3600000,"command":"ann"\}\]$/),
       expect.stringContaining('seed: 7 }'),
     ])
+  })
+
+  it.each([1, 2, 3, 4, 5, 6, 7, 8])('a faulty expiry shrinks to two commands with seed %i', async (seed) => {
+    expect(await outcome(officeOf(15 * MINUTE_MS, true), keepsSeats, { seed })).toContain('after command 2:')
   })
 
   it('a new bug that breaks the invariant is not reported as a rule that needs a version', async () => {
