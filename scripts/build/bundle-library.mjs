@@ -1,12 +1,15 @@
 // Bundles the compiled modules of the published package, because resolving, reading and linking hundreds of small files
 // takes more than half of the import time. Every module keeps its path and re-exports from one of a few bundles, so all
 // importers get the same classes.
-import { existsSync, readFileSync, rmSync } from 'node:fs'
+import { createHash } from 'node:crypto'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import { rolldown } from 'rolldown'
 
 /** Subfolder of `dist` for the bundles. */
 export const JOINED = 'joined'
+/** File in `dist` that changes whenever the code of the core does. */
+export const CORE_DIGEST = 'core/bundled.js'
 /**
  * Entry points that stay unbundled. Tests don't need a fast start, and some read files relative to their own module.
  */
@@ -60,7 +63,10 @@ export function filesOf(entry) {
   return files
 }
 
-/** @param stage - the staging directory, which contains only the compiled package */
+/**
+ * Resolves with the paths of the modules that it has rewritten.
+ * @param stage - a disposable directory with package.json and a built `dist`
+ */
 export async function bundleLibrary(stage) {
   const dist = join(stage, 'dist')
   const { exports } = JSON.parse(readFileSync(join(stage, 'package.json'), 'utf8'))
@@ -73,11 +79,15 @@ export async function bundleLibrary(stage) {
   for (const [at, [, { default: file }]] of entries.entries())
     for (const each of filesOf(join(stage, file))) users.set(each, `${users.get(each) ?? ''}-${at}`)
   const nameOf = (file) => relative(dist, file).replace(/\.js$/, '').replaceAll(sep, '/')
+  const modulesOf = (all) => [...users.keys()].filter((file) => users.get(file) === all).map(nameOf)
+  const coreDigest = digestOfModules(join(dist, 'core'))
   const bundle = await rolldown({
+    // A comment above each module in a bundle gives its path from here.
+    cwd: stage,
     input: Object.fromEntries([...users.keys()].map((file) => [nameOf(file), file])),
     platform: 'node',
     external: isPackage,
-    plugins: [{ name: 'maps-of-the-compiler', load: loadWithSourceMap }, movedTo(join(dist, JOINED))],
+    plugins: [movedTo(join(dist, JOINED))],
     onLog: failOnWarning,
   })
   await bundle.write({
@@ -86,7 +96,6 @@ export async function bundleLibrary(stage) {
     // Function and class names may appear in the library's messages.
     keepNames: true,
     comments: false,
-    sourcemap: true,
     entryFileNames: '[name].js',
     chunkFileNames: `${JOINED}/[name].js`,
     codeSplitting: {
@@ -94,18 +103,28 @@ export async function bundleLibrary(stage) {
       // groups get priority.
       groups: [...new Set(users.values())]
         .sort((a, b) => b.split('-').length - a.split('-').length)
-        .map((all, at) => ({ name: `part-${at + 1}`, test: (id) => users.get(id) === all, priority: -at })),
+        .map((all, at) => ({
+          name: `${mainFolderOf(modulesOf(all))}-${at + 1}`,
+          test: (id) => users.get(id) === all,
+          priority: -at,
+        })),
     },
   })
   await bundle.close()
-  // Remove the stale source maps of the files that were bundled.
-  for (const file of users.keys())
-    if (!readFileSync(file, 'utf8').includes('sourceMappingURL=')) rmSync(`${file}.map`, { force: true })
+  // The flight recorder identifies a build by the files in dist/core, which no longer hold the core's code.
+  writeFileSync(join(dist, CORE_DIGEST), `// The digest of the core's modules before bundling: ${coreDigest}\n`)
+  return [...users.keys()]
 }
 
-/** Loads a file with its source map, so that debuggers can still map to the TypeScript. */
-function loadWithSourceMap(file) {
-  const map = `${file}.map`
-  if (!existsSync(map)) return null
-  return { code: readFileSync(file, 'utf8'), map: JSON.parse(readFileSync(map, 'utf8')) }
+function digestOfModules(folder) {
+  const names = readdirSync(folder).filter((name) => name.endsWith('.js'))
+  const modules = names.sort().map((name) => [name, readFileSync(join(folder, name), 'utf8')])
+  return createHash('sha256').update(JSON.stringify(modules)).digest('hex')
+}
+
+/** Returns the top folder that holds most of the modules. It names their bundle, which is what a stack trace shows. */
+function mainFolderOf(names) {
+  const folders = names.map((name) => name.split('/')[0])
+  const countOf = (folder) => folders.filter((each) => each === folder).length
+  return [...new Set(folders)].sort((a, b) => countOf(b) - countOf(a))[0]
 }

@@ -1,7 +1,7 @@
 // Checks the package as users will install it: packs it into a temporary directory, inspects its contents, and runs
 // publint on its package.json and attw on its types. Exits with 1 on any problem. Needs a built dist.
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, posix } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -9,7 +9,7 @@ import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
 import { COMMONJS } from '../build/compiler.mjs'
 import { problemsOfSize } from './package-size.mjs'
-import { JOINED } from '../build/bundle-library.mjs'
+import { CORE_DIGEST, JOINED } from '../build/bundle-library.mjs'
 import { isAlive, linksIn } from '../docs/links.mjs'
 import { packLibrary, unpack } from './packed-library.mjs'
 
@@ -21,13 +21,13 @@ const INSTALL_SCRIPTS = ['preinstall', 'install', 'postinstall', 'prepare']
 const WANTED = [
   /^(package\.json|LICENSE|[A-Z]+\.md)$/,
   /^docs\/.+\.(md|svg|webp)$/,
+  /^scripts\/compat\/earlier-commits\.md$/,
   /^examples\/[\w-]+\/(README\.md|src\/[\w.-]+\.ts|[\w-]+\.mjs)$/,
   /^examples\/atlas-kv\/(docs\/.+\.md|deploy\/.+\.(cfg|json|ya?ml))$/,
   /^examples\/guides\/.+\.(mjs|yaml)$/,
-  /^dist\/.+\.(js|d\.ts)(\.map)?$/,
+  /^dist\/.+\.(js|d\.ts)$/,
   /^dist\/commonjs\/[\w-]+\.(cjs|d\.cts)$/,
-  /^src\/.+\.ts$/,
-  /^src\/.*(tsconfig\.json|README\.md)$/,
+  /^src\/.+(\.ts|\/README\.md)$/,
 ]
 const UNWANTED = [/^(dist|src)\/.*\.(test|spec)\./, /tsbuildinfo/, /(^|\/)(test|node_modules|coverage|data)\//]
 const NEEDED = ['package.json', 'README.md', 'LICENSE', 'CHANGELOG.md', 'UPGRADING.md']
@@ -43,19 +43,21 @@ function run(command, args) {
 function problemsOfContents(contents, paths) {
   const held = new Set(paths)
   const isWanted = (path) => WANTED.some((pattern) => pattern.test(path)) && !UNWANTED.some((bad) => bad.test(path))
-  const sourceOf = (path) => path.replace(/^dist\//, 'src/').replace(/(\.d\.ts|\.js)(\.map)?$/, '.ts')
+  const hasSource = (path) => existsSync(join(root, path.replace(/^dist\//, 'src/').replace(/(\.d\.ts|\.js)$/, '.ts')))
+  const isGenerated = (path) => [JOINED, COMMONJS].includes(path.split('/')[1]) || path === `dist/${CORE_DIGEST}`
+  const read = (path) => readFileSync(join(contents, path), 'utf8')
   return [
     ...paths.filter((path) => !isWanted(path)).map((path) => `${path} has no business in the package`),
     ...NEEDED.filter((path) => !held.has(path)).map((path) => `${path} is missing`),
     ...paths
-      .filter(
-        (path) =>
-          path.startsWith('dist/') && ![JOINED, COMMONJS].includes(path.split('/')[1]) && !held.has(sourceOf(path)),
-      )
+      .filter((path) => path.startsWith('dist/') && !isGenerated(path) && !hasSource(path))
       .map((path) => `${path} is left over from a source that is gone: delete dist and build again`),
     ...paths
-      .filter((path) => readFileSync(join(contents, path), 'utf8').includes(root.replace(/[\\/]$/, '')))
+      .filter((path) => read(path).includes(root.replace(/[\\/]$/, '')))
       .map((path) => `${path} mentions the directory that it was built in`),
+    ...paths
+      .filter((path) => path.startsWith('dist/') && read(path).includes('//# sourceMappingURL='))
+      .map((path) => `${path} names a source map, and the package has none`),
   ]
 }
 
@@ -64,7 +66,9 @@ function problemsOfImports(contents, paths) {
   const held = new Set(paths)
   return paths.flatMap((path) => {
     if (!/^dist\/.+\.(js|d\.c?ts)$/.test(path)) return []
-    const imports = readFileSync(join(contents, path), 'utf8').matchAll(/\b(?:from |import\()['"](\.[^'"\n]+\.js)['"]/g)
+    const imports = readFileSync(join(contents, path), 'utf8').matchAll(
+      /\b(?:from |import[ (])['"](\.[^'"\n]+\.js)['"]/g,
+    )
     const extension = path.endsWith('.js') ? '.js' : '.d.ts'
     return [...imports]
       .map(([, target]) => posix.join(posix.dirname(path), target).replace(/\.js$/, extension))
@@ -125,7 +129,7 @@ try {
     ...problemsOfImports(contents, paths),
     ...problemsOfLinks(contents, paths),
     ...problemsOfManifest(manifest),
-    ...problemsOfSize({ contents, manifest, packedBytes: sizeBytes }),
+    ...problemsOfSize({ contents, manifest, paths, packedBytes: sizeBytes }),
     ...(await problemsByPublint(tarball)),
     ...problemsByAttw(tarball),
   ]

@@ -1,11 +1,14 @@
-// Size budgets for the tarball and for the JavaScript that each entry point loads. `npm run package:check` fails when
+// Size budgets for the package and for the JavaScript that each entry point loads. `npm run package:check` fails when
 // one is exceeded. Only an issue raises a limit.
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { filesOf } from '../build/bundle-library.mjs'
 
-/** Maximum tarball size, in bytes. Like the other limits, it is slightly above the current size. */
-const PACKED_MAX = 5_100_000
+/** Maximum tarball size, in bytes. Like the limits of the entry points, it is slightly above the current size. */
+const PACKED_MAX = 3_050_000
+/** Maximum size of the unpacked files, in bytes, and their maximum number. */
+const UNPACKED_MAX = 10 * 2 ** 20
+const FILES_MAX = 1_500
 /** Maximum bytes of JavaScript loaded per entry point, excluding dependencies. */
 const LOADED_MAX = {
   '.': 939_000,
@@ -23,14 +26,17 @@ const LOADED_MAX = {
   './testing': 2_230_000,
 }
 
+const bytesOf = (files) => files.reduce((sum, file) => sum + statSync(file).size, 0)
+
 /** Returns the total size of the package files that `entry` imports statically. Dynamic `import()` is not counted. */
-const loadedBytes = (entry) => [...filesOf(entry)].reduce((sum, file) => sum + statSync(file).size, 0)
+const loadedBytes = (entry) => bytesOf([...filesOf(entry)])
 
 /** Prints all sizes, and returns a message for each exceeded limit. */
-export function problemsOfSize({ contents, manifest, packedBytes }) {
+export function problemsOfSize({ contents, manifest, paths, packedBytes }) {
   const entries = Object.entries(manifest.exports).filter(([, { default: file }]) => file !== undefined)
   const sizes = [
     ['the packed file', packedBytes, PACKED_MAX],
+    ['the unpacked package', bytesOf(paths.map((path) => join(contents, path))), UNPACKED_MAX],
     ...entries.map(([subpath, { default: file }]) => {
       return [
         join(manifest.name, subpath).replaceAll('\\', '/'),
@@ -40,11 +46,11 @@ export function problemsOfSize({ contents, manifest, packedBytes }) {
     }),
   ]
   for (const [name, bytes, limit] of sizes) console.log(`${kilobytes(bytes)} of ${kilobytes(limit)}  ${name}`)
-  return sizes
-    .filter(([, bytes, limit]) => bytes > limit)
+  return [...sizes, ['the package', paths.length, FILES_MAX, 'files']]
+    .filter(([, size, limit]) => size > limit)
     .map(
-      ([name, bytes, limit]) =>
-        `${name} has grown to ${bytes} bytes, and ${limit} are allowed. Make it smaller: only an issue raises a limit in scripts/release/package-size.mjs`,
+      ([name, size, limit, unit = 'bytes']) =>
+        `${name} has grown to ${size} ${unit}, and ${limit} are allowed. Make it smaller: only an issue raises a limit in scripts/release/package-size.mjs`,
     )
 }
 

@@ -1,12 +1,11 @@
-// Builds the package as it is published, with bundled modules and only the declarations that users can reach. A plain
-// `npm pack` gives an equivalent package that is larger and starts more slowly.
+// Builds the package as it is published, with bundled modules and only the files that users can reach. A plain
+// `npm pack` gives an equivalent package with sources and source maps, which is larger and starts more slowly.
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { bundleLibrary } from '../build/bundle-library.mjs'
-import { removeUnusedDeclarations } from './unused-declarations.mjs'
+import { slimPackage } from './slim-package.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -38,11 +37,10 @@ export function unpack(tarball, directory) {
  * Packs the library into `directory`. Resolves with the tarball's path, its file list and its size. Needs a built dist.
  */
 export async function packLibrary(directory) {
-  const stage = mkdtempSync(join(tmpdir(), 'helios-raft-pack-'))
+  const stage = realpathSync(mkdtempSync(join(tmpdir(), 'helios-raft-pack-')))
   try {
     const contents = unpack(pack(root, stage).tarball, stage)
-    await bundleLibrary(contents)
-    removeUnusedDeclarations(contents)
+    await slimPackage(contents)
     mkdirSync(directory, { recursive: true })
     return pack(contents, directory)
   } finally {

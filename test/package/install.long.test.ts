@@ -2,7 +2,7 @@
 // commands in docs/how-to/install.md. Nodes are run after each install. A git dependency is built on the user's
 // machine, which takes a minute or two, so it is always tested with npm, but with pnpm and Yarn only if
 // EVERY_INSTALL=1.
-import { cpSync, mkdirSync, rmSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import type { Server } from 'node:http'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -97,6 +97,12 @@ function copyProject(): string {
   return project
 }
 
+async function expectSameFilesAsPacked(project: string): Promise<void> {
+  await execute('tar', ['-xzf', packed, '-C', project])
+  const filesIn = (folder: string): string[] => readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort()
+  expect(filesIn(join(project, 'node_modules/helios-raft'))).toEqual(filesIn(join(project, 'package')))
+}
+
 beforeAll(async () => {
   mkdirSync(sources)
   commit = await createRepository(sources)
@@ -114,12 +120,13 @@ afterAll(() => {
 describe('installing the package', () => {
   it.each(INSTALL_METHODS.filter(isWanted))(
     'the package can be installed with $manager from $from, and the installed copy runs Raft nodes',
-    async ({ manager, commands }) => {
+    async ({ manager, from, commands }) => {
       const project = copyProject()
       const [command = '', ...first] = COMMANDS[manager]
       for (const args of commands()) {
         await execute(command, [...first, ...args], { cwd: project, env: environment, maxBuffer: 2 ** 26 })
       }
+      if (manager === 'npm' && from === 'git') await expectSameFilesAsPacked(project)
       await expectReadmeSampleToRun(project)
       await expectThreeNodesInMemory(project)
       await expectNodeToKeepItsState(project, 'level')

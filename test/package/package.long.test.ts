@@ -83,12 +83,18 @@ describe('the packed package', () => {
     })
   }, 360_000)
 
-  it('source maps resolve a stack trace to the TypeScript shipped in the package', async () => {
+  it('a stack trace names the functions, and a readable line of a file in the package', async () => {
     const program = `import { RaftNode } from 'helios-raft'; new RaftNode({})`
     const options = ['--enable-source-maps', '--input-type=module', '--eval', program]
     const failure = await execute(process.execPath, options, { cwd: project }).catch((error: Error) => error.message)
-    const [, file, line] = /\(?(\/[^\s:]+\.ts):(\d+):\d+\)/.exec(String(failure)) ?? []
-    expect(readFileSync(String(file), 'utf8').split('\n')[Number(line) - 1]).toContain('throw new RaftError(')
+    const [, file, line] = /\((?:file:\/\/)?(\/[^\s:]+\.js):(\d+):\d+\)/.exec(String(failure)) ?? []
+    expect(readFileSync(String(file), 'utf8').split('\n')[Number(line) - 1]).toMatch(/^\s*throw new RaftError\(/)
+    expect(failure).toMatch(/at new RaftNode \(\S+\/dist\/joined\/node-\d+\.js:/)
+  })
+
+  it("the flight recorder's build id covers the code of the core, although that is bundled", () => {
+    const core = join(project, 'node_modules/helios-raft/dist/core')
+    expect(readFileSync(join(core, 'bundled.js'), 'utf8')).toMatch(/: [\da-f]{64}\n$/)
   })
 
   it('helios-raft/testing works without fast-check installed, except for its random input generators, which fail with install advice', async () => {
