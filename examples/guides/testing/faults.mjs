@@ -1,7 +1,7 @@
 // Lets fast-check generate the cluster, the faults and the workload of a simulation. fast-check shrinks a failing case
 // toward one voter with no faults, so whatever remains is needed for the failure. Paste the printed values into a
 // `simulate` call to keep them as a regression test.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { arbCluster, arbFaultPlan, arbWorkload, simulate } from 'helios-raft/testing'
 import { createStock } from './stock.mjs'
 

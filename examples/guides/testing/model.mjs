@@ -1,6 +1,6 @@
 // Compares the cluster's results and state with those of a simpler implementation. A proposal with an unknown outcome
 // may or may not have been applied. Both possibilities are tracked, for up to three such proposals at a time.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { raftCommands, SimulatedCluster } from 'helios-raft/testing'
 import { createStock } from './stock.mjs'
 

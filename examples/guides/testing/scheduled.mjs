@@ -1,6 +1,6 @@
 // Varies the order in which the writes of a log store finish. It wraps them in an `fc.scheduler`, and lets a
 // ManualClock drive both the scheduler and the timers.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { MemoryLogStore, MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { ManualClock } from 'helios-raft/testing'
 

@@ -1,6 +1,6 @@
 // Runs `simulate` and `testStateMachine` with their defaults on three state machines that each have a common bug, and
 // prints the reports. Exits with 1 unless both tools find all three bugs and pass the correct machine.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { StateMachine } from 'helios-raft'
 import { simulate, SimulationFailure, testStateMachine, type WorkloadStep } from 'helios-raft/testing'
 

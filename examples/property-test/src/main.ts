@@ -1,6 +1,6 @@
 // Runs `simulate` and `testStateMachine` on four state machines, three of which are buggy, and prints a minimal
 // counterexample for each bug. Exits with 1 unless exactly the buggy ones fail.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { arbCluster, arbFaultPlan, arbWorkload, simulate, testStateMachine } from 'helios-raft/testing'
 import { type Acquire, Locks, LocksByWallClock, LocksReadLazily, LocksWithoutToken } from './locks.js'
 
@@ -21,10 +21,18 @@ async function findBySimulation(stateMachine: () => Locks): Promise<string | nul
     workload: arbWorkload({ command: acquire, maxSteps: 10 }),
     seed: fc.nat(999),
   })
-  const holds = fc.asyncProperty(run, async (drawn) => void (await simulate({ stateMachine, ...drawn })))
-  const { failed, counterexample, errorInstance } = await fc.check(holds, { seed: 1, numRuns: 10 })
-  if (!failed) return null
-  return `${(errorInstance as Error).message}\n  counterexample: ${fc.stringify(counterexample?.[0])}`
+  // fast-check shrinks a failing input, so the last failure is the smallest.
+  let failure: string | null = null
+  const holds = fc.asyncProperty(run, async (drawn) => {
+    await simulate({ stateMachine, ...drawn }).catch((error: Error) => {
+      failure = `${error.message}\n  counterexample: ${fc.stringify(drawn)}`
+      throw error
+    })
+  })
+  await fc.assert(holds, { seed: 1, numRuns: 10 }).catch((error: unknown) => {
+    if (failure === null) throw error
+  })
+  return failure
 }
 
 /** Resolves with the failure that the conformance suite finds, or null if there is none. */

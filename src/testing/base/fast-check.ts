@@ -1,6 +1,7 @@
 // Loads fast-check, an optional peer dependency, when the first arbitrary is needed, so that `simulate` and the store
 // suites run without it. `require` may return a different copy from the one the user imports. That is fine: fast-check
-// recognizes arbitraries by symbols and methods, never by class.
+// recognizes arbitraries by symbols and methods, never by class. It also hides the differences between fast-check 4
+// and 5 from the harness.
 import { createRequire } from 'node:module'
 import { RaftError } from '../../errors.js'
 import { refuse, show } from '../../option-checks.js'
@@ -21,6 +22,8 @@ export type AsyncCommand<Model extends object, Real> = fastCheck.AsyncCommand<Mo
 
 const require = createRequire(import.meta.url)
 
+const USE_VERSION_4 = '@4, because version 5 needs Node.js 22.12, and a test runner that can `require` an ES module'
+
 /**
  * Returns the fast-check module, loading it on the first call.
  *
@@ -29,11 +32,27 @@ const require = createRequire(import.meta.url)
  */
 export function fastCheckFor(user: string, load: (name: string) => unknown = require): FastCheck {
   try {
-    return load('fast-check') as FastCheck
+    const loaded = load('fast-check') as FastCheck
+    return Object.hasOwn(loaded, 'check') ? loaded : { ...loaded, check: checkWith(loaded) }
   } catch (error) {
-    const message = `${user} needs the package 'fast-check', which can't be loaded: npm install --save-dev fast-check`
+    const isMissing = (error as { code?: unknown } | null)?.code === 'MODULE_NOT_FOUND'
+    const advice = `npm install --save-dev fast-check${isMissing ? '' : USE_VERSION_4}`
+    const message = `${user} needs the package 'fast-check', which can't be loaded: ${advice}`
     throw new RaftError('RAFT_INVALID_OPTION', message, { cause: error })
   }
+}
+
+/** Rebuilds `check` for asynchronous properties. fast-check 5 has removed it, and reports a run only to plugins. */
+function checkWith({ assert }: FastCheck): FastCheck['check'] {
+  const check = async (property: fastCheck.IAsyncProperty<unknown>, parameters?: object): Promise<unknown> => {
+    let details: unknown
+    const collect = (): object => ({ onAllRunsComplete: (result: unknown) => void (details = result) })
+    // The default plugin would throw for a failed run.
+    const options: object = { ...parameters, noDefaultPlugins: true, plugins: [collect] }
+    await assert(property, options)
+    return details
+  }
+  return check as FastCheck['check']
 }
 
 /** Accepts an arbitrary from any copy of fast-check. @throws RaftError RAFT_INVALID_OPTION */

@@ -19,6 +19,13 @@ describe('fast-check as an optional peer dependency', () => {
     )
   })
 
+  it('if fast-check is installed but fails to load, the error advises version 4 and says what version 5 needs', () => {
+    const load = (): never => {
+      throw new ReferenceError('Iterator is not defined')
+    }
+    expect(() => fastCheckFor('arbCluster', load)).toThrow(/fast-check@4, because version 5 needs Node\.js 22\.12/)
+  })
+
   it('arbitraries from the CommonJS and ESM copies of fast-check can be combined', () => {
     const other = fastCheckFor('this test')
     expect(other.array).not.toBe(fc.array)
