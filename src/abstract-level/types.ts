@@ -111,7 +111,8 @@ export interface LevelSource {
    */
   readonly part?: string | undefined
   /**
-   * Proposes a command so that it is applied exactly once.
+   * Proposes a command so that it is applied exactly once. With your own `propose`, or a wrapper around `machine`, the
+   * state reaches format 2 only after a `ReplicatedLevel` has written to it.
    * @defaultValue proposes through a client session of `node`
    */
   propose?(command: never, options?: CallOptions): Promise<unknown>
@@ -123,13 +124,16 @@ export interface ReplicatedLevelOptions<K, V> extends AbstractDatabaseOptions<K,
   readonly consistency?: ReadConsistency | undefined
   /**
    * How long a read or write waits for the cluster, and how long `update` and `transact` retry, in ms. The default is
-   * long because packages built on Level don't retry.
+   * long because packages built on Level don't retry. Time spent in this object's queue, or behind successful retries of
+   * the same key, doesn't count. Instead, when the cluster fails a write, the writes queued after it are rejected without
+   * being sent. A conflict or an oversized write affects no other write.
    * @defaultValue 30,000
    */
   readonly timeoutMs?: number | undefined
   /**
    * The size of the history that change feeds resume from, which every member keeps on disk for this database. Giving
-   * it starts the history or changes its size; 0 deletes it.
+   * it starts the history or changes its size; 0 deletes it. Give it if a large write could coincide with the first feed,
+   * which would otherwise have a gap.
    * @defaultValue the current size; 256 MiB from the first `changes` or `cursor` on
    */
   readonly retentionBytes?: number | undefined
@@ -139,6 +143,7 @@ export interface ReplicatedLevelOptions<K, V> extends AbstractDatabaseOptions<K,
 export interface ExpiryOptions {
   /**
    * The key is deleted this many ms of log time after the write. A later put replaces the expiry, and `update` keeps it.
+   * If the deletion seems a second late, as after an outage, reads other than `local` wait for it.
    * @defaultValue Infinity
    */
   readonly ttlMs?: number | undefined
@@ -164,6 +169,7 @@ export interface WriteCondition {
   /**
    * A read snapshot from `db.snapshot({ track: true })`. The write is rejected with LEVEL_CONFLICT unless every key
    * that was read from it still has the same value, or is still missing.
+   * The write is also rejected if such a key's expiry has changed, or if a large value was written again.
    * @defaultValue none
    */
   readonly ifUnchanged?: AbstractSnapshot | undefined

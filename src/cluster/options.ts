@@ -63,7 +63,7 @@ export interface ClusterOptions {
   votes?: boolean | undefined
   /**
    * Treats closing this process as scaling down, so that the process may give up its vote even if no non-voter replaces
-   * it. Set this option on every process. With it, any restart may leave confirmed writes on a single disk, and a
+   * it. Set this option on every process. With it, any restart may leave acknowledged writes on a single disk, and a
    * cluster that was stopped can't restart without the process that closed last. A process that crashes keeps its vote.
    * @defaultValue false
    */

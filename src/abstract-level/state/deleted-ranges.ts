@@ -3,7 +3,7 @@
 // compactions only in response to further writes. This file does no I/O.
 //
 // Deleted data is compacted only once enough has accumulated, because a compaction also rewrites up to about 250 MiB
-// outside its range.
+// outside its range. Each compaction also adds about 400 bytes to LevelDB's MANIFEST, until the next restart.
 import { commonPrefixLength, contains, type Range } from '../keys.js'
 import { isIntact, seal, valueOf, VALUES } from './records.js'
 

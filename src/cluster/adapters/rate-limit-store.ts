@@ -68,6 +68,16 @@ interface RouteSettings {
  * Creates a rate limiter shared by all processes, with fixed windows. At most `limit` requests per key pass in a window, even if
  * processes crash. A process that can't reach the cluster allows its share of the remaining quota, unless `failOpen` is
  * false.
+ *
+ * Some options of the middlewares behave differently with this store:
+ * - With `limit` as a function (Express), each of a key's first few hundred requests costs a write, and then about one
+ *   in twelve. A full store may then evict a blocked key.
+ * - With `skipSuccessfulRequests`, `skipFailedRequests` or `refund`, each refund costs a write, and so do the key's
+ *   further requests in that window. With `blockMs` of `take`, each allowed request does.
+ * - The count of `getKey` and `increment: false` includes reservations, and `ban` is counted per process.
+ * - Fastify's route limits are counted per route or `groupId`. `createRateLimit` and `rateLimit()` share a count if
+ *   `max` and `timeWindow` match.
+ * - `continueExceeding` and `exponentialBackoff` are refused at startup, because each refused request would cost a write.
  * @param name - the same in all processes, and different for each limiter
  * @throws RaftError RAFT_INVALID_OPTION
  * @example

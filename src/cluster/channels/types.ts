@@ -42,7 +42,11 @@ export interface Delivery<M> {
   readonly from: string
   /** This listener's own copy. Absent when there is only a loss to report. */
   readonly message?: M
-  /** How many messages from that sender were lost right before this one. */
+  /**
+   * How many messages from that sender were lost right before this one. It may overcount after this process restarts.
+   * It omits a dead sender's last messages, drops on over 1,024 channels, which are logged, and messages sent before
+   * the sender's node was ready.
+   */
   readonly missed: number
 }
 

@@ -37,7 +37,10 @@ const NAMES = ['votes', 'zone', 'leads', 'voters', 'states', 'members', 'shrinks
 /** The lists in which a member reports what its program has. */
 export const LISTS = ['withoutCommands', 'parts'] as const
 export type Lists = Pick<SupportReport, (typeof LISTS)[number]>
-/** The metadata key under which the leader records each list. */
+/**
+ * The metadata key under which the leader records each list. `parts` is recorded where the combined version doesn't
+ * show which members have a part.
+ */
 export const LIST_TAGS: Lists = { withoutCommands: 'helios.noCommands', parts: 'helios.parts' }
 const STORED_LEADERSHIP = { prefer: 'rather', avoid: 'seldom' } as const
 /**

@@ -52,7 +52,10 @@ export interface RaftStatus {
   readonly leader: Member | null
   /** The latest term that this node has seen. */
   readonly currentTerm: Term
-  /** The candidate that this node voted for in `currentTerm`; null if none. */
+  /**
+   * The candidate that this node voted for in `currentTerm`; null if none.
+   * It is the leader if the node heard from one before it voted in that term.
+   */
   readonly votedFor: NodeId | null
   /** Index of the oldest entry still in the log. */
   readonly firstIndex: LogIndex
@@ -66,7 +69,10 @@ export interface RaftStatus {
   readonly lastApplied: LogIndex
   /** Last log index covered by the newest snapshot; 0 if there is none. */
   readonly snapshotIndex: LogIndex
-  /** Approximate size of the log on disk; null if the store doesn't report it. */
+  /**
+   * Approximate size of the log on disk; null if the store doesn't report it.
+   * It counts whole files; for LevelDB, as of the last compaction plus later writes.
+   */
   readonly logBytes: number | null
   /**
    * Size of the newest snapshot; 0 for none. With a state on disk, the newest snapshot is usually a small checkpoint,

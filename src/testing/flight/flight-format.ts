@@ -1,4 +1,4 @@
-// The format of a recording (docs/reference/on-disk-format.md): frames with a length and a CRC. The first frame of
+// The format of a recording: frames with a length and a CRC. The first frame of
 // each segment identifies the writer. Segments are self-contained and never refer to earlier ones, so old ones
 // can be dropped.
 import { crc32 } from '../../codec/crc32.js'

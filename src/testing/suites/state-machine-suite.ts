@@ -67,11 +67,12 @@ const MAX_SEED = 0x7fff_ffff
  * temporary `folder` from its argument during the call. The folder is either empty or, to simulate a restart, holds the
  * files of an earlier instance
  * @param run - `test` from vitest or node:test. The cases after a failed one are skipped, because one bug often breaks
- * many rules. Without `run`, the cases run immediately, one after another, and the promise rejects on the first
+ * many rules. So exclude a known failure with `skip`: `todo` or `fails` would hide the later cases.
+ * Without `run`, the cases run immediately, one after another, and the promise rejects on the first
  * failure, naming the case
  * @throws RaftError RAFT_INVALID_OPTION if fast-check is not installed
  * @example
- * import fc from 'fast-check'
+ * import * as fc from 'fast-check'
  * import { testStateMachine } from 'helios-raft/testing'
  *
  * await testStateMachine(() => new Counter(), { command: fc.nat() })
