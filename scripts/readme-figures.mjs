@@ -13,7 +13,8 @@ const PEERS = {
   'hashicorp-wal': 'hashicorp/raft with raft-wal',
   'hashicorp-boltdb': 'hashicorp/raft with BoltDB',
 }
-const WRITERS = { 'helios-wal': 'helios-raft', 'helios-wal-msgpack': 'helios-raft, default codec', ...PEERS }
+const DEFAULT_CODEC = 'helios-wal-msgpack'
+const WRITERS = { 'helios-wal': 'helios-raft', [DEFAULT_CODEC]: 'helios-raft, default codec', ...PEERS }
 
 /**
  * Each row: the workload's label, the other system's label, and the lookup key in the measurements (our system, theirs,
@@ -44,24 +45,25 @@ const TIMES = [
   ['Applying all of them, without a snapshot', 'restart', ['wal', '1,000,000'], 'all applied, once, s', 's', 1],
 ]
 
+/** Returns three sentences on the default codec: the usual load, the load under which we do worst, and a lone write. */
 function headlines(measurements) {
-  const command = '`npm run bench:peers`'
-  const rate = rounded(valueIn(measurements, 'peers', ['helios-wal', 'propose-at-64'], 'operations/s'))
-  const [latency, , , failover] = TIMES.map((time) => timeOf(measurements, time))
-  const usual = fastestPeer(measurements, 'propose-at-64')
-  const worst = writeLoads(measurements)
-    .map((load) => fastestPeer(measurements, load))
-    .reduce(lowerRatio)
-  return table(
-    ['', '', 'command'],
-    [
-      [`Writes, 64 callers${codecOf(measurements, 'peers')}`, `${rate} a second`, command],
-      [`Compared with the fastest peer, ${usual.peer}`, `${rounded(usual.ratio)} ×`, command],
-      [`The same at worst: ${loadLabel(worst.load)}, ${worst.peer}`, `${rounded(worst.ratio)} ×`, command],
-      latency,
-      failover,
-    ],
-  )
+  const figure = (system, load, column) => valueIn(measurements, 'peers', [system, load], column)
+  const compare = (load) => {
+    const rate = (system) => figure(system, load, 'operations/s')
+    const peer = measuredWith(measurements, load, PEERS).reduce((one, other) => (rate(other) > rate(one) ? other : one))
+    return { load, peer, ours: rate(DEFAULT_CODEC), theirs: rate(peer), ratio: rate(DEFAULT_CODEC) / rate(peer) }
+  }
+  const usual = compare('propose-at-64')
+  const worst = writeLoads(measurements, DEFAULT_CODEC).map(compare).reduce(lowerRatio)
+  const lone = compare('propose-at-1')
+  const ms = (system) => `${rounded(figure(system, lone.load, 'p50 µs') / 1000)} ms`
+  const name = ({ peer }) => PEERS[peer].split(' ')[0]
+  const { callers, size } = partsOf(worst.load)
+  return [
+    `With \`walStorage\` and the default codec, three processes on two cores store ${rounded(usual.ours)} writes a second for 64 callers, and ${name(usual)} ${rounded(usual.theirs)}.`,
+    `With ${callers} callers and commands of ${size}, ${name(worst)} ${worst.ratio < 1 ? 'wins' : 'comes closest'}, with ${rounded(worst.theirs)} against our ${rounded(worst.ours)}.`,
+    `A lone write takes ${ms(DEFAULT_CODEC)} in the median, and ${ms(lone.peer)} with ${name(lone)}.`,
+  ].join('\n')
 }
 
 function summary(measurements) {
@@ -103,8 +105,8 @@ function writes(measurements) {
   return table(['callers × command', 'library', 'writes', 'faster', 'p50, ms', 'p99', 'p99.9'], rows)
 }
 
-function writeLoads(measurements) {
-  const rows = rowsIn(measurements, 'peers', 'p50 µs').filter(({ system }) => system === 'helios-wal')
+function writeLoads(measurements, ours = 'helios-wal') {
+  const rows = rowsIn(measurements, 'peers', 'p50 µs').filter(({ system }) => system === ours)
   return rows.map(({ load }) => load)
 }
 
@@ -118,18 +120,16 @@ function ratioTo(measurements, peer, load) {
   return valueIn(measurements, 'peers', ['helios-wal', peer, load], 'throughput')
 }
 
-/** Returns the peer against which we do worst under the load, and the ratio of our throughput to that peer's. */
-function fastestPeer(measurements, load) {
-  const peers = measuredWith(measurements, load, PEERS)
-  const ratios = peers.map((peer) => ({ peer: PEERS[peer], load, ratio: ratioTo(measurements, peer, load) }))
-  return ratios.reduce(lowerRatio)
-}
-
 const lowerRatio = (one, other) => (other.ratio < one.ratio ? other : one)
 
-function loadLabel(load) {
+function partsOf(load) {
   const [, callers, kib] = /^propose-at-(\d+)(?:-(\d+)KiB)?$/.exec(load)
-  return `${Number(callers).toLocaleString('en-US')} × ${kib === undefined ? '256 B' : `${kib} KiB`}`
+  return { callers: Number(callers).toLocaleString('en-US'), size: kib === undefined ? '256 B' : `${kib} KiB` }
+}
+
+function loadLabel(load) {
+  const { callers, size } = partsOf(load)
+  return `${callers} × ${size}`
 }
 
 function winner(ratio) {

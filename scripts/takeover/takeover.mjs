@@ -1,5 +1,5 @@
-// Demonstrates the README's failover claim: packs the package, installs it in an empty folder, runs the README's
-// app.mjs in three processes, kills the one that runs the job, and waits for another to take over. Exits with 1 if two
+// Demonstrates that a role has one holder at a time: packs the package, installs it in an empty folder, runs the
+// manual's app.mjs in three processes, kills the one that runs the job, and waits for another to take over. Exits with 1 if two
 // ever ran the job concurrently, or none took over. With --deploy, each process in turn is stopped with SIGTERM while
 // it runs the job, and restarted. With --hang, the disk of the process that runs the job hangs instead: see
 // takeover-hang.mjs. Needs a built dist, and registry access for the dependencies.
@@ -20,7 +20,7 @@ if (process.argv.length === 3 && process.argv[2] === '--hang') {
 const isDeployment = process.argv[2] === '--deploy'
 if (process.argv.length > (isDeployment ? 3 : 2)) {
   console.log(
-    'usage: npm run takeover [-- --deploy | --hang]: kills the process that holds the role in the README, and waits for the next.\n' +
+    'usage: npm run takeover [-- --deploy | --hang]: kills the process that holds a role, and waits for the next.\n' +
       '--deploy stops it by SIGTERM instead and starts it again, three times.\n' +
       "--hang measures how long a role is unattended after its holder's disk hangs",
   )
@@ -33,7 +33,8 @@ const TIMEOUT_MS = 90_000
 const WORK_MS = 3_000
 /** A readiness probe, because a rollout stops the next process only when all are ready. */
 const PROBE = `while (!cluster.health().ready) await sleep(50)\nconsole.log('is ready')\n`
-const [, program] = /```js\n(\/\/ app\.mjs\n[^]*?)```/.exec(readFileSync(join(root, 'README.md'), 'utf8'))
+const page = readFileSync(join(root, 'docs/reference/cluster.md'), 'utf8')
+const sampleOf = (name) => new RegExp(`\`\`\`js\\n(// ${name}\\n[^]*?)\`\`\``).exec(page)[1]
 const folder = mkdtempSync(join(tmpdir(), 'helios-raft-takeover-'))
 // Drop this project's npm_* variables, so that they don't affect npm in another project.
 const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_')))
@@ -92,8 +93,9 @@ try {
   const [{ filename }] = JSON.parse(npm(['pack', '--json', '--ignore-scripts', '--pack-destination', folder], root))
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
   npm(['install', '--no-audit', '--no-fund', join(folder, filename)], folder)
-  writeFileSync(join(folder, 'app.mjs'), isDeployment ? program + PROBE : program)
-  console.log(`The README's app.mjs, in ${folder}: npx helios-raft try app.mjs`)
+  writeFileSync(join(folder, 'cluster-options.mjs'), sampleOf('cluster-options.mjs'))
+  writeFileSync(join(folder, 'app.mjs'), sampleOf('app.mjs') + (isDeployment ? PROBE : ''))
+  console.log(`The manual's app.mjs, in ${folder}: npx helios-raft try app.mjs`)
   const child = spawn('npx', ['helios-raft', 'try', 'app.mjs'], {
     cwd: folder,
     env,

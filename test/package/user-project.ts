@@ -30,8 +30,12 @@ export function makeDirectory(name: string): string {
 export function createProject(): string {
   const project = makeDirectory('user')
   cpSync(join(root, 'test/package/fixture'), project, { recursive: true })
-  const [, sample = ''] = /```ts\n([^]*?)```/.exec(readFileSync(join(root, 'README.md'), 'utf8')) ?? []
-  writeFileSync(join(project, 'src/readme.mts'), sample)
+  const samples = readFileSync(join(root, 'README.md'), 'utf8').matchAll(
+    /```ts\n(\/\/ (counter|memory)\.mts\n[^]*?)```/g,
+  )
+  // The fixture's compiler options need the extension of the compiled file.
+  for (const [, code = '', name] of samples)
+    writeFileSync(join(project, `src/readme-${name}.mts`), code.replace('./counter.mts', './readme-counter.mjs'))
   return project
 }
 
@@ -78,7 +82,7 @@ export async function runProgram(
 }
 
 export async function expectReadmeSampleToRun(project: string): Promise<void> {
-  const { stdout } = await execute(process.execPath, ['out/readme.mjs'], { cwd: project, timeout: 60_000 })
+  const { stdout } = await execute(process.execPath, ['out/readme-memory.mjs'], { cwd: project, timeout: 60_000 })
   expect(stripVTControlCharacters(stdout)).toBe('2\n4\n6\n')
 }
 

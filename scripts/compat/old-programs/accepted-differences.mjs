@@ -5,7 +5,7 @@
 // because they remain assignable; the frozen programs probe them.
 
 /** The page that contains every entry's `step`. */
-export const UPGRADE_STEPS = 'docs/reference/earlier-commits.md'
+export const UPGRADE_STEPS = 'scripts/compat/earlier-commits.md'
 
 const MOCKS_STEP =
   'Add `Cluster.deleteRuns`, `Queue.remove`, `LevelStateStats.format` and `uploads`, and `CoreState.initialVersion` to your mocks.'

@@ -83,8 +83,8 @@ describe('cluster guides', () => {
     await trial.end()
   }, 270_000)
 
-  it("when the README's app.mjs runs as three processes, only one process takes on the task of sending mail", async () => {
-    const trial = tryOut(clusterSamplesOf('README.md'), 'app.mjs')
+  it("when the cluster reference's app.mjs runs as three processes, only one process takes on the task of sending mail", async () => {
+    const trial = tryOut(samplesOf('docs/reference/cluster.md'), 'app.mjs')
     const [first] = await trial.next(/this one sends the mail$/)
     expect(await trial.next(/this one sends the mail$/)).toEqual([first])
     expect(await trial.end()).toBe(0)

@@ -8,8 +8,8 @@ import { afterEach, expect, it } from 'vitest'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { read } from '../../unit/docs/references.js'
-import { toJavaScript } from './find-state-machines.js'
 import { cleanUp, freePorts, killOnCleanUp, root, run } from './samples.js'
+import { typedSamplesIn } from './typed-samples.js'
 
 afterEach(cleanUp)
 
@@ -18,10 +18,7 @@ async function service() {
   const page = read('docs/how-to/embed.md').replace(/\b(711|800)([1-4])\b/g, (_, kind: string, number: string) =>
     String(ports[(kind === '711' ? 0 : 4) + Number(number) - 1]),
   )
-  // The directory is inside the package, so that `helios-raft` resolves to the built package.
-  const cwd = tempDirectory('docs-', { parent: join(root, 'data') })
-  for (const [, code = '', name = ''] of page.matchAll(/```ts\n(\/\/ (\S+)\.mts\n[^]*?)```/g))
-    writeFileSync(join(cwd, `${name}.mjs`), toJavaScript(code))
+  const cwd = typedSamplesIn(page)
   const argsOf = (id: string): string[] =>
     new RegExp(`^node server.mts (${id}) (\\S+) (\\d+)`, 'm').exec(page)!.slice(1)
   const children = new Map<string, ChildProcess>()
@@ -65,19 +62,23 @@ it('the TypeScript service of the embedding guide replicates writes, admits a fo
   expect(await stop('SIGINT', 'd')).toEqual([0])
 }, 180_000)
 
-it.each(['typescript', 'typescript-native'])(
-  "the embedding guide's type-check commands accept its samples and the README's in a new folder, with %s",
-  async (compiler) => {
-    const page = read('docs/how-to/embed.md')
+const TYPED_PAGES = ['README.md', 'docs/how-to/embed.md', 'docs/how-to/implement-a-state-machine.md']
+
+it.each(TYPED_PAGES.flatMap((page) => ['typescript', 'typescript-native'].map((compiler) => ({ page, compiler }))))(
+  "the embedding guide's type-check commands accept the typed samples of $page in a new folder, with $compiler",
+  async ({ page, compiler }) => {
     const cwd = tempDirectory('docs-', { parent: join(root, 'data') })
-    const samples = [...`${page}${read('README.md')}`.matchAll(/```ts\n(\/\/ (\S+\.mts)\n[^]*?)```/g)]
+    const samples = [...read(page).matchAll(/```ts\n(\/\/ (\S+\.mts)\n[^]*?)```/g)]
     for (const [, code = '', name = ''] of samples) writeFileSync(join(cwd, name), code)
     const tsc = (flags: string) => run(cwd, [join(root, 'node_modules', compiler, 'bin/tsc'), ...flags.split(' ')])
-    const [init = '', check = ''] = [...page.matchAll(/`npx tsc ([^`]+)`/g)].map(([, flags]) => flags)
+    const [init = '', check = ''] = [...read('docs/how-to/embed.md').matchAll(/`npx tsc ([^`]+)`/g)].map(
+      ([, flags]) => flags,
+    )
     expect(await tsc(init)).toMatchObject({ code: 0 })
     const { code, printed } = await tsc(`${check} --listFiles`)
     expect(code, printed).toBe(0)
-    for (const name of ['accounts.mts', 'server.mts', 'counter.mts']) expect(printed).toContain(name)
+    expect(samples.length).toBeGreaterThan(1)
+    for (const [, , name] of samples) expect(printed).toContain(name)
   },
   120_000,
 )

@@ -1,17 +1,17 @@
-// The README's first sample runs. test/package compiles it and runs it outside the repository, and `npm run takeover`
-// covers app.mjs.
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+// The README's samples that need one process. test/package compiles and runs the first one outside the repository.
 import { afterEach, expect, it } from 'vitest'
 import { read } from '../../unit/docs/references.js'
-import { toJavaScript } from './find-state-machines.js'
-import { cleanUp, run, samplesOf } from './samples.js'
+import { cleanUp, run } from './samples.js'
+import { typedSamplesIn } from './typed-samples.js'
 
 afterEach(cleanUp)
 
+const page = read('README.md')
+
 it("the README's first sample replicates a counter on three nodes", async () => {
-  const [, sample = ''] = /```ts\n([^]*?)```/.exec(read('README.md')) ?? []
-  const directory = samplesOf('README.md')
-  writeFileSync(join(directory, 'counter.mjs'), toJavaScript(sample))
-  expect(await run(directory, ['counter.mjs'])).toEqual({ code: 0, printed: '2\n4\n6\n' })
+  expect(await run(typedSamplesIn(page), ['memory.mjs'])).toEqual({ code: 0, printed: '2\n4\n6\n' })
+})
+
+it('the README has at most 900 words outside its samples', () => {
+  expect(page.replaceAll(/^```[^]*?^```/gm, '').match(/\S+/g)?.length).toBeLessThanOrEqual(900)
 })

@@ -27,7 +27,7 @@ describe('documentation samples', () => {
     const directory = samplesOf(page, samplesOf('docs/tutorial/first-cluster.md'))
     const suite = await run(directory, ['--test', 'stock.test.mjs'])
     expect(suite.printed).toMatch(/^# fail 0$/m)
-    expect([suite.code, Number(/^# pass (\d+)$/m.exec(suite.printed)?.[1])]).toEqual([0, 35])
+    expect([suite.code, Number(/^# pass (\d+)$/m.exec(suite.printed)?.[1])]).toEqual([0, 36])
     const examples = copyOfExamples('testing')
     expect(codeOf(join(examples, 'stock.mjs'))).toBe(codeOf(join(directory, 'stock.mjs')))
     expect((await run(examples, ['faults.mjs'])).printed).toBe('the stock survives\n')
@@ -36,7 +36,7 @@ describe('documentation samples', () => {
     writeFileSync(join(directory, 'stock.mjs'), LAZY_STOCK)
     const once = readFileSync(join(directory, 'stock.test.mjs'), 'utf8')
       .replace("import test from 'node:test'\n", '')
-      .replace('testStateMachine(createStock, { command }, test)', 'ONCE')
+      .replace('testStateMachine(createStock, { command, invariant }, test)', 'ONCE')
     const body =
       'await testStateMachine(createStock, { command, seed: 1 }).catch(({ message }) => console.log(message))'
     writeFileSync(join(directory, 'once.mjs'), once.replace('ONCE', body))

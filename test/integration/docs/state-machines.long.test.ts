@@ -27,6 +27,7 @@ const order = record({ cents: fc.nat(20_000) })
 const COMMANDS: Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>> = {
   'README.md': [amount],
   'docs/how-to/embed.md': [record({ account: name, amount })],
+  'docs/how-to/implement-a-state-machine.md': [name],
   'docs/reference/api/abstract-level.md': [name],
   'docs/reference/api/helios-raft.md': [amount, record({ type: oneOf('sale', 'refund'), cents: fc.nat(20_000) })],
   'docs/reference/api/raft-node.md': [amount],

@@ -46,30 +46,27 @@ it.each(['README.md', 'docs/reference/benchmark-results.md'])('%s shows the late
   expect(read(page), 'node scripts/readme-figures.mjs rewrites them').toBe(withFigures(root, page))
 })
 
-it('the README compares with the fastest peer, names the codec, and shows the load under which helios-raft does worst', () => {
+it('the README compares the default codec with the fastest peer of each load, and shows the load under which helios-raft does worst', () => {
   const peers = `### peers
-Encoded with \`bytesCodec\`.
 
 | system | load | operations/s | p50 µs |
 |---|---|---|---|
-| helios-wal | propose-at-64 | 6,000 | 1 |
+| helios-wal | propose-at-64 | 9,000 | 1 |
+| helios-wal-msgpack | propose-at-64 | 6,000 | 1 |
 | hashicorp-wal | propose-at-64 | 2,000 | 1 |
 | dragonboat | propose-at-64 | 4,000 | 1 |
-| helios-wal | propose-at-1024-16KiB | 600 | 1 |
+| helios-wal-msgpack | propose-at-1024-16KiB | 600 | 1 |
 | dragonboat | propose-at-1024-16KiB | 1,000 | 1 |
-
-| ours | in theirs | load | throughput |
-|---|---|---|---|
-| helios-wal | hashicorp-wal | propose-at-64 | 3 |
-| helios-wal | dragonboat | propose-at-64 | 1.5 |
-| helios-wal | dragonboat | propose-at-1024-16KiB | 0.6 |
+| helios-wal-msgpack | propose-at-1 | 400 | 2,500 |
+| dragonboat | propose-at-1 | 250 | 4,000 |
+| hashicorp-wal | propose-at-1 | 500 | 2,000 |
 `
   const root = tempDirectory('helios-figures-')
   mkdirSync(join(root, 'benchmarks'))
-  writeFileSync(join(root, 'benchmarks/measurements.md'), peers + read('benchmarks/measurements.md'))
+  writeFileSync(join(root, 'benchmarks/measurements.md'), peers)
   writeFileSync(join(root, 'README.md'), read('README.md'))
   const page = withFigures(root, 'README.md')
-  expect(page).toContain('| Writes, 64 callers, with `bytesCodec` | 6,000 a second |')
-  expect(page).toContain('| Compared with the fastest peer, dragonboat | 1.5 × |')
-  expect(page).toContain('| The same at worst: 1,024 × 16 KiB, dragonboat | 0.6 × |')
+  expect(page).toContain('store 6,000 writes a second for 64 callers, and dragonboat 4,000.')
+  expect(page).toContain('With 1,024 callers and commands of 16 KiB, dragonboat wins, with 1,000 against our 600.')
+  expect(page).toContain('A lone write takes 2.5 ms in the median, and 2 ms with hashicorp/raft.')
 })
