@@ -1,15 +1,12 @@
 // Bundles the compiled modules of the published package, because resolving, reading and linking hundreds of small files
 // takes more than half of the import time. Every module keeps its path and re-exports from one of a few bundles, so all
 // importers get the same classes.
-import { createHash } from 'node:crypto'
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import { rolldown } from 'rolldown'
 
 /** Subfolder of `dist` for the bundles. */
 export const JOINED = 'joined'
-/** File in `dist` that changes whenever the code of the core does. */
-export const CORE_DIGEST = 'core/bundled.js'
 /**
  * Entry points that stay unbundled. Tests don't need a fast start, and some read files relative to their own module.
  */
@@ -80,7 +77,6 @@ export async function bundleLibrary(stage) {
     for (const each of filesOf(join(stage, file))) users.set(each, `${users.get(each) ?? ''}-${at}`)
   const nameOf = (file) => relative(dist, file).replace(/\.js$/, '').replaceAll(sep, '/')
   const modulesOf = (all) => [...users.keys()].filter((file) => users.get(file) === all).map(nameOf)
-  const coreDigest = digestOfModules(join(dist, 'core'))
   const bundle = await rolldown({
     // A comment above each module in a bundle gives its path from here.
     cwd: stage,
@@ -111,15 +107,7 @@ export async function bundleLibrary(stage) {
     },
   })
   await bundle.close()
-  // The flight recorder identifies a build by the files in dist/core, which no longer hold the core's code.
-  writeFileSync(join(dist, CORE_DIGEST), `// The digest of the core's modules before bundling: ${coreDigest}\n`)
   return [...users.keys()]
-}
-
-function digestOfModules(folder) {
-  const names = readdirSync(folder).filter((name) => name.endsWith('.js'))
-  const modules = names.sort().map((name) => [name, readFileSync(join(folder, name), 'utf8')])
-  return createHash('sha256').update(JSON.stringify(modules)).digest('hex')
 }
 
 /** Returns the top folder that holds most of the modules. It names their bundle, which is what a stack trace shows. */

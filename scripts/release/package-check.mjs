@@ -9,7 +9,7 @@ import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
 import { COMMONJS } from '../build/compiler.mjs'
 import { problemsOfSize } from './package-size.mjs'
-import { CORE_DIGEST, JOINED } from '../build/bundle-library.mjs'
+import { JOINED } from '../build/bundle-library.mjs'
 import { isAlive, linksIn } from '../docs/links.mjs'
 import { packLibrary, unpack } from './packed-library.mjs'
 
@@ -26,6 +26,7 @@ const WANTED = [
   /^examples\/atlas-kv\/(docs\/.+\.md|deploy\/.+\.(cfg|json|ya?ml))$/,
   /^examples\/guides\/.+\.(mjs|yaml)$/,
   /^dist\/.+\.(js|d\.ts)$/,
+  /^dist\/core\/build-id$/,
   /^dist\/commonjs\/[\w-]+\.(cjs|d\.cts)$/,
   /^src\/.+(\.ts|\/README\.md)$/,
 ]
@@ -44,7 +45,7 @@ function problemsOfContents(contents, paths) {
   const held = new Set(paths)
   const isWanted = (path) => WANTED.some((pattern) => pattern.test(path)) && !UNWANTED.some((bad) => bad.test(path))
   const hasSource = (path) => existsSync(join(root, path.replace(/^dist\//, 'src/').replace(/(\.d\.ts|\.js)$/, '.ts')))
-  const isGenerated = (path) => [JOINED, COMMONJS].includes(path.split('/')[1]) || path === `dist/${CORE_DIGEST}`
+  const isGenerated = (path) => [JOINED, COMMONJS].includes(path.split('/')[1]) || path === 'dist/core/build-id'
   const read = (path) => readFileSync(join(contents, path), 'utf8')
   return [
     ...paths.filter((path) => !isWanted(path)).map((path) => `${path} has no business in the package`),

@@ -2,6 +2,7 @@
 // no program, compiler or reader of the manual reaches. It deletes sources, so it must never run on a working clone.
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import ts from 'typescript'
 import { bundleLibrary } from '../build/bundle-library.mjs'
 import { linksIn } from '../docs/links.mjs'
@@ -16,6 +17,9 @@ export async function slimPackage(stage) {
   const entriesOf = (condition) => Object.values(exports).flatMap((entry) => entry[condition] ?? [])
   const inStage = (path) => join(stage, path)
   const dist = inStage('dist')
+  // The flight recorder's build id is a digest of the core's files, which the next steps change.
+  const { coreBuild } = await import(pathToFileURL(join(dist, 'testing/flight/build.js')).href)
+  writeFileSync(join(dist, 'core/build-id'), coreBuild())
   removeSourceMaps(dist)
 
   // Other modules may be loaded by their path, so only the re-exports that the bundler left behind are candidates.

@@ -92,10 +92,25 @@ describe('the packed package', () => {
     expect(failure).toMatch(/at new RaftNode \(\S+\/dist\/joined\/node-\d+\.js:/)
   })
 
-  it("the flight recorder's build id covers the code of the core, although that is bundled", () => {
-    const core = join(project, 'node_modules/helios-raft/dist/core')
-    expect(readFileSync(join(core, 'bundled.js'), 'utf8')).toMatch(/: [\da-f]{64}\n$/)
-  })
+  it("a clone's `npm run replay` replays a flight recording of the packed package, although its core is bundled", async () => {
+    const program = `
+      import { createStateMachine, MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
+      import { flightRecorder } from 'helios-raft/testing'
+      const node = new RaftNode({
+        id: 'a',
+        bootstrap: [{ id: 'a', address: 'a' }],
+        stateMachine: createStateMachine({ initialState: {}, apply() {} }),
+        transport: new MemoryNetwork().transport('a'),
+        instrumentation: [flightRecorder({ file: 'a.flight' })],
+        ...memoryStorage(),
+      })
+      await node.start()
+      await node.propose(1)
+      await node.stop()`
+    await execute(process.execPath, ['--input-type=module', '--eval', program], { cwd: project })
+    const replay = join(root, 'test/tools/dist/replay/replay-main.js')
+    expect((await execute(process.execPath, [replay, 'a.flight'], { cwd: project })).stdout).toContain('leader')
+  }, 360_000)
 
   it('helios-raft/testing works without fast-check installed, except for its random input generators, which fail with install advice', async () => {
     expect(await compile(project, 'tsconfig.testing.json')).toBe('')

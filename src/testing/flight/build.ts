@@ -1,7 +1,7 @@
 // Identifies the build of the core by a digest of its files. A core that was built from other sources may react
 // differently to the same events, even with the same version.
 import { createHash } from 'node:crypto'
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -9,7 +9,10 @@ let digest: string | undefined
 
 /** Returns the build id: 16 hexadecimal digits that depend only on the core's files. */
 export function coreBuild(): string {
-  digest ??= digestOf(fileURLToPath(new URL('../../core/', import.meta.url)))
+  const core = fileURLToPath(new URL('../../core/', import.meta.url))
+  // The published package bundles the core. It stores the id, so that a clone of its commit replays its recordings.
+  const stored = join(core, 'build-id')
+  digest ??= existsSync(stored) ? readFileSync(stored, 'utf8') : digestOf(core)
   return digest
 }
 
