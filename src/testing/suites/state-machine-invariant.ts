@@ -65,7 +65,8 @@ async function applyAndCheck(
     if ((await detectImpurity(read, () => invariant(replica.instance.stateMachine, context))) === false)
       throw new Error('it returned false. Make it throw instead, because `simulate` ignores what it returns')
   } catch (error) {
-    throw new ContractViolation(`the invariant does not hold ${when}: ${textOf(error).trimEnd()}`, { cause: error })
+    const reason = textOf(error).trimEnd() || 'it threw an error without a message'
+    throw new ContractViolation(`the invariant does not hold ${when}: ${reason}`, { cause: error })
   } finally {
     // Log time is unrelated to the wall clock, so such an invariant may pass or fail for no reason.
     const clocks = [...read].filter((source) => source.startsWith(WALL_CLOCK))

@@ -117,6 +117,10 @@ describe('the invariant of testStateMachine', () => {
     expect(await outcome(correct, () => false)).toMatch(/after command 1: it returned false.+throw.+`simulate`/)
   })
 
+  it('an invariant that calls fc.pre fails with a reason, although that error has no message', async () => {
+    expect(await outcome(correct, () => fc.pre(false))).toMatch(/after command 1: it threw an error without a message/)
+  })
+
   it('an invariant that changes the state fails', async () => {
     const invariant = ({ state }: Office) => void (state.free += 1)
     expect(await outcome(correct, invariant)).toMatch(/^the invariant must only read the state/)
