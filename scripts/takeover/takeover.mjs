@@ -1,7 +1,7 @@
 // Demonstrates that a role has one holder at a time: packs the package, installs it in an empty folder, runs the
-// manual's app.mjs in three processes, kills the one that runs the job, and waits for another to take over. Exits with 1 if two
-// ever ran the job concurrently, or none took over. With --deploy, each process in turn is stopped with SIGTERM while
-// it runs the job, and restarted. With --hang, the disk of the process that runs the job hangs instead: see
+// manual's app.mjs in three processes, kills the one that runs the job, and waits for another to take over. Exits with
+// 1 if two ever ran the job concurrently, or none took over. With --deploy, each process in turn is stopped with SIGTERM
+// while it runs the job, and restarted. With --hang, the disk of the process that runs the job hangs instead: see
 // takeover-hang.mjs. Needs a built dist, and registry access for the dependencies.
 import { execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -39,10 +39,12 @@ describe('the demo', () => {
 })
 
 describe('raft-example', () => {
-  it('the raft-example program does not write its sample keys again after all nodes restart', async () => {
+  it("the README's three raft-example commands elect a leader, which writes the sample keys once, also across a restart", async () => {
+    const readme = readFileSync(new URL('../../../../README.md', import.meta.url), 'utf8')
+    const commands = [...readme.matchAll(/^npx raft-example (.+)$/gm)].map(([, args = '']) => args.split(' '))
+    expect(commands).toHaveLength(3)
     const cwd = tempDirectory()
-    const start = (): AtlasProcess[] =>
-      ['node-1', 'node-2', 'node-3'].map((id) => new AtlasProcess('raft-example.js', [id], { cwd }))
+    const start = (): AtlasProcess[] => commands.map((args) => new AtlasProcess('raft-example.js', args, { cwd }))
     const first = start()
     await Promise.race(first.map((node) => node.waitForOutput('✓ Set counter = 1')))
     await Promise.all(first.map((node) => node.waitForOutput(/Leader is node-|is the LEADER/)))
@@ -74,7 +76,7 @@ describe('raft-example', () => {
   }, 180_000)
 })
 
-/** Returns the text lines of the demo image in the README. */
+/** Returns the text lines of the demo image in Atlas KV's README. */
 function linesOfPicture(): readonly string[] {
   const picture = readFileSync(new URL('../../../../docs/images/demo.svg', import.meta.url), 'utf8')
   return [...picture.matchAll(/>([^<]+)<\/text><\/g>/g)].map(([, line]) => line ?? '')
