@@ -4,6 +4,7 @@
 import type { Core } from './core.js'
 import { sendCommitNotice } from './heartbeat.js'
 import type { Progress } from './progress.js'
+import { sendEmptyAppend } from './send-entries.js'
 import type { CoreState } from './state.js'
 import type { NodeId } from './types.js'
 
@@ -44,18 +45,26 @@ export function announceCommit(core: Core): void {
   const { state } = core
   const mayWait = state.commitIndex - state.burstAfter > EAGER_COMMIT_ENTRIES && state.now < state.newsDeadline
   for (const [peer, progress] of state.progress) {
-    if (!hasUnsentCommit(state, progress)) continue
-    const isAwaited = progress.awaitsCommit > progress.toldCommit
-    if (!isAwaited && !isQuiet(state, progress)) continue
-    if (isAwaited || !mayWait) sendCommitNotice(core, peer, progress)
+    announceAwaitedCommit(core, peer, progress)
+    if (!hasUnsentCommit(state, progress) || !isQuiet(state, progress)) continue
+    if (!mayWait) sendCommitNotice(core, peer, progress)
     else state.newsDeadline = Math.min(state.newsDeadline, state.now + PIGGYBACK_WAIT_MS)
   }
 }
 
-/** Leader only: sends the commit index to a peer whose forwarded read needs it, if the peer has the entries. */
+/**
+ * Leader only: sends the commit index to a peer whose forwarded proposal or read waits for it. A heartbeat can commit
+ * only what the peer has acknowledged, which would cost a far peer a second round trip. An empty AppendEntries follows
+ * the entries in flight, and so commits them too.
+ */
 export function announceAwaitedCommit(core: Core, peer: NodeId, progress: Progress): void {
-  const isAwaited = progress.awaitsCommit > progress.toldCommit
-  if (isAwaited && hasUnsentCommit(core.state, progress)) sendCommitNotice(core, peer, progress)
+  const { state } = core
+  if (progress.awaitsCommit <= progress.toldCommit) return
+  const sentCommit = Math.min(state.commitIndex, progress.nextIndex - 1)
+  if (progress.state === 'replicate' && sentCommit > Math.max(progress.matchIndex, progress.toldCommit)) {
+    sendEmptyAppend(core, peer, progress)
+    progress.toldCommit = sentCommit
+  } else if (hasUnsentCommit(state, progress)) sendCommitNotice(core, peer, progress)
 }
 
 /** Leader only, on each tick: sends the commit announcements that no append carried before their deadline. */
