@@ -83,8 +83,8 @@ export function handleTimeoutNow(core: Core, from: NodeId, message: TimeoutNow):
 }
 
 /**
- * Handles a PreVote, which never changes the voter's state (H11). Rejects it while this node is still persisting a
- * vote, because a new election would disrupt the election in which that vote is about to be sent (H125).
+ * Handles a PreVote, which never changes the voter's term, vote or timer (H11). Rejects it while this node is still
+ * persisting a vote, because a new election would disrupt the election in which that vote is about to be sent (H125).
  */
 export function handlePreVote(core: Core, from: NodeId, message: PreVote): void {
   const { state } = core
@@ -92,6 +92,8 @@ export function handlePreVote(core: Core, from: NodeId, message: PreVote): void 
   const mayVote =
     currentConfiguration(state) !== null && !hasActiveLeader(core) && !isBoundByLease(core) && isTermDurable(state)
   const voteGranted = mayVote && term > state.currentTerm && isEligible(core, message)
+  // If two pre-votes cross on a long link, both would succeed and split the vote. The larger id abandons its round.
+  if (voteGranted && state.role === 'preCandidate' && from < core.options.id) state.preVoteRound += 1
   send(core, from, { type: 'preVoteResponse', term: voteGranted ? term : state.currentTerm, round, voteGranted })
 }
 

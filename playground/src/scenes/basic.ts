@@ -35,6 +35,8 @@ export const SPLIT_VOTE: Scene = {
       deeds: () => [
         { type: 'slowLink', nodes: ['n1', 'n4'], latencyMs: 45 },
         { type: 'slowLink', nodes: ['n2', 'n3'], latencyMs: 45 },
+        // Otherwise n2 would hear n1's pre-vote in time, and give way.
+        { type: 'slowLink', nodes: ['n1', 'n2'], latencyMs: 110 },
       ],
     },
     {
@@ -53,6 +55,7 @@ export const SPLIT_VOTE: Scene = {
       deeds: () => [
         { type: 'slowLink', nodes: ['n1', 'n4'], latencyMs: 12 },
         { type: 'slowLink', nodes: ['n2', 'n3'], latencyMs: 12 },
+        { type: 'slowLink', nodes: ['n1', 'n2'], latencyMs: 12 },
       ],
     },
   ],

@@ -110,16 +110,13 @@ export const FORGOTTEN_VOTE: Scene = {
   cues: [
     {
       when: after(0),
-      deeds: () => [{ type: 'slowLink', nodes: ['n2', 'n3'], latencyMs: 80 }],
-    },
-    {
-      when: after(40),
-      says: 'n1 and n2 time out at the same moment. The link between n2 and n3 is slow.',
       deeds: () => [
-        { type: 'timeout', node: 'n1' },
-        { type: 'timeout', node: 'n2' },
+        { type: 'slowLink', nodes: ['n2', 'n3'], latencyMs: 80 },
+        { type: 'slowLink', nodes: ['n1', 'n2'], latencyMs: 40 },
       ],
     },
+    { when: after(40), says: 'n2 times out. Its links are slow.', deeds: () => [{ type: 'timeout', node: 'n2' }] },
+    { when: after(90), says: 'n1 times out too.', deeds: () => [{ type: 'timeout', node: 'n1' }] },
     {
       when: leads('n1'),
       says: 'n1 won with n3’s vote. Now n1 is cut off and n3 restarts, while n2 is still waiting for n3’s answer.',
