@@ -197,13 +197,21 @@ describe('a linearizable read on a follower', () => {
     expect(node.reads).toHaveLength(1)
   })
 
-  it('a linearizable read on a follower fails as retryable if the leader does not respond within an election timeout', () => {
+  it('a follower resends an unanswered read under the same id after 1, 3, 7 and 11 election timeouts, and a late response completes it', () => {
     const node = follower()
     const id = node.read()
-    node.tick(99)
+    const first = node.last('readIndexRequest')
+    const resentAt = []
+    for (let now = 10; now <= 1_200; now += 10) {
+      node.tick(10)
+      node.receive('b', heartbeat({ term: 2, prevLogIndex: 1, prevLogTerm: 1, leaderCommit: 1 }))
+      for (const { message } of node.take('readIndexRequest')) resentAt.push([now, message])
+    }
+    expect(resentAt).toEqual([100, 300, 700, 1_100].map((now) => [now, first]))
     expect(node.reads).toEqual([])
-    node.tick(1)
-    expect(node.reads).toEqual([{ type: 'retry', id }])
+    node.receive('b', { type: 'readIndexResponse', term: 2, boot: 1, number: id, readIndex: 1 })
+    node.receive('b', { type: 'readIndexResponse', term: 2, boot: 1, number: id, readIndex: 1 })
+    expect(node.reads).toEqual([{ type: 'ready', id, readIndex: 1 }])
   })
 
   it('a linearizable read on a follower fails as retryable if the node that was asked for a read index is not the leader', () => {
@@ -357,12 +365,12 @@ describe('the read index and lastApplied', () => {
 })
 
 describe('a forwarded read', () => {
-  it('a linearizable read on a follower fails as retryable if its request to the leader is lost, even while heartbeats keep arriving', () => {
+  it('a linearizable read on a follower is resent if its request to the leader is lost, even while heartbeats keep arriving', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     const id = cluster.read('b')
     cluster.drop(ofType('readIndexRequest'))
     cluster.run(150)
-    expect(cluster.node('b').reads).toEqual([{ type: 'retry', id }])
+    expect(cluster.node('b').reads).toEqual([{ type: 'ready', id, readIndex: 1 }])
   })
 })
