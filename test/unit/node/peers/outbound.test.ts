@@ -89,12 +89,13 @@ describe('Outbound', () => {
   })
 
   test('the leader discards entries held back by flow control when replication to the follower restarts from a lower index', async () => {
-    const { outbound, spans } = await leader({ appendBytes: 20, inflightBytes: 20 })
+    const { outbound, spans, acknowledge } = await leader({ appendBytes: 20, inflightBytes: 20 })
     outbound.send([{ to: 'b', message: range(1, 12) }])
     outbound.send([{ to: 'b', message: range(1, 12) }])
+    acknowledge(2)
     expect(spans()).toEqual([
       [0, 1, 2],
-      [0, 1, 2],
+      [0, undefined, undefined],
     ])
   })
 
@@ -146,7 +147,8 @@ describe('Outbound', () => {
     for (let heartbeat = 1; heartbeat <= 3; heartbeat++) {
       outbound.send([{ to: 'b', message: range(3, 4) }])
       await settle()
-      expect(spans()).toEqual([[0, 1, 2], ...Array.from({ length: heartbeat }, () => [2, 3, 4])])
+      const repeats = Array.from({ length: heartbeat - 1 }, () => [2, undefined, undefined])
+      expect(spans()).toEqual([[0, 1, 2], [2, 3, 4], ...repeats])
     }
   })
 
@@ -158,14 +160,12 @@ describe('Outbound', () => {
     // The peer reports that it has entry 4, but not that it is durable. The core resumes after it and sends no other
     // probe.
     state.progress.get('b')!.state = 'probe'
-    for (let probe = 0; probe < 2; probe++) {
-      outbound.send([{ to: 'b', message: range(5, 12) }])
-      expect(spans().slice(-2)).toEqual([
-        [4, 5, 6],
-        [6, 7, 8],
-      ])
-    }
-    expect(spans()).toHaveLength(6)
+    for (let probe = 0; probe < 2; probe++) outbound.send([{ to: 'b', message: range(5, 12) }])
+    expect(spans().slice(2)).toEqual([
+      [4, 5, 6],
+      [6, 7, 8],
+      [4, undefined, undefined],
+    ])
   })
 
   test("the leader does not estimate a follower's round-trip time from a message that was sent more than once", async () => {
@@ -212,7 +212,7 @@ describe('Outbound', () => {
   })
 
   test('the leader still sends the entries from a slow disk read if the same entries are requested for the follower again during the read', async () => {
-    const { outbound, state, store, spans, dropped } = await leader({}, 11)
+    const { outbound, state, store, spans, dropped, acknowledge } = await leader({}, 11)
     const read = store.read.bind(store)
     const waiting: (() => void)[] = []
     store.read = (first, last, maxBytes) =>
@@ -225,6 +225,9 @@ describe('Outbound', () => {
       waiting.shift()!()
       for (let turn = 0; turn < 5; turn++) await settle()
       expect(spans().at(-1)).toEqual([0, 1, last])
+      // Start the next round with nothing in flight.
+      acknowledge(last)
+      acknowledge(0)
     }
     expect(waiting).toEqual([])
     // An empty probe replaces the range that is being read.

@@ -1,0 +1,39 @@
+// Limits the bytes in flight to a peer that is catching up to what its link delivers in a round trip and a little more.
+// A backlog sent at once would fill the queue of a slow uplink, and the heartbeats that share it would be late or lost
+// (H94).
+
+/** Initial and minimum size of the window, in bytes. */
+const MIN_BYTES: number = 64 * 1024
+/** How long the bytes in flight may queue on the link, in ms. */
+const QUEUE_MS = 100
+/** Maximum growth factor of the window over the bytes that were in flight. */
+const MAX_GROWTH = 8
+
+/** The circumstances in which a message was sent. */
+export interface Sending {
+  readonly atMs: number
+  /** The bytes in flight, including this message. */
+  readonly inflightBytes: number
+  /** The total payload that the leader had appended. */
+  readonly appendedBytes: number
+}
+
+export class CatchUpWindow {
+  #sizeBytes = MIN_BYTES
+  /** The shortest time to an acknowledgement, in ms. It approximates the latency of the link and the peer's disk. */
+  #shortestMs = Number.POSITIVE_INFINITY
+
+  get sizeBytes(): number {
+    return this.#sizeBytes
+  }
+
+  /** Resizes the window when a message is acknowledged. */
+  answered(sent: Sending, now: Omit<Sending, 'inflightBytes'>): void {
+    const tookMs = now.atMs - sent.atMs
+    this.#shortestMs = Math.min(this.#shortestMs, tookMs)
+    const growth = Math.min(MAX_GROWTH, (this.#shortestMs + QUEUE_MS) / tookMs)
+    // A busy process looks like a full link. The peer must gain on the log all the same.
+    const neededBytes = 2 * (now.appendedBytes - sent.appendedBytes)
+    this.#sizeBytes = Math.max(MIN_BYTES, neededBytes, Math.floor(growth * sent.inflightBytes))
+  }
+}
