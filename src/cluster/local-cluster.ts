@@ -1,6 +1,7 @@
 // This process's handle on the cluster. It creates locks, roles, jobs, maps and queues, and closes them all.
 import { RaftError } from '../errors.js'
 import type { StateMachine } from '../interfaces/state-machine.js'
+import { orderedProposers } from '../node/layer-access.js'
 import type { CallOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import { applicationOfNode } from '../node/reporting/application-status.js'
@@ -164,6 +165,7 @@ export class LocalCluster implements Cluster {
     const machine = this.#states[name] as unknown as StateMachine<Command, Result>
     const propose = async (command: Command, options?: CallOptions): Promise<Result> =>
       (await this.#engine.proposeToUserState({ part: name, command }, options)) as Result
+    orderedProposers.add(propose)
     return { machine, propose, node: this.node }
   }
 

@@ -1,6 +1,6 @@
-// Sends the writes of one database in the order of their calls. One command is in flight at a time, and the writes that
-// arrive in the meantime are grouped into the next command, so the cost of a log entry is paid per group rather than
-// per call.
+// Sends the writes of one database in the order of their calls. One round of commands is in flight at a time, and the
+// writes that arrive in the meantime are grouped into the next, so the cost of a log entry is paid per group rather
+// than per call. A round has several commands only if the writes don't fit in one.
 //
 // That also keeps the order of writes across retries. The price is up to one more round trip for a concurrent write.
 import type { NodeId } from '../../core/types.js'
@@ -26,6 +26,10 @@ import type { PendingRead } from './read-queue.js'
 import { isRefusedAsTooLarge, upload } from './upload.js'
 
 const NO_BYTES = Buffer.alloc(0)
+/** Maximum number of commands in a round. Together they fill a session's largest proposal. */
+const ROUND_COMMANDS = 4
+/** After a round that took longer than this, in ms, the next has one command, so that a slow link causes no timeout. */
+const SLOW_ROUND_MS = 2_000
 
 interface Write {
   /** The encoded batch. It is empty if `run` doesn't need it. */
@@ -71,6 +75,11 @@ export class WriteQueue {
   readonly #queued = new Queue<Write>()
   #queuedBytes = 0
   #groupBytes = LEVEL_LIMITS.groupBytes
+  /**
+   * The largest group that was applied since the last failed or slow round. No command follows a larger one in its
+   * round, because that may be refused as too large, and couldn't then be resent in order.
+   */
+  #provenBytes = 0
   /** Set while disk space is short. Puts are then sent apart from deletions, which would be refused with them. */
   #separatesPuts = false
   /**
@@ -127,25 +136,30 @@ export class WriteQueue {
       // Wait for the end of this event loop turn, so that all writes made in it share one log entry.
       await this.#link.nextTurn()
       await (this.#queued.first as Write).after?.done
-      await this.#send(this.#nextGroup())
+      await this.#send(this.#nextRound())
     } while (this.#queued.size > 0)
     this.#draining = null
   }
 
-  /** Returns the writes for the next log entry. They stay in the queue until they are settled. */
-  #nextGroup(): readonly Write[] {
+  /** Returns the writes for the next log entries. They stay in the queue until they are settled. */
+  #nextRound(): readonly (readonly Write[])[] {
     const first = this.#queued.first as Write
-    const group = [first]
-    let bytes = first.bytes.length
-    for (let next = this.#queued.at(1); next !== undefined; next = this.#queued.at(group.length)) {
-      bytes += next.bytes.length
-      if (bytes > this.#groupBytes || next.after?.isPending === true || first.run !== null || next.run !== null) break
+    let [group, bytes] = [[first], first.bytes.length]
+    const groups = [group]
+    for (let at = 1, next = this.#queued.at(at); next !== undefined; next = this.#queued.at(++at)) {
+      if (next.after?.isPending === true || first.run !== null || next.run !== null) break
       // A `LevelState` in format 1 may refuse an expiring write, which must not fail any other write.
       if ((first.expires || next.expires) && this.#link.store.catalog.header === null) break
       if (this.#separatesPuts && next.hasPuts !== first.hasPuts) break
+      if (bytes + next.bytes.length > this.#groupBytes) {
+        if (groups.length === ROUND_COMMANDS || bytes > this.#provenBytes || !this.#link.keepsOrder) break
+        ;[group, bytes] = [[], 0]
+        groups.push(group)
+      }
       group.push(next)
+      bytes += next.bytes.length
     }
-    return group
+    return groups
   }
 
   #take(): Write {
@@ -154,25 +168,45 @@ export class WriteQueue {
     return write
   }
 
-  /** Proposes a group of writes as one command, and settles them. Never rejects. */
-  async #send(group: readonly Write[]): Promise<void> {
-    const first = group[0] as Write
-    try {
-      if (first.expires) await this.#requireFormat('LEVEL_NOT_SUPPORTED')
-      if (group.some(({ expiringCount }) => expiringCount > 0)) await this.#keepUpWithExpiry(group)
-      this.#settle(group, await (first.run?.() ?? this.#link.propose(commandOf(group))))
-      if (first.hasPuts) this.#separatesPuts = false
-    } catch (error) {
-      if (error instanceof LevelError && error.code === 'LEVEL_NO_SPACE' && error.outcome === 'rejected')
-        return this.#onNoSpace(group, error)
-      const isTooLarge = isRefusedAsTooLarge(error)
-      if (hasCode(error, 'LEVEL_NOT_SUPPORTED') || (isTooLarge && first.run !== null)) this.#take().reject(error)
-      else if (!isTooLarge) this.#fail(group.length, error)
-      else if (group.length === 1) first.run = this.#uploader(first.conditions, first.bytes)
-      // The group exceeded the node's command size limit (`commandBytes`), so resend its writes in groups of half the
-      // size.
-      else this.#groupBytes = group.reduce((sum, { bytes }) => sum + bytes.length, 0) / 2
+  /** Proposes each group of writes as one command, and settles them. Never rejects. */
+  async #send(groups: readonly (readonly Write[])[]): Promise<void> {
+    const { clock } = this.#link
+    const sentAt = clock.now()
+    const results = await this.#propose(groups).catch((reason: unknown) => [{ status: 'rejected', reason } as const])
+    const lastTaken = results.findLastIndex((result) => result.status === 'fulfilled' || !isRejected(result.reason))
+    for (const [at, result] of results.entries()) {
+      const group = groups[at] as readonly Write[]
+      if (result.status === 'fulfilled') {
+        this.#settle(group, result.value)
+        continue
+      }
+      this.#provenBytes = 0
+      if (at >= lastTaken) return this.#onFailed(group, result.reason)
+      // A later command may have been applied, so resending this one would break the order.
+      for (let count = group.length; count > 0; count -= 1) this.#take().reject(result.reason)
     }
+    if (clock.now() - sentAt > SLOW_ROUND_MS) this.#provenBytes = 0
+  }
+
+  async #propose(groups: readonly (readonly Write[])[]): Promise<PromiseSettledResult<Conflicts>[]> {
+    const writes = groups.flat()
+    const first = writes[0] as Write
+    if (first.expires) await this.#requireFormat('LEVEL_NOT_SUPPORTED')
+    if (writes.some(({ expiringCount }) => expiringCount > 0)) await this.#keepUpWithExpiry(writes)
+    return Promise.allSettled(groups.map((group) => first.run?.() ?? this.#link.propose(commandOf(group))))
+  }
+
+  #onFailed(group: readonly Write[], error: unknown): void {
+    const first = group[0] as Write
+    if (error instanceof LevelError && error.code === 'LEVEL_NO_SPACE' && error.outcome === 'rejected')
+      return this.#onNoSpace(group, error)
+    const isTooLarge = isRefusedAsTooLarge(error)
+    if (hasCode(error, 'LEVEL_NOT_SUPPORTED') || (isTooLarge && first.run !== null)) this.#take().reject(error)
+    else if (!isTooLarge) this.#fail(group.length, error)
+    else if (group.length === 1) first.run = this.#uploader(first.conditions, first.bytes)
+    // The group exceeded the node's command size limit (`commandBytes`), so resend its writes in groups of half the
+    // size.
+    else this.#groupBytes = bytesOf(group) / 2
   }
 
   /**
@@ -211,6 +245,9 @@ export class WriteQueue {
   }
 
   #settle(group: readonly Write[], conflicts: Conflicts): void {
+    const first = group[0] as Write
+    if (first.hasPuts) this.#separatesPuts = false
+    if (first.run === null) this.#provenBytes = Math.max(this.#provenBytes, bytesOf(group))
     this.#link.store.refusals.conflicts += conflicts.length
     for (const [batch, condition] of conflicts) {
       const { conditions, reject } = group[batch] as Write
@@ -240,6 +277,14 @@ export class WriteQueue {
     const message = `${text}: await earlier writes before making more`
     return rejectThrottled(this.#link.clock, new LevelError('LEVEL_OVERLOADED', message, { retryable: true }))
   }
+}
+
+function bytesOf(group: readonly Write[]): number {
+  return group.reduce((sum, { bytes }) => sum + bytes.length, 0)
+}
+
+function isRejected(error: unknown): boolean {
+  return error instanceof LevelError && error.outcome === 'rejected'
 }
 
 function commandOf(group: readonly Write[]): WriteCommand {
