@@ -110,7 +110,8 @@ export interface Transport {
   addressesOf?(address: string): Promise<readonly string[]>
   /**
    * Notifies the connected peers that this node is stopping gracefully, and resolves once they know. The node waits at
-   * most heartbeatIntervalMs for it, and then calls `stop`. Without this method, peers warn as they do after a crash.
+   * most heartbeatIntervalMs for it, and then calls `stop`. A recent leader waits up to electionTimeoutMs, and answers
+   * forwarded proposals meanwhile. Without this method those may end as `unknown`, and peers warn as after a crash.
    */
   announceStop?(): Promise<void>
   /**

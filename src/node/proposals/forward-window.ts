@@ -68,6 +68,11 @@ export class ForwardWindow {
     this.#unansweredBytes += sizeBytes
   }
 
+  /** Whether forwarded message `number` may still be on its way to the leader, or its response on the way back. */
+  has(number: number): boolean {
+    return (this.#unanswered.first?.number ?? Number.POSITIVE_INFINITY) <= number
+  }
+
   /**
    * Frees the window space of forwarded message `number` and all earlier ones, which have left the send queue even if
    * they were lost.

@@ -4,7 +4,7 @@
 import type { CoreView } from '../../core/state.js'
 import { FORWARD_WINDOW } from '../../core/forward-origins.js'
 import type { ProposeRefusal } from '../../core/messages.js'
-import type { LogIndex, Term } from '../../core/types.js'
+import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import { AppliedResults } from './applied-results.js'
 import type { AppendedCalls } from './appended-calls.js'
@@ -14,8 +14,15 @@ import { CHECK_ADVICE } from '../calls/pending-call.js'
 import { tooLargeError, refusalError } from './proposal-errors.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
+export interface Reachability {
+  isUnreachable(peer: NodeId): boolean
+}
+
 interface Forward {
   readonly term: Term
+  readonly leader: NodeId | null
+  /** When that leader had last been heard from, at the time of sending. */
+  readonly heardAt: number
   readonly calls: readonly ProposalCall[]
   unsettled: number
 }
@@ -23,14 +30,16 @@ interface Forward {
 export class Forwards {
   readonly #runtime: NodeRuntime
   readonly #appended: AppendedCalls
+  readonly #peers: Reachability
   readonly #open = new Map<number, Forward>()
   readonly #results = new AppliedResults()
   #currentTerm: Term = 0
   /** Timer that abandons the forwards of earlier terms. */
   #timer: Timer | null = null
 
-  constructor(runtime: NodeRuntime, appended: AppendedCalls) {
+  constructor(runtime: NodeRuntime, appended: AppendedCalls, peers: Reachability) {
     this.#runtime = runtime
+    this.#peers = peers
     this.#appended = appended
   }
 
@@ -47,7 +56,8 @@ export class Forwards {
     const unsettled = calls.filter((call) => !call.isSettled)
     if (unsettled.length === 0) return
     for (const call of unsettled) call.forwarded(number)
-    this.#open.set(number, { term, calls, unsettled: unsettled.length })
+    const { leaderId: leader, leaderContactAt: heardAt } = this.#runtime.state
+    this.#open.set(number, { term, leader, heardAt, calls, unsettled: unsettled.length })
   }
 
   /** Handles the leader's confirmation that it appended the calls starting at `firstIndex`. */
@@ -108,7 +118,7 @@ export class Forwards {
 
   /**
    * Handles a term change. A batch forwarded in an earlier term is abandoned if it is still unanswered one heartbeat
-   * interval later.
+   * interval later, unless its leader may yet answer, as a far one does after a leadership transfer.
    */
   onTerm(currentTerm: Term): void {
     this.#currentTerm = currentTerm
@@ -130,7 +140,7 @@ export class Forwards {
 
   #abandonBefore(term: Term): void {
     for (const [number, forward] of this.#open) {
-      if (forward.term >= term) continue
+      if (forward.term >= term || this.#mayBeAnswered(forward)) continue
       this.#open.delete(number)
       for (const call of forward.calls) {
         call.reject(
@@ -144,6 +154,11 @@ export class Forwards {
       }
     }
     this.#clearIfIdle()
+  }
+
+  #mayBeAnswered({ leader, heardAt }: Forward): boolean {
+    const { clock, settings } = this.#runtime
+    return leader !== null && !this.#peers.isUnreachable(leader) && clock.now() < heardAt + settings.electionTimeoutMs
   }
 
   /** Handles a call that settled on its own. The forward is dropped once all of its calls have settled. */

@@ -47,9 +47,13 @@ export class NodeLogger implements StorageLogger, PeerLogger {
   #checkedDeadline = 0
   /** The members whose current absence has been logged as long. */
   #longAbsent: readonly NodeId[] = []
+  /** The peers that don't get this leader's entries, and since when. */
+  #withoutEntries = { peers: '', since: 0 }
+  readonly #isStopping: () => boolean
 
-  constructor(runtime: NodeRuntime) {
+  constructor(runtime: NodeRuntime, isStopping: () => boolean = () => false) {
     const { options, clock, state } = runtime
+    this.#isStopping = isStopping
     this.#options = options
     this.#logger = options.logger
     this.#throttle = new LogThrottle(clock)
@@ -129,7 +133,7 @@ export class NodeLogger implements StorageLogger, PeerLogger {
     this.#hasLoggedRole = true
     this.#progress.onRole()
     if (previous === 'leader') {
-      const isPlanned = this.#hasHandedOver || !votersIn(state.quorum).has(node)
+      const isPlanned = this.#hasHandedOver || this.#isStopping() || !votersIn(state.quorum).has(node)
       this.#logger[isPlanned ? 'info' : 'warn']({ node, term, reason }, 'Stepping down')
     }
     switch (role) {
@@ -209,6 +213,9 @@ export class NodeLogger implements StorageLogger, PeerLogger {
     this.#checkedDeadline = state.heartbeatDeadline
     this.#logLongAbsences(state)
     const peers = peersWithoutEntries(state, settings.electionTimeoutMs)
+    if (peers.join() !== this.#withoutEntries.peers) this.#withoutEntries = { peers: peers.join(), since: state.now }
+    // A connection that died silently loses entries too, but its replacement delivers them.
+    if (state.transfer === null && state.now - this.#withoutEntries.since < settings.electionTimeoutMs) return
     if (peers.length === 0 || !this.#throttle.allows(`large ${peers.join()}`)) return
     this.#logger.warn({ node, peers: peers.join() }, `${largeMessagesText(node, peers)} ${LARGE_MESSAGES_ADVICE}`)
   }

@@ -66,6 +66,8 @@ export interface NodeRules extends DiskRules {
    * (H93).
    */
   forwardWindowBytes(limitBytes: number): number
+  /** Whether a session resends an unanswered proposal. One that may still be on its way is only slow, not lost. */
+  isForwardLost(isInFlight: boolean): boolean
   /** The index that a read waits for: the higher of its `minIndex` and the index that the leader gave (H67). */
   readIndexOf(wanted: LogIndex, given: LogIndex): LogIndex
   /** The last index that may be applied: committed, and durable here. */
@@ -101,7 +103,7 @@ export interface NodeRules extends DiskRules {
   endsMessage(entryCount: number, isOverLimits: boolean): boolean
   /**
    * Whether to probe a peer before sending entries speculatively or resending them. `isCostly` means that they are
-   * large (H93).
+   * large, or may still be on their way (H93).
    */
   asksFirst(isCostly: boolean): boolean
   /** Whether the store id that a peer presents is the one recorded when that member was added (H19, H112). */
@@ -171,6 +173,7 @@ export const NODE_RULES: NodeRules = Object.freeze({
   ends: () => true,
   keepsResults: (openForwards: number) => openForwards > 0,
   forwardWindowBytes: (limitBytes: number) => limitBytes,
+  isForwardLost: (isInFlight: boolean) => !isInFlight,
   readIndexOf: (wanted: LogIndex, given: LogIndex) => Math.max(wanted, given),
   applicable: (commitIndex: LogIndex, persistedIndex: LogIndex) => Math.min(commitIndex, persistedIndex),
   isSnapshotHung: (waitedMs: number, patienceMs: number) => waitedMs >= patienceMs,

@@ -9,17 +9,25 @@ import type { PendingCalls } from '../calls/pending-call.js'
 import { turnScheduler } from '../platform/system-clock.js'
 import type { ProposalCall } from '../proposals/proposal-call.js'
 import type { Proposals } from '../proposals/proposals.js'
+import { encodeSessionEntry } from '../replicated/session-entry.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import { microtask } from '../../timers.js'
 import { SessionStep, type SessionStepOwner, type SessionStepPlan } from './session-step.js'
 
 /** Maximum number of calls that may wait in one session. */
 const MAX_QUEUED_CALLS = 65_536
-/** Maximum number of commands and bytes in one proposal. A call is never split, however large. */
+/** Maximum number of commands in one proposal. A call is never split, however large. */
 const BATCH_COMMANDS = 256
-const BATCH_BYTES: number = 256 * 1024
-/** Election timeouts after which an unanswered forwarded proposal is resent, since the transport may have lost it. */
-const ATTEMPT_TIMEOUTS = 4
+/**
+ * A proposal may have as many bytes as the previous one's rate carries in `BATCH_MS`, within these bounds. A long link
+ * needs large proposals, but on a slow one they would hold up the node's other proposals, such as lease renewals.
+ */
+const [MIN_BATCH_BYTES, MAX_BATCH_BYTES] = [256 * 1024, 2 * 1024 * 1024]
+const BATCH_MS = 1_000
+/** Election timeouts before the first probe for an unanswered proposal, and at most between two probes. */
+const [ATTEMPT_TIMEOUTS, MAX_PROBE_TIMEOUTS] = [4, 16]
+/** Closes a session that can't exist, since none is opened at index 0. Every release applies it as a no-op. */
+const PROBE = encodeSessionEntry({ type: 'close', id: 'probe', openedAt: 0 })
 
 export interface QueueDependencies {
   readonly calls: PendingCalls
@@ -33,7 +41,7 @@ export class SessionQueue implements SessionStepOwner {
   readonly #proposals: Proposals
   #waiting: SessionStep[] = []
   #waitingCalls = 0
-  /** Whether the last proposal had a batch of several calls. */
+  /** Whether the last proposal had several calls. */
   #isConcurrent = false
   #isPumpScheduled = false
   #nextTurn: ((run: () => void) => void) | null = null
@@ -49,9 +57,9 @@ export class SessionQueue implements SessionStepOwner {
    * The size limit for proposals in this term. It drops to half the size of any proposal that the leader refuses as too
    * large.
    */
-  #leaderLimit = { term: 0, bytes: BATCH_BYTES }
-  /** Shortened resend timeout used while the session is closing, in ms; null until then. */
-  #hurriedMs: number | null = null
+  #leaderLimit = { term: 0, bytes: MAX_BATCH_BYTES }
+  #batchBytes = MIN_BATCH_BYTES
+  #isClosing = false
 
   constructor(runtime: NodeRuntime, { calls, proposals }: QueueDependencies) {
     this.calls = calls
@@ -71,7 +79,7 @@ export class SessionQueue implements SessionStepOwner {
 
   get #proposalBytes(): number {
     const { term, bytes } = this.#leaderLimit
-    return term === this.#runtime.state.currentTerm ? bytes : BATCH_BYTES
+    return term === this.#runtime.state.currentTerm ? Math.min(bytes, this.#batchBytes) : this.#batchBytes
   }
 
   /**
@@ -115,12 +123,11 @@ export class SessionQueue implements SessionStepOwner {
   }
 
   /**
-   * Shortens the resend timeout while the session closes. The process may be about to exit, so a proposal lost on its
-   * way to the leader must not delay the last calls. The timeout doubles with each attempt, so that a response can
-   * still arrive over a slow link.
+   * Probes sooner while the session closes. The process may be about to exit, so a proposal lost on its way to the
+   * leader must not delay the last calls.
    */
   hurry(): void {
-    this.#hurriedMs ??= this.#runtime.settings.heartbeatIntervalMs
+    this.#isClosing = true
     if (this.#attempt !== null) this.#watch(this.#attempt)
   }
 
@@ -159,7 +166,8 @@ export class SessionQueue implements SessionStepOwner {
     const { ifTerm } = first.plan
     // Several calls share this proposal, so attach its spans only once, to the first call that is being traced.
     const span = this.spans === null ? undefined : (tracedSpanOf(steps) ?? first.callSpan ?? undefined)
-    this.#isConcurrent = steps.some(({ plan }) => (plan.callCount ?? 1) > 1)
+    this.#isConcurrent = steps.length > 1 || (first.plan.callCount ?? 1) > 1
+    const sentAt = this.#runtime.clock.now()
     const options = { timeoutMs: Number.POSITIVE_INFINITY, signal: undefined, ifTerm, span }
     try {
       const commands = steps.flatMap((step) => step.entries())
@@ -168,7 +176,11 @@ export class SessionQueue implements SessionStepOwner {
       for (const step of steps) step.sent(attempt)
       this.#watch(attempt)
       attempt.promise.then(
-        (proposed) => this.#onAnswered(proposed as readonly Proposed<unknown>[]),
+        (proposed) => {
+          const bytes = (attempt.sizeBytes * BATCH_MS) / Math.max(1, this.#runtime.clock.now() - sentAt)
+          this.#batchBytes = Math.min(Math.max(bytes, MIN_BATCH_BYTES), MAX_BATCH_BYTES)
+          this.#onAnswered(proposed as readonly Proposed<unknown>[])
+        },
         (error: unknown) => this.#onFailed(error),
       )
     } catch (error) {
@@ -177,19 +189,42 @@ export class SessionQueue implements SessionStepOwner {
   }
 
   /**
-   * Resends a forwarded proposal if its response takes too long, since the transport may have lost it. Other stages
-   * need no retry: a queued proposal is sent when there is a leader, and an appended one is settled from the log.
+   * Resends a forwarded proposal that the transport has lost. A late response proves nothing, because the link may be
+   * slow, so a small probe follows the proposal: if the leader answers that first, the proposal or its response is
+   * lost. Other stages need no retry: a queued proposal is sent when there is a leader, and an appended one is settled
+   * from the log.
    */
-  #watch(attempt: ProposalCall): void {
+  #watch(attempt: ProposalCall, waitMs = this.#firstWaitMs): void {
     const { clock, settings } = this.#runtime
     this.#watchTimer?.cancel()
-    const usualMs = ATTEMPT_TIMEOUTS * settings.electionTimeoutMs
-    this.#watchTimer = clock.schedule(clock.now() + Math.min(usualMs, this.#hurriedMs ?? usualMs), () => {
-      if (this.#attempt !== attempt) return
+    this.#watchTimer = clock.schedule(clock.now() + waitMs, () => {
+      if (this.#attempt !== attempt || this.#abandonIfLost(attempt)) return
       if (attempt.stage !== 'forwarded') return this.#watch(attempt)
-      if (this.#hurriedMs !== null) this.#hurriedMs *= 2
-      this.#abandon()
+      const nextMs = Math.min(2 * waitMs, MAX_PROBE_TIMEOUTS * settings.electionTimeoutMs)
+      this.#watch(attempt, nextMs)
+      void this.#probe(nextMs).then(() => this.#abandonIfLost(attempt))
     })
+  }
+
+  get #firstWaitMs(): number {
+    const { heartbeatIntervalMs, electionTimeoutMs } = this.#runtime.settings
+    return this.#isClosing ? heartbeatIntervalMs : ATTEMPT_TIMEOUTS * electionTimeoutMs
+  }
+
+  async #probe(timeoutMs: number): Promise<void> {
+    try {
+      const probe = { entryType: 'session', commands: [PROBE], isMany: false } as const
+      await this.#proposals.propose(probe, { timeoutMs, signal: undefined, ifTerm: undefined }).promise
+    } catch {
+      // The next probe may get through.
+    }
+  }
+
+  #abandonIfLost(attempt: ProposalCall): boolean {
+    if (this.#attempt !== attempt || attempt.stage !== 'forwarded') return false
+    const isLost = this.#runtime.rules.isForwardLost(this.#proposals.isInFlight(attempt))
+    if (isLost) this.#abandon()
+    return isLost
   }
 
   /**
@@ -261,6 +296,7 @@ export class SessionQueue implements SessionStepOwner {
   #onFailed(error: unknown): void {
     const failure = isRaftError(error) ? error : new RaftError('RAFT_INVARIANT', String(error), { outcome: 'unknown' })
     const isGivenUp = this.#isAbandoned
+    this.#batchBytes = MIN_BATCH_BYTES
     const steps = this.#takeSent().filter((step) => !step.isSettled)
     const isWithdrawn = isGivenUp && failure.outcome === 'rejected'
     for (const step of steps) {
@@ -272,7 +308,7 @@ export class SessionQueue implements SessionStepOwner {
     // A leader with lower `limits` refused the proposal, so halve the proposal size for the rest of its term.
     if (parts || isTooLarge) {
       const bytes = steps.reduce((sum, { plan }) => sum + plan.sizeBytes, 0) / 2
-      this.#leaderLimit = { term: this.#runtime.state.currentTerm, bytes: Math.min(bytes, this.#proposalBytes) }
+      this.#leaderLimit = { term: this.#runtime.state.currentTerm, bytes }
     }
     if (parts) this.#requeue(parts)
     else if (isGivenUp || isTooLarge) {
