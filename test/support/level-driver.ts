@@ -7,6 +7,7 @@ import { withPrefix } from '../../src/abstract-level/keys.js'
 import { LEVEL_LIMITS } from '../../src/abstract-level/limits.js'
 import { storeOfState } from '../../src/abstract-level/state/level-state.js'
 import { tickCommand } from '../../src/abstract-level/write-command.js'
+import { orderedProposers } from '../../src/node/layer-access.js'
 import { tempDirectory } from './temp-directory.js'
 
 export class Driver<State extends LevelState<any, any> = LevelState> {
@@ -14,6 +15,8 @@ export class Driver<State extends LevelState<any, any> = LevelState> {
   /** The log time. It is far ahead of the wall clock, so that no read waits for a tick. */
   now = 4e12
   commandBytes = 1024 * 1024
+  /** Whether databases may rely on the order of concurrent proposals, as with a session. */
+  keepsOrder = false
   proposals = 0
   barriers = 0
   readonly corruptions: unknown[] = []
@@ -87,6 +90,7 @@ export class Driver<State extends LevelState<any, any> = LevelState> {
       await this.beforeProposal(callOptions)
       return this.apply(command)
     }
+    if (this.keepsOrder) orderedProposers.add(propose)
     return new ReplicatedLevel<K, V>({ node: { read } as never, machine: this.state, propose }, name, options)
   }
 }

@@ -123,6 +123,11 @@ export class EventLoop implements Component {
     this.#scheduleTurn(this.#turn)
   }
 
+  /** Processes the inbox now, instead of in the next turn. */
+  drainNow(): void {
+    this.#turn()
+  }
+
   /** Runs one turn. The function is reused, because a new closure per turn would never get optimised. */
   readonly #turn = (): void => {
     this.#hasTurn = false

@@ -12,7 +12,7 @@ import type { Timer } from '../../interfaces/clock.js'
 import type { ProposalCall } from './proposal-call.js'
 import { CHECK_ADVICE } from '../calls/pending-call.js'
 import { tooLargeError, refusalError } from './proposal-errors.js'
-import type { NodeRuntime } from '../runtime/runtime.js'
+import { type NodeRuntime, PROPOSALS_WAIT } from '../runtime/runtime.js'
 
 export interface Reachability {
   isUnreachable(peer: NodeId): boolean
@@ -34,6 +34,7 @@ export class Forwards {
   readonly #open = new Map<number, Forward>()
   readonly #results = new AppliedResults()
   #currentTerm: Term = 0
+  #isTermNew = false
   /** Timer that abandons the forwards of earlier terms. */
   #timer: Timer | null = null
 
@@ -104,6 +105,16 @@ export class Forwards {
     for (const { call, size } of sizes) if (size === largest) call.reject(tooLargeError())
   }
 
+  /**
+   * Whether new forwards should wait, for at most a heartbeat interval after a term change. The former leader may still
+   * refuse earlier ones, which can be retried in order only if no other has followed.
+   */
+  get awaitsFormerLeader(): boolean {
+    if (!this.#isTermNew) return false
+    const [oldest] = this.#open.values()
+    return oldest !== undefined && oldest.term < this.#currentTerm && this.#mayBeAnswered(oldest)
+  }
+
   /** Number of unanswered forwards. */
   get openCount(): number {
     return this.#open.size
@@ -121,8 +132,9 @@ export class Forwards {
    * interval later, unless its leader may yet answer, as a far one does after a leadership transfer.
    */
   onTerm(currentTerm: Term): void {
-    this.#currentTerm = currentTerm
     const isLate = [...this.#open.values()].some(({ term }) => term < currentTerm)
+    this.#isTermNew = isLate && currentTerm > this.#currentTerm
+    this.#currentTerm = currentTerm
     if (this.#timer !== null || !isLate) return
     const { clock, settings } = this.#runtime
     this.#timer = clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => {
@@ -130,6 +142,7 @@ export class Forwards {
       this.#abandonBefore(currentTerm)
       // Check again, because the term may have advanced further while the timer ran.
       this.onTerm(this.#currentTerm)
+      this.#runtime.push(PROPOSALS_WAIT)
     })
   }
 
