@@ -36,6 +36,8 @@ export function beginTransfer(core: Core, id: number, to: NodeId, kind: Transfer
   assert(state.role === 'leader' && state.transfer === null, 'a leader hands over once at a time')
   state.transfer = { id, to, kind, startedAt: state.now, toldAt: null }
   output.transfers.push({ type: 'begun', id, to })
+  // No append will carry a pending commit now, and this node may be about to stop.
+  if (state.newsDeadline !== Number.POSITIVE_INFINITY) state.newsDeadline = state.now
   continueTransfer(core)
 }
 

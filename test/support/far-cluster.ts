@@ -125,8 +125,14 @@ export class FarCluster {
     return this.clock.settled(promise, { stepMs: 10, withinMs: 120_000 })
   }
 
-  async stop(): Promise<void> {
-    await this.settled(Promise.all(this.ids.map((id) => this.clusters[id]?.close() ?? this.node(id).stop())))
+  /** Stops all members in this order, each `gapMs` after the previous one began to stop. */
+  async stop(order: Iterable<string> = this.ids, gapMs = 0): Promise<void> {
+    const stopped = []
+    for (const id of order) {
+      stopped.push(this.clusters[id]?.close() ?? this.node(id).stop())
+      if (gapMs > 0) await this.clock.run(gapMs)
+    }
+    await this.settled(Promise.all(stopped))
   }
 
   #transport(id: string): Transport {

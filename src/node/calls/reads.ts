@@ -1,6 +1,6 @@
 // Serves client reads on this node. All linearizable reads in a turn share one read index, which is requested with a
-// fresh id for each attempt (H65). Each read then waits until that index is applied, and runs between two applies,
-// never during one (H67, H130).
+// fresh id after each refusal or change of term (H65). Each read then waits until that index is applied, and runs
+// between two applies, never during one (H67, H130).
 import { hasJumped } from '../../core/clocks.js'
 import { leaseEnd } from '../../core/lease.js'
 import { freshness } from '../../core/read-index.js'

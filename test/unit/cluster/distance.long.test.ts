@@ -50,12 +50,14 @@ describe('throughput', () => {
   })
 })
 
-it.each([
-  ['nearby', {}],
-  ['far apart', REGIONS],
-])('processes that are %s log no warning when all of them close together', async (_, layout) => {
-  const world = await startFarCluster({ ...layout, cluster: () => ({}) })
-  world.warnings.length = 0
-  await world.stop()
-  expect(world.warnings).toEqual([])
-})
+it.each(['abc', 'bac', 'bca'].flatMap((order) => [0, 1, 5, 40].map((gapMs) => [order, gapMs] as const)))(
+  'processes log no warning when all of them close in the order %s, %i ms apart',
+  async (order, gapMs) => {
+    for (const layout of [{}, REGIONS]) {
+      const world = await startFarCluster({ ...layout, cluster: () => ({}) })
+      world.warnings.length = 0
+      await world.stop(order, gapMs)
+      expect(world.warnings).toEqual([])
+    }
+  },
+)

@@ -148,15 +148,17 @@ describe('a change of leader', () => {
     },
   )
 
-  it.each([
-    ['nearby', {}],
-    ['far apart', FAR],
-  ])('nodes that are %s log no warning when all of them stop together', async (_, roundTrips) => {
-    const world = await startFarCluster({ roundTrips })
-    world.warnings.length = 0
-    await world.stop()
-    expect(world.warnings).toEqual([])
-  })
+  it.each(['abc', 'bac', 'bca'].flatMap((order) => [0, 1, 5, 40].map((gapMs) => [order, gapMs] as const)))(
+    'nodes log no warning when all of them stop in the order %s, %i ms apart',
+    async (order, gapMs) => {
+      for (const layout of [{}, { roundTrips: FAR, node: GUIDE_TIMINGS }]) {
+        const world = await startFarCluster(layout)
+        world.warnings.length = 0
+        await world.stop(order, gapMs)
+        expect(world.warnings).toEqual([])
+      }
+    },
+  )
 })
 
 describe('a poor link', () => {
