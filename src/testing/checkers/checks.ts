@@ -37,6 +37,8 @@ export type Check =
   | 'forward-stays-accepted'
   /** A node forwarded more unanswered bytes than `limits.inflightBytes`. */
   | 'forward-window'
+  /** A payload crossed a link more than twice, although nothing was lost and the leader stayed. */
+  | 'few-copies'
   | 'counted-is-durable'
   /** A leader mistook an intact or empty disk for a rolled-back one. */
   | 'repaired-is-old'

@@ -45,4 +45,13 @@ export type Bias =
   | 'descriptors'
   | 'disk'
 
-export type Profile = 'default' | Bias | 'cluster' | 'data' | 'deployments' | 'churn' | 'level' | 'conflicts'
+export type Profile =
+  | 'default'
+  | Bias
+  | 'cluster'
+  | 'data'
+  | 'deployments'
+  | 'churn'
+  | 'level'
+  | 'conflicts'
+  | 'regions'

@@ -6,6 +6,7 @@ import { LAYER_BUCKETS } from '../cluster-profile/layer-settings.js'
 import { DATA_BUCKETS } from '../data-profile/data-settings.js'
 import { DISK_BUCKETS } from '../disk-profile/disk-settings.js'
 import { LEVEL_BUCKETS } from '../level-profile/level-settings.js'
+import { REGION_BUCKETS } from '../regions-profile/region-settings.js'
 import type { Profile } from '../swarm/swarm.js'
 
 /** Buckets that a run of many seeds must hit. */
@@ -402,5 +403,6 @@ const ROLLBACK_BUCKETS = ['oldDisk.forgot.entries', 'oldDisk.noticed', 'oldDisk.
 /** Returns a profile's required buckets. A bias that is part of the default mix has no buckets of its own. */
 export function requiredBuckets(profile: Profile): readonly string[] {
   if (profile === 'conflicts') return CONFLICT_BUCKETS
+  if (profile === 'regions') return REGION_BUCKETS
   return [...(profile === 'default' ? REQUIRED_BUCKETS : (PROFILE_BUCKETS[profile] ?? [])), ...ROLLBACK_BUCKETS]
 }

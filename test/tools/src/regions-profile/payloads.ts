@@ -1,0 +1,75 @@
+// Creates the values that calls write, and checks that none crosses a link more than twice in one direction. Each value
+// starts with its own number, so a copy is recognized in whichever message, batch or log entry it travels.
+import type { Message } from '../../../../dist/core/messages.js'
+import type { LayerCluster } from '../cluster-profile/recovery.js'
+import type { Crossing } from './far-network.js'
+
+interface Payload {
+  readonly sizeBytes: number
+  /** The number of disruptions before the payload was created. */
+  readonly earlierDisruptions: number
+  /** The number of crossings, by directed link. */
+  readonly crossings: Map<string, number>
+}
+
+const MAX_CROSSINGS = 2
+const MARK = '<payload '
+const NUMBER_DIGITS = 6
+
+export class Payloads {
+  readonly #cluster: LayerCluster
+  readonly #electionTimeoutMs: number
+  readonly #all: Payload[] = []
+  #disruptions = 0
+  #term = 0
+
+  constructor(cluster: LayerCluster, electionTimeoutMs: number) {
+    this.#cluster = cluster
+    this.#electionTimeoutMs = electionTimeoutMs
+  }
+
+  create(sizeBytes: number): string {
+    const number = this.#all.push({ sizeBytes, earlierDisruptions: this.#disruptions, crossings: new Map() }) - 1
+    return `${MARK}${String(number).padStart(NUMBER_DIGITS, '0')}>`.padEnd(sizeBytes, '.')
+  }
+
+  /** Records a loss, a closed connection or a new leader. Each allows one more copy of the existing payloads. */
+  disrupted(): void {
+    this.#disruptions += 1
+  }
+
+  crossed({ from, to, message, tookMs }: Crossing): void {
+    const { coverage, invariants } = this.#cluster
+    if (message.type === 'appendEntries' && message.term > this.#term) {
+      this.#term = message.term
+      this.disrupted()
+    }
+    for (const number of dataOf(message).flatMap(numbersIn)) {
+      const { sizeBytes, earlierDisruptions, crossings } = this.#all[number] as Payload
+      const link = `from ${from} to ${to}`
+      const count = (crossings.get(link) ?? 0) + 1
+      const allowed = MAX_CROSSINGS + this.#disruptions - earlierDisruptions
+      crossings.set(link, count)
+      if (count > 1) coverage.count('regions.crossed.again')
+      if (tookMs > 4 * this.#electionTimeoutMs) coverage.count(`regions.crossed.slowly.${message.type}`)
+      if (count <= allowed) continue
+      const problem = `payload ${number} of ${sizeBytes} bytes went ${link} ${count} times, last in a ${message.type}`
+      invariants.fail('few-copies', `${problem}; ${allowed} are allowed`)
+    }
+  }
+}
+
+function dataOf(message: Message): readonly Uint8Array[] {
+  if (message.type === 'proposeRequest') return message.commands
+  return message.type === 'appendEntries' ? message.entries.map(({ data }) => data) : []
+}
+
+function numbersIn({ buffer, byteOffset, byteLength }: Uint8Array): number[] {
+  const bytes = Buffer.from(buffer, byteOffset, byteLength)
+  const numbers: number[] = []
+  for (let at = bytes.indexOf(MARK); at !== -1; at = bytes.indexOf(MARK, at + 1)) {
+    const first = at + MARK.length
+    numbers.push(Number(bytes.toString('latin1', first, first + NUMBER_DIGITS)))
+  }
+  return numbers
+}
