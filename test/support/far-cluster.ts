@@ -82,7 +82,7 @@ export class FarCluster {
     const bootstrap = this.ids.map((each) => {
       return { id: each, address: each, suffrage: learners.includes(each) ? ('learner' as const) : ('voter' as const) }
     })
-    const stateMachine = { apply() {}, snapshot: () => new Uint8Array(1), restore() {} }
+    const stateMachine = { apply() {}, snapshot: () => new Uint8Array(1), async restore() {} }
     this.#nodes.set(id, new RaftNode({ id, bootstrap, stateMachine, transport, ...storage, ...options }))
     await this.node(id).start()
   }

@@ -1,13 +1,14 @@
 // Writes that fill several log entries: how many are in flight, and that they keep their order.
 import { RaftError } from 'helios-raft'
+import type { ReplicatedLevel } from 'helios-raft/abstract-level'
 import { expect, it } from 'vitest'
-import { type Driver, smallDriver, turn } from '../../support/level-driver.js'
+import { smallDriver, turn } from '../../support/level-driver.js'
 
 /** Two of these fill a log entry of `smallDriver`. */
 const valueOf = (count: number) => String(count).padStart(250, '0')
 
 /** Overwrites one key `count` times, and returns each write's error code, or 'ok'. */
-function overwrite(db: ReturnType<Driver['level']>, count: number): Promise<string[]> {
+function overwrite(db: ReplicatedLevel, count: number): Promise<string[]> {
   const writes = Array.from({ length: count }, (_, at) => db.put('key', valueOf(at)))
   return Promise.all(writes.map((write) => write.then(() => 'ok').catch(({ code }) => code)))
 }

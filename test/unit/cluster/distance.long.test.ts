@@ -5,7 +5,7 @@ import { type FarCluster, GUIDE_TIMINGS, startFarCluster } from '../../support/f
 const REGIONS = { roundTrips: { ab: 80, ac: 80, bc: 80 }, node: GUIDE_TIMINGS }
 const VALUE = new Uint8Array(16_000)
 
-const withState = () => ({ states: { own: { apply() {}, snapshot: () => new Uint8Array(1), restore() {} } } })
+const withState = () => ({ states: { own: { apply() {}, snapshot: () => new Uint8Array(1), async restore() {} } } })
 
 /** Has 256 callers make 1,536 writes in all, and returns how long that took in ms. */
 function load(world: FarCluster, write: (caller: number) => Promise<unknown>): Promise<number> {
@@ -39,7 +39,7 @@ describe('throughput', () => {
     const signals: AbortSignal[] = []
     world.clusters['c']!.lead('role', ({ signal }) => {
       signals.push(signal)
-      return new Promise((end) => signal.addEventListener('abort', end))
+      return new Promise((end) => signal.addEventListener('abort', () => end()))
     })
     await world.until(() => signals.length > 0)
     world.rates['ca'] = 250_000

@@ -44,6 +44,8 @@ export class Payloads {
       this.#term = message.term
       this.disrupted()
     }
+    // A leader that is handing over discards a forward, so the proposer must send it again.
+    if (message.type === 'proposeResponse' && message.refusal === 'transferring') this.disrupted()
     for (const number of dataOf(message).flatMap(numbersIn)) {
       const { sizeBytes, earlierDisruptions, crossings } = this.#all[number] as Payload
       const link = `from ${from} to ${to}`
