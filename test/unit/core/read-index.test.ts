@@ -197,7 +197,7 @@ describe('a linearizable read on a follower', () => {
     expect(node.reads).toHaveLength(1)
   })
 
-  it('a follower resends an unanswered read under the same id after 1, 3, 7 and 11 election timeouts, and a late response completes it', () => {
+  it('a follower resends an unanswered read under the same id after 1, 3 and 7 election timeouts, and a late response completes it', () => {
     const node = follower()
     const id = node.read()
     const first = node.last('readIndexRequest')
@@ -207,11 +207,23 @@ describe('a linearizable read on a follower', () => {
       node.receive('b', heartbeat({ term: 2, prevLogIndex: 1, prevLogTerm: 1, leaderCommit: 1 }))
       for (const { message } of node.take('readIndexRequest')) resentAt.push([now, message])
     }
-    expect(resentAt).toEqual([100, 300, 700, 1_100].map((now) => [now, first]))
+    expect(resentAt).toEqual([100, 300, 700].map((now) => [now, first]))
     expect(node.reads).toEqual([])
     node.receive('b', { type: 'readIndexResponse', term: 2, boot: 1, number: id, readIndex: 1 })
     node.receive('b', { type: 'readIndexResponse', term: 2, boot: 1, number: id, readIndex: 1 })
     expect(node.reads).toEqual([{ type: 'ready', id, readIndex: 1 }])
+  })
+
+  it('a linearizable read on a follower fails as retryable if the leader does not respond within 15 election timeouts', () => {
+    const node = follower()
+    const id = node.read()
+    for (let now = 0; now < 1_500; now += 10) {
+      expect(node.reads).toEqual([])
+      node.tick(10)
+      node.receive('b', heartbeat({ term: 2, prevLogIndex: 1, prevLogTerm: 1, leaderCommit: 1 }))
+    }
+    expect(node.reads).toEqual([{ type: 'retry', id }])
+    expect(node.state.forwardedReads.size).toBe(0)
   })
 
   it('a linearizable read on a follower fails as retryable if the node that was asked for a read index is not the leader', () => {
