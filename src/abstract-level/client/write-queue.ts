@@ -193,7 +193,16 @@ export class WriteQueue {
     const first = writes[0] as Write
     if (first.expires) await this.#requireFormat('LEVEL_NOT_SUPPORTED')
     if (writes.some(({ expiringCount }) => expiringCount > 0)) await this.#keepUpWithExpiry(writes)
-    return Promise.allSettled(groups.map((group) => first.run?.() ?? this.#link.propose(commandOf(group))))
+    if (groups.length === 1) return Promise.allSettled([first.run?.() ?? this.#link.propose(commandOf(writes))])
+    // A rejected command withdraws the next one, so that the applied writes have no gap.
+    let previous: AbortSignal | undefined
+    const propose = (group: readonly Write[]): Promise<Conflicts> => {
+      const [proposed, failed] = [this.#link.propose(commandOf(group), previous), new AbortController()]
+      previous = failed.signal
+      proposed.catch((error: unknown) => isRejected(error) && failed.abort())
+      return proposed
+    }
+    return Promise.allSettled(groups.map(propose))
   }
 
   #onFailed(group: readonly Write[], error: unknown): void {
