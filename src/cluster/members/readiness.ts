@@ -28,13 +28,15 @@ export class Readiness {
     const { node, liveness, aliveMs } = engine
     const signal = liveness.closeSignal
     this.#awaitsVoters = tags.votes === 'may'
+    // The timeout doubles, or the count would always reach a far process too late.
+    let timeoutMs = aliveMs / 10
     while (this.#awaitsVoters && !this.#hasBeenSafe && !liveness.isClosed) {
       await liveness.registered({ timeoutMs: Number.POSITIVE_INFINITY }).catch(ignore)
       const { configuration, lastApplied } = node.status()
       const voters = votersIn(configuration).length
       const needed = Math.floor(voters / 2) + 2
-      const count =
-        voters < 3 ? 0 : await node.replicas(lastApplied, needed, { timeoutMs: aliveMs / 10, signal }).catch(() => 0)
+      const count = voters < 3 ? 0 : await node.replicas(lastApplied, needed, { timeoutMs, signal }).catch(() => 0)
+      if (voters >= 3) timeoutMs = Math.min(2 * timeoutMs, aliveMs / 2)
       this.#awaitsVoters = count < needed
       if (this.#awaitsVoters) await this.#monitor.nextChange(signal)
     }

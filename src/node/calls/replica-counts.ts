@@ -22,6 +22,8 @@ class CountCall extends PendingCall<number> {
   readonly wanted: Wanted
   /** Number of voters that had the entry, according to the last response. */
   count = 0
+  /** Number of polls since the last response. */
+  silentPolls = 0
   readonly #release: (call: CountCall) => void
 
   constructor(
@@ -89,6 +91,7 @@ export class ReplicaCounts {
     const call = this.#waiting.get(id)
     if (call === undefined) return
     call.count = count
+    call.silentPolls = 0
     if (count >= call.wanted.count) call.resolve(count)
   }
 
@@ -98,13 +101,18 @@ export class ReplicaCounts {
   }
 
   /**
-   * Schedules the next request to the leader for the replica counts. They are polled four times per heartbeat interval.
+   * Schedules the next request to the leader for the replica counts. They are polled four times per heartbeat interval,
+   * with backoff while a request may still be on its way.
    */
   #arm(): void {
     const { clock, settings } = this.#runtime
     this.#timer ??= clock.schedule(clock.now() + settings.heartbeatIntervalMs / 4, () => {
       this.#timer = null
-      for (const [id, { wanted }] of this.#waiting) this.#runtime.push({ type: 'replicas', id, index: wanted.index })
+      for (const [id, call] of this.#waiting) {
+        call.silentPolls += 1
+        if (call.silentPolls === 1 || call.silentPolls === 4 || call.silentPolls % 16 === 0)
+          this.#runtime.push({ type: 'replicas', id, index: call.wanted.index })
+      }
       if (this.#waiting.size > 0) this.#arm()
     })
   }

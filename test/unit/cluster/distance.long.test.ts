@@ -61,3 +61,12 @@ it.each(['abc', 'bac', 'bca'].flatMap((order) => [0, 1, 5, 40].map((gapMs) => [o
     }
   },
 )
+
+it('a restarted process becomes ready although its round trip exceeds a tenth of aliveMs', async () => {
+  const world = await startFarCluster({ cluster: () => ({ aliveMs: 5_000 }) })
+  await world.settled(world.clusters['c']!.close())
+  world.roundTrips['ac'] = world.roundTrips['bc'] = 600
+  await world.settled(world.start('c'))
+  await world.clock.run(20_000)
+  expect(world.clusters['c']!.health().ready).toBe(true)
+})
