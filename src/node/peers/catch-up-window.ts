@@ -7,7 +7,7 @@ const MIN_BYTES: number = 64 * 1024
 /** How long the bytes in flight may queue on the link, in ms. */
 const QUEUE_MS = 100
 /** Maximum growth factor of the window over the bytes that were in flight. */
-const MAX_GROWTH = 8
+const MAX_GROWTH = 4
 
 /** The circumstances in which a message was sent. */
 export interface Sending {
@@ -22,6 +22,8 @@ export class CatchUpWindow {
   #sizeBytes = MIN_BYTES
   /** The shortest time to an acknowledgement, in ms. It approximates the latency of the link and the peer's disk. */
   #shortestMs = Number.POSITIVE_INFINITY
+  /** Whether the window grows at the maximum rate, because no message has queued yet. */
+  #isSlowStart = true
 
   get sizeBytes(): number {
     return this.#sizeBytes
@@ -31,7 +33,11 @@ export class CatchUpWindow {
   answered(sent: Sending, now: Omit<Sending, 'inflightBytes'>): void {
     const tookMs = now.atMs - sent.atMs
     this.#shortestMs = Math.min(this.#shortestMs, tookMs)
-    const growth = Math.min(MAX_GROWTH, (this.#shortestMs + QUEUE_MS) / tookMs)
+    this.#isSlowStart &&= tookMs < this.#shortestMs + QUEUE_MS / 2
+    // Messages in the smallest window can't have queued for long, so the latency itself may have risen.
+    if (!this.#isSlowStart && sent.inflightBytes < 2 * MIN_BYTES && this.#sizeBytes === MIN_BYTES)
+      this.#shortestMs = tookMs
+    const growth = this.#isSlowStart ? MAX_GROWTH : Math.min(MAX_GROWTH, (this.#shortestMs + QUEUE_MS) / tookMs)
     // A busy process looks like a full link. The peer must gain on the log all the same.
     const neededBytes = 2 * (now.appendedBytes - sent.appendedBytes)
     this.#sizeBytes = Math.max(MIN_BYTES, neededBytes, Math.floor(growth * sent.inflightBytes))

@@ -33,6 +33,8 @@ export interface Proposal {
   readonly commands: readonly Uint8Array[]
   /** Whether the call resolves with a list of results. */
   readonly isMany: boolean
+  /** Set for a session's probe, which must get through even if the proposal that it follows has used up the limits. */
+  readonly isProbe?: boolean
   /** Set if the call must wait until this node is first ready, and `commands` are provisional until then. */
   readonly choice?: Choice
 }

@@ -6,6 +6,7 @@ import type { Timer } from '../../interfaces/clock.js'
 import type { Proposed, ResolvedProposeOptions } from '../options/call-options.js'
 import type { Span, Spans } from '../options/spans.js'
 import type { PendingCalls } from '../calls/pending-call.js'
+import { ignore } from '../platform/promises.js'
 import { turnScheduler } from '../platform/system-clock.js'
 import type { ProposalCall } from '../proposals/proposal-call.js'
 import type { Proposals } from '../proposals/proposals.js'
@@ -198,7 +199,7 @@ export class SessionQueue implements SessionStepOwner {
     const { clock, settings } = this.#runtime
     this.#watchTimer?.cancel()
     this.#watchTimer = clock.schedule(clock.now() + waitMs, () => {
-      if (this.#attempt !== attempt || this.#abandonIfLost(attempt)) return
+      if (attempt.isSettled || this.#abandonIfLost(attempt)) return
       if (attempt.stage !== 'forwarded') return this.#watch(attempt)
       const nextMs = Math.min(2 * waitMs, MAX_PROBE_TIMEOUTS * settings.electionTimeoutMs)
       this.#watch(attempt, nextMs)
@@ -211,17 +212,13 @@ export class SessionQueue implements SessionStepOwner {
     return this.#isClosing ? heartbeatIntervalMs : ATTEMPT_TIMEOUTS * electionTimeoutMs
   }
 
-  async #probe(timeoutMs: number): Promise<void> {
-    try {
-      const probe = { entryType: 'session', commands: [PROBE], isMany: false } as const
-      await this.#proposals.propose(probe, { timeoutMs, signal: undefined, ifTerm: undefined }).promise
-    } catch {
-      // The next probe may get through.
-    }
+  #probe(timeoutMs: number): Promise<unknown> {
+    const probe = { entryType: 'session', commands: [PROBE], isMany: false, isProbe: true } as const
+    return this.#proposals.propose(probe, { timeoutMs, signal: undefined, ifTerm: undefined }).promise.catch(ignore)
   }
 
   #abandonIfLost(attempt: ProposalCall): boolean {
-    if (this.#attempt !== attempt || attempt.stage !== 'forwarded') return false
+    if (attempt.isSettled || attempt.stage !== 'forwarded') return false
     const isLost = this.#runtime.rules.isForwardLost(this.#proposals.isInFlight(attempt))
     if (isLost) this.#abandon()
     return isLost

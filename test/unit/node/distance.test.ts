@@ -46,6 +46,19 @@ describe('a session', () => {
     expect(sentAt.slice(0, 6)).toEqual([0, 2_000, 6_000, 14_000, 22_000, 30_000])
   })
 
+  it('a session resends a lost proposal although its later calls have used up limits.uncommittedBytes', async () => {
+    for (const size of [214, 215, 216]) {
+      const world = await startFarCluster({ node: { limits: { uncommittedBytes: 16_384, commandBytes: 4_096 } } })
+      const session = await world.settled(world.node('c').openSession())
+      let lossCount = 1
+      world.isLost = (packet) => isForward(packet, 0) && lossCount-- > 0
+      const outcomes = []
+      for (let count = 0; count < 100; count++, await world.clock.run(1))
+        outcomes.push(outcomeOf(session.propose(new Uint8Array(size), FOREVER)))
+      expect(new Set(await world.settled(Promise.all(outcomes)))).toEqual(new Set(['applied', 'rejected']))
+    }
+  })
+
   it.each([
     ['100 Mbit/s', 12_500_000, 2_000_000, 2 * 1024 * 1024],
     ['2 Mbit/s', 250_000, 200_000, 256 * 1024],
@@ -70,6 +83,14 @@ describe('latency', () => {
     const world = await startFarCluster({ roundTrips: FAR, node: GUIDE_TIMINGS, ...layout })
     for (let count = 0; count < 5; count++, await world.clock.run(170))
       expect(await world.settled(world.timed(world.node('c').propose(1)))).toBe(ms)
+  })
+
+  it('a far member asks for a replica count four times while the first answer is on its way', async () => {
+    const world = await startFarCluster({ learners: 'c' })
+    for (let step = 1; step <= 10; step++, await world.clock.run(500)) world.roundTrips['ac'] = 60 * step
+    const { index } = await world.settled(world.node('c').propose(1))
+    expect(await world.settled(world.node('c').replicas(index, 2))).toBe(2)
+    expect(world.sent.filter(({ message }) => message.type === 'replicasRequest')).toHaveLength(4)
   })
 
   it.each([600, 3_000])('a linearizable read on a member %i ms from the leader takes one round trip', async (ms) => {
@@ -162,23 +183,46 @@ describe('a change of leader', () => {
 })
 
 describe('a poor link', () => {
+  /** Restarts `c` once it lacks 12 MB of entries, and returns how long it takes to catch up, in ms. */
+  async function catchUp(world: FarCluster, meanwhile: () => unknown): Promise<number> {
+    const leader = world.node('a')
+    await world.settled(world.node('c').stop())
+    await world.settled(leader.proposeMany(Array.from({ length: 600 }, () => new Uint8Array(20_000))))
+    const [{ lastIndex }, from] = [leader.status(), world.clock.now()]
+    await world.settled(world.start('c'))
+    await meanwhile()
+    await world.until(() => world.node('c').status().lastApplied >= lastIndex)
+    return world.clock.now() - from
+  }
+
   it.each([2, 80])(
     'a member %i ms away catches up through a slow uplink with a deep queue, and deposes no leader',
     async (ms) => {
       const world = await startFarCluster({ roundTrips: { ac: ms } })
-      const leader = world.node('a')
-      await world.settled(world.node('c').stop())
-      await world.settled(leader.proposeMany(Array.from({ length: 600 }, () => new Uint8Array(20_000))))
-      const [{ currentTerm, lastIndex }, from] = [leader.status(), world.clock.now()]
-      world.uplinks['a'] = 1_250_000
-      await world.settled(world.start('c'))
-      await world.until(() => world.node('c').status().lastApplied >= lastIndex)
-      expect(leader.status()).toMatchObject({ role: 'leader', currentTerm })
-      expect(world.warnings).toEqual([])
+      const { currentTerm } = world.node('a').status()
       // The link needs 9.6 s.
-      expect(world.clock.now() - from).toBeLessThan(11_500)
+      expect(await catchUp(world, () => (world.uplinks['a'] = 1_250_000))).toBeLessThan(11_500)
+      expect(world.node('a').status()).toMatchObject({ role: 'leader', currentTerm })
+      expect(world.warnings).toEqual([])
     },
   )
+
+  it.each([150, 600])(
+    'a member %i ms away catches up on 12 MB within ten round trips if the link is fast',
+    async (ms) => {
+      const world = await startFarCluster({ roundTrips: { ac: ms }, node: GUIDE_TIMINGS })
+      expect(await catchUp(world, () => {})).toBeLessThan(10 * ms)
+    },
+  )
+
+  it('a member keeps catching up quickly after its round trip has risen from 20 to 150 ms', async () => {
+    const world = await startFarCluster({ roundTrips: { ac: 20 } })
+    const raiseDelay = async () => {
+      await world.until(() => world.node('c').status().lastIndex > 10)
+      world.roundTrips['ac'] = 150
+    }
+    expect(await catchUp(world, raiseDelay)).toBeLessThan(4_000)
+  })
 
   it('a connection that dies silently and is replaced causes no warning about the MTU', async () => {
     const world = await startFarCluster({ roundTrips: FAR })
