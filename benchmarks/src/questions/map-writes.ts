@@ -1,6 +1,6 @@
-// Measures the CPU time that a write on the leader costs all processes, and how soon the followers of an idle cluster
-// apply the write. All logs are in memory. There are three systems: `alone` is one process with a replicated map, `map`
-// is three such processes, and `node` is three bare RaftNodes.
+// Measures the CPU time that a write on the leader, or on a follower, costs all processes, and how soon the followers of
+// an idle cluster apply the leader's write. All logs are in memory. There are three systems: `alone` is one process with
+// a replicated map, `map` is three such processes, and `node` is three bare RaftNodes.
 import { setTimeout as wait } from 'node:timers/promises'
 import { buildsOf } from '../cluster/checkouts.js'
 import { Child } from '../cluster/child.js'
@@ -37,7 +37,8 @@ export async function mapWritesBenchmark(options: Options, progress: Progress): 
       ),
     )
   }
-  return { notes: [`${options.rounds} rounds, logs in memory. Processor time is that of all processes.`], tables }
+  const setup = `${options.rounds} rounds, logs in memory, callers on ${options.onFollower ? 'a follower' : 'the leader'}`
+  return { notes: [`${setup}. Processor time is that of all processes.`], tables }
 }
 
 async function measure({ layer, checkout }: Subject, sandbox: Sandbox, options: Options): Promise<Rows> {
@@ -49,24 +50,26 @@ async function measure({ layer, checkout }: Subject, sandbox: Sandbox, options: 
     return child
   }
   const [leader, ...followers] = await Promise.all([start('a'), ...Object.keys(members).slice(1).map(start)])
+  const caller = options.onFollower ? (followers[0] ?? leader) : leader
   const cpuUs = async () => {
     const each = await Promise.all([leader, ...followers].map((child) => child.request('cpuUs', {})))
     return each.reduce((sum, one) => sum + one)
   }
   await leader.request('lead', {})
   const coldUs = await cpuUs()
-  await leader.request('warmUp', { callers: 1, count: loneCalls })
+  await caller.request('warmUp', { callers: 1, count: loneCalls })
   const rows: Rows = { [`cold: processor s for ${loneCalls} writes in a row`]: ((await cpuUs()) - coldUs) / 1e6 }
   if (layer === 'alone') return rows
   await leader.request('reachSteadyState', {})
-  await leader.request('warmUp', { callers: 64, count: loneCalls * WARM_UP_FACTOR })
+  await caller.request('warmUp', { callers: 64, count: loneCalls * WARM_UP_FACTOR })
   for (const callers of proposers) {
     await leader.request('lead', {})
     const beforeUs = await cpuUs()
-    const { operations, perSecond, failure } = await leader.request('load', { callers, seconds })
+    const { operations, perSecond, p50Us, failure } = await caller.request('load', { callers, seconds })
     if (failure !== null) throw new Error(`a write failed: ${failure}`)
     rows[`processor µs a write, ${callers} callers`] = ((await cpuUs()) - beforeUs) / operations
     rows[`writes/s, ${callers} callers`] = perSecond
+    rows[`p50 µs, ${callers} callers`] = p50Us
   }
   const answeredAtMs = await leader.request('isolated', { count: isolatedWrites })
   await wait(APPLY_MS)

@@ -211,6 +211,7 @@ export const BENCHMARKS = {
       loneCalls: 4_000,
       proposers: [1, 64, 256],
       isolatedWrites: 60,
+      onFollower: false,
     },
   },
   instrumentation: {
@@ -302,6 +303,7 @@ const FLAGS: { readonly [field: string]: Flag } = {
   requests: { flag: 'requests', help: 'requests that warm up each system', range: count(1, 1e7) },
   layers: { flag: 'rows', help: 'one process with a map, three of them, or three bare nodes', words: LAYERS },
   isolatedWrites: { flag: 'isolated', help: 'writes to an idle cluster, whose lag is measured', range: count(1, 1e5) },
+  onFollower: { flag: 'follower', help: "the callers are in a follower's process instead of the leader's" },
   instruments: { flag: 'rows', help: 'what is measured', words: INSTRUMENTS },
   tunings: { flag: 'rows', help: 'what is measured', words: TUNINGS },
   checkouts: { flag: 'checkouts', help: 'folders of other built checkouts, which take turns with this one' },
@@ -320,7 +322,7 @@ const FLAGS: { readonly [field: string]: Flag } = {
   json: { flag: 'json', help: 'where the result goes (default DIRECTORY/NAME.json)' },
 }
 
-const SWITCHES = new Set(['long', 'strict'])
+const SWITCHES = new Set(['long', 'strict', 'follower'])
 
 /** Returns the help for the benchmark named by the first argument, or the general help. */
 export function helpFor([name = '']: readonly string[]): Help {
