@@ -2,6 +2,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"log"
@@ -19,6 +20,9 @@ var (
 	name      = flag.String("name", "", "of this member")
 	client    = flag.String("client", "", "URL for clients")
 	peer      = flag.String("peer", "", "URL for the other members")
+	advertise = flag.String("advertise", "", "URL that the other members dial, if it isn't that of -peer")
+	election  = flag.Uint("election-ms", 0, "election timeout, if it isn't the default")
+	heartbeat = flag.Uint("heartbeat-ms", 0, "heartbeat interval, if it isn't the default")
 	cluster   = flag.String("cluster", "", "NAME=URL of each member, separated by commas")
 	directory = flag.String("directory", "", "where its files lie")
 )
@@ -40,12 +44,17 @@ func run() error {
 	if err != nil {
 		return err
 	}
+	advertised, err := url.Parse(cmp.Or(*advertise, *peer))
+	if err != nil {
+		return err
+	}
 	config := embed.NewConfig()
 	config.Name = *name
 	config.Dir = *directory
 	config.LogLevel = "error"
 	config.ListenClientUrls, config.AdvertiseClientUrls = []url.URL{*clients}, []url.URL{*clients}
-	config.ListenPeerUrls, config.AdvertisePeerUrls = []url.URL{*peers}, []url.URL{*peers}
+	config.ListenPeerUrls, config.AdvertisePeerUrls = []url.URL{*peers}, []url.URL{*advertised}
+	config.ElectionMs, config.TickMs = cmp.Or(*election, config.ElectionMs), cmp.Or(*heartbeat, config.TickMs)
 	config.InitialCluster = *cluster
 	server, err := embed.StartEtcd(config)
 	if err != nil {

@@ -24,6 +24,8 @@ export async function closedLoop(options: {
   readonly call: () => Promise<unknown>
   /** @defaultValue false */
   readonly watchesStalls?: boolean | undefined
+  /** Time that a caller waits before each call, which isn't part of its latency. @defaultValue 0 */
+  readonly pauseMs?: number
   /** Ends the load early. */
   readonly signal?: AbortSignal
 }): Promise<Load> {
@@ -31,10 +33,12 @@ export async function closedLoop(options: {
   const longestStallMs = options.watchesStalls === true ? watchStalls() : null
   const began = performance.now()
   const end = began + options.seconds * 1_000
+  const { pauseMs = 0 } = options
   let failed = 0
   let failure: string | null = null
   async function caller(): Promise<void> {
     for (let now = began; now < end && options.signal?.aborted !== true; ) {
+      if (pauseMs > 0) await wait(pauseMs)
       const callBegan = performance.now()
       try {
         await options.call()

@@ -11,7 +11,7 @@ const root = fileURLToPath(new URL('../../..', import.meta.url))
 const sources = join(root, 'benchmarks/peers')
 const built = join(root, 'data/bench/peers')
 
-type GoProgram = 'dragonboat' | 'hashicorp-raft' | 'etcd-member' | 'etcd-load'
+type GoProgram = 'dragonboat' | 'hashicorp-raft' | 'etcd-member' | 'etcd-load' | 'etcd-regions'
 
 export function goProgram(name: GoProgram): string {
   return join(built, process.platform === 'win32' ? `${name}.exe` : name)

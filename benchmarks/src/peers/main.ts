@@ -13,6 +13,7 @@ import { runLevel } from './level/run.js'
 import { parsePeersOptions, USAGE } from './options.js'
 import { isInterrupted } from './program-group.js'
 import { redisVersion } from './redis.js'
+import { runRegions } from './regions/run.js'
 import { missingTools, needsGo, skippedLine, systemsWithout } from './registry.js'
 import { peersReport } from './report.js'
 import { runRounds } from './run.js'
@@ -22,6 +23,7 @@ async function run(args: readonly string[]): Promise<number> {
   // Fail early, before spending minutes on the build.
   checkDirectory(options.directory)
   if (options.keys !== undefined) return runLevel({ ...options, keys: options.keys })
+  if (options.roundTrips !== undefined) return runRegions({ ...options, roundTrips: options.roundTrips })
   const missing = missingTools(systemsOf(selected(options, [])))
   const skipped = missing.map(skippedLine)
   const without = [...systemsWithout(missing)]

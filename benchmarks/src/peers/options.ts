@@ -2,6 +2,7 @@
 import { parseNumberFlag, parseFlags, UsageError } from '../base/command-line.js'
 import { MAX_KEYS, RANGE_ENTRIES } from '../cluster/level-load.js'
 import { ROWS, type Selection, selected, SYSTEMS } from './comparisons.js'
+import { parseRoundTrips, type RoundTrips } from './regions/round-trips.js'
 
 export const USAGE: string = `usage: npm run bench:peers [-- options]
 measures this library and other systems in turns, on this machine, in about 17 minutes, and compares with what is expected
@@ -20,6 +21,9 @@ measures this library and other systems in turns, on this machine, in about 17 m
   --level             instead, a ReplicatedLevel next to etcd and classic-level, in under four minutes. Its defaults are
                       3 rounds of 1 s, a warm-up of 1.5 s with each load, and data/bench/peers-level.json
   --keys N            with --level, the keys that are loaded first (default 250000)
+  --regions           instead, members that are far apart, next to etcd, in about four minutes. Its defaults are
+                      3 rounds of 2 s, a warm-up of 1.5 s on two members, and data/bench/peers-regions.json
+  --round-trips MS    with --regions, those of a-b, a-c and b-c, where a leads (default 2,150,150)
   --directory PATH    where the durable files lie: the disk that is measured. It is made if it is missing (default data/bench)
   --json FILE         where the result goes (default data/bench/peers.json)
   --strict            end with 1 when a floor is missed
@@ -32,6 +36,8 @@ export interface PeersOptions extends Selection {
   readonly idleSeconds: number
   /** The number of keys that `--level` uses; undefined without `--level`. */
   readonly keys?: number | undefined
+  /** The distances that `--regions` uses; undefined without `--regions`. */
+  readonly roundTrips?: RoundTrips | undefined
   readonly directory: string
   readonly json: string
   readonly strict: boolean
@@ -40,6 +46,7 @@ export interface PeersOptions extends Selection {
 const SELECTING = ['only', 'systems', 'rows', 'checkouts'] as const
 const DEFAULTS = { rounds: '5', seconds: '1.5', warmUp: '25', json: 'peers.json' }
 const LEVEL_DEFAULTS = { rounds: '3', seconds: '1', warmUp: '1.5', json: 'peers-level.json', keys: '250000' }
+const REGIONS_DEFAULTS = { rounds: '3', seconds: '2', warmUp: '1.5', json: 'peers-regions.json', trips: '2,150,150' }
 
 /** @throws UsageError naming the argument and the value */
 export function parsePeersOptions(args: readonly string[]): PeersOptions {
@@ -49,10 +56,15 @@ export function parsePeersOptions(args: readonly string[]): PeersOptions {
   const selecting = SELECTING.find((flag) => values[flag] !== undefined)
   if (isLevel && selecting !== undefined) throw new UsageError(`--level has its own systems: leave out --${selecting}`)
   if (!isLevel && values.keys !== undefined) throw new UsageError('--keys works only with --level')
-  const defaults = isLevel ? LEVEL_DEFAULTS : DEFAULTS
+  const isRegions = values.regions === true
+  const other = isLevel ? 'level' : selecting
+  if (isRegions && other !== undefined) throw new UsageError(`--regions has its own systems: leave out --${other}`)
+  if (!isRegions && values['round-trips'] !== undefined) throw new UsageError('--round-trips works only with --regions')
+  const defaults = isLevel ? LEVEL_DEFAULTS : isRegions ? REGIONS_DEFAULTS : DEFAULTS
   const keysRange = { least: RANGE_ENTRIES, most: MAX_KEYS, isWhole: true }
   return {
     keys: isLevel ? parseNumberFlag('keys', values.keys ?? LEVEL_DEFAULTS.keys, keysRange) : undefined,
+    roundTrips: isRegions ? parseRoundTrips(values['round-trips'] ?? REGIONS_DEFAULTS.trips) : undefined,
     rounds: parseNumberFlag('rounds', values.rounds ?? defaults.rounds, { least: 3, most: 1_000, isWhole: true }),
     seconds: parseNumberFlag('seconds', values.seconds ?? defaults.seconds, {
       least: 0.1,
@@ -86,6 +98,8 @@ function parse(args: readonly string[]) {
     checkouts: list,
     level: { type: 'boolean' },
     keys: value,
+    regions: { type: 'boolean' },
+    'round-trips': value,
     directory: value,
     json: value,
     strict: { type: 'boolean' },

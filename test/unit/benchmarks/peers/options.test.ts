@@ -46,6 +46,9 @@ describe('parsePeersOptions', () => {
     { args: ['--systems', 'dragonboat'], says: /leave no two systems to compare/ },
     { args: ['--checkouts', 'docs'], says: /has no dist\/index.js/ },
     { args: ['--level', '--rows', 'get-at-64'], says: /leave out --rows/ },
+    { args: ['--regions', '--level'], says: /leave out --level/ },
+    { args: ['--round-trips', '80,80,80'], says: /only with --regions/ },
+    { args: ['--regions', '--round-trips', '80,80'], says: /is '80,80': give three/ },
     { args: ['--round', '3'], says: /--round/ },
     { args: ['etcd'], says: /etcd/ },
   ])('parsePeersOptions rejects $args with an explanation', ({ args, says }) => {
