@@ -138,8 +138,8 @@ function targetOf(core: Core, to: NodeId | null): { readonly id: NodeId } | { re
 }
 
 /**
- * Returns the most up-to-date node in `others` that responded within an election timeout, or null. Ties go to the most
- * recent contact.
+ * Returns the most up-to-date node in `others` that responded within an election timeout, or null. Ties go to the node
+ * that answered the latest heartbeat first, which is the nearest, or else to the most recent contact.
  */
 export function mostUpToDate(
   { state, options }: { readonly state: CoreView; readonly options: Pick<CoreOptions, 'electionTimeoutMs'> },
@@ -150,8 +150,12 @@ export function mostUpToDate(
       id,
       matchIndex: state.progress.get(id)?.matchIndex ?? 0,
       heardAt: heardAt(state, state.progress.get(id)),
+      confirmedAt: state.progress.get(id)?.confirmedAt ?? Number.NEGATIVE_INFINITY,
     }))
     .filter(({ heardAt: at }) => state.now - at < options.electionTimeoutMs)
-  heard.sort((one, other) => other.matchIndex - one.matchIndex || other.heardAt - one.heardAt)
+  heard.sort((one, other) => {
+    const laterMs = Number.isFinite(one.confirmedAt) ? one.heardAt - other.heardAt : other.heardAt - one.heardAt
+    return other.matchIndex - one.matchIndex || other.confirmedAt - one.confirmedAt || laterMs
+  })
   return heard[0]?.id ?? null
 }

@@ -8,6 +8,8 @@ const MIN_BYTES: number = 64 * 1024
 const QUEUE_MS = 100
 /** Maximum growth factor of the window over the bytes that were in flight. */
 const MAX_GROWTH = 4
+/** Minimum ratio of the window to the log's growth in a round. More would overfill a link that also carries writes. */
+const MIN_GAIN = 1.25
 
 /** The circumstances in which a message was sent. */
 export interface Sending {
@@ -24,6 +26,7 @@ export class CatchUpWindow {
   #shortestMs = Number.POSITIVE_INFINITY
   /** Whether the window grows at the maximum rate, because no message has queued yet. */
   #isSlowStart = true
+  #appendedAtAnswer = Number.POSITIVE_INFINITY
 
   get sizeBytes(): number {
     return this.#sizeBytes
@@ -39,7 +42,8 @@ export class CatchUpWindow {
       this.#shortestMs = tookMs
     const growth = this.#isSlowStart ? MAX_GROWTH : Math.min(MAX_GROWTH, (this.#shortestMs + QUEUE_MS) / tookMs)
     // A busy process looks like a full link. The peer must gain on the log all the same.
-    const neededBytes = 2 * (now.appendedBytes - sent.appendedBytes)
-    this.#sizeBytes = Math.max(MIN_BYTES, neededBytes, Math.floor(growth * sent.inflightBytes))
+    const neededBytes = MIN_GAIN * (now.appendedBytes - Math.min(sent.appendedBytes, this.#appendedAtAnswer))
+    this.#appendedAtAnswer = now.appendedBytes
+    this.#sizeBytes = Math.floor(Math.max(MIN_BYTES, neededBytes, growth * sent.inflightBytes))
   }
 }

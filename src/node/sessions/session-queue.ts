@@ -25,8 +25,8 @@ const BATCH_COMMANDS = 256
  */
 const [MIN_BATCH_BYTES, MAX_BATCH_BYTES] = [256 * 1024, 2 * 1024 * 1024]
 const BATCH_MS = 1_000
-/** Election timeouts before the first probe for an unanswered proposal, and at most between two probes. */
-const [ATTEMPT_TIMEOUTS, MAX_PROBE_TIMEOUTS] = [4, 16]
+/** Longest wait between two probes for an unanswered proposal, in election timeouts. */
+const MAX_PROBE_TIMEOUTS = 16
 /** Closes a session that can't exist, since none is opened at index 0. Every release applies it as a no-op. */
 const PROBE = encodeSessionEntry({ type: 'close', id: 'probe', openedAt: 0 })
 
@@ -195,8 +195,9 @@ export class SessionQueue implements SessionStepOwner {
    * lost. Other stages need no retry: a queued proposal is sent when there is a leader, and an appended one is settled
    * from the log.
    */
-  #watch(attempt: ProposalCall, waitMs = this.#firstWaitMs): void {
+  #watch(attempt: ProposalCall, backoffMs?: number): void {
     const { clock, settings } = this.#runtime
+    const waitMs = backoffMs ?? (this.#isClosing ? settings.heartbeatIntervalMs : settings.electionTimeoutMs)
     this.#watchTimer?.cancel()
     this.#watchTimer = clock.schedule(clock.now() + waitMs, () => {
       if (attempt.isSettled || this.#abandonIfLost(attempt)) return
@@ -205,11 +206,6 @@ export class SessionQueue implements SessionStepOwner {
       this.#watch(attempt, nextMs)
       void this.#probe(nextMs).then(() => this.#abandonIfLost(attempt))
     })
-  }
-
-  get #firstWaitMs(): number {
-    const { heartbeatIntervalMs, electionTimeoutMs } = this.#runtime.settings
-    return this.#isClosing ? heartbeatIntervalMs : ATTEMPT_TIMEOUTS * electionTimeoutMs
   }
 
   #probe(timeoutMs: number): Promise<unknown> {

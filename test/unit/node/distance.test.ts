@@ -21,8 +21,8 @@ describe('a session', () => {
     world.rates['ca'] = 30_000
     expect(await world.settled(world.timed(session.propose(new Uint8Array(600_000), FOREVER)))).toBeLessThan(20_100)
     expect(world.sent.filter((packet) => isForward(packet, 600_000))).toHaveLength(1)
-    // Probes follow after 2, 6 and 14 s.
-    expect(world.sent.filter((packet) => isForward(packet, 0))).toHaveLength(1 + 1 + 3)
+    // Probes follow after 0.5, 1.5, 3.5, 7.5 and 15.5 s.
+    expect(world.sent.filter((packet) => isForward(packet, 0))).toHaveLength(1 + 1 + 5)
     expect(await world.settled(session.propose(1))).toMatchObject({ result: undefined })
   })
 
@@ -33,7 +33,7 @@ describe('a session', () => {
       const session = await world.settled(world.node('c').openSession())
       let lossCount = 1
       world.isLost = ({ message }) => message.type === type && lossCount-- > 0
-      expect(await world.settled(world.timed(session.propose(1, FOREVER)))).toBe(2_000 + 2 * 152)
+      expect(await world.settled(world.timed(session.propose(1, FOREVER)))).toBe(500 + 2 * 152)
     },
   )
 
@@ -41,9 +41,9 @@ describe('a session', () => {
     const world = await startFarCluster()
     const session = await world.settled(world.node('c').openSession())
     const [from, sentAt] = [world.clock.now(), [] as number[]]
-    world.isLost = (packet) => isForward(packet, 0) && sentAt.push(world.clock.now() - from) <= 5
+    world.isLost = (packet) => isForward(packet, 0) && sentAt.push(world.clock.now() - from) <= 6
     await world.settled(session.propose(1, FOREVER))
-    expect(sentAt.slice(0, 6)).toEqual([0, 2_000, 6_000, 14_000, 22_000, 30_000])
+    expect(sentAt.slice(0, 7)).toEqual([0, 500, 1_500, 3_500, 7_500, 15_500, 23_500])
   })
 
   it('a session resends a lost proposal although its later calls have used up limits.uncommittedBytes', async () => {
@@ -124,6 +124,16 @@ describe('a change of leader', () => {
     const world = await startFarCluster({ roundTrips, node: GUIDE_TIMINGS })
     expect(await outcomesDuring(world, () => world.node('a').stop())).toEqual(new Set(['applied']))
   })
+
+  it.each([0, 100, 200])(
+    'an idle leader hands over to the nearest voter, %i ms into a heartbeat interval',
+    async (ms) => {
+      const world = await startFarCluster({ roundTrips: { ab: 150, ac: 2, bc: 150 }, node: GUIDE_TIMINGS })
+      await world.clock.run(ms)
+      await world.settled(world.node('a').stop())
+      expect(world.node('c').isLeader).toBe(true)
+    },
+  )
 
   it('a stopping leader answers a forward that takes several heartbeat intervals to cross the link', async () => {
     const world = await startFarCluster({ roundTrips: FAR, node: GUIDE_TIMINGS })
@@ -206,6 +216,19 @@ describe('a poor link', () => {
       expect(world.warnings).toEqual([])
     },
   )
+
+  it('a member catches up without filling an uplink that steady writes use to 60 %', async () => {
+    const world = await startFarCluster({ roundTrips: { ac: 40 } })
+    const times: Promise<number>[] = []
+    const write = () => {
+      times.push(world.timed(world.node('a').propose(new Uint8Array(15_000))))
+      timer = world.clock.schedule(world.clock.now() + 40, write)
+    }
+    let timer = { cancel() {} }
+    await catchUp(world, () => ((world.uplinks['a'] = 1_250_000), write()))
+    timer.cancel()
+    expect(Math.max(...(await world.settled(Promise.all(times))))).toBeLessThan(500)
+  })
 
   it.each([150, 600])(
     'a member %i ms away catches up on 12 MB within ten round trips if the link is fast',
