@@ -89,6 +89,8 @@ export function setLeader(core: Core, leaderId: NodeId | null): void {
   const { state, output } = core
   if (state.leaderId === leaderId) return
   state.leaderId = leaderId
+  // The leader may return with a rolled-back disk and lead the same term, so its log must match again (H131).
+  if (leaderId === null) state.matchedTerm = 0
   output.leader = { id: leaderId, term: state.currentTerm }
 }
 

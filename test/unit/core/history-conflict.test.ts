@@ -106,6 +106,15 @@ describe('before the logs are compared', () => {
     expect(read(4)?.type).toBe('ready')
   })
 
+  it('a follower that has lost its leader retries such a read too, because the same term may have been led again', () => {
+    const node = withNewLeader()
+    match(node)
+    node.timeOut()
+    node.receive('c', heartbeat({ term: 4, leaderCommit: 4 }))
+    const response = { type: 'readIndexResponse', term: 4, boot: node.boot, number: node.read(), readIndex: 4 } as const
+    expect(node.receive('c', response).reads[0]?.type).toBe('retry')
+  })
+
   it("a follower counts as up to date for stale reads only once its committed entries are known to match its new leader's log", () => {
     const node = withNewLeader()
     const echo = heartbeat({ term: 4, leaderCommit: 4, echoMs: 0, echoBoot: node.boot })

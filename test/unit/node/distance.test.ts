@@ -247,6 +247,20 @@ describe('a poor link', () => {
     expect(await catchUp(world, raiseDelay)).toBeLessThan(4_000)
   })
 
+  it('a new leader names the start of its term in every append until the peer has acknowledged it (H131)', async () => {
+    const world = await startFarCluster({ roundTrips: FAR })
+    world.isLost = ({ to, message }) => to === 'c' && message.type === 'appendEntries' && message.entries.length > 0
+    await world.lead('b')
+    const lastAppend = () => world.sent.findLast(({ to, message }) => to === 'c' && message.type === 'appendEntries')
+    const { lastIndex } = world.node('b').status()
+    await world.until(() => (lastAppend()!.message as { prevLogIndex: number }).prevLogIndex === lastIndex)
+    expect(lastAppend()!.message).toHaveProperty('prevTermTimestamp')
+    world.isLost = () => false
+    await world.settled(world.node('c').propose(1))
+    await world.settled(world.node('c').propose(2))
+    expect(lastAppend()!.message).not.toHaveProperty('prevTermTimestamp')
+  })
+
   it('a connection that dies silently and is replaced causes no warning about the MTU', async () => {
     const world = await startFarCluster({ roundTrips: FAR })
     world.isLost = ({ to, message }) => to === 'c' && message.type === 'appendEntries'
