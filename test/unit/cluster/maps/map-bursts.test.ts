@@ -21,13 +21,14 @@ it.each(['map', 'cache'])(
   async (kind) => {
     const [map, sessions] = [own.cluster.map('data'), sessionStore(own.cluster)]
     const target = kind === 'map' ? map : keyvStore(map)
-    const beganAt = sim.clock.now()
-    const burst = Promise.all(Array.from({ length: COUNT }, (_, at) => target.set(`${at}`, LARGE)))
+    sim.delay(own, 250)
+    const [beganAt, count] = [sim.clock.now(), 3 * COUNT]
+    const burst = Promise.all(Array.from({ length: count }, (_, at) => target.set(`${at}`, LARGE)))
     expect(await sim.settled(new Promise((done) => sessions.set('id', { user: 'ada' }, done)))).toBeNull()
     expect(map.size).toBeLessThan(COUNT / 4)
     await sim.settled(burst)
     expect(sim.clock.now() - beganAt).toBeGreaterThan(5_000)
-    expect([...map].map(([key]) => Number(key))).toEqual(Array.from({ length: COUNT }, (_, at) => at))
+    expect([...map].map(([key]) => Number(key))).toEqual(Array.from({ length: count }, (_, at) => at))
   },
 )
 
