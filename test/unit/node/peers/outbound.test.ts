@@ -88,6 +88,15 @@ describe('Outbound', () => {
     expect(appends().at(-1)).toMatchObject({ prevLogIndex: 2, prevLogTerm: 5, entries: [] })
   })
 
+  test('a leader that has just stepped down sends no empty append past entries held back by flow control (H128)', async () => {
+    const { outbound, state, spans } = await leader({ appendBytes: 20, inflightBytes: 20 })
+    state.progress.get('b')!.state = 'replicate'
+    outbound.send([{ to: 'b', message: range(1, 12) }])
+    state.role = 'follower'
+    outbound.send([{ to: 'b', message: range(13, 12) }])
+    expect(spans()).toEqual([[0, 1, 2]])
+  })
+
   test('the leader discards entries held back by flow control when replication to the follower restarts from a lower index', async () => {
     const { outbound, spans, acknowledge } = await leader({ appendBytes: 20, inflightBytes: 20 })
     outbound.send([{ to: 'b', message: range(1, 12) }])
