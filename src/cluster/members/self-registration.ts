@@ -226,7 +226,9 @@ export class SelfRegistration {
     const counting = node.replicas(status.lastApplied, majority + 1, { timeoutMs: aliveMs * VOTER_PROBE_RATIO })
     const count = await counting.catch(() => majority + 1)
     if (count !== majority) return seen
-    const byAge = others.toSorted((one, other) => presence.silentMs(one.id) - presence.silentMs(other.id))
+    // The leader has just answered, however old its last heartbeat is.
+    const silentMs = ({ id }: MemberHealth): number => (id === status.leader?.id ? -1 : presence.silentMs(id))
+    const byAge = others.toSorted((one, other) => silentMs(one) - silentMs(other))
     const down = byAge.slice(count - 1)
     return seen.map((one) => (down.includes(one) ? { ...one, isResponsive: false } : one))
   }
