@@ -12,7 +12,7 @@ describe('the data profile', () => {
     ['failed-jobs-evicted', 'job-accounted-for', 9n],
     ['eviction-not-reported', 'job-accounted-for', 3n],
     ['bullmq-failed-jobs-evicted', 'job-accounted-for', 4n],
-    ['trimming-removes-parent', 'job-accounted-for', 23n],
+    ['trimming-removes-parent', 'job-accounted-for', 97n],
     ['bullmq-jobs-die-with-process', 'job-accounted-for', 2n],
     ['rate-numbers-issued-twice', 'rate-limit-held', 2n],
     ['rate-windows-die-with-process', 'rate-limit-held', 2n],
