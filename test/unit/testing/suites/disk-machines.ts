@@ -1,6 +1,7 @@
 // State machines on a fake in-memory database, of which there is one per folder. One implements the `disk` property
 // correctly, unless a test switches on a mistake. The others write to the database but have no `disk` property.
-import { statSync } from 'node:fs'
+import { mkdirSync, statSync } from 'node:fs'
+import { join } from 'node:path'
 import fc from 'fast-check'
 import type { ApplyContext, StateCommit, StateDisk, StateMachine } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
@@ -23,6 +24,9 @@ interface Database {
 const databases = new Map<string, Database>()
 
 function databaseIn(folder: string): Database {
+  // Among thousands of temporary folders, a name can recur after its folder was removed.
+  const isNew = mkdirSync(join(folder, 'database'), { recursive: true }) !== undefined
+  if (isNew) databases.delete(folder)
   const database = databases.get(folder) ?? {
     balances: new Map(),
     staged: new Map(),
