@@ -46,6 +46,6 @@ export function withDeprecatedHealth(health: CurrentHealth): Health {
   return { ...health, bears: health.faultTolerance }
 }
 
-export function withDeprecatedSummary(summary: Required<Omit<QueueSummary, 'room'>>): QueueSummary {
+export function withDeprecatedSummary(summary: Required<Omit<QueueSummary, 'room' | 'skippedRuns'>>): QueueSummary {
   return { ...summary, room: summary.capacity }
 }

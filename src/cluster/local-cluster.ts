@@ -54,7 +54,7 @@ export class LocalCluster implements Cluster {
   readonly #budgets: ClusterBudgets
   readonly #members: Members
   readonly #onClosed: (() => void) | undefined
-  readonly #drains: (() => Promise<unknown> | null)[] = [() => this.#queues.drain()]
+  readonly #drains: (() => Promise<unknown> | null)[] = [() => this.#queues.drain(), () => this.#jobs.drain()]
   #closed: Promise<void> | null = null
   #isLeaving = false
 
@@ -97,12 +97,17 @@ export class LocalCluster implements Cluster {
     if (cluster instanceof LocalCluster) cluster.#drains.push(drain)
   }
 
-  async sync(options?: CallOptions): Promise<void> {
-    await this.node.read(() => undefined, options)
+  /** Gives a cron run, including its claim, the grace period of a `once` job. */
+  static trackRun(cluster: unknown, key: string, run: Promise<void>): Promise<void> {
+    return cluster instanceof LocalCluster ? cluster.#jobs.track(key, run) : run
   }
 
-  map<V = unknown>(name: string): ReplicatedMap<V> {
-    return this.#maps.map(name)
+  async sync(options?: CallOptions): Promise<void> {
+    await this.#maps.expiry.sync(options)
+  }
+
+  map<V = unknown>(name: string, misplaced?: unknown): ReplicatedMap<V> {
+    return this.#maps.map(name, misplaced)
   }
 
   queue<Data = unknown, Result = unknown>(name: string, ...more: readonly unknown[]): Queue<Data, Result> {
@@ -141,9 +146,6 @@ export class LocalCluster implements Cluster {
     options: { readonly forMs: number },
     task: (held: Grant) => Promise<void> | void,
   ): Promise<boolean> {
-    // Reject as soon as closing has begun. Otherwise, while `close` waits for queue jobs, this process could claim the
-    // job and then abort it, and no other process would run it.
-    if (this.#closed !== null) return Promise.reject(new RaftError('RAFT_STOPPED', 'the cluster was closed here'))
     return this.#jobs.once(key, options, task)
   }
 
@@ -208,7 +210,7 @@ export class LocalCluster implements Cluster {
     await this.close()
   }
 
-  /** Shuts down in order: queue jobs, then tasks and locks, then the vote, then leadership and the node. */
+  /** Shuts down in order: running jobs, then tasks and locks, then the vote, then leadership and the node. */
   async #close(leaves: boolean, closed: Promise<void>): Promise<void> {
     const drained = this.#drains.flatMap((drain) => drain() ?? [])
     // If there are no running jobs to wait for, skip the `await`, so that the `close` call aborts the tasks' signals

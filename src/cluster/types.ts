@@ -183,8 +183,8 @@ export interface Cluster extends AsyncDisposable {
    */
   readmit(id: string, options?: CallOptions): Promise<void>
   /**
-   * Disconnects this process from the cluster. It first waits for running queue jobs to finish, for up to their
-   * worker's `closeMs`. Then it aborts and releases all of this process's locks, roles and jobs, hands its vote to a
+   * Disconnects this process from the cluster. Running jobs, including `once` and cron runs, first get 5 s to finish,
+   * or their worker's `closeMs`. Then it aborts and releases this process's locks, roles and jobs, hands its vote to a
    * non-voting member, and stops the node. If there is no such member, this process stays a voter, unless `leave` or
    * `shrinkOnClose` is set. Aborted tasks get one second to finish; after that, other processes may take over even if
    * the tasks are still running. Pending calls reject with RAFT_STOPPED.
@@ -303,7 +303,8 @@ export interface JobRun {
 export interface LeadOptions {
   /**
    * Lets the role move while it runs, to a candidate with at least two roles fewer. This is checked every `aliveMs`.
-   * The signal aborts, and the role moves when the task has ended.
+   * The signal aborts, and the role moves when the task has ended. A candidate that doesn't keep the roles, as when its
+   * tasks fail, gets none for 6 `aliveMs`, and four times longer after each further attempt, up to 360.
    * @defaultValue false
    */
   readonly rebalance?: boolean | undefined

@@ -16,6 +16,7 @@ import {
   type Runs,
   withoutRun,
 } from './node-cron-runs.js'
+import { LocalCluster } from '../local-cluster.js'
 import { longestWaitMs, RESERVED } from '../locks/once.js'
 import { CRON_LOCK_PREFIX, CRON_MAP } from '../state/reserved.js'
 import type { Cluster, Lock } from '../types.js'
@@ -142,14 +143,15 @@ class Coordinator implements RunCoordinator {
       // executing it.
       if (this.#cluster.runOf(key)?.outcome !== 'running') await this.#end(run)
     }
+    const tracked = (): Promise<void> => LocalCluster.trackRun(this.#cluster, key, attempt())
     try {
-      await (this.#lockOf(lock)?.run({ waitMs }, attempt) ?? attempt())
+      await (this.#lockOf(lock)?.run({ waitMs }, tracked) ?? tracked())
     } finally {
       this.#own.delete(key)
     }
   }
 
-  /** Whether the cluster is closing. A closing process must not claim a run, because it would never start it. */
+  /** Whether the cluster is closing. A closing process must not claim a run, because it might not finish it. */
   get #isClosing(): boolean {
     return this.#cluster.health?.().isClosing === true
   }

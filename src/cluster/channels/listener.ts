@@ -3,13 +3,12 @@
 import { msgpackCodec } from '../../codec/msgpack.js'
 import type { Channels, Receiver } from '../../node/channels/channels.js'
 import { CHANNEL_LIMITS, weightOf } from '../../node/channels/limits.js'
-import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
 import { Queue } from '../../node/platform/queue.js'
+import { Stream } from '../engine/stream.js'
 import type { Delivery } from './types.js'
 
 /** Placeholder for the message when only a loss is reported. No value encodes to zero bytes. */
 const NOTHING = new Uint8Array(0)
-const DONE = { done: true, value: undefined } as const
 
 interface Unread {
   readonly from: string
@@ -17,10 +16,8 @@ interface Unread {
   readonly missed: number
 }
 
-export class ChannelListener<M> implements AsyncIterableIterator<Delivery<M>, undefined>, Receiver {
-  readonly #signal: AbortSignal | undefined
+export class ChannelListener<M> extends Stream<Delivery<M>> implements Receiver {
   readonly #leave: () => void
-  readonly #onAbort = (): void => this.end(undefined)
   #unread = new Queue<Unread>()
   #unreadBytes = 0
   /**
@@ -34,41 +31,15 @@ export class ChannelListener<M> implements AsyncIterableIterator<Delivery<M>, un
   readonly #dropped = new Map<string, number>()
   /** Loss notices to deliver before the next message. */
   #losses: Delivery<M>[] = []
-  /** Resolvers of the pending `next` calls. */
-  readonly #wakers: (() => void)[] = []
-  #isEnded = false
-  #failure: unknown
 
   constructor(channels: Pick<Channels, 'listen'>, name: string, signal: AbortSignal | undefined) {
-    this.#signal = signal
+    super()
     this.#leave = channels.listen(name, this)
-    if (signal?.aborted === true) this.end(undefined)
-    else if (signal !== undefined) watchAbort(signal, this.#onAbort)
-  }
-
-  [Symbol.asyncIterator](): this {
-    return this
-  }
-
-  async next(): Promise<IteratorResult<Delivery<M>, undefined>> {
-    while (!this.#isEnded) {
-      const value = this.#losses.pop() ?? this.#read()
-      if (value !== null) return { done: false, value }
-      await new Promise<void>((resolve) => this.#wakers.push(resolve))
-    }
-    const failure = this.#failure
-    this.#failure = undefined
-    if (failure !== undefined) throw failure
-    return DONE
-  }
-
-  async return(): Promise<IteratorResult<Delivery<M>, undefined>> {
-    this.end(undefined)
-    return DONE
+    this.endOnAbort(signal)
   }
 
   take(from: string, items: readonly Uint8Array[], missed: number): void {
-    this.#isBurst ||= this.#wakers.length > 0
+    this.#isBurst ||= this.wake !== null
     for (const [at, data] of (items.length === 0 ? [NOTHING] : items).entries()) {
       this.#unread.push({ from, data, missed: at === 0 ? missed : 0 })
       this.#unreadBytes += weightOf(data)
@@ -76,21 +47,16 @@ export class ChannelListener<M> implements AsyncIterableIterator<Delivery<M>, un
     const { burstBytes, waitingBytes } = CHANNEL_LIMITS
     const maxBytes = this.#isBurst ? burstBytes : waitingBytes + this.#burstBytes
     while (this.#unreadBytes > maxBytes) this.#dropOldest()
-    this.#wake()
+    this.wake?.()
   }
 
-  end(failure: unknown): void {
-    if (this.#isEnded) return
-    this.#isEnded = true
-    this.#failure = failure
+  protected read(): Delivery<M> | null {
+    return this.#losses.pop() ?? this.#readMessage()
+  }
+
+  protected release(): void {
     this.#unread = new Queue()
     this.#leave()
-    if (this.#signal !== undefined) unwatchAbort(this.#signal, this.#onAbort)
-    this.#wake()
-  }
-
-  #wake(): void {
-    for (const wake of this.#wakers.splice(0)) wake()
   }
 
   #shift(): Unread | undefined {
@@ -106,7 +72,7 @@ export class ChannelListener<M> implements AsyncIterableIterator<Delivery<M>, un
     this.#dropped.set(from, (this.#dropped.get(from) ?? 0) + missed + (data === NOTHING ? 0 : 1))
   }
 
-  #read(): Delivery<M> | null {
+  #readMessage(): Delivery<M> | null {
     this.#burstBytes = this.#isBurst ? this.#unreadBytes : Math.min(this.#burstBytes, this.#unreadBytes)
     this.#isBurst = false
     const oldest = this.#shift()

@@ -25,6 +25,8 @@ const CHECKS_PER_ALIVE = 6
 const RETRIES = 40
 /** How long aborted tasks get to finish before their locks, roles and jobs are released, in ms. */
 export const TASKS_MS = 1_000
+/** How long closing waits for running jobs before it aborts them, in ms. Docker kills ten seconds after SIGTERM. */
+export const CLOSE_MS = 5_000
 
 export interface LivenessOptions {
   readonly node: AnyRaftNode

@@ -6,6 +6,7 @@ import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
 import { checkCount, checkFunction, checkKeys, refuse, show } from '../../option-checks.js'
 import { CALL_TIMEOUT_MS, type Engine } from '../engine/engine.js'
+import { CLOSE_MS } from '../engine/liveness.js'
 import { fullError } from '../maps/checks.js'
 import { checkName } from '../engine/check-name.js'
 import type { Deleted } from '../state/once.js'
@@ -32,6 +33,8 @@ interface OnceOptions {
 
 const TOO_MANY_KEYS =
   'the cluster remembers too many jobs already: use a shorter forMs, or free keys with cluster.deleteRuns'
+const ABORTED_BY_CLOSE =
+  "Closing aborted a once or cron job, which won't be retried: await long jobs before closing, or use queue.schedule"
 
 interface Claim {
   readonly process: Incarnation
@@ -51,7 +54,10 @@ type Task = (held: Grant) => Promise<void> | void
 
 export class OnceRunner {
   readonly #engine: Engine
+  /** The keys of the runs that are being claimed, executed or recorded. */
+  readonly #inProgress = new Map<Promise<unknown>, string>()
   #lastTicket = 0
+  #isClosing = false
 
   constructor(engine: Engine) {
     this.#engine = engine
@@ -61,6 +67,30 @@ export class OnceRunner {
     checkName('the key of the job', key)
     checkKeys(options, ['forMs'], 'option of once')
     checkFunction('the third argument of once', task, 'the function to run if this process is the first')
+    // A job that is claimed now wouldn't get its grace period. The node-cron coordinator has claimed its run already.
+    if (this.#isClosing && !options[RESERVED]) throw new RaftError('RAFT_STOPPED', 'the cluster was closed here')
+    return await this.track(key, this.#run(key, options, task))
+  }
+
+  /** Makes `drain` wait for a run. */
+  track<T>(key: string, run: Promise<T>): Promise<T> {
+    this.#inProgress.set(run, key)
+    return run.finally(() => this.#inProgress.delete(run))
+  }
+
+  /** Refuses new jobs, and gives those in progress time to finish. Returns null if there are none. */
+  drain(): Promise<void> | null {
+    const { liveness, logger, node } = this.#engine
+    this.#isClosing = true
+    if (this.#inProgress.size === 0) return null
+    watchAbort(liveness.closeSignal, () => {
+      const keys = [...new Set(this.#inProgress.values())]
+      if (keys.length > 0) logger.warn({ node: node.id, job: keys[0], count: keys.length }, ABORTED_BY_CLOSE)
+    })
+    return liveness.waiters.settled(Promise.allSettled(this.#inProgress.keys()), { timeoutMs: CLOSE_MS })
+  }
+
+  async #run(key: string, options: OnceOptions, task: Task): Promise<boolean> {
     const claim = await this.#claim(key, options)
     if (claim === null) return false
     const { process, ticket, held, end } = claim

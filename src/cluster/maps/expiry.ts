@@ -1,5 +1,6 @@
 // Hides keys whose TTL has passed from this process's reads. Only a log entry removes such a key, and none arrives
 // without a majority. Nothing here is replicated.
+import type { CallOptions } from '../../node/options/call-options.js'
 import type { Engine } from '../engine/engine.js'
 import type { MapEntry } from '../state/maps/entry.js'
 
@@ -22,6 +23,15 @@ export class Expiry {
     const { state } = engine
     this.#engine = engine
     state.events.on('changed', (map, key) => this.#onChanged(state.parts.maps.table(map)?.entries, key))
+  }
+
+  /** See `Cluster.sync`. Until this process has registered, a fast wall clock would hide keys that are still valid. */
+  async sync(options?: CallOptions): Promise<void> {
+    const { node, liveness, state, clock } = this.#engine
+    const left = this.#engine.deadline(options ?? {})
+    await node.read(() => undefined, options)
+    if (liveness.hasRegistered || liveness.isExcluded) return
+    if ((state.parts.maps.nextDue() ?? Number.POSITIVE_INFINITY) <= clock.wallTime()) await liveness.registered(left())
   }
 
   hasExpired({ endsAt }: MapEntry): boolean {

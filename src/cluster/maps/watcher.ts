@@ -1,9 +1,9 @@
 // One reader of a map's changes. It holds only a position in the local node's history, so it costs nothing until the
 // next change is requested. If the history no longer covers that position, the watcher delivers the map's full contents
 // and continues from there.
-import { isRaftError, type RaftError } from '../../errors.js'
-import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
+import { isRaftError } from '../../errors.js'
 import type { Engine } from '../engine/engine.js'
+import { failureOfClose, Stream } from '../engine/stream.js'
 import type { MapResets } from './reset.js'
 import type { MapChange } from '../state/maps/history.js'
 import type { MapTable } from '../state/maps/table.js'
@@ -11,10 +11,8 @@ import type { Change, WatchOptions } from '../types.js'
 
 /** State shared by all watchers of a process. */
 export interface WatchContext {
-  readonly engine: Pick<Engine, 'node' | 'state' | 'clock'>
+  readonly engine: Pick<Engine, 'node' | 'state' | 'liveness'>
   readonly resets: MapResets
-  /** Set once no more changes will arrive. `failure` is the reason, or null after a normal close. */
-  readonly end: { readonly failure: RaftError | null } | null
   /** Registers a waiter for the map's changes. Returns a function that unregisters it. */
   onNext(map: string, waiting: Waiting): () => void
 }
@@ -22,8 +20,8 @@ export interface WatchContext {
 export interface Waiting {
   readonly prefix: string
   /**
-   * Called with the new version when a key with this prefix changes, or with null when the state was replaced or `end`
-   * is set.
+   * Called with the new version when a key with this prefix changes, or with null when the state was replaced or the
+   * cluster has closed.
    */
   readonly wake: (version: number | null) => void
 }
@@ -31,9 +29,7 @@ export interface Waiting {
 /** Delay before retrying a failed read, in ms. Some errors are immediate and would otherwise cause a busy loop. */
 const RETRY_MS = 100
 
-const DONE = { done: true, value: undefined } as const
-
-export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined> {
+export class MapWatcher<V> extends Stream<Change<V>> {
   readonly #context: WatchContext
   readonly #name: string
   readonly #prefix: string
@@ -42,48 +38,29 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
   #version: number
   /** Whether this node has caught up with the cluster at some point since the watch began. */
   #isCaughtUp = false
-  #isEnded = false
-  #wake: () => void = () => {}
-  /** The most recent `next` call. Calls are serialized by chaining onto it. */
-  #turn: Promise<unknown> = Promise.resolve()
+  #unsubscribe: () => void = () => {}
 
   constructor(context: WatchContext, name: string, { prefix = '', from, signal }: WatchOptions) {
+    super()
     this.#context = context
     this.#name = name
     this.#prefix = prefix
     this.#signal = signal
     this.#version = from ?? this.#latest
+    this.endOnAbort(signal)
   }
 
-  [Symbol.asyncIterator](): this {
-    return this
+  protected read(): Change<V> | null | Promise<Change<V> | null> {
+    if (this.#endIfClosed()) return null
+    if (this.#isAhead()) return this.#catchUp()
+    if (this.#isLost()) return this.#reset()
+    const change = this.#take()
+    if (change === null) this.#subscribe()
+    return change
   }
 
-  next(): Promise<IteratorResult<Change<V>, undefined>> {
-    const next = this.#turn.then(() => this.#next())
-    this.#turn = next.catch(() => {})
-    return next
-  }
-
-  async return(): Promise<IteratorResult<Change<V>, undefined>> {
-    this.#isEnded = true
-    this.#wake()
-    return DONE
-  }
-
-  async #next(): Promise<IteratorResult<Change<V>, undefined>> {
-    while (!this.#hasEnded()) {
-      if (this.#isAhead()) await this.#catchUp()
-      else if (this.#isLost()) {
-        const reset = await this.#reset()
-        return this.#hasEnded() ? DONE : { done: false, value: reset }
-      } else {
-        const change = this.#take()
-        if (change !== null) return { done: false, value: change }
-        await this.#nextChange()
-      }
-    }
-    return DONE
+  protected release(): void {
+    this.#unsubscribe()
   }
 
   get #table(): MapTable | undefined {
@@ -95,14 +72,11 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
     return this.#table?.version ?? this.#context.engine.state.parts.maps.floor
   }
 
-  /** @throws the error that made the node fail */
-  #hasEnded(): boolean {
-    if (this.#isEnded) return true
-    const { end } = this.#context
-    this.#isEnded = end !== null || this.#signal?.aborted === true
-    const failure = end?.failure ?? null
-    if (failure !== null) throw failure
-    return this.#isEnded
+  /** Polls instead of listening, so that the cluster holds no reference to an abandoned watcher. */
+  #endIfClosed(): boolean {
+    const { closeSignal } = this.#context.engine.liveness
+    if (closeSignal.aborted) this.end(failureOfClose(closeSignal))
+    return closeSignal.aborted
   }
 
   /**
@@ -137,40 +111,35 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
     const nothing = { version: this.#latest, entries: new Map<string, unknown>() }
     const { version, entries } = table === undefined ? nothing : await this.#context.resets.of(table, this.#prefix)
     this.#version = version
+    this.#endIfClosed()
     return { type: 'reset', entries: entries as ReadonlyMap<string, V>, version }
   }
 
   /** Waits until this node has applied everything committed so far. On failure it pauses, and the caller retries. */
-  async #catchUp(): Promise<void> {
-    const { node, clock } = this.#context.engine
+  async #catchUp(): Promise<null> {
+    const { node, liveness } = this.#context.engine
     const signal = this.#signal
     try {
       await node.read(() => undefined, signal === undefined ? {} : { signal })
       this.#isCaughtUp = true
     } catch (error) {
-      if (this.#hasEnded()) return
-      if (!isRaftError(error) || error.code === 'RAFT_STOPPED') throw error
+      if (this.#endIfClosed()) return null
+      if (!isRaftError(error) || error.code === 'RAFT_STOPPED') this.end(error)
       // There is no quorum, or this process hasn't joined yet. Retry later.
-      await new Promise<void>((resolve) => void clock.schedule(clock.now() + RETRY_MS, resolve))
+      else await liveness.waiters.pause(RETRY_MS, signal)
     }
+    return null
   }
 
-  #nextChange(): Promise<void> {
-    return new Promise((resolve) => {
-      const signal = this.#signal
-      const wake = (version: number | null): void => {
-        unsubscribe()
-        if (signal !== undefined) unwatchAbort(signal, end)
-        // Skip to just before the change that woke this watcher. The skipped changes were to keys outside its prefix,
-        // so it doesn't matter if the history has dropped them.
-        if (version !== null) this.#version = version - 1
-        resolve()
-      }
-      const end = (): void => wake(null)
-      const unsubscribe = this.#context.onNext(this.#name, { prefix: this.#prefix, wake })
-      if (signal !== undefined) watchAbort(signal, end)
-      this.#wake = end
-    })
+  #subscribe(): void {
+    const wake = (version: number | null): void => {
+      this.#unsubscribe()
+      // Skip to just before the change that woke this watcher. The skipped changes were to keys outside its prefix,
+      // so it doesn't matter if the history has dropped them.
+      if (version !== null) this.#version = version - 1
+      this.wake?.()
+    }
+    this.#unsubscribe = this.#context.onNext(this.#name, { prefix: this.#prefix, wake })
   }
 }
 

@@ -3,6 +3,7 @@ import { availableParallelism } from 'node:os'
 import { checkFunction } from '../../option-checks.js'
 import { inCurrentContext } from '../engine/async-context.js'
 import type { Engine } from '../engine/engine.js'
+import { CLOSE_MS } from '../engine/liveness.js'
 import { currentOptions, withDeprecatedSummary } from '../deprecated.js'
 import { BlockingDetector } from './blocking-detector.js'
 import { checkWorkOptions } from './checks.js'
@@ -10,19 +11,19 @@ import { JobEvents } from './job-events.js'
 import { logLosses } from './loss-log.js'
 import { QueueLink } from './queue-link.js'
 import { ScheduleRules } from './schedule-rules.js'
+import { countSkippedRuns } from './skipped-runs.js'
 import { Threads } from './threads.js'
 import type { AddedJob, QueueSummary, RunJob, Worker, WorkOptions } from './types.js'
 import { QueueWorker } from './worker.js'
 
 const DEFAULT_CONCURRENCY = 10
-/** Default of `closeMs`. Docker kills a process ten seconds after sending SIGTERM. */
-const CLOSE_MS = 5_000
 
 export class ClusterQueues {
   readonly link: QueueLink
   readonly events: JobEvents
   readonly rules: ScheduleRules
   readonly #blocks: BlockingDetector
+  readonly #skipped: ReadonlyMap<string, number>
   readonly #workers = new Map<number, QueueWorker>()
   #lastWorker = 0
   #isClosing = false
@@ -32,6 +33,7 @@ export class ClusterQueues {
     this.events = new JobEvents(engine)
     this.rules = new ScheduleRules(this.link)
     this.#blocks = new BlockingDetector(engine)
+    this.#skipped = countSkippedRuns(engine)
     const { events } = engine.state
     events.on('job', (job) => job.run && this.#workers.get(job.run.worker)?.onAssigned(job, job.run))
     logLosses(engine)
@@ -46,7 +48,9 @@ export class ClusterQueues {
   summaries(): readonly QueueSummary[] {
     const all = [...this.link.engine.state.parts.queues.tables()].map(({ name, counts, workers, isPaused }) => {
       const capacity = [...workers].reduce((sum, { room }) => sum + room, 0)
-      return withDeprecatedSummary({ name, counts: { ...counts }, capacity, isPaused })
+      const skippedRuns = this.#skipped.get(name)
+      const summary = withDeprecatedSummary({ name, counts: { ...counts }, capacity, isPaused })
+      return skippedRuns === undefined ? summary : { ...summary, skippedRuns }
     })
     return all.sort((one, other) => (one.name < other.name ? -1 : 1))
   }
@@ -103,7 +107,9 @@ export class ClusterQueues {
   drain(): Promise<unknown> | null {
     this.#isClosing = true
     const all = [...this.#workers.values()]
-    return all.some(({ isBusy }) => isBusy) ? Promise.all(all.map((worker) => worker.drain())) : null
+    // Idle workers stop too, or they would start jobs while closing waits for other work.
+    const drained = Promise.all(all.map((worker) => worker.drain()))
+    return all.some(({ isBusy }) => isBusy) ? drained : null
   }
 
   /** Terminates the worker threads. This is the last step of closing. */

@@ -1,26 +1,16 @@
 // Converts jobs to their public form, and notifies the local callers of `result` and `watch` of job changes.
 import { RaftError } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
-import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
 import type { Engine } from '../engine/engine.js'
+import { failureOfClose } from '../engine/stream.js'
 import { bytesOfKept, type KeptBytes, keptBytes, storedValue } from '../state/stored-value.js'
-import { type Job, sizeOf } from '../state/queues/job.js'
+import type { Job } from '../state/queues/job.js'
 import { checkResultOptions } from './checks.js'
 import type { JobInfo } from './types.js'
-
-/** Limits on the changes that one watcher may leave unread. */
-const UNREAD_CHANGES = 100_000
-const UNREAD_BYTES = 64 * 1024 * 1024
+import { QueueWatcher } from './watcher.js'
 
 type Info = JobInfo<unknown, unknown>
 type JobName = Pick<Job, 'queue' | 'id' | 'number'>
-
-interface Watcher {
-  unread: (readonly [job: Job, isCancelled: boolean])[]
-  bytes: number
-  isBehind: boolean
-  wake: () => void
-}
 
 /**
  * Placeholder for a job result that couldn't be stored. Before state version 4 it is the only sign of the loss, because
@@ -45,12 +35,16 @@ export class JobEvents {
    * replaced immediately.
    */
   readonly #awaited = new Map<number, Set<{ end: Job | null | undefined }>>()
-  readonly #watchers = new Map<string, Set<Watcher>>()
+  readonly #watchers = new Map<string, Set<QueueWatcher<Info>>>()
 
   constructor(engine: Engine) {
     this.#engine = engine
     engine.state.events.on('job', (job) => this.#onJobChanged(job, false))
     engine.state.events.on('cancelled', (job) => this.#onJobChanged(job, true))
+    const { closeSignal } = engine.liveness
+    closeSignal.addEventListener('abort', () => {
+      for (const all of this.#watchers.values()) for (const watcher of all) watcher.end(failureOfClose(closeSignal))
+    })
   }
 
   infoOf(job: Job, isCancelled: boolean = job.run?.recall === 'cancelled'): Info {
@@ -98,48 +92,13 @@ export class JobEvents {
   /** Watches a queue. Changes are buffered from this call onward, not from the first `next`. */
   watch(queue: string, signal: AbortSignal | undefined): AsyncIterable<Info> {
     const { closeSignal } = this.#engine.liveness
-    const watcher: Watcher = { unread: [], bytes: 0, isBehind: false, wake: () => {} }
     const all = this.#watchers.get(queue) ?? new Set()
-    const signals = signal === undefined ? [closeSignal] : [closeSignal, signal]
-    const isOver = (): boolean => !all.has(watcher)
-    const end = (): void => {
-      if (all.delete(watcher) && all.size === 0) this.#watchers.delete(queue)
-      for (const each of signals) unwatchAbort(each, end)
-      watcher.unread = []
-      watcher.wake()
-    }
+    const leave = (): void => void (all.delete(watcher) && all.size === 0 && this.#watchers.delete(queue))
+    const watcher = new QueueWatcher(queue, (job, isCancelled) => this.infoOf(job, isCancelled), leave)
     this.#watchers.set(queue, all.add(watcher))
-    for (const each of signals) watchAbort(each, end)
-    if (signals.some(({ aborted }) => aborted)) end()
-    const changes = this.#changesOf(watcher, { queue, isOver, end })
-    // End the watcher first: a generator's own `return` would wait for the next change.
-    const stop = (): Promise<IteratorResult<Info>> => {
-      end()
-      return changes.return(undefined)
-    }
-    return { [Symbol.asyncIterator]: () => ({ next: () => changes.next(), return: stop }) }
-  }
-
-  async *#changesOf(
-    watcher: Watcher,
-    { queue, isOver, end }: { readonly queue: string; readonly isOver: () => boolean; readonly end: () => void },
-  ): AsyncGenerator<Info, undefined> {
-    while (!isOver()) {
-      const { unread, isBehind } = watcher
-      Object.assign(watcher, { unread: [], bytes: 0 })
-      for (const [job, isCancelled] of unread) if (!isOver()) yield this.infoOf(job, isCancelled)
-      if (isBehind && !isOver()) {
-        end()
-        throw new RaftError(
-          'RAFT_OVERLOADED',
-          `a watcher of queue '${queue}' reads too slowly: watch again, and do less for each change`,
-        )
-      }
-      if (unread.length === 0) await new Promise<void>((resolve) => (watcher.wake = resolve))
-    }
-    // Throw if the iteration ended because this process's node failed.
-    const reason = this.#engine.liveness.closeSignal.reason as RaftError | undefined
-    if (reason?.cause !== undefined) throw reason
+    if (closeSignal.aborted) watcher.end(failureOfClose(closeSignal))
+    else watcher.endOnAbort(signal)
+    return watcher
   }
 
   #describeWait({ queue, id }: JobName): string {
@@ -167,11 +126,6 @@ export class JobEvents {
       this.#engine.liveness.waiters.changed(awaiting)
     }
     if (this.#watchers.size === 0) return
-    for (const watcher of this.#watchers.get(job.queue) ?? []) {
-      watcher.bytes += sizeOf(job)
-      watcher.isBehind ||= watcher.unread.length >= UNREAD_CHANGES || watcher.bytes > UNREAD_BYTES
-      if (!watcher.isBehind) watcher.unread.push([job, isCancelled])
-      watcher.wake()
-    }
+    for (const watcher of this.#watchers.get(job.queue) ?? []) watcher.push(job, isCancelled)
   }
 }

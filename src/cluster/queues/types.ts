@@ -66,9 +66,9 @@ export interface Queue<Data, Result> {
   deleteFailed(): Promise<number>
   /**
    * Adds a job on a recurring schedule. There is only one schedule with this name, however many processes declare it,
-   * and the latest declaration wins. It stays until `unschedule` is called. A run is skipped while the previous one is
-   * still waiting, the queue is full, or earlier runs hold half of the concurrency that other schedules leave. Several
-   * missed runs result in a single catch-up run.
+   * and the latest declaration wins. It stays until `unschedule` is called. A run is skipped while the previous one
+   * hasn't started, 100 earlier ones wait for a retry, the queue is full, or earlier runs hold half of the concurrency
+   * that other schedules leave. Several missed runs result in a single catch-up run.
    */
   schedule<Given = Data>(
     name: string,
@@ -119,9 +119,9 @@ export interface AddOptions extends JobOptions {
    */
   readonly id?: string | undefined
   /**
-   * Deduplicates against waiting and delayed jobs only: if one has this key, nothing is added, and it keeps its data and
-   * options. A job that is added during a run waits for that run to end. It can't be combined with `id`, and rejects
-   * with `RAFT_VERSION` while a member runs a release without it.
+   * Deduplicates against jobs that await their first attempt: if one has this key, nothing is added, and it keeps its
+   * data and options. A job that is added during a run waits for that run to end. It can't be combined with `id`, and
+   * rejects with `RAFT_VERSION` while a member runs a release without it.
    */
   readonly deduplicationKey?: string | undefined
   /** Delay before the job may start, in ms. @defaultValue 0 */
@@ -279,4 +279,6 @@ export interface QueueSummary {
   readonly room: number
   /** Whether the queue has been paused with `pause`. */
   readonly isPaused: boolean
+  /** How many runs of the queue's schedules this process has seen skipped since it started; absent if none. */
+  readonly skippedRuns?: number
 }

@@ -135,7 +135,7 @@ describe('socketIoAdapter', () => {
     // waits for the replies to the announcements.
     for (const { cluster } of [a, b])
       await cluster.node.waitFor(
-        ({ configuration, lastApplied, lastIndex }) => configuration.stateVersion === 6 && lastApplied === lastIndex,
+        ({ configuration, lastApplied, lastIndex }) => configuration.stateVersion === 7 && lastApplied === lastIndex,
       )
     await b.io.fetchSockets()
     network.partition(['a'], ['b'])

@@ -45,3 +45,16 @@ it('a full map refuses a new key, still accepts an update of the same size, and 
   await app.settled(map.set('new', 'x'.repeat(100)))
   expect([map.get('mode'), map.size]).toEqual(['off', 2])
 })
+
+it('after sync, a process that has just restarted with a fast clock reads a map key whose ttlMs has not passed', async () => {
+  const app = await Application.start()
+  app.skewMs.b = 60_000
+  await app.settled(app.of('a').map('codes').set('ada', 1, { ttlMs: 30_000 }))
+  const seen: unknown[] = []
+  await app.runEverywhere(async (cluster) => {
+    await cluster.sync()
+    seen.push(cluster.map('codes').get('ada'))
+  })
+  await app.deploy(['b'])
+  expect(seen).toEqual([1, 1, 1, 1])
+})

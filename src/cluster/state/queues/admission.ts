@@ -97,7 +97,7 @@ export class Admission {
   #growthOf(command: AddCommand, context: PartContext): Amount {
     const { queue, id = LONGEST_ID, data, group = '' } = command
     const key = deduplicationKeyOf(command, context)
-    const before = this.#contents.tables.get(queue)?.jobWith(command.id, key)
+    const before = this.#contents.tables.get(queue)?.jobWith(command.id, key, context.version)
     if (occupiesId(before)) return noAmount()
     const bytes = id.length + data.length + group.length + key.length
     const heapBytes = heapOfNewJob({ id, data, group, key })

@@ -4,13 +4,15 @@
 import type { PartContext } from '../part.js'
 import { FEATURES } from '../versions.js'
 import type { AddCommand } from './commands.js'
-import type { Job } from './job.js'
+import { isRetry, type Job } from './job.js'
 import type { ReadyQueue } from './ready-queue.js'
 import { SortedBlocks } from './sorted-blocks.js'
 
+/** The jobs of one key. Each set has the waiting ones, then the delayed ones, and is null while it is empty. */
 interface Holders {
-  /** The waiting jobs, then the delayed ones. There are several only if a job returned to the queue after a run. */
-  readonly queued: SortedBlocks<Job>
+  /** There are several only if a job was returned to the queue. */
+  unstarted: SortedBlocks<Job> | null
+  retries: SortedBlocks<Job> | null
   running: number
 }
 
@@ -25,26 +27,38 @@ export class DeduplicationKeys {
     this.#readyQueue = readyQueue
   }
 
-  /** Returns the waiting or delayed job that has this key, if there is one. */
-  queuedWith(key: string): Job | undefined {
-    return this.#all.get(key)?.queued.first
+  /** Returns the waiting or delayed job that has this key. From state version 6, a retry doesn't match. */
+  queuedWith(key: string, version: number): Job | undefined {
+    const holders = this.#all.get(key)
+    return version < FEATURES.separateRetries.version ? holders && firstOf(holders) : holders?.unstarted?.first
   }
 
   /** Takes the place of `ReadyQueue.count` for a job that has a key. */
   count(job: Job, by: 1 | -1): void {
-    const holders = this.#all.get(job.key) ?? { queued: new SortedBlocks(waitingFirst), running: 0 }
+    const holders = this.#all.get(job.key) ?? { unstarted: null, retries: null, running: 0 }
     this.#countNext(holders, -1)
     if (job.state === 'running') holders.running += by
-    else holders.queued[by === 1 ? 'add' : 'delete'](job)
+    else {
+      const kind = isRetry(job) ? 'retries' : 'unstarted'
+      const queued = holders[kind] ?? new SortedBlocks(waitingFirst)
+      queued[by === 1 ? 'add' : 'delete'](job)
+      holders[kind] = queued.size > 0 ? queued : null
+    }
     if (job.state !== 'waiting') this.#readyQueue.count(job, by)
     this.#countNext(holders, 1)
-    if (holders.running + holders.queued.size > 0) this.#all.set(job.key, holders)
+    if (holders.running > 0 || firstOf(holders) !== undefined) this.#all.set(job.key, holders)
     else this.#all.delete(job.key)
   }
 
-  #countNext({ queued, running }: Holders, by: 1 | -1): void {
-    if (running === 0 && queued.first?.state === 'waiting') this.#readyQueue.count(queued.first, by)
+  #countNext(holders: Holders, by: 1 | -1): void {
+    const next = firstOf(holders)
+    if (holders.running === 0 && next?.state === 'waiting') this.#readyQueue.count(next, by)
   }
+}
+
+function firstOf({ unstarted, retries }: Holders): Job | undefined {
+  const [job, retry] = [unstarted?.first, retries?.first]
+  return job === undefined || (retry !== undefined && waitingFirst(retry, job) < 0) ? retry : job
 }
 
 /** Returns the deduplication key that applies to a new job; empty if there is none. */

@@ -27,6 +27,8 @@ export const QUEUE_LIMITS = {
   dueAtOnce: 1_000,
   /** A job fails once its process has ended this many times while running it. */
   stalls: 3,
+  /** From state version 6, a schedule's runs are skipped while this many earlier ones wait for a retry. */
+  retryingRuns: 100,
 } as const
 
 /**

@@ -97,10 +97,10 @@ export class QueueTable {
     return this.atOnceInAll === 0 ? slots : Math.min(slots, this.atOnceInAll)
   }
 
-  /** Returns the job with this id, or without an id the waiting or delayed job with this deduplication key. */
-  jobWith(id: string | undefined, key: string): Job | undefined {
+  /** Returns the job with this id, or without an id the job that this deduplication key matches. */
+  jobWith(id: string | undefined, key: string, version: number): Job | undefined {
     if (id !== undefined) return this.jobs.get(id)
-    return key === '' ? undefined : this.keys.queuedWith(key)
+    return key === '' ? undefined : this.keys.queuedWith(key, version)
   }
 
   /**

@@ -1,4 +1,4 @@
-// Counts the running jobs of each schedule of one queue, so that a schedule whose runs hang can't take every worker.
+// Counts the jobs of each schedule of one queue, so that hung runs can't take every worker, nor failing ones pile up.
 // A scheduled job is recognized by its id, which also covers the jobs that were added under earlier state versions.
 import type { Job } from './job.js'
 
@@ -12,19 +12,26 @@ interface Queue {
 
 export class ScheduledRuns {
   readonly #running = new Map<string, number>()
+  readonly #retrying = new Map<string, number>()
 
   /** Returns how many jobs of the named schedule are running. */
   of(name: string): number {
     return this.#running.get(name) ?? 0
   }
 
-  /** Adds a running job (`by` is 1), or removes it (-1). */
-  count({ id }: Job, by: 1 | -1): void {
+  /** Returns how many jobs of the named schedule wait for a retry. */
+  retryingOf(name: string): number {
+    return this.#retrying.get(name) ?? 0
+  }
+
+  /** Adds a job that is running or waits for a retry (`by` is 1), or removes it (-1). */
+  count({ id, state }: Job, by: 1 | -1): void {
     if (!id.includes('@') || !DUE_TIME.test(id)) return
     const name = id.slice(0, id.lastIndexOf('@'))
-    const count = this.of(name) + by
-    if (count > 0) this.#running.set(name, count)
-    else this.#running.delete(name)
+    const counts = state === 'running' ? this.#running : this.#retrying
+    const count = (counts.get(name) ?? 0) + by
+    if (count > 0) counts.set(name, count)
+    else counts.delete(name)
   }
 
   /**

@@ -1,13 +1,14 @@
 // The schedules of all queues, and their due times. Unless a schedule has a fixed interval, its dates are computed by
 // one of the processes that declared it, not by the state machine. Time zone data differs between Node.js versions, so
 // the replicated state must not depend on it.
-import type { StateEmitter } from '../events.js'
+import type { SkipReason, StateEmitter } from '../events.js'
 import { Fingerprint } from '../fingerprint.js'
 import type { Incarnation, PartContext } from '../part.js'
 import { FEATURES } from '../versions.js'
 import type { QueueCommand, ScheduleCommand } from './commands.js'
 import { heapOfSchedule } from './heap-size.js'
 import type { Moment } from './job.js'
+import { QUEUE_LIMITS } from './limits.js'
 import type { QueueBudget } from './queue-budget.js'
 import type { QueueTable, Schedule } from './queue-table.js'
 import { SortedBlocks } from './sorted-blocks.js'
@@ -68,23 +69,25 @@ export class Schedules {
   }
 
   /**
-   * Returns whether a due run must be skipped: while the previous one is still waiting, so that runs never pile up, and
-   * from state version 5 while earlier runs hold the schedule's share of the slots.
+   * Returns why a due run must be skipped, or null: the previous one is still waiting, so that runs never pile up; from
+   * state version 5, earlier runs hold the schedule's share of the slots. From version 6, retries have their own bound.
    */
-  skips(table: QueueTable, schedule: Schedule, { version }: PartContext): boolean {
-    const last = table.jobs.get(schedule.lastJob)?.state
-    const running = table.scheduledRuns.of(schedule.name)
-    const isLimited = running > 0 && version >= FEATURES.scheduleShares.version
-    const isSkipped =
-      last === 'waiting' || last === 'delayed' || (isLimited && table.scheduledRuns.hasUsedShare(table, schedule.name))
-    if (isSkipped && running > 0) this.#queueEvent('overlapped', schedule, running)
-    return isSkipped
+  skipReasonOf(table: QueueTable, { name, lastJob }: Schedule, { version }: PartContext): SkipReason | null {
+    const { scheduledRuns: runs, jobs } = table
+    const [last, isRunning] = [jobs.get(lastJob), runs.of(name) > 0]
+    const isQueued = last?.state === 'waiting' || last?.state === 'delayed'
+    if (isRunning && version >= FEATURES.scheduleShares.version && runs.hasUsedShare(table, name)) return 'running'
+    if (isQueued && last.failures === 0) return isRunning ? 'running' : 'waiting'
+    const isHeld =
+      version < FEATURES.separateRetries.version ? isQueued : runs.retryingOf(name) >= QUEUE_LIMITS.retryingRuns
+    return isHeld ? 'retrying' : null
   }
 
   /** Advances a schedule after its job was added. The next run is in the future, however many were missed. */
   advance(table: QueueTable, schedule: Schedule, lastJob: string, { now, number }: Moment): void {
     const { everyMs, dueAt } = schedule
     const after = everyMs > 0 ? now - ((now - dueAt) % everyMs) : now
+    if (everyMs > 0 && after > dueAt) this.#queueEvent('skipped', schedule, 'missed', (after - dueAt) / everyMs)
     this.put(table, { ...schedule, question: number, after, dueAt: everyMs > 0 ? after + everyMs : 0, lastJob })
   }
 

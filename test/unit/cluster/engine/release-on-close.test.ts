@@ -89,14 +89,14 @@ describe('during close()', () => {
     expect(other!.cluster.leaderOf('mailer')).toBe(other!.id)
   })
 
-  it('close is not delayed by a lock and a once() job nested inside a cluster.lead() task', async () => {
+  it('a lock and a once() job nested inside a cluster.lead() task delay close only by the grace period', async () => {
     const { cluster } = closing!
     const job = (): Promise<unknown> => cluster.once('report', { forMs: 60_000 }, passesSignalOn)
     cluster.lead('mailer', async () => void (await cluster.lock('door').run({}, job)))
     await sim.run(100)
     other!.cluster.lead('mailer', () => {})
     void cluster.close()
-    await sim.run(300)
+    await sim.run(5_300)
     expect(other!.cluster.leaderOf('mailer')).toBe(other!.id)
     expect(other!.cluster.runOf('report')?.outcome).toBe('broken')
   })

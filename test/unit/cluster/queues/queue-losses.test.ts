@@ -107,7 +107,7 @@ describe('failed jobs', () => {
     await expect(sim.settled(queue.add(1))).rejects.toThrow(/1000 bytes of heap.*--max-old-space-size/)
   })
 
-  it.each([2, 5])(
+  it.each([2, 6])(
     'under state version %i, retryFailed runs each failed job only once, even if the jobs fail again',
     async (version) => {
       if (version === 2) await stayOnVersion2()
@@ -278,6 +278,19 @@ describe('schedules', () => {
     await sim.run(1_000)
     expect(linesWith('earlier runs are still running')).toEqual([expect.stringContaining('"digest","running":2')])
     expect(await resultOf('other')).toBe('other')
+  })
+
+  it.each([
+    { cause: "the previous one hasn't started", hasWorker: false, added: 1 },
+    { cause: 'earlier runs wait for a retry', hasWorker: true, added: 100 },
+  ])('every run that is skipped because $cause is counted and logged', async ({ cause, hasWorker, added }) => {
+    if (hasWorker) queue.work(() => Promise.reject(new Error('503')))
+    await sim.settled(queue.schedule('digest', { everyMs: 100 }, null, { retryMs: 3_600_000 }))
+    await sim.run(12_050)
+    await sim.settled(queue.unschedule('digest'))
+    expect(own.cluster.queues()).toMatchObject([{ skippedRuns: 120 - added }])
+    await sim.run(61_000)
+    expect(linesWith(cause).map((line) => Number(/"count":(\d+)/.exec(line)![1]))).toEqual([1, 119 - added])
   })
 
   it('a warning is logged when a scheduled run is skipped because its queue is full', async () => {

@@ -165,11 +165,11 @@ describe('schedules', () => {
     { version: 4, room: 6, atOnceInAll: 0, running: 6, waiting: 1 },
   ])('a run that is skipped because earlier runs hang is reported: %j', ({ version, room, atOnceInAll, ...counts }) => {
     q = new QueueReplica(version)
-    const overlapped = q.listen('overlapped')
+    const skipped = q.listen('skipped')
     q.room(room, { atOnceInAll })
     declare('a')
     pass(10)
     expect(q.table.counts).toMatchObject(counts)
-    expect(overlapped.at(-1)).toMatchObject([{ name: 'a' }, counts.running])
+    expect(skipped.at(-1)).toMatchObject([{ name: 'a' }, 'running', 1])
   })
 })
