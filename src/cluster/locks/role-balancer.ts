@@ -1,5 +1,6 @@
 // Decides which roles this process hands over, so that they are spread over the candidates. A handover is an ordinary
 // release: the replicated state grants the role to the candidate that holds the fewest.
+import { BoundedMap } from '../../node/platform/bounded-map.js'
 import type { Engine } from '../engine/engine.js'
 import type { Incarnation } from '../state/part.js'
 
@@ -7,6 +8,10 @@ import type { Incarnation } from '../state/part.js'
 export const CANDIDATES_MS = 500
 /** How long it waits for them at most, in ms. Processes that are started together are ready within seconds. */
 const LONGEST_WAIT_MS = 3_000
+/** How long no running role moves to a process that hasn't kept earlier ones, in multiples of `aliveMs`. */
+const BACKOFF = { first: 6, growth: 4, longest: 360 }
+/** Maximum number of processes whose last handover is remembered; the oldest is evicted. */
+const MAX_TARGETS = 256
 
 export class RoleBalancer {
   readonly #engine: Engine
@@ -15,6 +20,8 @@ export class RoleBalancer {
    * decide on the same counts, and all move.
    */
   readonly #inFlight = new Map<Incarnation, number>()
+  /** For each process, how many roles it should have after the last running one moved to it, and the backoff if not. */
+  readonly #targets = new BoundedMap<Incarnation, { count: number; backoff: number; until: number }>(MAX_TARGETS)
   #lastFreeAt = Number.NEGATIVE_INFINITY
   #waitMs = 0
 
@@ -51,8 +58,9 @@ export class RoleBalancer {
    * Decides whether to hand over a role that this process holds. Returns null to keep it, and otherwise a function to
    * call once the role has been released.
    */
-  beginHandover(role: string): (() => void) | null {
-    const [from, ...waiting] = this.#engine.state.parts.roles.requestersOf(role)
+  beginHandover(role: string, isRunning: boolean): (() => void) | null {
+    const [from, ...others] = this.#engine.state.parts.roles.requestersOf(role)
+    const waiting = others.filter((process) => !this.#isBackingOff(process))
     if (from === undefined || waiting.length === 0) return null
     const to = waiting.reduce((best, process) => (this.#countOf(process) < this.#countOf(best) ? process : best))
     const own = this.#countOf(from)
@@ -63,8 +71,22 @@ export class RoleBalancer {
       this.#adjust(from, -count)
       this.#adjust(to, count)
     }
+    if (isRunning) this.#recordHandover(to)
     move(1)
     return () => move(-1)
+  }
+
+  /** A process whose tasks fail always has the fewest roles, so healthy tasks would be interrupted for it forever. */
+  #isBackingOff(process: Incarnation): boolean {
+    const last = this.#targets.get(process)
+    return last !== undefined && this.#countOf(process) < last.count && this.#engine.clock.now() < last.until
+  }
+
+  #recordHandover(to: Incarnation): void {
+    const [last, count, now] = [this.#targets.get(to), this.#countOf(to), this.#engine.clock.now()]
+    let backoff = last !== undefined && now < last.until ? last.backoff : BACKOFF.first
+    if (last !== undefined && count < last.count) backoff = Math.min(last.backoff * BACKOFF.growth, BACKOFF.longest)
+    this.#targets.set(to, { count: count + 1, backoff, until: now + backoff * this.#engine.aliveMs })
   }
 
   #countOf(process: Incarnation): number {

@@ -120,7 +120,7 @@ class RoleCandidate implements RoleHandle {
       await this.#engine.liveness.waiters.pause(CANDIDATES_MS, held.signal)
       if (!this.#roles.balancer.lacksCandidates(role)) break
     }
-    if (delayMs > 0) this.#handOverIfSurplus(held)
+    if (delayMs > 0) this.#handOverIfSurplus(held, false)
     if (held.signal.aborted) return
     if (rebalance) void this.#rebalance(held)
     await this.#engine.run(role, held, (grant) => this.#context.run(() => task(grant)), 'role')
@@ -130,13 +130,13 @@ class RoleCandidate implements RoleHandle {
   async #rebalance(held: Holding): Promise<void> {
     while (!held.signal.aborted) {
       await this.#engine.liveness.waiters.pause(this.#engine.aliveMs, held.signal)
-      if (!this.#roles.balancer.isSpreading) this.#handOverIfSurplus(held)
+      if (!this.#roles.balancer.isSpreading) this.#handOverIfSurplus(held, true)
     }
   }
 
-  #handOverIfSurplus(held: Holding): void {
+  #handOverIfSurplus(held: Holding, isRunning: boolean): void {
     if (held.signal.aborted) return
-    this.#endHandover = this.#roles.balancer.beginHandover(this.#candidacy.role)
+    this.#endHandover = this.#roles.balancer.beginHandover(this.#candidacy.role, isRunning)
     if (this.#endHandover === null) return
     held.abort(new RaftError('RAFT_ABORTED', 'the role moves to a process that has fewer roles'))
   }

@@ -91,3 +91,20 @@ it.each([
 ])('lead refuses the options %j', (options, text) => {
   expect(() => lead(all[0]!, 1, options as never)).toThrow(text)
 })
+
+it('rebalance backs off from a process whose tasks fail, and gives it roles again once they work', async () => {
+  let isBroken = true
+  for (const process of all.slice(0, 2)) lead(process, 12, { rebalance: true })
+  await sim.run(4_000)
+  const task = () => (isBroken ? Promise.reject(new Error('no database')) : undefined)
+  for (let at = 0; at < 12; at++) all[2]!.cluster.lead(`tenant ${at}`, task, { rebalance: true })
+  // Two attempts, 6 aliveMs apart, and then none for 24 aliveMs.
+  await sim.run(16_000)
+  const { length: startCount } = grants
+  await sim.run(24_000)
+  expect([counts(), grants.length]).toEqual([[6, 6, 0], startCount])
+  expect(grants.filter(({ signal }) => signal.aborted).length).toBeLessThanOrEqual(12)
+  isBroken = false
+  await sim.run(15_000)
+  expect(counts()).toEqual([4, 4, 4])
+})
