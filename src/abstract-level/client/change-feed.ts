@@ -1,5 +1,6 @@
 // One change feed: the changes in a range of one database, as fast as the application consumes them.
 import type { LogIndex } from '../../core/types.js'
+import { decodedBytesOf } from '../../heap.js'
 import { unlessAborted, unwatchAbort, watchAbort, withAnySignal } from '../../node/platform/abort-watch.js'
 import { ignore } from '../../node/platform/promises.js'
 import { Serial } from '../../stores/serial.js'
@@ -10,7 +11,7 @@ import { LEVEL_LIMITS, WRITE_OVERHEAD_BYTES } from '../limits.js'
 import type { LevelStore } from '../state/level-store.js'
 import type { LevelChange } from '../types.js'
 import { type Pair, sizeOfPair } from '../write-command.js'
-import { ChangeReader, checkCursor, Gap } from './change-reader.js'
+import { ChangeReader, checkCursor, checkHeap, Gap } from './change-reader.js'
 import { type Cursor, cursorOf } from './cursor.js'
 import { FeedHub, type Match, Subscription } from './feed-hub.js'
 import type { FeedProbe } from './feed-probe.js'
@@ -97,7 +98,9 @@ class Feed<K, V> {
       while (!this.#hasEnded) yield* this.#catchUpAndFollow()
     } catch (error) {
       if (this.#hasEnded) return
-      if (error instanceof Gap) this.#link.store.refusals.feedGaps += 1
+      if (!(error instanceof Gap)) throw error
+      this.#link.store.refusals.feedGaps += 1
+      this.#link.store.log({ reason: error.message }, 'A change feed ended with a gap')
       throw error
     } finally {
       for (const signal of signals) unwatchAbort(signal, this.#wake)
@@ -161,6 +164,7 @@ class Feed<K, V> {
       const writes: Pair[] = []
       for await (const slice of reader.slicesOf(change, isWanted)) {
         for (const pair of slice) if (isWanted(pair[0])) writes.push(pair)
+        if (writes.length > LEVEL_LIMITS.stepKeys) checkHeap(change, writes.length)
         await this.#shared.reading.admit(sizeOf(slice))
       }
       if (writes.length > 0) matches.push({ change, writes })
@@ -204,8 +208,7 @@ class Feed<K, V> {
 
   /** Decodes a change and yields it, unless the feed ends first. */
   async *#deliver(match: Match): AsyncGenerator<Box<K, V>, void> {
-    const box = await this.#decode(match)
-    match.writes.length = 0
+    const box = await this.#decode(match).finally(() => (match.writes.length = 0))
     if (box.length > 0) yield box
   }
 
@@ -213,8 +216,11 @@ class Feed<K, V> {
     const operations: LevelChange<K, V>['operations'] = []
     const positions = Buffer.isBuffer(change.content) ? null : new Map<string, number>()
     for (const slice of slicesOf(writes)) {
-      await this.#shared.decoding.admit(sizeOf(slice))
+      const sizeBytes = sizeOf(slice)
+      await this.#shared.decoding.admit(sizeBytes)
       if (this.#hasEnded) return []
+      // A small change is always delivered. Only the last value of a full slice can be large.
+      if (sizeBytes >= LEVEL_LIMITS.feedTurnBytes) checkHeap(change, operations.length, this.#heapOf(slice.at(-1)?.[1]))
       for (const [key, value] of slice) {
         // Only an upload can write a key twice.
         const position = positions?.get(key) ?? operations.length
@@ -224,6 +230,14 @@ class Feed<K, V> {
     }
     this.#yielded = change.index
     return [{ index: change.index, cursor: cursorOf(change), operations }]
+  }
+
+  /** Estimates a decoded value. Bytes, and large hex and base64 strings, stay outside the heap. */
+  #heapOf(value: Buffer | null | undefined): number {
+    const { name } = this.#options.values
+    return value && name.endsWith('+buffer') && name !== 'view+buffer'
+      ? decodedBytesOf(value, name === 'json+buffer')
+      : 0
   }
 
   #operationOf(stored: string, value: Buffer | null): LevelChange<K, V>['operations'][number] {
@@ -248,14 +262,13 @@ function sharedOf({ store, nextTurn }: Link): Shared {
   return shared
 }
 
-/** Splits writes into slices that each take about one event loop turn to decode. */
-function* slicesOf(writes: readonly Pair[]): Generator<readonly Pair[]> {
-  let [first, sizeBytes] = [0, 0]
-  for (const [at, pair] of writes.entries()) {
-    sizeBytes += WRITE_OVERHEAD_BYTES + sizeOfPair(pair)
-    if (sizeBytes < LEVEL_LIMITS.feedTurnBytes && at < writes.length - 1) continue
-    yield writes.slice(first, at + 1)
-    ;[first, sizeBytes] = [at + 1, 0]
+/** Removes the writes in slices that each take about one event loop turn to decode, and can then be freed. */
+function* slicesOf(writes: Pair[]): Generator<readonly Pair[]> {
+  for (writes.reverse(); writes.length > 0; ) {
+    let first = writes.length
+    for (let sizeBytes = 0; first > 0 && sizeBytes < LEVEL_LIMITS.feedTurnBytes; )
+      sizeBytes += WRITE_OVERHEAD_BYTES + sizeOfPair(writes[--first] as Pair)
+    yield writes.splice(first).reverse()
   }
 }
 

@@ -4,11 +4,11 @@
 import type { LogIndex } from '../../core/types.js'
 import { Queue } from '../../node/platform/queue.js'
 import type { Range } from '../keys.js'
-import { WRITE_OVERHEAD_BYTES } from '../limits.js'
+import { LEVEL_LIMITS, WRITE_OVERHEAD_BYTES } from '../limits.js'
 import type { LevelStore } from '../state/level-store.js'
 import type { Summary } from '../state/records.js'
 import type { Pair } from '../write-command.js'
-import { ChangeReader, type StoredChange } from './change-reader.js'
+import { ChangeReader, checkHeap, type StoredChange } from './change-reader.js'
 import { cursorOf } from './cursor.js'
 import type { Link } from './link.js'
 import { RangeIndex } from './range-index.js'
@@ -132,6 +132,7 @@ export class FeedHub {
     const wanting = (key: string): Subscription[] =>
       this.#subscriptions.matching(key).filter(({ position }) => position < change.index)
     const matched = new Map<Subscription, Pair[]>()
+    let count = 0
     for await (const slice of reader.slicesOf(change, (key) => wanting(key).length > 0)) {
       for (const pair of slice) {
         for (const subscription of wanting(pair[0])) {
@@ -139,6 +140,7 @@ export class FeedHub {
           if (writes === undefined) matched.set(subscription, [pair])
           else writes.push(pair)
           this.#passedCount += 1
+          if (++count % LEVEL_LIMITS.stepKeys === 0) checkHeap(change, writes?.length ?? 0)
         }
         if (this.#passedCount < TURN_WRITES) continue
         this.#passedCount = 0

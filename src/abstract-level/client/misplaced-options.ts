@@ -27,9 +27,18 @@ type Options = {
     | 'track'
     | 'ttlMs'
     | 'ifUnchanged'
-    | 'snapshot']?: unknown
+    | 'snapshot'
+    | keyof typeof OF_MAPS]?: unknown
 }
 
+/** Options of `cluster.map` and of caches, with what replaces them. */
+const OF_MAPS = {
+  ifVersion: 'for a conditional write, use update, transact or ifUnchanged',
+  ephemeral: 'pass ttlMs to put, and renew the key',
+  ttl: 'pass ttlMs to put',
+  prefix: 'give a range with gte and lt, or use a sublevel',
+}
+const OF_DATABASE = 'pass it to new ReplicatedLevel. Several objects with different options can share a name'
 const NO_OPTIONS: Options = {}
 /** Hides the options that only cause a warning from a check for unknown keys. */
 export const IGNORED: Options = { consistency: undefined, timeoutMs: undefined }
@@ -42,6 +51,11 @@ export const IGNORED: Options = { consistency: undefined, timeoutMs: undefined }
 export function checkOptions(call: Call, given: unknown, link: Link, batch: Options = NO_OPTIONS): void {
   if (typeof given !== 'object' || given === null) return
   const { consistency, timeoutMs, retentionBytes, track, ttlMs, ifUnchanged, snapshot } = given as Options
+  const { ifVersion, ephemeral, ttl, prefix } = given as Options
+  // `update` and `changes` refuse these.
+  if ((ifVersion ?? ephemeral ?? ttl ?? prefix) !== undefined && call !== 'update' && call !== 'changes')
+    for (const [name, advice] of Object.entries(OF_MAPS))
+      if (differs((given as Record<string, unknown>)[name], false)) warnOnce(name, call, link, advice)
   if (differs(consistency, link.consistency)) warnOnce('consistency', call, link)
   if (differs(timeoutMs, link.timeoutMs)) warnOnce('timeoutMs', call, link)
   if (differs(retentionBytes, link.retentionBytes))
@@ -63,10 +77,9 @@ function differs(given: unknown, inEffect: unknown): boolean {
 }
 
 /** Warns of an ignored option instead of throwing, because existing programs pass these options and work. */
-function warnOnce(name: keyof Options, call: Call, { warnedOptions }: Link): void {
+function warnOnce(name: string, call: Call, { warnedOptions }: Link, advice: string = OF_DATABASE): void {
   if (warnedOptions.has(name)) return
   warnedOptions.add(name)
-  const advice = 'pass it to new ReplicatedLevel. Several objects with different options can share a name'
   process.emitWarning(`${name} is not an option of ${call}, and is ignored: ${advice}`, 'HeliosRaftWarning')
 }
 

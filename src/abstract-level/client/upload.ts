@@ -85,7 +85,15 @@ async function mergeEarlier(link: Link): Promise<void> {
   const pending = (): number[] =>
     (link.store.catalog.header?.uploads ?? []).flatMap(({ id, stage }) => (stage === 'open' ? [] : id))
   const earlier = pending()
-  while (pending().some((id) => earlier.includes(id))) await link.propose(tickCommand(link.store.catalog.isMerging))
+  while (pending().some((id) => earlier.includes(id))) {
+    // Any tick merges deletions, so only puts need the kind that is refused while disk space is short.
+    const next = link.store.catalog.header?.uploads.find(({ stage }) => stage === 'committed')
+    await link.propose(tickCommand(next?.hasPuts === true)).catch((error: unknown) => {
+      if (!(error instanceof LevelError && error.code === 'LEVEL_NO_SPACE' && next?.hasPuts === true)) throw error
+      const text = 'an earlier large write waits for disk space: free some, or delete with clear or smaller batches'
+      throw new LevelError(error.code, text, { cause: error.cause })
+    })
+  }
 }
 
 /** Splits writes into parts of bounded size. A value that doesn't fit in one is sent in fragments of equal size. */

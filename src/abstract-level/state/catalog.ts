@@ -131,6 +131,10 @@ export class Catalog {
     return this.header?.uploads.some(({ stage }) => stage === 'committed') === true
   }
 
+  get historyBytes(): number {
+    return [...this.#databases.values()].reduce((sum, { history }) => sum + (history?.sizeBytes ?? 0), 0)
+  }
+
   infoOf(database: string): DatabaseInfo {
     return this.edits.get(database) ?? this.#databases.get(database) ?? UNUSED
   }

@@ -153,7 +153,8 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
    */
   stats(): LevelStateStats {
     const { viewUsage, refusals, catalog } = this.#store
-    return { ...viewUsage, ...refusals, format: catalog.format, uploads: catalog.header?.uploads.length ?? 0 }
+    const { format, header, historyBytes } = catalog
+    return { ...viewUsage, ...refusals, format, uploads: header?.uploads.length ?? 0, historyBytes }
   }
 
   /** The node calls this before it proposes a command. Subclasses implement `validate` instead. */

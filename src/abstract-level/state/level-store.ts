@@ -9,7 +9,7 @@ import { readAhead } from '../../stores/files/read-ahead.js'
 import { lacksFiles } from '../../stores/level/failures.js'
 import { hasCode } from '../../values.js'
 import { fromReadError, isShortage, notOpenError } from '../errors.js'
-import { ALL_KEYS, databaseOf, type Range } from '../keys.js'
+import { ALL_KEYS, databaseOf, type Range, splitKey } from '../keys.js'
 import { failRestore, loadSnapshot } from './bulk-load.js'
 import { Catalog } from './catalog.js'
 import { ChangeLog } from './change-log.js'
@@ -43,6 +43,8 @@ import { VersionedDatabase } from './versioned-database.js'
 import { type Layer, lookUpMany, lookUpSync, View } from './view.js'
 import { ViewBudget } from './view-budget.js'
 import { WriteBuffer } from './write-buffer.js'
+
+const HISTORY_STARTED = 'History for change feeds started. It keeps deleted values too; retentionBytes: 0 removes it'
 
 export interface LevelStoreOptions {
   readonly databasesIn: (folder: string | undefined, reserveBytes?: number) => Databases
@@ -146,6 +148,9 @@ export class LevelStore {
     if (draft.records !== changes) reportBuffered(buffer.sizeBytes - bufferedBytes)
     if (draft.catalog.format !== this.catalog.format)
       this.log({ format: draft.catalog.format }, 'LevelState upgraded its format, which earlier releases refuse')
+    for (const [prefix, { history }] of draft.catalog.edits)
+      if (history !== null && this.catalog.infoOf(prefix).history === null)
+        this.log({ database: splitKey(prefix).database, retentionBytes: history.retentionBytes }, HISTORY_STARTED)
     this.catalog = draft.catalog.publish()
     this.logTime = draft.timestamp
     this.#summary = summary

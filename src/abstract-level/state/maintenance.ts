@@ -11,6 +11,7 @@ import { ignore } from '../../node/platform/promises.js'
 import { systemClock } from '../../node/platform/system-clock.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
 import { DueTicker } from '../../state-machines/due-ticker.js'
+import { LogClock } from '../../state-machines/log-clock.js'
 import { isWriteCommand, tickCommand } from '../write-command.js'
 import type { LevelStore } from './level-store.js'
 
@@ -27,12 +28,16 @@ export class Maintenance {
   readonly #host: StateHost
   readonly #node: AnyRaftNode
   readonly #clock: Clock
+  readonly #logClock: LogClock
   #ticker: DueTicker | null = null
   /** Counts the tickers that were stopped, so that their work doesn't begin a pause. */
   #stopCount = 0
   #pause: Timer | null = null
-  /** Whether a tick has succeeded since the store was opened or restored. Until then, its log time may be far behind. */
-  #hasTicked = false
+  /**
+   * How far the wall clock was ahead of log time at this member's last tick. Null until the first one since the store
+   * was opened or restored, because its log time may be far behind.
+   */
+  #skewMs: number | null = null
   #upgrading: Promise<readonly NodeId[]> | null = null
   /** The last reason for postponed work that was logged, so that retries don't repeat it. */
   #loggedReason: string | null = null
@@ -42,6 +47,7 @@ export class Maintenance {
     this.#host = host
     this.#node = host.node as AnyRaftNode
     this.#clock = layerAccess.get(host.node)?.clock ?? systemClock
+    this.#logClock = new LogClock({ logTime: () => store.logTime, now: () => this.#clock.now() })
   }
 
   /** Returns the store's maintenance, which runs whenever the store is open. The first host of a node is used. */
@@ -60,7 +66,14 @@ export class Maintenance {
   get isOverdue(): boolean {
     const { nextExpiry, header } = this.#store.catalog
     if (header === null || nextExpiry === Number.POSITIVE_INFINITY) return false
-    return Math.max(nextExpiry, header.now) + OVERDUE_MS < this.#clock.wallTime()
+    // A slow wall clock would hide an outage, so wait for the first tick.
+    if (this.#skewMs === null && this.#ticker !== null) return true
+    return Math.max(nextExpiry, header.now) + OVERDUE_MS < this.#logTime()
+  }
+
+  /** Estimates log time. `LogClock` alone lags after the machine has slept, or an entry was applied late. */
+  #logTime(): number {
+    return Math.max(this.#logClock.now(), this.#clock.wallTime() - (this.#skewMs ?? 0))
   }
 
   /**
@@ -79,29 +92,32 @@ export class Maintenance {
    * Proposes a tick, and resolves with whether another tick with the same `merges` has work to do.
    * @throws RaftError
    */
-  #tick(merges = false): Promise<boolean> {
-    return this.#host.propose(tickCommand(merges) as never) as Promise<boolean>
+  async tick(merges = false, host: Pick<StateHost, 'propose'> = this.#host): Promise<boolean> {
+    const sentAt = this.#clock.wallTime()
+    const isMore = (await host.propose(tickCommand(merges) as never)) as boolean
+    this.#skewMs = sentAt - this.#store.logTime
+    return isMore
   }
 
   async #upgrade(): Promise<readonly NodeId[]> {
     const members = (await layerAccess.get(this.#node)?.formatPoll()?.membersBehind()) ?? [this.#node.id]
     if (this.#store.catalog.header !== null) return []
     const behind = [...members, ...(this.#host.restarting?.() ?? [])]
-    if (behind.length === 0) await this.#tick()
+    if (behind.length === 0) await this.tick()
     return behind
   }
 
   #restart(): void {
-    const node = this.#node
+    const [node, clock] = [this.#node, this.#clock]
     this.#stop()
-    this.#hasTicked = false
+    this.#skewMs = null
     if (!this.#store.isOpen || !layerAccess.has(node)) return
     this.#ticker = new DueTicker({
       node: { isLeader: true, on: node.on.bind(node), off: node.off.bind(node) } as AnyRaftNode,
       nextDue: () => this.#nextDue(),
       logTime: () => this.#store.logTime,
       tick: () => this.#work(),
-      clock: this.#clock,
+      clock: { now: () => clock.now(), schedule: clock.schedule.bind(clock), wallTime: () => this.#logTime() },
     })
   }
 
@@ -116,37 +132,46 @@ export class Maintenance {
     if (!this.#store.isReachable) return null
     if (header === null) return layerAccess.get(this.#node)?.formatPoll()?.holdsBack === true ? null : 0
     if (nextDue === Number.POSITIVE_INFINITY) return null
-    if (!this.#hasTicked) return 0
+    if (this.#skewMs === null) return 0
+    this.#logClock.observe()
     return this.#node.isLeader ? nextDue : Math.max(nextDue, header.tickedAt) + OVERDUE_MS
   }
 
   async #work(): Promise<void> {
     const stopCount = this.#stopCount
-    const reason = await this.#tryWork().catch(textOf)
+    const reason = await this.#tryWork(stopCount).catch(textOf)
     if (stopCount !== this.#stopCount) return
     if (reason !== null && reason !== this.#loggedReason)
       this.#store.log({ reason }, 'Maintenance of the state postponed')
     this.#loggedReason = reason
-    if (reason === null) return
-    await new Promise<void>((resolve) => (this.#pause = this.#clock.schedule(this.#clock.now() + RETRY_MS, resolve)))
+    if (reason !== null) await this.#wait(RETRY_MS)
+  }
+
+  /** Never resolves if the maintenance stops meanwhile. */
+  #wait(ms: number): Promise<void> {
+    return new Promise((resolve) => (this.#pause = this.#clock.schedule(this.#clock.now() + ms, resolve)))
   }
 
   /** Resolves with the reason why work is left, or null if none is. @throws RaftError */
-  async #tryWork(): Promise<string | null> {
+  async #tryWork(stopCount: number): Promise<string | null> {
     if (this.#store.catalog.header === null) {
       const behind = (await this.upgrade()).map((id) => `'${id}'`).join(', ')
       return behind === '' ? null : `format 2 waits for ${behind}: down, on an older release, or with maxVersion`
     }
     let hasSpace = true
-    for (let isMore = true; isMore; ) {
-      isMore = await this.#tick(hasSpace && this.#store.catalog.isMerging).catch((error: unknown) => {
+    for (;;) {
+      const sentAt = this.#clock.now()
+      const isMore = await this.tick(hasSpace && this.#store.catalog.isMerging).catch((error: unknown) => {
         // The upload stays readable as an overlay, and the other work frees space.
         if (!hasSpace || !isRaftError(error, 'RAFT_NO_SPACE')) throw error
         hasSpace = false
-        return true
+        return this.tick()
       })
+      // A follower ticks only once: on a busy machine, it would add to the work that makes the leader seem idle.
+      if (!isMore || !this.#node.isLeader || stopCount !== this.#stopCount) break
+      // Leave half of the time to writes, and to members that apply more slowly.
+      await this.#wait(Math.min(this.#clock.now() - sentAt, OVERDUE_MS / 2))
     }
-    this.#hasTicked = true
     return hasSpace ? null : 'the disks have no space to merge a large write'
   }
 }

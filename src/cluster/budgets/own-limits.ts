@@ -2,6 +2,7 @@
 // memory.
 import { totalmem } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
+import { spaceFlag } from '../../heap.js'
 import { checkCount, checkGivenKeys, checkObject, refuse } from '../../option-checks.js'
 import { DEFAULT_LIMITS, LIMIT_NAMES, type StateLimits } from '../state/budgets.js'
 import type { ClusterLimits } from './types.js'
@@ -101,7 +102,5 @@ function heapLimit(): number {
   if ('bun' in process.versions) return Number.POSITIVE_INFINITY
   // Prefer `--max-old-space-size` to V8's reported heap limit. On Node 24, the reported limit exceeds the flag's value
   // by four times `YOUNG_BYTES`, and long-lived data can't use that space.
-  const flags = [process.env['NODE_OPTIONS'], ...process.execArgv].join(' ')
-  const oldMib = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1])
-  return Math.min(getHeapStatistics().heap_size_limit, (oldMib || Number.POSITIVE_INFINITY) * MIB + YOUNG_BYTES)
+  return Math.min(getHeapStatistics().heap_size_limit, (spaceFlag('old') || Number.POSITIVE_INFINITY) + YOUNG_BYTES)
 }

@@ -11,7 +11,7 @@ export async function openBare(folder, { State = LevelState, ...options } = {}) 
     await state.disk.close()
     throw error
   })
-  const db = new ReplicatedLevel({ node: { read() {} }, machine: state, propose: apply }, 'db', {
+  const db = new ReplicatedLevel({ node: { async read() {} }, machine: state, propose: apply }, 'db', {
     consistency: 'local',
   })
   await db.open()

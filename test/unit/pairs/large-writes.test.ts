@@ -116,3 +116,23 @@ it("clear frees the space of a large write that can't be merged because the disk
   expect(await valuesIn(app, 'c')).toEqual([])
   expect((await app.backUp()).length).toBeLessThan(before.length / 10)
 })
+
+it('consecutive large batches of deletions succeed while the disks are full', async () => {
+  const app = await Application.start()
+  const db = await app.level('b')
+  await app.settled(db.batch(largeBatch()))
+  await app.until(() => app.state('b').stats().uploads === 0)
+  app.fillDisks()
+  lower('stepKeys', 10)
+  const deletions = largeBatch().map(({ key }) => ({ type: 'del', key }) as const)
+  await app.settled(db.batch(deletions.slice(0, 100)).then(() => db.batch(deletions.slice(100))))
+  expect(await valuesIn(app, 'c')).toEqual([])
+})
+
+it("a large batch of deletions that follows a write which can't be merged is refused with the way out", async () => {
+  const app = await Application.start()
+  await fillDisksDuringMerge(app)
+  const refused = (await app.level('b')).batch(largeBatch().map(({ key }) => ({ type: 'del', key })))
+  const message = expect.stringContaining('clear or smaller batches')
+  await expect(app.settled(refused)).rejects.toMatchObject({ code: 'LEVEL_NO_SPACE', outcome: 'rejected', message })
+})

@@ -1,0 +1,64 @@
+// `write FOLDER SHAPE` stores two large changes. `read FOLDER SHAPE` resumes feeds before them, and `follow FOLDER SHAPE`
+// follows one that is uploaded meanwhile. Both print what a feed of all keys and a feed of one key have delivered.
+import { encodeBatch, tickCommand, writeCommand } from '../../../dist/abstract-level/write-command.js'
+import { openBare } from './bare-state.mjs'
+
+const list = (length, create) => Array.from({ length }, (_, at) => create(at))
+/** The number of records, and the value of each. */
+const SHAPES = {
+  records: [250_000, () => ({ n: 1 })],
+  texts: [600, () => 'x'.repeat(100_000)],
+  documents: [1_000, () => list(1_000, (id) => ({ id, tags: [] }))],
+  'one-text': [1, () => 'x'.repeat(40_000_000)],
+  'one-array': [1, () => list(600_000, (id) => ({ id, name: `product number ${id}`, tags: [] }))],
+  'one-object': [1, () => Object.fromEntries(list(800_000, (id) => [`key ${id}`, id]))],
+}
+const [mode, folder, shape] = process.argv.slice(2)
+const [count, create] = SHAPES[shape]
+const { state, db, apply, commit } = await openBare(folder, { verifiedBytes: 0 })
+
+/** Applies the entries of another member's large write, without holding that write in memory. */
+async function upload() {
+  const value = Buffer.from(JSON.stringify(create()))
+  let [id, offset] = [0, 0]
+  const send = (type, writes) => apply(writeCommand([encodeBatch({ conditions: [], writes })], { type, id, offset }))
+  for (const size = Math.min(count, 1_000); offset * size < count; offset += 1) {
+    id = await send(
+      'stage',
+      list(size, (at) => [`db\0p/${offset * size + at}`, value]),
+    )
+    await commit()
+  }
+  await send('commit', [])
+  await db.put('marker', '1')
+  await commit()
+}
+
+async function countsOf(options, changeCount) {
+  const [feed, counts] = [db.changes({ ...options, valueEncoding: 'json' }), []]
+  try {
+    while (counts.length < changeCount) counts.push(await feed.next().then(({ value }) => value.operations.length))
+    return counts
+  } catch ({ code, message }) {
+    return { code, message }
+  }
+}
+
+if (mode === 'write') {
+  await apply(tickCommand())
+  await apply(writeCommand([], { type: 'retain', database: 'db\0', sizeBytes: 2 ** 28, replaces: true }))
+  const snapshot = db.snapshot()
+  const cursor = await snapshot.cursor()
+  await snapshot.close()
+  await db.put('cursor', cursor)
+  await upload()
+  await upload()
+} else {
+  const [after, changeCount] = mode === 'read' ? [await db.get('cursor'), 2] : [undefined, 1]
+  const feeds = [countsOf({ after, gte: 'p' }, changeCount), countsOf({ after, key: 'marker' }, changeCount)]
+  if (mode === 'follow') await upload()
+  const [all, one] = await Promise.all(feeds)
+  console.log(JSON.stringify({ all, one, feedGaps: state.stats().feedGaps }))
+}
+await db.close()
+await state.disk.close()
