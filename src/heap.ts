@@ -2,6 +2,7 @@
 import { isAscii } from 'node:buffer'
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
+import { resourceLimits } from 'node:worker_threads'
 
 const MIB = 1024 * 1024
 /** The share of the heap that may be occupied, and the share of live data above which V8 soon aborts the process. */
@@ -22,7 +23,8 @@ export function fitsInHeap(sizeBytes: number): boolean {
   if ('bun' in process.versions) return true
   // The reported limit includes three semi-spaces, which by default take up to 1/32 of the old space or 64 MiB each.
   const total = getHeapStatistics().heap_size_limit
-  const limit = Math.min(total, spaceFlag('old') || total - 3 * (spaceFlag('semi') || Math.min(total / 35, 64 * MIB)))
+  const old = spaceFlag('old') || MIB * (resourceLimits.maxOldGenerationSizeMb ?? 0)
+  const limit = Math.min(total, old || total - 3 * (spaceFlag('semi') || Math.min(total / 35, 64 * MIB)))
   const fits = (): boolean => occupiedBytes() + sizeBytes <= MAX_SHARE.occupied * limit
   if (fits()) return true
   collectGarbage()

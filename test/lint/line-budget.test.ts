@@ -9,11 +9,11 @@ import { codeLinesOf } from './code-lines.js'
 const TOTAL = 89_370
 /** Lines of code allowed in each folder of `src`. `.` stands for the files in `src` itself. */
 const BUDGETS: Readonly<Record<string, number>> = {
-  '.': 550,
-  'abstract-level': 7_021,
+  '.': 547,
+  'abstract-level': 7_012,
   bullmq: 1_732,
   cli: 2_449,
-  cluster: 16_539,
+  cluster: 16_551,
   codec: 1_907,
   core: 5_061,
   interfaces: 199,

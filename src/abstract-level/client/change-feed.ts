@@ -159,7 +159,7 @@ class Feed<K, V> {
   /** Collects the feed's part of the next changes: a page of the history, or about as much from memory. */
   async #readPage(reader: ChangeReader, matches: Match[]): Promise<void> {
     const isWanted = (key: string): boolean => contains(this.#options.range, key)
-    for (let readBytes = 0; !this.#hasEnded && !reader.isAtHead(); ) {
+    for (let [readBytes, count] = [0, 0]; !this.#hasEnded && !reader.isAtHead(); ) {
       const change = await reader.next()
       const writes: Pair[] = []
       for await (const slice of reader.slicesOf(change, isWanted)) {
@@ -169,6 +169,8 @@ class Feed<K, V> {
       }
       if (writes.length > 0) matches.push({ change, writes })
       readBytes += WRITE_OVERHEAD_BYTES + change.sizeBytes
+      // Unpacked, a page of small records takes megabytes of heap in each feed.
+      if ((count += writes.length) >= LEVEL_LIMITS.stepKeys) break
       if (readBytes >= LEVEL_LIMITS.feedTurnBytes && !reader.hasPage) break
     }
   }

@@ -38,6 +38,7 @@ export class Maintenance {
    * was opened or restored, because its log time may be far behind.
    */
   #skewMs: number | null = null
+  #ownTickAt = -1
   #upgrading: Promise<readonly NodeId[]> | null = null
   /** The last reason for postponed work that was logged, so that retries don't repeat it. */
   #loggedReason: string | null = null
@@ -160,15 +161,16 @@ export class Maintenance {
     }
     let hasSpace = true
     for (;;) {
-      const sentAt = this.#clock.now()
+      const [sentAt, isAlone] = [this.#clock.now(), this.#store.catalog.header?.tickedAt === this.#ownTickAt]
       const isMore = await this.tick(hasSpace && this.#store.catalog.isMerging).catch((error: unknown) => {
         // The upload stays readable as an overlay, and the other work frees space.
         if (!hasSpace || !isRaftError(error, 'RAFT_NO_SPACE')) throw error
         hasSpace = false
         return this.tick()
       })
-      // A follower ticks only once: on a busy machine, it would add to the work that makes the leader seem idle.
-      if (!isMore || !this.#node.isLeader || stopCount !== this.#stopCount) break
+      this.#ownTickAt = this.#store.catalog.header?.tickedAt ?? -1
+      // A follower continues only while no other member ticks, or it would add to a busy leader's work.
+      if (!isMore || !(this.#node.isLeader || isAlone) || stopCount !== this.#stopCount) break
       // Leave half of the time to writes, and to members that apply more slowly.
       await this.#wait(Math.min(this.#clock.now() - sentAt, OVERDUE_MS / 2))
     }

@@ -50,10 +50,6 @@ export class ChannelListener<M> extends Stream<Delivery<M>> implements Receiver 
     this.wake?.()
   }
 
-  protected read(): Delivery<M> | null {
-    return this.#losses.pop() ?? this.#readMessage()
-  }
-
   protected release(): void {
     this.#unread = new Queue()
     this.#leave()
@@ -72,7 +68,8 @@ export class ChannelListener<M> extends Stream<Delivery<M>> implements Receiver 
     this.#dropped.set(from, (this.#dropped.get(from) ?? 0) + missed + (data === NOTHING ? 0 : 1))
   }
 
-  #readMessage(): Delivery<M> | null {
+  protected read(): Delivery<M> | null {
+    if (this.#losses.length > 0) return this.#losses.pop() ?? null
     this.#burstBytes = this.#isBurst ? this.#unreadBytes : Math.min(this.#burstBytes, this.#unreadBytes)
     this.#isBurst = false
     const oldest = this.#shift()

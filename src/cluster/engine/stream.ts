@@ -8,8 +8,8 @@ const DONE = { done: true, value: undefined } as const
 export abstract class Stream<Item> implements AsyncIterableIterator<Item, undefined> {
   /** Set while a `next` call waits for an item. */
   protected wake: (() => void) | null = null
+  protected signal: AbortSignal | undefined
   readonly #onAbort = (): void => this.end(undefined)
-  #signal: AbortSignal | undefined
   #isEnded = false
   #failure: unknown
   /** The number of pending `next` calls, and the latest. Each waits for the one before it. */
@@ -44,22 +44,23 @@ export abstract class Stream<Item> implements AsyncIterableIterator<Item, undefi
     this.#isEnded = true
     this.#failure = failure
     this.release()
-    if (this.#signal !== undefined) unwatchAbort(this.#signal, this.#onAbort)
+    if (this.signal !== undefined) unwatchAbort(this.signal, this.#onAbort)
     this.wake?.()
   }
 
   endOnAbort(signal: AbortSignal | undefined): void {
-    this.#signal = signal
+    this.signal = signal
     if (signal?.aborted === true) this.end(undefined)
     else if (signal !== undefined) watchAbort(signal, this.#onAbort)
   }
 
   async #take(): Promise<IteratorResult<Item, undefined>> {
     try {
-      while (!this.#isEnded) {
+      // Reading `aborted` makes the signal of a lock or role notice that its lease has expired.
+      while (this.signal?.aborted !== true && !this.#isEnded) {
         const read = this.read()
         const value = isThenable(read) ? await read : read
-        if (this.#isEnded) break
+        if (this.signal?.aborted || this.#isEnded) break
         if (value !== null) return { done: false, value }
         if (read === null) await new Promise<void>((resolve) => (this.wake = resolve))
         this.wake = null

@@ -33,8 +33,8 @@ interface OnceOptions {
 
 const TOO_MANY_KEYS =
   'the cluster remembers too many jobs already: use a shorter forMs, or free keys with cluster.deleteRuns'
-const ABORTED_BY_CLOSE =
-  "Closing aborted a once or cron job, which won't be retried: await long jobs before closing, or use queue.schedule"
+const UNFINISHED =
+  "Closing before a once or cron job was recorded as finished. It won't be retried: for long jobs, use queue.schedule"
 
 interface Claim {
   readonly process: Incarnation
@@ -85,7 +85,7 @@ export class OnceRunner {
     if (this.#inProgress.size === 0) return null
     watchAbort(liveness.closeSignal, () => {
       const keys = [...new Set(this.#inProgress.values())]
-      if (keys.length > 0) logger.warn({ node: node.id, job: keys[0], count: keys.length }, ABORTED_BY_CLOSE)
+      if (keys.length > 0) logger.warn({ node: node.id, job: keys[0], count: keys.length }, UNFINISHED)
     })
     return liveness.waiters.settled(Promise.allSettled(this.#inProgress.keys()), { timeoutMs: CLOSE_MS })
   }

@@ -60,7 +60,7 @@ export class RoleBalancer {
    */
   beginHandover(role: string, isRunning: boolean): (() => void) | null {
     const [from, ...others] = this.#engine.state.parts.roles.requestersOf(role)
-    const waiting = others.filter((process) => !this.#isBackingOff(process))
+    const waiting = others.filter((process) => !isRunning || !this.#isBackingOff(process))
     if (from === undefined || waiting.length === 0) return null
     const to = waiting.reduce((best, process) => (this.#countOf(process) < this.#countOf(best) ? process : best))
     const own = this.#countOf(from)

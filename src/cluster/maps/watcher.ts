@@ -33,7 +33,6 @@ export class MapWatcher<V> extends Stream<Change<V>> {
   readonly #context: WatchContext
   readonly #name: string
   readonly #prefix: string
-  readonly #signal: AbortSignal | undefined
   /** The last map version that this watcher has seen. */
   #version: number
   /** Whether this node has caught up with the cluster at some point since the watch began. */
@@ -45,7 +44,6 @@ export class MapWatcher<V> extends Stream<Change<V>> {
     this.#context = context
     this.#name = name
     this.#prefix = prefix
-    this.#signal = signal
     this.#version = from ?? this.#latest
     this.endOnAbort(signal)
   }
@@ -118,7 +116,7 @@ export class MapWatcher<V> extends Stream<Change<V>> {
   /** Waits until this node has applied everything committed so far. On failure it pauses, and the caller retries. */
   async #catchUp(): Promise<null> {
     const { node, liveness } = this.#context.engine
-    const signal = this.#signal
+    const { signal } = this
     try {
       await node.read(() => undefined, signal === undefined ? {} : { signal })
       this.#isCaughtUp = true

@@ -11,7 +11,7 @@ const CAUSES: Readonly<Record<SkipReason, string>> = {
   waiting: "the previous one hasn't started: start more workers, resume the queue, or call unschedule",
   retrying: 'earlier runs wait for a retry: fix what makes them fail, or lower attempts',
   full: 'its queue is full: start more workers, or call retryFailed or deleteFailed',
-  missed: 'the cluster was down or busy when it was due',
+  missed: 'the cluster was down or busy when it was due, or its interval was shortened',
 }
 
 /** The runs that were skipped since the last line. `schedule` names the latest. */

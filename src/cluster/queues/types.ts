@@ -279,6 +279,6 @@ export interface QueueSummary {
   readonly room: number
   /** Whether the queue has been paused with `pause`. */
   readonly isPaused: boolean
-  /** How many runs of the queue's schedules this process has seen skipped since it started; absent if none. */
+  /** How many runs of the queue's schedules were skipped, in the entries that this process applied; absent if none. */
   readonly skippedRuns?: number
 }

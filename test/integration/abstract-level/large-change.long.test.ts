@@ -1,7 +1,9 @@
 // A change feed in a process with a small heap meets changes of 40 to 130 MB when decoded.
 import { execFile } from 'node:child_process'
+import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { Worker } from 'node:worker_threads'
 import { expect, it } from 'vitest'
 import { tempDirectory } from '../../support/temp-directory.js'
 
@@ -34,3 +36,9 @@ it.each([
 it('a batch that exceeds the heap ends a waiting feed, but neither its process nor a narrower feed', async () => {
   expect(await run(64, 'follow', tempDirectory(), 'records')).toEqual({ all: GAP, one: [1], feedGaps: 1 })
 }, 300_000)
+
+it("a change that exceeds a worker thread's resourceLimits ends the feed, and not the thread", async () => {
+  const [argv, resourceLimits] = [['follow', tempDirectory(), 'documents'], { maxOldGenerationSizeMb: 48 }]
+  const worker = new Worker(PROGRAM, { argv, execArgv: [], resourceLimits, stdout: true })
+  expect(JSON.parse(await text(worker.stdout))).toEqual({ all: GAP, one: [1], feedGaps: 1 })
+})

@@ -44,9 +44,9 @@ async function countsOf(options, changeCount) {
   }
 }
 
+await apply(tickCommand())
+await apply(writeCommand([], { type: 'retain', database: 'db\0', sizeBytes: 2 ** 28, replaces: true }))
 if (mode === 'write') {
-  await apply(tickCommand())
-  await apply(writeCommand([], { type: 'retain', database: 'db\0', sizeBytes: 2 ** 28, replaces: true }))
   const snapshot = db.snapshot()
   const cursor = await snapshot.cursor()
   await snapshot.close()

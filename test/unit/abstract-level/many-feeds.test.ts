@@ -48,6 +48,18 @@ describe('many change feeds', () => {
     for (const { value } of await changes) expect(value?.operations).toEqual([{ type: 'put', key: 'a', value: 1_000 }])
   })
 
+  it('a feed that resumes from the history unpacks only a few changes ahead of its consumer', async () => {
+    const { db, after } = await watchedDatabase(new LevelState({ feedBytes: 0 }))
+    const batch = Array.from({ length: 200 }, (_, at) => ({ type: 'put', key: `${at}`, value: '' }) as const)
+    for (let left = 30; left > 0; left--) await db.batch(batch)
+    const unpacked = vi.spyOn(ChangeReader.prototype, 'slicesOf')
+    const feed = db.changes({ after })
+    const indexes = new Set([(await feed.next()).value?.index])
+    expect(unpacked.mock.calls.length).toBeLessThan(7)
+    for (let left = 29; left > 0; left--) indexes.add((await feed.next()).value?.index)
+    expect(indexes.size).toBe(30)
+  })
+
   it('feeds that resume together read the changes in memory in separate event loop turns', async () => {
     lower('feedTurnBytes', 1_000)
     const { db, after } = await watchedDatabase()

@@ -84,3 +84,15 @@ it('every member logs the start of a history once, and stats has its size until 
   await app.level('a', { retentionBytes: 0 })
   await app.until(() => app.state('c').stats().historyBytes === 0)
 })
+
+it("followers delete many expired keys promptly if the leader's process proposes no ticks", async () => {
+  const app = await Application.start()
+  Object.defineProperty(storeOfState.get(app.state('a')), 'isReachable', { get: () => false, set() {} })
+  await app.settled(
+    (await app.level('b')).batch(range(90).map((at) => ({ type: 'put', key: `${at}`, value: '', ttlMs: 1_000 }))),
+  )
+  lower('stepKeys', 3)
+  const began = app.clock.now()
+  await app.until(() => storeOfState.get(app.state('b'))!.catalog.header?.firstExpiry === null, 60_000)
+  expect(app.clock.now() - began).toBeLessThan(5_000)
+})

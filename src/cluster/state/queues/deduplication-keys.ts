@@ -4,7 +4,8 @@
 import type { PartContext } from '../part.js'
 import { FEATURES } from '../versions.js'
 import type { AddCommand } from './commands.js'
-import { isRetry, type Job } from './job.js'
+import type { Job } from './job.js'
+import { LONGEST_RETRY_MS } from './limits.js'
 import type { ReadyQueue } from './ready-queue.js'
 import { SortedBlocks } from './sorted-blocks.js'
 
@@ -33,13 +34,20 @@ export class DeduplicationKeys {
     return version < FEATURES.separateRetries.version ? holders && firstOf(holders) : holders?.unstarted?.first
   }
 
+  /** Delays a new job while several with its key await a retry, so that it collects changes instead of failing too. */
+  withBackoff(command: AddCommand, key: string): AddCommand {
+    const retries = this.#all.get(key)?.retries
+    const inMs = retries?.first ? Math.min((retries.size - 1) * retries.first.retryMs, LONGEST_RETRY_MS) : 0
+    return inMs > (command.inMs ?? 0) ? { ...command, inMs } : command
+  }
+
   /** Takes the place of `ReadyQueue.count` for a job that has a key. */
   count(job: Job, by: 1 | -1): void {
     const holders = this.#all.get(job.key) ?? { unstarted: null, retries: null, running: 0 }
     this.#countNext(holders, -1)
     if (job.state === 'running') holders.running += by
     else {
-      const kind = isRetry(job) ? 'retries' : 'unstarted'
+      const kind = job.failures + job.stalls > 0 ? 'retries' : 'unstarted'
       const queued = holders[kind] ?? new SortedBlocks(waitingFirst)
       queued[by === 1 ? 'add' : 'delete'](job)
       holders[kind] = queued.size > 0 ? queued : null

@@ -203,11 +203,6 @@ export function bytesPerCharacter(text: string): 1 | 2 {
   return 1
 }
 
-/** Returns whether an unfinished job has failed or stalled before, and so has fewer attempts left than a new one. */
-export function isRetry({ failures, stalls }: Job): boolean {
-  return failures + stalls > 0
-}
-
 /** Returns whether the job still occupies its id. A failed or cancelled job doesn't. */
 export function occupiesId(job: Job | undefined): job is Job & { readonly state: Exclude<JobStage, 'failed'> } {
   return job !== undefined && job.state !== 'failed' && job.run?.recall !== 'cancelled'

@@ -101,11 +101,11 @@ it("the state version upgrades that the first job and the application's state ma
 
 it("a stopped member with an older version of the application's state machine blocks the version upgrade", async () => {
   await sim.bootstrap(IDS, () => withOrders(1))
-  await sim.until(() => version() === 7)
+  await sim.until(() => version() === 8)
   for (const id of ['a', 'b']) await restart(id, withOrders(2))
   await kill('c')
   await sim.run(3 * ALIVE_MS)
-  expect(version()).toBe(7)
+  expect(version()).toBe(8)
 })
 
 it("a cluster's first job fails with RAFT_VERSION if a stopped member has a maxVersion that blocks the upgrade", async () => {

@@ -41,7 +41,7 @@ it('a once job that outlasts the grace period is aborted with a warning', async 
   const { signal } = await startOnce()
   void closing.cluster.close()
   await sim.run(5_001)
-  expect([signal.aborted, warnings]).toEqual([true, [expect.stringContaining('Closing aborted a once or cron job')]])
+  expect([signal.aborted, warnings]).toEqual([true, [expect.stringContaining('Closing before a once or cron job')]])
 })
 
 it('a process that waits for a once job before closing starts no other job', async () => {

@@ -37,3 +37,11 @@ describe.each<[string, (options: object) => AsyncIterable<any>, (value: number) 
     expect(getEventListeners(controller.signal, 'abort')).toEqual([])
   })
 })
+
+it("a watch with a lock's signal yields nothing more once a blocked event loop has lost the lock", async () => {
+  const { signal } = (await sim.settled(cluster.lock('door').tryAcquire()))!
+  const stream = cluster.map('m').watch({ signal })[Symbol.asyncIterator]()
+  await sim.settled(cluster.map('m').set('k', 1))
+  sim.clock.jump(60_000)
+  expect((await stream.next()).done).toBe(true)
+})

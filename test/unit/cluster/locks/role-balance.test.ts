@@ -108,3 +108,16 @@ it('rebalance backs off from a process whose tasks fail, and gives it roles agai
   await sim.run(15_000)
   expect(counts()).toEqual([4, 4, 4])
 })
+
+it('new roles are spread over processes whose rebalanced roles were stopped', async () => {
+  const start = ({ cluster }: Process) =>
+    Array.from({ length: 12 }, (_, at) => cluster.lead(`old ${at}`, () => {}, { rebalance: true }))
+  const roles = start(all[0]!)
+  await sim.run(5_000)
+  roles.push(...all.slice(1).flatMap(start))
+  await sim.run(2_500)
+  await sim.settled(Promise.all(roles.map((role) => role.stop())))
+  for (const process of all) lead(process, 12)
+  await sim.run(4_000)
+  expect(counts()).toEqual([4, 4, 4])
+})

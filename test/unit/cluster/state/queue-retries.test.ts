@@ -79,3 +79,14 @@ it('a change runs while an earlier job with its key waits for a retry, and the r
   q.end(second.id, 'done')
   expect(q.running()).toBe(first.id)
 })
+
+it('600 changes to a key whose jobs keep failing leave few jobs', () => {
+  const q = new QueueReplica(6)
+  q.room(1)
+  for (let left = 600; left > 0; left--) {
+    expect(q.get(q.put(undefined, { key: 'k' }).id)?.failures).toBe(0)
+    q.advance(500)
+    while (q.running() !== '') q.end(q.running(), 'failed')
+  }
+  expect(q.table.jobs.size).toBeLessThan(50)
+})
