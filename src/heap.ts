@@ -60,8 +60,7 @@ function parsedBytesOf(json: Buffer): { objects: number; strings: number } {
 
 /** The limit applies to whole pages, of which objects of about 90 kB waste a third. Young objects will need such pages. */
 function occupiedBytes(): number {
-  const spaces = getHeapSpaceStatistics()
-  return spaces.reduce(
+  return getHeapSpaceStatistics().reduce(
     (sum, each) => sum + (each.space_name === 'new_space' ? 1.5 * each.space_used_size : each.space_size),
     0,
   )

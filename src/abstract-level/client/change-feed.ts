@@ -100,7 +100,7 @@ class Feed<K, V> {
       if (this.#hasEnded) return
       if (!(error instanceof Gap)) throw error
       this.#link.store.refusals.feedGaps += 1
-      this.#link.store.log({ reason: error.message }, 'A change feed ended with a gap')
+      this.#link.store.log({ reason: error.message }, 'Change feed ended')
       throw error
     } finally {
       for (const signal of signals) unwatchAbort(signal, this.#wake)

@@ -32,8 +32,8 @@ export class Gap extends LevelError {
 /** Checks that a change can grow beyond `count` writes. @throws LevelError LEVEL_FEED_GAP */
 export function checkHeap({ index }: StoredChange, count: number, valueBytes = 0): void {
   if (fitsInHeap(count * GROWTH_BYTES + valueBytes)) return
-  const remedies = "raise --max-old-space-size, narrow the feed, or read large values with valueEncoding: 'buffer'"
-  throw new Gap(`the change at index ${index} doesn't fit into this process's heap. To get it, ${remedies}. To skip it`)
+  const remedies = "raise --max-old-space-size, narrow the feed, or use valueEncoding: 'buffer'"
+  throw new Gap(`the change at index ${index} exceeds the free heap. To get it, ${remedies}. To skip it`)
 }
 
 export class ChangeReader {

@@ -1,5 +1,5 @@
 // The change feeds of one `ReplicatedLevel`.
-import { checkMethods, refuse, show } from '../../option-checks.js'
+import { checkBoolean, checkMethods, refuse } from '../../option-checks.js'
 import { type Coder, coderOf } from '../encodings.js'
 import { notOpenError } from '../errors.js'
 import { ALL_KEYS, type KeySpace, type Range, successor } from '../keys.js'
@@ -48,7 +48,7 @@ export class Feeds {
     if (!store.isOpen) throw notOpenError()
     const after = options.after === undefined ? this.#currentCursor() : parseCursor(options.after)
     if (signal !== undefined) checkMethods('signal', signal, ['addEventListener', 'removeEventListener'])
-    if (typeof progress !== 'boolean') refuse(`progress is ${show(progress)}: use true or false`)
+    checkBoolean('progress', progress)
     const prefix = this.#space.keyOf(Buffer.from(scope.prefix ?? ''))
     const keys = coderOf<K>(options.keyEncoding ?? scope.keyEncoding(), scope)
     const feed = changeFeed(this.#link, {

@@ -27,7 +27,7 @@ export interface RangeSource {
 
 type Item = [key: Buffer | string | undefined, value: Buffer | undefined]
 
-/** Size of an iterator's first page. It is small because many iterators read only an entry or two. */
+/** Size of the first page: many iterators read little. Pages grow even beyond `limit`, since keys may have expired. */
 const FIRST_PAGE_ENTRIES = 16
 /** An iterator with a `limit` up to this one is expected to reach it, so its first page has that size. */
 const MAX_EXPECTED_ENTRIES = 1_000
@@ -102,7 +102,7 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
 
   /** Appends the next page to the buffered entries. If the read fails, the iterator's position is unchanged. */
   async #readPage(neededCount: number): Promise<void> {
-    const count = Math.max(neededCount, Math.min(this.#readAhead, this.limit - this.count))
+    const count = Math.max(neededCount, this.#readAhead)
     this.#readAhead = Math.min(4 * this.#readAhead, LEVEL_LIMITS.pageEntries)
     const { signal, values } = this.#options
     const view = await abortable(this.#source.ready(), signal)

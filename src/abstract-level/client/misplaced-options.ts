@@ -33,10 +33,10 @@ type Options = {
 
 /** Options of `cluster.map` and of caches, with what replaces them. */
 const OF_MAPS = {
-  ifVersion: 'for a conditional write, use update, transact or ifUnchanged',
-  ephemeral: 'pass ttlMs to put, and renew the key',
-  ttl: 'pass ttlMs to put',
-  prefix: 'give a range with gte and lt, or use a sublevel',
+  ifVersion: 'use update, transact or ifUnchanged',
+  ephemeral: 'use ttlMs, and renew the key',
+  ttl: 'use ttlMs',
+  prefix: 'use gte and lt, or a sublevel',
 }
 const OF_DATABASE = 'pass it to new ReplicatedLevel. Several objects with different options can share a name'
 const NO_OPTIONS: Options = {}
@@ -52,8 +52,7 @@ export function checkOptions(call: Call, given: unknown, link: Link, batch: Opti
   if (typeof given !== 'object' || given === null) return
   const { consistency, timeoutMs, retentionBytes, track, ttlMs, ifUnchanged, snapshot } = given as Options
   const { ifVersion, ephemeral, ttl, prefix } = given as Options
-  // `update` and `changes` refuse these.
-  if ((ifVersion ?? ephemeral ?? ttl ?? prefix) !== undefined && call !== 'update' && call !== 'changes')
+  if ((ifVersion ?? ephemeral ?? ttl ?? prefix) !== undefined)
     for (const [name, advice] of Object.entries(OF_MAPS))
       if (differs((given as Record<string, unknown>)[name], false)) warnOnce(name, call, link, advice)
   if (differs(consistency, link.consistency)) warnOnce('consistency', call, link)

@@ -89,7 +89,7 @@ async function mergeEarlier(link: Link): Promise<void> {
     // Any tick merges deletions, so only puts need the kind that is refused while disk space is short.
     const next = link.store.catalog.header?.uploads.find(({ stage }) => stage === 'committed')
     await link.propose(tickCommand(next?.hasPuts === true)).catch((error: unknown) => {
-      if (!(error instanceof LevelError && error.code === 'LEVEL_NO_SPACE' && next?.hasPuts === true)) throw error
+      if (!(error instanceof LevelError && error.code === 'LEVEL_NO_SPACE')) throw error
       const text = 'an earlier large write waits for disk space: free some, or delete with clear or smaller batches'
       throw new LevelError(error.code, text, { cause: error.cause })
     })

@@ -44,7 +44,7 @@ import { type Layer, lookUpMany, lookUpSync, View } from './view.js'
 import { ViewBudget } from './view-budget.js'
 import { WriteBuffer } from './write-buffer.js'
 
-const HISTORY_STARTED = 'History for change feeds started. It keeps deleted values too; retentionBytes: 0 removes it'
+const HISTORY_STARTED = 'History for change feeds started. Remove it with retentionBytes: 0'
 
 export interface LevelStoreOptions {
   readonly databasesIn: (folder: string | undefined, reserveBytes?: number) => Databases

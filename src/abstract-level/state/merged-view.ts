@@ -78,10 +78,10 @@ export class MergedView {
   ): AsyncGenerator<readonly ValueEntry[]> {
     const overlays = this.#catalog.overlaysOf(range.gte)
     if (overlays.length === 0) return yield* this.#view.pages(range, limit, keysOnly)
-    for (let [left, count] = [range, limit]; !isEmpty(left) && count > 0; ) {
+    for (let [left, count, size] = [range, limit, limit]; !isEmpty(left) && count > 0; size *= 2) {
       // Use only the overlays that existed at the start. A newer overlay is outside the narrowed ranges, so the view
-      // would show later writes to that overlay.
-      const page = await this.#using(() => this.#page(overlays, { range: left, count, keysOnly }))
+      // would show later writes to that overlay. Pages grow, because their keys may have expired.
+      const page = await this.#using(() => this.#page(overlays, { range: left, count: size, keysOnly }))
       left = remainder(left, page.range)
       // Values may need chunks, which are outside these ranges.
       if (keysOnly) this.#view.narrow([left, ...overlays.map(({ prefix }) => within(prefix, left))])

@@ -1,6 +1,6 @@
 // Validates the arguments of map calls, turns them into commands, and reports exceeded limits.
 import { RaftError } from '../../errors.js'
-import { checkCount, checkGivenKeys, refuse, show } from '../../option-checks.js'
+import { checkBoolean, checkCount, checkGivenKeys, refuse, show } from '../../option-checks.js'
 import { currentOptions } from '../deprecated.js'
 import type { StateLimits } from '../state/budgets.js'
 import { MAX_SPAN_MS } from '../state/command-schema.js'
@@ -46,8 +46,7 @@ function checkSetOptions(options: SetOptions): void {
     refuse(
       `ttlMs is ${show(ttlMs)}: use a number of ms above 0 and up to ${MAX_SPAN_MS}, or leave it out for a key that stays`,
     )
-  if (ephemeral !== undefined && typeof ephemeral !== 'boolean')
-    refuse(`ephemeral is ${show(ephemeral)}: use true or false`)
+  if (ephemeral !== undefined) checkBoolean('ephemeral', ephemeral)
 }
 
 /** @throws RaftError RAFT_INVALID_OPTION */
