@@ -34,9 +34,8 @@ export function countSkippedRuns({ node, logger, clock, state, liveness }: Engin
     totals.set(queue, (totals.get(queue) ?? 0) + count)
     if (!node.isLeader) return
     const name = `${reason} ${queue}`
-    const { count: earlier = 0, dueAt = clock.now() } = tallies.get(name) ?? {}
-    const tally = { queue, schedule, reason, count: earlier + count, dueAt }
-    tallies.set(name, tally)
+    const tally = tallies.get(name) ?? { queue, schedule, reason, count: 0, dueAt: clock.now() }
+    tallies.set(name, Object.assign(tally, { schedule, count: tally.count + count }))
     logIfDue(tally, name)
   })
   state.events.on('heard', () => tallies.forEach(logIfDue))

@@ -18,7 +18,7 @@ export const FIRST_LEVEL_RELEASE = '9c1063a6'
  * The node's state version once the built-in state machine of `openCluster` is at its newest version. A node's state
  * version is the sum of its state machines' versions, plus one.
  */
-export const NEWEST_VERSION = 6
+export const NEWEST_VERSION = 7
 /** Below node_modules, so that a release finds its dependencies there. */
 const CACHE = join(ROOT, 'node_modules/.cache/helios-raft-releases')
 

@@ -13,6 +13,8 @@ import { fitsWithReserve } from './reserve.js'
 export interface QueuePressure extends BudgetPressure {
   /** Set if failed jobs were evicted because their retention time had passed, not to make space. */
   readonly isExpired?: true
+  /** Set if the refused job was a run of this schedule, so that there is no caller to get an error. */
+  readonly schedule?: string
 }
 
 type Budgets = Pick<PartContext, 'limits' | 'fitsInMemory'>

@@ -93,7 +93,7 @@ export const LAYER_BUCKETS: readonly string[] = [
   'layer.queue.stalled',
   'layer.role.hung',
   'layer.role.rebalanced.version4',
-  'layer.role.rebalanced.version5',
+  'layer.role.rebalanced.version6',
   'layer.role.stoppedItself',
   'layer.try.abandoned',
   'layer.watch.delete',

@@ -166,7 +166,7 @@ describe('sharing', () => {
     q.put('a')
     q.do('schedule', { name: 's', data: bytes(1), everyMs: 10 })
     q.advance(10)
-    expect(pressure).toEqual([[{ budget: 'jobs', action: 'refused', count: 1, owner: 'q' }]])
+    expect(pressure).toEqual([[{ budget: 'jobs', action: 'refused', count: 1, owner: 'q', schedule: 's' }]])
     q.do('cancel', { id: 'a' })
     q.advance(10)
     expect(q.idsOf('q')).toBe(`s@${q.now}`)
