@@ -35,7 +35,8 @@ export function drawData(random: SimulationRandom): DataSettings {
   const layer = drawLayer(random.fork('layer'))
   const mix = random.pick(MIXES)
   const workloads: readonly WorkloadName[] = random.fork('tenants').chance(0.4) ? [...mix, 'tenants'] : mix
-  const oldVersion = random.pick([undefined, 4, workloads.includes('queues') ? 2 : 3, 3])
+  const recent = random.fork('recent').pick([4, 5])
+  const oldVersion = random.pick([undefined, recent, workloads.includes('queues') ? 2 : 3, 3])
   return { ...layer, workloads, oldVersion, limits: random.chance(0.8) ? drawTinyLimits(random) : null }
 }
 
@@ -79,10 +80,11 @@ export const DATA_BUCKETS: readonly string[] = [
   'data.refused.maps',
   'data.refused.memory',
   'data.upgrade.1to4',
-  'data.upgrade.1to5',
-  'data.upgrade.2to5',
-  'data.upgrade.3to5',
-  'data.upgrade.4to5',
+  'data.upgrade.1to6',
+  'data.upgrade.2to6',
+  'data.upgrade.3to6',
+  'data.upgrade.4to6',
+  'data.upgrade.5to6',
   'message.installSnapshot',
   'point.snapshot',
 ]
