@@ -41,7 +41,7 @@ describe('the churn profile', () => {
       const { commands = [] } = (JSON.parse(line) as { event?: { commands?: string[] } }).event ?? {}
       errors.push(...commands.map((command) => atob(command)).filter((command) => command.includes('stack')))
     }
-    await runSeed(2n, { profile: 'cluster', onTrace })
+    await runSeed(1n, { profile: 'cluster', onTrace })
     expect(errors.length).toBeGreaterThan(0)
     expect(errors.filter((error) => error.includes('    at '))).toEqual([])
   })
