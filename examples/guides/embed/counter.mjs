@@ -20,6 +20,7 @@ const node = new RaftNode({
 })
 process.on('SIGTERM', () => node.stop())
 await node.start()
-const { result } = await node.propose(1, { timeoutMs: 60_000 }) // committed by a majority, durable, applied here
+const session = await node.openSession({ timeoutMs: 60_000 }) // retries if the leader changes, and never counts twice
+const { result } = await session.propose(1, { timeoutMs: 60_000 }) // committed by a majority, durable, applied here
 const { value } = await node.read(() => counter.state.count) // linearizable, on any node
 console.log(`${id}: start number ${result}, the count is ${value}`)
