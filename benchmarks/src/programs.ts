@@ -8,7 +8,7 @@ import { largeCommandsBenchmark } from './questions/large-commands.js'
 import { largeStateBenchmark } from './questions/large-state.js'
 import { latencyBenchmark } from './questions/latency.js'
 import { learnersBenchmark } from './questions/learners.js'
-import { libraryTarget, type TargetName } from './report/library-targets.js'
+import { isTargetName, libraryTarget } from './report/library-targets.js'
 import { locksBenchmark } from './questions/locks.js'
 import { machineConditions } from './measure/machine.js'
 import { mapReadsBenchmark } from './questions/map-reads.js'
@@ -78,10 +78,9 @@ export async function runBenchmark<N extends ProgramName>(
   const conditions = await machineConditions(options, progress)
   const { notes, tables, figures = {}, reasons = {} } = await PROGRAMS[benchmark](options, progress)
   // A figure is missing if the options excluded the case that it measures.
-  const targets = (Object.keys(figures) as TargetName[]).flatMap((name) => {
-    const figure = figures[name] ?? Number.NaN
-    return Number.isNaN(figure) ? [] : [evaluateTarget(libraryTarget(name), figure, reasons[name])]
-  })
+  const targets = Object.entries(figures).flatMap(([name, figure]) =>
+    isTargetName(name) && !Number.isNaN(figure) ? [evaluateTarget(libraryTarget(name), figure, reasons[name])] : [],
+  )
   const report: Report = { benchmark, conditions, options, notes, tables, figures, targets }
   writeJson(options.json, report)
   progress(`written to ${options.json}`)

@@ -11,7 +11,7 @@ measures the stores, the targets, a start and other systems, and writes benchmar
 and its summaries in docs/reference/benchmark-results.md and the README, in about 40 minutes
   --long         also what takes many minutes more
   --only NAMES   measures and replaces these sections alone, with commas: store, start, peers (about 17 minutes),
-                 or benchmarks that have a target, such as latency and failover
+                 or those of a plain npm run bench, such as latency and failover
 exit: 0, 1 when something failed, 2 for a wrong command line`
 
 /** The steps that measure a section of their own. All other sections come from the run of the targets. */

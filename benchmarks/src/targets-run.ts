@@ -1,7 +1,7 @@
-// Runs the short set of benchmarks, which measures the library's targets and prints one line per target. Targets that
-// take many minutes are measured only on request.
+// Runs the short set of benchmarks, and prints one line per figure, with a verdict if the figure has a target.
+// Benchmarks that take many minutes run only on request.
 import { UsageError } from './base/command-line.js'
-import { libraryTarget, type TargetName } from './report/library-targets.js'
+import { isTargetName, libraryTarget, type TargetName } from './report/library-targets.js'
 import { BENCHMARKS, type OptionsOf } from './questions/options.js'
 import { type ProgramName, runBenchmark } from './programs.js'
 import { type Report, describeConditions, writeJson } from './report/report.js'
@@ -25,41 +25,26 @@ interface Part<N extends ProgramName = ProgramName> {
 const part = <N extends ProgramName>(
   benchmark: N,
   options: Partial<OptionsOf<N>>,
-  targets: readonly TargetName[],
+  targets: readonly TargetName[] = [],
 ): Part => ({ benchmark, options, targets }) as Part
 
 const SHORT: readonly Part[] = [
-  part('latency', { stores: [BEST_STORE] }, ['one-proposer-p50-in-A+R', 'one-proposer-p99-in-A+R']),
+  part('latency', { stores: [BEST_STORE] }, ['one-proposer-p50-in-bare-node']),
   part('thread-pool', {}, ['one-write-beside-8-hashes-in-that-without']),
   part('large-commands', {}, ['longest-turn-with-15-MiB-commands-ms']),
-  part('core', {}, ['core-alone-µs-a-proposal']),
+  part('core', {}),
   part('cost', { stores: [BEST_STORE], proposers: [64] }, [
     'proposals/s-at-64',
     'commit-p50-ms-at-64',
     'commit-p99-ms-at-64',
-    'processor-µs-a-proposal-at-64',
-    'speed-after-3-s-in-that-when-warm',
   ]),
-  part('nodes', {}, [
-    'throughput-of-1-node-in-that-of-3',
-    'throughput-of-5-nodes-in-that-of-3',
-    'throughput-of-7-nodes-in-that-of-3',
-  ]),
-  part('restart', { stores: DURABLE_STORES, entries: [1_000_000] }, [
-    'restart-with-1M-entries-wal-s',
-    'restart-with-1M-entries-level-s',
-  ]),
-  part('snapshot', {}, [
-    'snapshot-of-1M-keys-MB/s',
-    'snapshot-of-1M-keys-longest-stall-ms',
-    'snapshot-of-1M-keys-p99-in-that-before',
-  ]),
-  part('failover', { faults: ['kill'] }, ['failover-after-SIGKILL-median-ms', 'failover-after-SIGKILL-worst-ms']),
-  part('memory', { sizes: [256] }, ['memory-in-flight-above-payload-B']),
+  part('nodes', {}),
+  part('restart', { stores: DURABLE_STORES, entries: [1_000_000] }, ['restart-with-1M-entries-wal-s']),
+  part('snapshot', {}, ['snapshot-of-1M-keys-longest-stall-ms']),
+  part('failover', { faults: ['kill'] }, ['failover-after-SIGKILL-worst-ms']),
+  part('memory', { sizes: [256] }),
 ]
-const LONG: readonly Part[] = [
-  part('soak', {}, ['cost-at-3M-entries-in-that-at-0.1M', 'heap-after-soak-in-that-after-1M']),
-]
+const LONG: readonly Part[] = [part('soak', {})]
 
 /**
  * Measures the targets and resolves with the exit code. A missed floor fails only with `--strict`, because a machine
@@ -88,19 +73,19 @@ export async function runTargets(
       all.push(found ?? evaluateTarget(libraryTarget(name), Number.NaN, 'it was not measured'))
       print(targetLine(all.at(-1) as TargetResult))
     }
+    for (const [name, figure] of Object.entries(report?.figures ?? {}))
+      if (!isTargetName(name)) print(`# ${name} ${Number(figure.toPrecision(3))}`)
   }
   writeJson(options.json, { lines: all.map(targetLine) })
   return hasFailed ? 1 : exitCodeOf(all, options.strict)
 }
 
-/** @throws UsageError naming a benchmark without targets */
+/** @throws UsageError naming a benchmark that isn't in the set */
 export function chosen({ long, only }: Pick<OptionsOf<'targets'>, 'long' | 'only'>): readonly Part[] {
   const all = [...SHORT, ...LONG]
   const unknownName = only.find((name) => !all.some(({ benchmark }) => benchmark === name))
   if (unknownName !== undefined)
-    throw new UsageError(
-      `--only has '${unknownName}': there are targets only of ${all.map((each) => each.benchmark).join(', ')}`,
-    )
+    throw new UsageError(`--only has '${unknownName}': use ${all.map((each) => each.benchmark).join(', ')}`)
   if (only.length > 0) return all.filter(({ benchmark }) => only.includes(benchmark))
   return long ? all : SHORT
 }

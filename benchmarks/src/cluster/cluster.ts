@@ -139,14 +139,11 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Takes a CPU profile of the leader, or of node `on`, during `run`. Resolves with a summary, and writes the full
+   * Takes a CPU profile of the leader during `run`. Resolves with a summary, and writes the full
    * profile to `file`.
    */
-  async profile(
-    file: string,
-    run: () => Promise<unknown>,
-    { on = this.#leader, ...thread }: Partial<Thread> & { readonly on?: string } = {},
-  ): Promise<string> {
+  async profile(file: string, run: () => Promise<unknown>, thread: Partial<Thread> = {}): Promise<string> {
+    const on = this.#leader
     mkdirSync(dirname(file), { recursive: true })
     await this.request(on, 'profile', { file: null })
     const [began, before] = [performance.now(), readUsage(this.pids)]

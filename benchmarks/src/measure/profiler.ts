@@ -1,8 +1,6 @@
 // Takes a CPU or heap profile of the current process.
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { Session } from 'node:inspector/promises'
-import { dirname } from 'node:path'
-import { profileSummary, readProfile, type Thread } from './profile.js'
 
 /** Average sampling interval of the heap profiler, in bytes. */
 const SAMPLED_BYTES = 4_096
@@ -47,14 +45,4 @@ export class Profiler {
     this.#session?.disconnect()
     return null
   }
-}
-
-/** Takes a CPU profile of this process during `run`. Resolves with a summary, and writes the full profile to `file`. */
-export async function profileThisProcess(file: string, run: () => unknown, thread: Partial<Thread>): Promise<string> {
-  const profiler = new Profiler()
-  mkdirSync(dirname(file), { recursive: true })
-  await profiler.take(null)
-  await run()
-  await profiler.take(file)
-  return profileSummary(readProfile(file), thread)
 }

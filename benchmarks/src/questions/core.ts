@@ -1,17 +1,15 @@
 // Measures the CPU cost of the protocol alone: three cores in this process, with the real codec and no I/O. The `cost`
 // benchmark measures whole nodes, so the difference is the driver, the sockets and the disk.
-import { join } from 'node:path'
-import { profileThisProcess } from '../measure/profiler.js'
 import { BareCluster } from './bare-core.js'
 import type { OptionsOf } from './options.js'
 import { orderForRound, type Progress, type Result, spreadCells } from '../measure/rounds.js'
 
 const NODES = 3
-/** Batch size for the target. The proposals of 64 proposers usually land in one batch. */
+/** Batch size of the main figure. The proposals of 64 proposers usually land in one batch. */
 const USUAL_BATCH = 64
 
 export async function coreBenchmark(options: OptionsOf<'core'>, progress: Progress): Promise<Result> {
-  const { directory, rounds, seconds, warmUpSeconds, batches, commandBytes } = options
+  const { rounds, seconds, warmUpSeconds, batches, commandBytes } = options
   const cluster = new BareCluster(NODES)
   const costs = new Map<number, number[]>(batches.map((batch) => [batch, []]))
   for (const batch of batches) measure(cluster, { batch, commandBytes, seconds: warmUpSeconds / batches.length })
@@ -20,14 +18,11 @@ export async function coreBenchmark(options: OptionsOf<'core'>, progress: Progre
     for (const batch of orderForRound(batches, round))
       costs.get(batch)?.push(measure(cluster, { batch, commandBytes, seconds: seconds / batches.length }))
   }
-  const again = () => measure(cluster, { batch: USUAL_BATCH, commandBytes, seconds })
-  const why = await profileThisProcess(join(directory, 'profiles/core.cpuprofile'), again, { name: 'the only thread' })
   const rows = batches.map((batch) => [batch, ...spreadCells(costs.get(batch) ?? [])])
   return {
     notes: [`Three cores in one process, ${commandBytes} B a command, encoded and decoded for each message.`],
     tables: [{ title: 'The core alone', columns: ['proposals at once', 'µs a proposal', 'lowest', 'highest'], rows }],
     figures: { 'core-alone-µs-a-proposal': spreadCells(costs.get(USUAL_BATCH) ?? [])[0] },
-    reasons: { 'core-alone-µs-a-proposal': why },
   }
 }
 

@@ -10,7 +10,7 @@ import { earlySpeed, type FirstLoad, firstLoadTables, type Part, spansOf } from 
 import { CODEC_NOTE } from '../cluster/codecs.js'
 import type { OptionsOf } from './options.js'
 import { profileTables, readProfile } from '../measure/profile.js'
-import type { Cell } from '../report/report.js'
+import { type Cell, cellText } from '../report/report.js'
 import { orderForRound, Loads, type Progress, type Result, spreadCells } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
 import { countSystemCalls, UNCOUNTED } from '../measure/system-calls.js'
@@ -82,7 +82,7 @@ export async function costBenchmark(options: OptionsOf<'cost'>, progress: Progre
     ...found,
     notes,
     tables: [...tables, ...profileTables(readProfile(profile))],
-    reasons: { ...reasons, ...found.reasons },
+    reasons,
   }
 }
 
@@ -123,6 +123,9 @@ function result(options: OptionsOf<'cost'>, { costs, systemCalls, fresh, generat
       `Three processes on one machine, ${options.commandBytes} B a command. Of the leader's time ${generatorUs.toFixed(2)} µs are the load's own.`,
       CODEC_NOTE,
       ...(areCounted ? [] : [UNCOUNTED]),
+      ...(Number.isNaN(early.ratio)
+        ? []
+        : [`A fresh cluster has ${cellText(early.ratio)} of its warm speed: ${early.why}.`]),
     ],
     tables: [{ title: 'What a proposal takes', columns, rows }, loads.table(), ...firstLoadTables(firstLoads)],
     figures: {
@@ -132,7 +135,6 @@ function result(options: OptionsOf<'cost'>, { costs, systemCalls, fresh, generat
       'processor-µs-a-proposal-at-64': target(sum),
       'speed-after-3-s-in-that-when-warm': early.ratio,
     },
-    reasons: { 'speed-after-3-s-in-that-when-warm': early.why },
   }
 }
 

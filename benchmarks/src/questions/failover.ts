@@ -1,6 +1,5 @@
 // Measures write unavailability after a leader failure, until the first write through another node commits. Peers
 // detect a killed leader from its closed connections, but get no such signal when it is paused or partitioned.
-import { join } from 'node:path'
 import { Cluster } from '../cluster/cluster.js'
 import { CODEC_NOTE } from '../cluster/codecs.js'
 import type { FaultName, OptionsOf } from './options.js'
@@ -46,7 +45,6 @@ export async function failoverBenchmark(options: OptionsOf<'failover'>, progress
       times.get(fault)?.push(ms)
     }
   }
-  const why = faults.includes('kill') ? await profiledKill(cluster, directory) : ''
   const rows = faults.map((fault) => [FAULTS[fault].name, ...spreadCells(times.get(fault) ?? [])])
   const killed = times.get('kill') ?? []
   const notes = ['Three processes on one machine, election timeout 500 ms, heartbeat 100 ms: the defaults.']
@@ -60,8 +58,6 @@ export async function failoverBenchmark(options: OptionsOf<'failover'>, progress
             'failover-after-SIGKILL-median-ms': median(killed),
             'failover-after-SIGKILL-worst-ms': Math.max(...killed),
           },
-    // The profile of one extra kill can't explain the worst case, so only the median gets a reason.
-    reasons: { 'failover-after-SIGKILL-median-ms': why },
   }
 }
 
@@ -82,15 +78,4 @@ async function untilCommit(cluster: Cluster, { strike }: Fault): Promise<void> {
   await strike(cluster, leader)
   // Try both followers, because a client can't know which will become the leader.
   await Promise.any(followers.map((id) => cluster.request(id, 'firstCommit', {})))
-}
-
-/** Kills the leader once more. Resolves with a summary of a surviving node's CPU profile. */
-async function profiledKill(cluster: Cluster, directory: string): Promise<string> {
-  const [on = ''] = cluster.followers
-  const thread = { on, name: 'the thread of a node that is left', waitsFor: 'its peers and the disk' }
-  return await cluster.profile(
-    join(directory, 'profiles/failover.cpuprofile'),
-    () => untilCommit(cluster, FAULTS.kill),
-    thread,
-  )
 }

@@ -10,7 +10,7 @@ const MARKS = [3, 5, 10, 20, 25, 30]
 const STEPS = [5, 10, 20, 25, 30]
 const TOTALS = [3, 10, 30]
 /** The speed "after 3 s" is measured over the interval that starts at this time. */
-const TARGET_SECOND = 3
+const EARLY_SECOND = 3
 
 export interface Part {
   readonly span: Span
@@ -66,7 +66,7 @@ export function firstLoadTables(loads: readonly FirstLoad[]): readonly Table[] {
  * load was too short.
  */
 export function earlySpeed(load: FirstLoad | undefined): { readonly ratio: number; readonly why: string } {
-  const part = load?.parts.find(({ span: [from] }) => from === TARGET_SECOND)
+  const part = load?.parts.find(({ span: [from] }) => from === EARLY_SECOND)
   if (load === undefined || part === undefined) return { ratio: Number.NaN, why: 'it was not measured' }
   const [early, warm] = [part.cpuUs / part.operations, load.warm.cpuUs].map(cellText)
   return {

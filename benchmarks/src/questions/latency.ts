@@ -52,7 +52,7 @@ export async function latencyBenchmark(options: OptionsOf<'latency'>, progress: 
     const p99 = loads.of(store).map(({ p99Us }) => p99Us)
     return [store, medianRatio(p50, least), medianRatio(p99, least), medianRatio(p50, bareP50)] as const
   })
-  const [, p50 = Number.NaN, p99 = Number.NaN] = rows.find(([store]) => store === BEST_STORE) ?? []
+  const [, p50 = Number.NaN, p99 = Number.NaN, inBare = Number.NaN] = rows.find(([store]) => store === BEST_STORE) ?? []
   return {
     notes: [
       `Three processes on one machine, ${commandBytes} B a command; medians of ${rounds} rounds of ${seconds} s.`,
@@ -69,8 +69,12 @@ export async function latencyBenchmark(options: OptionsOf<'latency'>, progress: 
       },
       hops,
     ],
-    figures: { 'one-proposer-p50-in-A+R': p50, 'one-proposer-p99-in-A+R': p99 },
-    reasons: why === undefined ? {} : { 'one-proposer-p50-in-A+R': why, 'one-proposer-p99-in-A+R': why },
+    figures: {
+      'one-proposer-p50-in-bare-node': inBare,
+      'one-proposer-p50-in-A+R': p50,
+      'one-proposer-p99-in-A+R': p99,
+    },
+    reasons: why === undefined ? {} : { 'one-proposer-p50-in-bare-node': why },
   }
 }
 

@@ -9,8 +9,8 @@ import { heapSummary, readHeapProfile } from '../measure/heap-profile.js'
 import { type Progress, type Result, spreadCells } from '../measure/rounds.js'
 
 const NODES = 3
-/** Command size that the target is defined for, in bytes. */
-const TARGET_COMMAND_BYTES = 256
+/** Command size of the main figure and the heap profile, in bytes. */
+const USUAL_COMMAND_BYTES = 256
 /** Maximum total size of the pending proposals, in bytes: half of a leader's default limit. */
 const MAX_BYTES = 32 * 1024 * 1024
 
@@ -28,15 +28,17 @@ export async function memoryBenchmark(options: OptionsOf<'memory'>, progress: Pr
   }
   const profile = resolve(directory, 'profiles/memory.heapprofile')
   mkdirSync(dirname(profile), { recursive: true })
-  await held(cluster, { proposals, commandBytes: TARGET_COMMAND_BYTES, profile })
+  await held(cluster, { proposals, commandBytes: USUAL_COMMAND_BYTES, profile })
   const above = (size: number) => (all.get(size) ?? []).map((bytes) => bytes - 2 * size)
   const rows = sizes.map((size) => [size, ...spreadCells(all.get(size) ?? []), spreadCells(above(size))[0]])
   const columns = ['command B', 'held B', 'lowest', 'highest', 'above twice the command B']
   return {
-    notes: [`${store} store, up to ${proposals} proposals that no follower answers; medians of ${rounds} rounds.`],
+    notes: [
+      `${store} store, up to ${proposals} proposals that no follower answers; medians of ${rounds} rounds.`,
+      `Heap profile: ${heapSummary(readHeapProfile(profile))}.`,
+    ],
     tables: [{ title: 'Memory of a proposal in flight', columns, rows }],
-    figures: { 'memory-in-flight-above-payload-B': spreadCells(above(TARGET_COMMAND_BYTES))[0] },
-    reasons: { 'memory-in-flight-above-payload-B': heapSummary(readHeapProfile(profile)) },
+    figures: { 'memory-in-flight-above-payload-B': spreadCells(above(USUAL_COMMAND_BYTES))[0] },
   }
 }
 

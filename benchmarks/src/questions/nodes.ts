@@ -1,6 +1,5 @@
 // Measures the cost of cluster size, by running the same load on clusters of several sizes. All nodes share one
 // machine's CPUs.
-import { join } from 'node:path'
 import { Clusters } from '../cluster/clusters.js'
 import type { Figures } from '../report/library-targets.js'
 import type { OptionsOf } from './options.js'
@@ -21,14 +20,6 @@ export async function nodesBenchmark(options: OptionsOf<'nodes'>, progress: Prog
     for (const { variant: count, cluster } of orderForRound(clusters.all, round))
       loads.add([count], await cluster.load({ callers, seconds, commandBytes }))
   }
-  const reasons = new Map<number, string>()
-  for (const { variant: count, cluster } of clusters.all)
-    reasons.set(
-      count,
-      await cluster.profile(join(directory, `profiles/nodes-${count}.cpuprofile`), () =>
-        cluster.load({ callers, seconds, commandBytes }),
-      ),
-    )
   const rates = (count: number) => loads.of(count).map(({ perSecond }) => perSecond)
   const ratio = (count: number) => medianRatio(rates(count), rates(USUAL))
   const figures: Figures = {
@@ -43,10 +34,5 @@ export async function nodesBenchmark(options: OptionsOf<'nodes'>, progress: Prog
     ],
     tables: [loads.table(), { title: 'Throughput against three nodes', columns: ['nodes', 'ratio'], rows }],
     figures,
-    reasons: {
-      'throughput-of-1-node-in-that-of-3': reasons.get(1) ?? '',
-      'throughput-of-5-nodes-in-that-of-3': reasons.get(5) ?? '',
-      'throughput-of-7-nodes-in-that-of-3': reasons.get(7) ?? '',
-    },
   }
 }

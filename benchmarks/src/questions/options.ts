@@ -310,7 +310,7 @@ const FLAGS: { readonly [field: string]: Flag } = {
   packages: { flag: 'packages', help: 'where BullMQ and the clients are installed (default DIRECTORY/packages)' },
   long: { flag: 'long', help: 'also what takes many minutes' },
   strict: { flag: 'strict', help: 'end with 1 when a floor is missed' },
-  only: { flag: 'only', help: 'targets of these benchmarks alone, by their names below, with commas' },
+  only: { flag: 'only', help: 'these benchmarks alone, by their names below, with commas' },
   profile: {
     flag: 'profile',
     help: 'file for the CPU profile of the leader (default DIRECTORY/profiles/cost.cpuprofile)',

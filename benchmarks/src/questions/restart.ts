@@ -39,13 +39,9 @@ export async function restartBenchmark(options: OptionsOf<'restart'>, progress: 
       if (round === REPLAYED_ROUND) variant.applied.push(readyMs / 1_000)
     }
   }
-  const reasons = new Map<Store, string>()
-  for (const { variant, cluster } of clusters.all) {
-    if (variant.count !== USUAL_ENTRIES) continue
-    await cluster.kill(cluster.leader)
-    const file = join(directory, `profiles/restart-${variant.store}.cpuprofile`)
-    reasons.set(variant.store, await cluster.profileRestart(file))
-  }
+  const judged = clusters.all.find(({ variant }) => variant.store === 'wal' && variant.count === USUAL_ENTRIES)?.cluster
+  await judged?.kill(judged.leader)
+  const why = await judged?.profileRestart(join(directory, 'profiles/restart-wal.cpuprofile'))
   const rows = variants.map(({ store, count, open, applied }) => [store, count, ...spreadCells(open), median(applied)])
   const columns = ['store', 'entries', 'open s', 'shortest', 'longest', 'all applied, once, s']
   const seconds = (of: Store) =>
@@ -54,9 +50,6 @@ export async function restartBenchmark(options: OptionsOf<'restart'>, progress: 
     notes: [`One node, ${commandBytes} B a command, no snapshot; killed and started again ${rounds} times.`],
     tables: [{ title: 'Start with a long log', columns, rows }],
     figures: { 'restart-with-1M-entries-wal-s': seconds('wal'), 'restart-with-1M-entries-level-s': seconds('level') },
-    reasons: {
-      'restart-with-1M-entries-wal-s': reasons.get('wal') ?? '',
-      'restart-with-1M-entries-level-s': reasons.get('level') ?? '',
-    },
+    reasons: { 'restart-with-1M-entries-wal-s': why ?? '' },
   }
 }

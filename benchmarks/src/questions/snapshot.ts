@@ -8,7 +8,6 @@ import type { Load } from '../measure/load.js'
 import { longFileRate } from '../measure/long-file.js'
 import type { OptionsOf } from './options.js'
 import { type Progress, type Result, spreadCells } from '../measure/rounds.js'
-import { cellText } from '../report/report.js'
 
 const NODES = 3
 const MAX_SECONDS = 600
@@ -51,19 +50,7 @@ export async function snapshotBenchmark(options: OptionsOf<'snapshot'>, progress
   const why = await cluster.profile(join(directory, 'profiles/snapshot.cpuprofile'), snapshotUnderLoad, {
     waitsFor: 'the disk and the followers',
   })
-  await wait(SETTLE_MS)
-  const whyAlone = await cluster.profile(
-    join(directory, 'profiles/snapshot-alone.cpuprofile'),
-    () => snapshotRate(cluster),
-    { waitsFor: 'the disk' },
-  )
-  const [rateOfDisk] = spreadCells(taken.map((round) => round.rateOfDisk))
-  const reasons = {
-    'snapshot-of-1M-keys-MB/s': `a bare program writes ${cellText(rateOfDisk)} MB/s to this disk in the same way; ${whyAlone}`,
-    'snapshot-of-1M-keys-longest-stall-ms': why,
-    'snapshot-of-1M-keys-p99-in-that-before': why,
-  }
-  return { ...result(options, taken), reasons }
+  return { ...result(options, taken), reasons: { 'snapshot-of-1M-keys-longest-stall-ms': why } }
 }
 
 async function snapshotRate(cluster: Cluster): Promise<number> {

@@ -1,9 +1,9 @@
 // A soak test: millions of proposals with default snapshots and compaction, to check whether CPU time per proposal or
 // memory use grows with the log.
-import { join } from 'node:path'
 import { Cluster } from '../cluster/cluster.js'
 import type { OptionsOf } from './options.js'
 import type { Figures } from '../report/library-targets.js'
+import { ratiosTable } from '../report/report.js'
 import type { Progress, Result } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
 
@@ -39,9 +39,7 @@ export async function soakBenchmark(options: OptionsOf<'soak'>, progress: Progre
     samples.push({ entries, cpuUs, perSecond: load.perSecond, p99Us: load.p99Us, heapBytes, residentBytes })
     progress(`${entries} of ${proposals}: ${cpuUs.toFixed(1)} µs each, heap ${(heapBytes / 2 ** 20).toFixed(1)} MiB`)
   }
-  const why = await cluster.profile(join(directory, 'profiles/soak.cpuprofile'), () =>
-    cluster.load({ callers, commandBytes, seconds: SAMPLE_SECONDS }),
-  )
+  const figures = soakFigures(samples)
   return {
     notes: [`Three processes on one machine, ${store} store, ${callers} proposers, ${commandBytes} B a command.`],
     tables: [
@@ -58,19 +56,19 @@ export async function soakBenchmark(options: OptionsOf<'soak'>, progress: Progre
         ]),
         chart: { x: 'entries', y: 'three nodes µs a proposal', series: [] },
       },
+      ratiosTable(figures),
     ],
-    figures: soakFigures(samples),
-    reasons: { 'cost-at-3M-entries-in-that-at-0.1M': why },
+    figures,
   }
 }
 
-/** Returns the target figures, omitting those that the run was too short for. */
+/** Returns the growth of cost and heap, omitting what the run was too short for. */
 export function soakFigures(samples: readonly Pick<Sample, 'entries' | 'cpuUs' | 'heapBytes'>[]): Figures {
   const cost = ({ from, to }: typeof EARLY) =>
     median(samples.filter(({ entries }) => entries >= from && entries <= to).map(({ cpuUs }) => cpuUs))
   const afterMillion = samples.find(({ entries }) => entries >= MILLION)
   const last = samples.at(-1)
-  const figures: { -readonly [N in keyof Figures]: Figures[N] } = {}
+  const figures: Record<string, number> = {}
   if (last === undefined || afterMillion === undefined) return figures
   if (last.entries >= LATE.to) figures['cost-at-3M-entries-in-that-at-0.1M'] = cost(LATE) / cost(EARLY)
   if (last !== afterMillion) figures['heap-after-soak-in-that-after-1M'] = last.heapBytes / afterMillion.heapBytes

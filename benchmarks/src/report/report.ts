@@ -1,4 +1,4 @@
-// The result of a benchmark: conditions, tables, and the figures that have targets. All benchmarks use this shape, so
+// The result of a benchmark: conditions, tables, and its main figures. All benchmarks use this shape, so
 // printing, storage and documentation rendering are shared.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -13,7 +13,7 @@ export interface Report {
   /** Notes needed to interpret the tables. */
   readonly notes: readonly string[]
   readonly tables: readonly Table[]
-  /** Measured values, by target name. */
+  /** The main results, by name. */
   readonly figures: Readonly<Record<string, number>>
   /** The benchmark's targets, with their verdicts. */
   readonly targets?: readonly TargetResult[]
@@ -46,6 +46,11 @@ export function writeJson(file: string, value: unknown): void {
 export function markdown(report: Report): string {
   const notes = report.notes.map((note) => `${note}  `)
   return [describeConditions(report.conditions), ...notes, ...report.tables.flatMap(tableLines)].join('\n').trimEnd()
+}
+
+/** Lists figures that are ratios of other tables' cells. */
+export function ratiosTable(figures: Report['figures']): Table {
+  return { title: 'Ratios', columns: ['figure', 'ratio'], rows: Object.entries(figures) }
 }
 
 export function tableLines({ title, columns, rows }: Table): readonly string[] {

@@ -8,18 +8,7 @@ export interface Target {
   readonly goal: number
   /** The direction of improvement: `higher` for a rate, `lower` for a duration or a cost. */
   readonly better: 'higher' | 'lower'
-  /** An explanation of a missed goal from an earlier investigation, for causes that a profile can't show. */
-  readonly known?: KnownReason
 }
-
-interface KnownReason {
-  /** The measured value that the explanation applies to. */
-  readonly at: number
-  readonly why: string
-}
-
-/** A known reason applies only while the measured value is within this factor of the value that it explains. */
-const EXPLAINED_RATIO = 1.25
 
 type Verdict = 'GOAL' | 'FLOOR' | 'MISS'
 
@@ -45,20 +34,8 @@ export interface TargetResult {
 export function evaluateTarget(target: Target, figure: number, found: string | null = null): TargetResult {
   const { name, floor, goal } = target
   const verdict = verdictOf(target, figure)
-  const reason = verdict === 'GOAL' ? null : reasonOf(target, figure, found)
+  const reason = verdict === 'GOAL' ? null : found
   return { name, figure: rounded(target, figure), floor, goal, verdict, reason }
-}
-
-/**
- * Adds the known reason if the floor is met and the value is close to the one that it explains. A missed floor is
- * explained only by evidence from this run, so that readers don't have to take it on trust.
- */
-function reasonOf(target: Target, figure: number, found: string | null): string | null {
-  const { known } = target
-  if (known === undefined || verdictOf(target, figure) === 'MISS') return found
-  const ratio = figure / known.at
-  if (ratio > EXPLAINED_RATIO || ratio < 1 / EXPLAINED_RATIO) return found
-  return found === null ? known.why : `${known.why}; ${found}`
 }
 
 /** `GOAL|FLOOR|MISS name figure floor goal`, followed by `#` and the reason if the goal is missed. */

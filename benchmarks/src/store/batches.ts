@@ -2,17 +2,14 @@
 import { join } from 'node:path'
 import { progress } from '../base/command-line.js'
 import { closedLoop, type Load } from '../measure/load.js'
-import { profileThisProcess } from '../measure/profiler.js'
 import { orderForRound, Loads, medianRatio } from '../measure/rounds.js'
 import type { StoreOptions } from './options.js'
 import { bareWriter, LOG_STORES, storeWriter, type Writer } from './writers.js'
 
 const BATCHES = [1, 16, 128, 1_024] as const
-/** Long enough to collect a few hundred samples from a mostly idle thread. */
-const PROFILED_SECONDS = 1
 
 /** @param root - directory for the files */
-export async function measureBatches({ rounds, seconds, directory }: StoreOptions, root: string) {
+export async function measureBatches({ rounds, seconds }: StoreOptions, root: string) {
   const writers: (readonly [string, Writer])[] = [['bare write', await bareWriter(root)]]
   for (const [name, make] of Object.entries(LOG_STORES)) writers.push([name, await storeWriter(make(join(root, name)))])
   const loads = new Loads('Durable batches', ['log', 'entries a batch'])
@@ -27,15 +24,6 @@ export async function measureBatches({ rounds, seconds, directory }: StoreOption
       }
     }
   }
-  const wal = writers.find(([name]) => name === 'wal')?.[1]
-  const reasons: Record<string, string> = {}
-  for (const batch of BATCHES.slice(1)) {
-    const write = () => closedLoop({ callers: 1, seconds: PROFILED_SECONDS, call: async () => await wal?.write(batch) })
-    const file = join(directory, `profiles/store-wal-at-${batch}.cpuprofile`)
-    const why = await profileThisProcess(file, write, { name: 'the thread that writes to wal', waitsFor: 'the disk' })
-    reasons[`entries/s-wal-in-level-at-${batch}`] = why
-    reasons[`entries/s-bare-write-in-wal-at-${batch}`] = why
-  }
   for (const [, writer] of writers) await writer.close()
   const rates = (name: string, batch: number) => loads.of(name, batch).map(({ perSecond }: Load) => perSecond)
   const figures: Record<string, number> = {}
@@ -43,5 +31,5 @@ export async function measureBatches({ rounds, seconds, directory }: StoreOption
     figures[`entries/s-wal-in-level-at-${batch}`] = medianRatio(rates('wal', batch), rates('level', batch))
     figures[`entries/s-bare-write-in-wal-at-${batch}`] = medianRatio(rates('bare write', batch), rates('wal', batch))
   }
-  return { table: loads.table(), figures, reasons }
+  return { table: loads.table(), figures }
 }

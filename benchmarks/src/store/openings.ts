@@ -8,14 +8,14 @@ import { median } from '../measure/samples.js'
 import type { StoreOptions } from './options.js'
 import { ENTRY_BYTES, LOG_STORES, type LogStoreName } from './writers.js'
 
-/** Log length that the targets are defined for. */
+/** Log length that the figures' names state. */
 const USUAL_ENTRIES = 1_000_000
 /** Number of measured opens per log. */
 const OPENINGS = 7
 const program = fileURLToPath(new URL('./open-log.js', import.meta.url))
 
 /** @param root - directory for the files */
-export async function measureOpenings({ entries, directory }: StoreOptions, root: string) {
+export async function measureOpenings({ entries }: StoreOptions, root: string) {
   const names = Object.keys(LOG_STORES) as LogStoreName[]
   const seconds = new Map(names.map((name) => [name, [] as number[]]))
   for (const name of names) {
@@ -29,21 +29,16 @@ export async function measureOpenings({ entries, directory }: StoreOptions, root
       if (round > 0) seconds.get(name)?.push(ms / 1_000)
     }
   }
-  const reasons = names.map((name) => {
-    const profile = join(directory, `profiles/store-open-${name}.cpuprofile`)
-    return [`open-1M-entries-${name}-s`, open(name, join(root, `long-${name}`), profile)] as const
-  })
   const rows = names.map((name) => [name, ...spreadCells(seconds.get(name) ?? [])])
   const table = { title: 'Opening a long log', columns: ['log', 's', 'shortest', 'longest'], rows }
-  // The targets apply only to the standard log length.
-  const judged = entries === USUAL_ENTRIES ? names : []
-  const figures = judged.map((name) => [`open-1M-entries-${name}-s`, median(seconds.get(name) ?? [])] as const)
-  return { table, figures: Object.fromEntries(figures), reasons: Object.fromEntries(reasons) }
+  const named = entries === USUAL_ENTRIES ? names : []
+  const figures = named.map((name) => [`open-1M-entries-${name}-s`, median(seconds.get(name) ?? [])] as const)
+  return { table, figures: Object.fromEntries(figures) }
 }
 
 /** Opens the log in a child process and returns its output. */
-function open(name: LogStoreName, ...files: readonly string[]): string {
-  const { status, signal, stdout, stderr } = spawnSync(process.execPath, [program, name, ...files], {
+function open(name: LogStoreName, directory: string): string {
+  const { status, signal, stdout, stderr } = spawnSync(process.execPath, [program, name, directory], {
     encoding: 'utf8',
   })
   if (stdout === '') throw new Error(`${name} was not opened: ${signal ?? status}: ${stderr}`)

@@ -8,7 +8,7 @@ export const USAGE: string = `usage: npm run bench:store -- [--rounds N] [--seco
   --entries N       length of the log that is opened (default 1000000)
   --directory PATH  the disk that is measured. It is made if it is missing (default data/bench)
   --json FILE       where the result goes (default DIRECTORY/store.json)
-  --strict          end with 1 when a floor is missed`
+  --strict          has no effect: the stores alone have no targets`
 
 export interface StoreOptions {
   readonly rounds: number
@@ -16,7 +16,6 @@ export interface StoreOptions {
   readonly entries: number
   readonly directory: string
   readonly json: string
-  readonly strict: boolean
 }
 
 /** @throws UsageError naming the argument and the value */
@@ -38,6 +37,5 @@ export function parseStoreOptions(args: readonly string[]): StoreOptions {
     entries: parseNumberFlag('entries', values.entries ?? '1000000', { least: 1_000, most: 1e9, isWhole: true }),
     directory,
     json: values.json ?? join(directory, 'store.json'),
-    strict: values.strict ?? false,
   }
 }

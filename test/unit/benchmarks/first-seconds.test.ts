@@ -1,4 +1,4 @@
-// The tables and the target for a freshly started cluster, computed from fixed measurements.
+// The tables and the early speed of a freshly started cluster, computed from fixed measurements.
 import { describe, expect, it } from 'vitest'
 import {
   earlySpeed,

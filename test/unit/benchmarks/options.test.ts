@@ -34,13 +34,13 @@ describe('benchmark command line', () => {
     expect(parseCommandLine(['--strict'])).toEqual({ benchmark: 'targets', options: strict })
   })
 
-  it('the --only flag limits the performance checks to the named benchmarks, and rejects a benchmark that has no performance target', () => {
+  it('the --only flag limits the performance checks to the named benchmarks, and rejects a benchmark that is not among them', () => {
     const parts = (long: boolean, ...only: readonly string[]) =>
       chosen({ long, only }).map(({ benchmark }) => benchmark)
     expect(parts(false, 'soak', 'core')).toEqual(['core', 'soak'])
     expect(parts(false)).not.toContain('soak')
     expect(parts(true)).toEqual([...parts(false), 'soak'])
-    expect(() => parts(false, 'reads')).toThrow(/--only has 'reads': there are targets only of latency/)
+    expect(() => parts(false, 'reads')).toThrow(/--only has 'reads': use latency/)
   })
 
   it('parseCommandLine parses every option of the propose benchmark', () => {

@@ -10,6 +10,8 @@ import { cellText, markdown, type Report, type Table, writeJson } from '../../..
 import { orderForRound, Loads, medianRatio } from '../../../benchmarks/src/measure/rounds.js'
 import { Latencies, median, summarize } from '../../../benchmarks/src/measure/samples.js'
 import { soakFigures } from '../../../benchmarks/src/questions/soak.js'
+import { COMPARISONS, targetOf } from '../../../benchmarks/src/peers/comparisons.js'
+import { chosen } from '../../../benchmarks/src/targets-run.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const load = (perSecond: number, failed = 0): Load => {
@@ -89,11 +91,22 @@ describe('benchmark statistics', () => {
     expect(all).toEqual({ 'heap-after-soak-in-that-after-1M': 1.1, 'cost-at-3M-entries-in-that-at-0.1M': 1.1 })
   })
 
+  it('the page of measurements has a verdict for each of the eleven targets, with its floor and goal, and no other', () => {
+    const own = chosen({ long: true, only: [] }).flatMap(({ targets }) => targets.map(libraryTarget))
+    const targets = [...own, ...COMPARISONS.flatMap((each) => targetOf(each) ?? [])]
+    const page = readFileSync(new URL('../../../benchmarks/measurements.md', import.meta.url), 'utf8')
+    const rows = [...page.matchAll(/^\| (?:GOAL|FLOOR|MISS) +\| (\S+) +\| \S+ +\| (\S+) +\| (\S+)/gm)]
+    expect(targets).toHaveLength(11)
+    expect(rows.map((row) => row.slice(1)).sort()).toEqual(
+      targets.map(({ name, floor, goal }) => [name, floor, goal].map(cellText)).sort(),
+    )
+  })
+
   it("libraryTarget returns a benchmark's hard limit and goal, given the name of the performance target", () => {
-    expect(libraryTarget('core-alone-µs-a-proposal')).toEqual({
-      name: 'core-alone-µs-a-proposal',
-      floor: 7.5,
-      goal: 4,
+    expect(libraryTarget('one-proposer-p50-in-bare-node')).toEqual({
+      name: 'one-proposer-p50-in-bare-node',
+      floor: 1.35,
+      goal: 1.15,
       better: 'lower',
     })
   })

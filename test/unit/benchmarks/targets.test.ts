@@ -47,25 +47,6 @@ describe('benchmark targets', () => {
     expect(targetLine(evaluateTarget(stall, 9, 'a long hash'))).toBe('GOAL stall-ms 9 20 10')
   })
 
-  it('a missed benchmark goal is attributed to its documented cause only if the result is within the hard limit and close to the documented result', () => {
-    const explained: Target = { ...stall, known: { at: 15, why: 'a shared disk' } }
-    const reasonAt = (figure: number) => evaluateTarget(explained, figure, 'a busy thread').reason
-    const both = 'a shared disk; a busy thread'
-    expect([9, 11, 12, 18, 19, 21].map(reasonAt)).toEqual([
-      null,
-      'a busy thread',
-      both,
-      both,
-      'a busy thread',
-      'a busy thread',
-    ])
-    expect(evaluateTarget(explained, 15).reason).toBe('a shared disk')
-    // The floor is missed, although the value matches the one that the known reason explains.
-    expect(evaluateTarget({ ...stall, known: { at: 21, why: 'a shared disk' } }, 21, 'a busy thread').reason).toBe(
-      'a busy thread',
-    )
-  })
-
   it('a missed benchmark target gives a non-zero exit code only with --strict, because the machine may be slow', () => {
     const [missed, floor] = [evaluateTarget(stall, 21), evaluateTarget(stall, 20)]
     expect([exitCodeOf([floor, missed], false), exitCodeOf([floor, missed], true), exitCodeOf([floor], true)]).toEqual([

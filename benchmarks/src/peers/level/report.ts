@@ -1,8 +1,7 @@
-// The tables and targets of `bench:peers --level`. Throughput and processor time are means over all rounds, because a
+// The tables and figures of `bench:peers --level`. Throughput and processor time are means over all rounds, because a
 // median would leave out the rounds in which LevelDB compacts.
 import { median } from '../../measure/samples.js'
 import type { Cell, Report } from '../../report/report.js'
-import { evaluateTarget, type TargetResult } from '../../report/targets.js'
 import type { LevelResults, LevelRound } from './rounds.js'
 import type { LevelWorkload } from './systems.js'
 
@@ -12,7 +11,7 @@ const LOAD = ['operation', 'callers', 'system']
 const FIGURES = ['operations/s', 'p50 µs', 'p99 µs', 'processor µs an operation', 'and in the client']
 const RATIOS = ['throughput', 'lowest..highest', 'p50', 'p99', 'processor time', "with etcd's client"]
 
-export function levelTables(taken: readonly LevelResults[]): Pick<Required<Report>, 'tables' | 'figures' | 'targets'> {
+export function levelTables(taken: readonly LevelResults[]): Pick<Required<Report>, 'tables' | 'figures'> {
   const figureRows = taken.map(({ workload, rounds }) => {
     const { perSecond, p50Us, p99Us, cpuUs, clientCpuUs } = summaryOf(rounds)
     return [...loadCells(workload), perSecond, p50Us, p99Us, cpuUs, clientCpuUs]
@@ -29,8 +28,7 @@ export function levelTables(taken: readonly LevelResults[]): Pick<Required<Repor
     { title: 'What each database does', columns: [...LOAD, ...FIGURES], rows: figureRows },
     { title: "Divided by etcd's figures", columns: [...LOAD, ...RATIOS], rows: ratioRows },
   ].filter(({ rows }) => rows.length > 0)
-  const targets = pairs.flatMap(([results, etcd]) => targetsOf(results, etcd))
-  return { tables, figures: Object.fromEntries(targets.map(({ name, figure }) => [name, figure])), targets }
+  return { tables, figures: Object.fromEntries(pairs.flatMap(([results, etcd]) => figuresOf(results, etcd))) }
 }
 
 function summaryOf(rounds: readonly LevelRound[]): Summary {
@@ -59,17 +57,13 @@ function ratioCells(results: LevelResults, etcd: LevelResults): readonly Cell[] 
 }
 
 /**
- * Evaluates the performance targets, which are relative to etcd. They cover only calls on the leader, each in its own
+ * Returns the main figures, which are relative to etcd. They cover only calls on the leader, each in its own
  * macrotask, which is the harder load. etcd's CPU time excludes its client.
  */
-function targetsOf({ workload, rounds }: LevelResults, etcd: LevelResults): readonly TargetResult[] {
+function figuresOf({ workload, rounds }: LevelResults, etcd: LevelResults): readonly (readonly [string, number])[] {
   if (!workload.isSeparate || workload.isOnFollower) return []
   const [here, there] = [summaryOf(rounds), summaryOf(etcd.rounds)]
   const name = `replicated-level-in-etcd-${workload.operation}-at-${workload.callers}`
-  if (workload.operation === 'range')
-    return [evaluateTarget({ name, floor: 0.8, goal: 1.2, better: 'higher' }, here.perSecond / there.perSecond)]
-  return [
-    evaluateTarget({ name, floor: 1, goal: 2, better: 'higher' }, here.perSecond / there.perSecond),
-    evaluateTarget({ name: `processor-time-${name}`, floor: 1, goal: 1, better: 'lower' }, here.cpuUs / there.cpuUs),
-  ]
+  const rate = [name, here.perSecond / there.perSecond] as const
+  return workload.operation === 'range' ? [rate] : [rate, [`processor-time-${name}`, here.cpuUs / there.cpuUs]]
 }

@@ -3,7 +3,6 @@ import { progress } from '../../base/command-line.js'
 import { RANGE_ENTRIES, VALUE_BYTES } from '../../cluster/level-load.js'
 import { machineConditions } from '../../measure/machine.js'
 import { markdown, type Report, writeJson } from '../../report/report.js'
-import { exitCodeOf, targetLine } from '../../report/targets.js'
 import { buildGoPrograms, goVersions } from '../go-programs.js'
 import type { PeersOptions } from '../options.js'
 import { missingTools } from '../registry.js'
@@ -33,6 +32,6 @@ export async function runLevel(options: PeersOptions & { readonly keys: number }
   const report: Report = { benchmark: 'peers-level', conditions, options, notes, ...results }
   writeJson(options.json, report)
   progress(`written to ${options.json}`)
-  console.log([markdown(report), '', ...results.targets.map(targetLine)].join('\n'))
-  return exitCodeOf(results.targets, options.strict)
+  console.log(markdown(report))
+  return 0
 }

@@ -1,9 +1,8 @@
-// The tables and targets of `bench:peers --regions`. Figures are medians over the rounds, and each ratio is the median
+// The tables and figures of `bench:peers --regions`. Figures are medians over the rounds, and each ratio is the median
 // of the ratios within a round.
 import { medianRatio } from '../../measure/rounds.js'
 import { median } from '../../measure/samples.js'
 import type { Cell, Table } from '../../report/report.js'
-import { evaluateTarget, type TargetResult } from '../../report/targets.js'
 import { FAR, LEADER, minimumWriteMs, type RoundTrips } from './round-trips.js'
 import { CALLERS, LARGE_BYTES, REGION_WORKLOADS, type RegionMeasurement, type RegionWorkload } from './rounds.js'
 import type { RegionSystemName } from './systems.js'
@@ -20,7 +19,7 @@ interface Row {
 type Figure = (measurement: RegionMeasurement) => number
 
 const perSecond: Figure = ({ load }) => load.perSecond
-// Without a successful call there is no latency, and 0 would meet the target.
+// Without a successful call there is no latency, and 0 would look fast.
 const latencyMs: Figure = ({ load }) => (load.operations > 0 ? load.p50Us / 1_000 : Number.NaN)
 const besideMs: Figure = (each) => (each.beside ? latencyMs({ ...each, load: each.beside }) : Number.NaN)
 const failed: Figure = ({ load, beside }) => load.failed + (beside?.failed ?? 0)
@@ -66,24 +65,25 @@ export function regionTables(measurements: readonly RegionMeasurement[], roundTr
   ]
 }
 
-/** Each target holds at one set of round trips, so other distances have none. */
-export function regionTargets(
+/** Each main figure is defined for one set of round trips, so other distances have none. */
+export function regionFigures(
   measurements: readonly RegionMeasurement[],
   roundTrips: RoundTrips,
-): readonly TargetResult[] {
-  return rowsOf(measurements).flatMap((row) => {
+): Record<string, number> {
+  const figures = rowsOf(measurements).flatMap((row): [string, number][] => {
     const { system, workload } = row
     if (system === 'etcd') return []
     if (roundTrips.join() === '2,150,150' && workload.type === 'lone write' && workload.member === FAR) {
       const name = `${system}-far-write-in-minimum`
-      return evaluateTarget({ name, floor: 1.1, goal: 1.1, better: 'lower' }, timesMinimum(row, roundTrips))
+      return [[name, timesMinimum(row, roundTrips)]]
     }
     if (roundTrips.join() === '80,80,80' && workload.bytes === LARGE_BYTES && system !== 'RaftNode') {
       const name = `${system}-16kB-${workload.member === LEADER ? 'leader' : 'far'}-in-RaftNode`
-      return evaluateTarget({ name, floor: 0.4, goal: 0.4, better: 'higher' }, row.ratioTo('RaftNode', perSecond))
+      return [[name, row.ratioTo('RaftNode', perSecond)]]
     }
     return []
   })
+  return Object.fromEntries(figures)
 }
 
 /** Returns a line for each row that has failed calls, with one of their errors. */

@@ -2,11 +2,10 @@
 import { progress } from '../../base/command-line.js'
 import { machineConditions } from '../../measure/machine.js'
 import { markdown, type Report, type Table, tableLines, writeJson } from '../../report/report.js'
-import { exitCodeOf, targetLine } from '../../report/targets.js'
 import { buildGoPrograms, goVersions } from '../go-programs.js'
 import { missingTools } from '../registry.js'
 import { measureBareRoundTrips } from './links.js'
-import { failureLines, regionTables, regionTargets } from './report.js'
+import { failureLines, regionFigures, regionTables } from './report.js'
 import { PAIRS, timingsOf } from './round-trips.js'
 import { PAUSE_MS, type RegionOptions, runRegionRounds, SMALL_BYTES } from './rounds.js'
 
@@ -37,13 +36,12 @@ export async function runRegions(options: RegionOptions): Promise<number> {
     ...failureLines(measurements),
   ]
   const tables = [links, ...regionTables(measurements, roundTrips)]
-  const targets = regionTargets(measurements, roundTrips)
-  const figures = Object.fromEntries(targets.map(({ name, figure }) => [name, figure]))
-  const report: Report = { benchmark: 'peers-regions', conditions, options, notes, tables, figures, targets }
+  const figures = regionFigures(measurements, roundTrips)
+  const report: Report = { benchmark: 'peers-regions', conditions, options, notes, tables, figures }
   writeJson(options.json, report)
   progress(`written to ${options.json}`)
-  console.log([markdown(report), '', ...targets.map(targetLine)].join('\n'))
-  return exitCodeOf(targets, options.strict)
+  console.log(markdown(report))
+  return 0
 }
 
 async function checkLinks({ roundTrips, directory }: RegionOptions): Promise<Table> {

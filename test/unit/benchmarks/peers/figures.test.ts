@@ -91,20 +91,22 @@ describe('COMPARISONS', () => {
     const other = join(tempDirectory('helios-checkout-'), 'old')
     mkdirSync(join(other, 'dist'), { recursive: true })
     writeFileSync(join(other, 'dist/index.js'), '')
-    const rows = ['propose-at-64-16KiB']
+    const rows = ['propose-at-64']
     const chosen = selected({ only: [], systems: ['helios-wal', 'dragonboat'], rows, checkouts: [other] }, [])
     expect(systemsOf(chosen)).toEqual(['helios-wal', 'helios-wal@old', 'dragonboat'])
     expect(chosen.map((each) => [comparisonName(each), targetOf(each)?.floor])).toEqual([
-      ['helios-wal-in-dragonboat-propose-at-64-16KiB', 0.8],
-      ['helios-wal@old-in-dragonboat-propose-at-64-16KiB', undefined],
-      ['helios-wal-in-helios-wal@old-propose-at-64-16KiB', undefined],
+      ['helios-wal-in-dragonboat-propose-at-64', 1],
+      ['helios-wal@old-in-dragonboat-propose-at-64', undefined],
+      ['helios-wal-in-helios-wal@old-propose-at-64', undefined],
     ])
   })
 
-  it('the benchmark comparisons with a performance target are those of helios-wal with dragonboat, under every load of dragonboat', () => {
+  it('the benchmark comparisons with a performance target are those of helios-wal with dragonboat at 64 callers and with hashicorp/raft at one', () => {
     const judged = COMPARISONS.filter((each) => targetOf(each) !== null)
-    expect(systemsOf(judged)).toEqual(['helios-wal', 'dragonboat'])
-    expect(judged.map((each) => each.workload)).toEqual(workloadsOf('dragonboat', COMPARISONS))
+    expect(judged.map((each) => [comparisonName(each), each.bounds])).toEqual([
+      ['helios-wal-in-dragonboat-propose-at-64', [1, 2]],
+      ['helios-wal-in-hashicorp-wal-propose-at-1', [0.74, 1.1]],
+    ])
   })
 
   it("a system's list of benchmark workloads contains each workload once, even if several comparisons use that workload", () => {

@@ -74,7 +74,7 @@ describe('levelTables', () => {
     expect(levelTables(taken).tables[1]?.rows).toContainEqual(row)
   })
 
-  it("the Level benchmark's target figures use calls made in separate macrotasks, and exclude the CPU time of etcd's client", () => {
+  it("the Level benchmark's main figures use calls made in separate macrotasks, and exclude the CPU time of etcd's client", () => {
     expect(levelTables(taken).figures).toEqual({
       'replicated-level-in-etcd-put-at-64': 1.5,
       'processor-time-replicated-level-in-etcd-put-at-64': 0.4,

@@ -1,7 +1,7 @@
 // The report of `bench:peers --regions`, from made-up measurements.
 import { describe, expect, it } from 'vitest'
 import type { Load } from '../../../../benchmarks/src/measure/load.js'
-import { failureLines, regionTables, regionTargets } from '../../../../benchmarks/src/peers/regions/report.js'
+import { failureLines, regionFigures, regionTables } from '../../../../benchmarks/src/peers/regions/report.js'
 import { REGION_WORKLOADS, type RegionMeasurement } from '../../../../benchmarks/src/peers/regions/rounds.js'
 
 const FAR_WRITE = REGION_WORKLOADS.find(({ type, member }) => type === 'lone write' && member === 'c')!
@@ -23,12 +23,12 @@ function load(figures: Partial<Load>): Load {
 
 describe('the report of bench:peers --regions', () => {
   it.each([
-    { figures: { p50Us: 167_000 }, verdict: 'GOAL' },
-    { figures: { p50Us: 168_000 }, verdict: 'MISS' },
-    { figures: { p50Us: 0, operations: 0 }, verdict: 'MISS' },
-  ])('a far write with $figures is a $verdict against the minimum of 152 ms', ({ figures, verdict }) => {
+    { figures: { p50Us: 152_000 }, ratio: 1 },
+    { figures: { p50Us: 190_000 }, ratio: 1.25 },
+    { figures: { p50Us: 0, operations: 0 }, ratio: Number.NaN },
+  ])('a far write with $figures takes $ratio times the minimum of 152 ms', ({ figures, ratio }) => {
     const measurement: RegionMeasurement = { system: 'map', workload: FAR_WRITE, load: load(figures), elections: 0 }
-    expect(regionTargets([measurement], [2, 150, 150])).toMatchObject([{ verdict }])
+    expect(regionFigures([measurement], [2, 150, 150])).toEqual({ 'map-far-write-in-minimum': ratio })
   })
 
   it("the regions report divides a layer's throughput by that of RaftNode", () => {
@@ -36,9 +36,7 @@ describe('the report of bench:peers --regions', () => {
       { system: 'RaftNode', workload: FAR_LARGE, load: load({ perSecond: 100 }), elections: 0 },
       { system: 'map', workload: FAR_LARGE, load: load({ perSecond: 30 }), elections: 0 },
     ]
-    expect(regionTargets(measurements, [80, 80, 80])).toMatchObject([
-      { name: 'map-16kB-far-in-RaftNode', figure: 0.3, verdict: 'MISS' },
-    ])
+    expect(regionFigures(measurements, [80, 80, 80])).toEqual({ 'map-16kB-far-in-RaftNode': 0.3 })
   })
 
   it('the regions report shows the failed calls and elections of a single bad round', () => {
