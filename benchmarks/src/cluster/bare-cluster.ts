@@ -1,9 +1,9 @@
-// Runs the three processes of the bare-node baseline. As with the library, the load is generated in the leader's
+// Runs the three processes of bare-node or bare-level. As with the library, the load is generated in the leader's
 // process.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Load } from '../measure/load.js'
-import type { BareCalls } from './bare-process.js'
+import type { BareCalls, BareName } from './bare-process.js'
 import { Child } from './child.js'
 import { running } from './running.js'
 
@@ -15,17 +15,17 @@ export class BareCluster implements AsyncDisposable {
   readonly #directory: string
   readonly #children: readonly [leader: Process, Process, Process]
 
-  private constructor(parent: string) {
+  private constructor(parent: string, program: BareName) {
     mkdirSync(parent, { recursive: true })
     this.#directory = mkdtempSync(resolve(parent, 'bare-'))
-    const fork = (name: string): Process => new Child({ file: join(this.#directory, name) }, PROGRAM)
+    const fork = (name: string): Process => new Child({ file: join(this.#directory, name), program }, PROGRAM)
     this.#children = [fork('leader'), fork('follower-1'), fork('follower-2')]
     running.add(this)
   }
 
   /** Starts the cluster in a temporary subdirectory of `directory`, which is removed on disposal. */
-  static async start(directory: string): Promise<BareCluster> {
-    const cluster = new BareCluster(directory)
+  static async start(directory: string, program: BareName = 'bare-node'): Promise<BareCluster> {
+    const cluster = new BareCluster(directory, program)
     const [leader, first, second] = cluster.#children
     try {
       const ports = await Promise.all([first.request('follow', {}), second.request('follow', {})])

@@ -1,11 +1,16 @@
-// One of the three bare-node processes. The parent calls it over IPC, and it exits when the parent does.
+// One of the three processes of a bare program. The parent calls it over IPC, and it exits when the parent does.
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { Level } from 'level'
 import { IoRecorder } from '../measure/hops.js'
 import { closedLoop, type Load } from '../measure/load.js'
+import { syncedBatches } from './bare-level.js'
 import { follow, lead, recycledFile } from './bare-node.js'
 import type { IoTraceCalls } from './calls.js'
 import { serveCalls } from './serve-calls.js'
+
+/** `bare-node` saves to a recycled file, and `bare-level` to LevelDB. */
+export type BareName = 'bare-node' | 'bare-level'
 
 /** Request and reply of each call. */
 export interface BareCalls extends IoTraceCalls {
@@ -17,8 +22,10 @@ export interface BareCalls extends IoTraceCalls {
   ]
 }
 
-const { file } = JSON.parse(process.argv[2] ?? '{}') as { readonly file: string }
-const save = recycledFile(file)
+const { file, program } = JSON.parse(process.argv[2] ?? '{}') as { readonly file: string; readonly program: BareName }
+const database = program === 'bare-level' ? new Level<string, Buffer>(file, { valueEncoding: 'buffer' }) : null
+await database?.open()
+const save = database === null ? recycledFile(file) : syncedBatches(database)
 const moments = new IoRecorder()
 let propose: ReturnType<typeof lead>
 

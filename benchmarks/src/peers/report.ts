@@ -11,7 +11,7 @@ import { compare, type Compared, verdicts } from './figures.js'
 import type { PeersOptions } from './options.js'
 import type { ColdStart, Round, WorkloadResults } from './one-system.js'
 import { COMMAND_BYTES } from './system.js'
-import { CAN_PAUSE } from './systems.js'
+import { CAN_PAUSE } from '../cluster/systems.js'
 
 /** With fewer calls in a round, none of them is slower than the 99.9th percentile. */
 const MIN_CALLS_FOR_P999 = 1_000

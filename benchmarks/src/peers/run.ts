@@ -21,7 +21,7 @@ import { partsOf } from './parts.js'
 import { isInterrupted } from './program-group.js'
 import { startSystem } from './registry.js'
 import { COMMAND_BYTES, type System } from './system.js'
-import { Systems } from './systems.js'
+import { Systems } from '../cluster/systems.js'
 import { TimeLeft } from './time-left.js'
 
 const BASELINE_SECONDS = 0.3

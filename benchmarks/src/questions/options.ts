@@ -48,7 +48,7 @@ export const BENCHMARKS = {
   },
   latency: {
     question: 'how long does one proposer wait, compared with a durable write, a round trip and bare Node?',
-    defaults: { ...COMMON, ...ROUNDS, stores: DURABLE_STORES, commandBytes: 256 },
+    defaults: { ...COMMON, ...CHECKOUTS, ...ROUNDS, stores: DURABLE_STORES, commandBytes: 256 },
   },
   'thread-pool': {
     question: "how much do the application's password hashes delay a write?",

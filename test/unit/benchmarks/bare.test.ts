@@ -3,7 +3,9 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { describe, expect, it } from 'vitest'
+import { Level } from 'level'
+import { describe, expect, it, vi } from 'vitest'
+import { syncedBatches } from '../../../benchmarks/src/cluster/bare-level.js'
 import { follow, lead, recycledFile, type Save } from '../../../benchmarks/src/cluster/bare-node.js'
 import { answerOk } from '../../../benchmarks/src/peers/bare-answers.js'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -108,4 +110,22 @@ it("the benchmark's baseline server answers each request once, even if requests 
     await nextTurn()
   }
   expect(answers).toEqual(['+OK\r\n', '+OK\r\n+OK\r\n+OK\r\n', '+OK\r\n'])
+})
+
+describe('syncedBatches', () => {
+  it('bare-level saves the frames of a write in one synced batch, each under its own ascending key', async () => {
+    const database = new Level<string, Buffer>(tempDirectory('helios-bare-level-'), { valueEncoding: 'buffer' })
+    await database.open()
+    const batch = database.batch()
+    const write = vi.spyOn(batch, 'write')
+    vi.spyOn(database, 'batch').mockReturnValueOnce(batch as never)
+    const frames = Array.from({ length: 12 }, (_, number) => Buffer.of(8, 0, 0, 0, number, 0, 0, 0))
+
+    await new Promise<void>((resolve) => syncedBatches(database)(Buffer.concat(frames), resolve))
+
+    const saved = await database.values().all()
+    await database.close()
+    expect(saved).toEqual(frames)
+    expect(write.mock.calls).toEqual([[{ sync: true }]])
+  })
 })

@@ -9,6 +9,7 @@ import { renderResults, replaceResults, reportLines } from '../../../benchmarks/
 import { cellText, markdown, type Report, type Table, writeJson } from '../../../benchmarks/src/report/report.js'
 import { orderForRound, Loads, medianRatio } from '../../../benchmarks/src/measure/rounds.js'
 import { Latencies, median, summarize } from '../../../benchmarks/src/measure/samples.js'
+import { pairsTable } from '../../../benchmarks/src/questions/latency.js'
 import { soakFigures } from '../../../benchmarks/src/questions/soak.js'
 import { COMPARISONS, targetOf } from '../../../benchmarks/src/peers/comparisons.js'
 import { chosen } from '../../../benchmarks/src/targets-run.js'
@@ -80,6 +81,24 @@ describe('benchmark statistics', () => {
     ])
     expect(loads.of('b', 1)).toHaveLength(3)
     expect(loads.of('c', 1)).toEqual([])
+  })
+
+  it("the latency benchmark divides each store's median by that of its own bare program and of the other checkouts", () => {
+    const loads = new Loads('Title', ['store'])
+    const rounds = { wal: [2, 8], level: [6, 6], 'level@old': [12, 12], 'bare-node': [1, 2], 'bare-level': [3, 6] }
+    for (const [name, times] of Object.entries(rounds))
+      for (const p50Us of times) loads.add([name], { ...load(1), p50Us })
+    const builds = [
+      { name: 'wal', store: 'wal' },
+      { name: 'level', store: 'level' },
+      { name: 'level@old', store: 'level' },
+    ] as const
+    expect(pairsTable(builds, loads).rows).toEqual([
+      ['wal', 'bare-node', 3, 2, 4],
+      ['level', 'bare-level', 1.5, 1, 2],
+      ['level@old', 'bare-level', 3, 2, 4],
+      ['level', 'level@old', 0.5, 0.5, 0.5],
+    ])
   })
 
   it('the soak benchmark reports heap growth and CPU cost growth only if the run was long enough to measure them', () => {

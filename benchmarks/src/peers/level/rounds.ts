@@ -5,7 +5,7 @@ import { readUsage, usagePerOperation } from '../../measure/processes.js'
 import { orderForRound, type Progress } from '../../measure/rounds.js'
 import { settle } from '../one-system.js'
 import type { PeersOptions } from '../options.js'
-import { Systems } from '../systems.js'
+import { Systems } from '../../cluster/systems.js'
 import {
   LEVEL_WORKLOADS,
   type LevelMeasurement,

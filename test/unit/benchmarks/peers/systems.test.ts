@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { SystemName } from '../../../../benchmarks/src/peers/comparisons.js'
 import type { System } from '../../../../benchmarks/src/peers/system.js'
-import { CAN_PAUSE, Systems } from '../../../../benchmarks/src/peers/systems.js'
+import { CAN_PAUSE, Systems } from '../../../../benchmarks/src/cluster/systems.js'
 
 /** Initially running, like a system that was just started. */
 class FakeSystem implements System {

@@ -1,20 +1,28 @@
 // Manages the systems of a run. Each is started once, and all are stopped together. Only one runs at a time: the others
 // are paused, because even idle systems have timers that compete for CPU time and caches.
-import type { SystemOptions, System } from './system.js'
 
 /** Windows can't pause a process. */
 export const CAN_PAUSE = process.platform !== 'win32'
 
-export class Systems<Name extends string, S extends System<never>> implements AsyncDisposable {
-  readonly #started = new Map<Name, S>()
-  readonly #start: (name: Name, place: SystemOptions) => Promise<S>
+interface Pausable extends AsyncDisposable {
+  pause(): void
+  resume(): void
+}
 
-  constructor(start: (name: Name, place: SystemOptions) => Promise<S>) {
+interface Place {
+  readonly directory: string
+}
+
+export class Systems<Name extends string, S extends Pausable> implements AsyncDisposable {
+  readonly #started = new Map<Name, S>()
+  readonly #start: (name: Name, place: Place) => Promise<S>
+
+  constructor(start: (name: Name, place: Place) => Promise<S>) {
     this.#start = start
   }
 
   /** Starts a system, runs `use`, and then pauses the system. */
-  async start(name: Name, place: SystemOptions, use: (system: S) => Promise<void>): Promise<void> {
+  async start(name: Name, place: Place, use: (system: S) => Promise<void>): Promise<void> {
     const system = await this.#start(name, place)
     this.#started.set(name, system)
     await use(system).finally(() => pause(system))
@@ -36,10 +44,10 @@ export class Systems<Name extends string, S extends System<never>> implements As
   }
 }
 
-function pause(system: System<never>): void {
+function pause(system: Pausable): void {
   if (CAN_PAUSE) system.pause()
 }
 
-function resume(system: System<never>): void {
+function resume(system: Pausable): void {
   if (CAN_PAUSE) system.resume()
 }
