@@ -14,7 +14,7 @@ const PEERS = {
   'hashicorp-boltdb': 'hashicorp/raft with BoltDB',
 }
 const DEFAULT_CODEC = 'helios-wal-msgpack'
-const WRITERS = { 'helios-wal': 'helios-raft', [DEFAULT_CODEC]: 'helios-raft, default codec', ...PEERS }
+const WRITERS = { [DEFAULT_CODEC]: 'helios-raft, default codec', 'helios-wal': 'helios-raft', ...PEERS }
 
 /**
  * Each row: the workload's label, the other system's label, and the lookup key in the measurements (our system, theirs,
@@ -40,29 +40,31 @@ const TIMES = [
   ['One write on its own, median', 'latency', ['wal'], 'p50 µs', 'ms', 1000],
   ['One write on its own, 99th percentile', 'latency', ['wal'], 'p99 µs', 'ms', 1000],
   ['One write among 64 callers, median', 'cost', ['wal', '64'], 'p50 µs', 'ms', 1000],
-  ['Writes resume after the leader is killed, median', 'failover', ['SIGKILL of the leader'], 'median', 'ms', 1],
+  ['Writes resume after the leader is killed', 'failover', ['SIGKILL of the leader'], 'median', 'ms', 1],
   ['Opening a log of a million entries', 'restart', ['wal', '1,000,000'], 'open s', 's', 1],
   ['Applying all of them, without a snapshot', 'restart', ['wal', '1,000,000'], 'all applied, once, s', 's', 1],
 ]
 
-/** Returns three sentences on the default codec: the usual load, the load under which we do worst, and a lone write. */
+/** Returns three sentences on the default codec: the usual load, a lone write, and our worst concurrent load. */
 function headlines(measurements) {
-  const figure = (system, load, column) => valueIn(measurements, 'peers', [system, load], column)
   const compare = (load) => {
-    const rate = (system) => figure(system, load, 'operations/s')
+    const rate = (system) => valueIn(measurements, 'peers', [system, load], 'operations/s')
+    const range = (system) => ratesOf(measurements, [system, load])
     const peer = measuredWith(measurements, load, PEERS).reduce((one, other) => (rate(other) > rate(one) ? other : one))
-    return { load, peer, ours: rate(DEFAULT_CODEC), theirs: rate(peer), ratio: rate(DEFAULT_CODEC) / rate(peer) }
+    return { load, peer, ours: range(DEFAULT_CODEC), theirs: range(peer), ratio: rate(DEFAULT_CODEC) / rate(peer) }
   }
   const usual = compare('propose-at-64')
-  const worst = writeLoads(measurements, DEFAULT_CODEC).map(compare).reduce(lowerRatio)
+  const worst = writeLoads(measurements, DEFAULT_CODEC)
+    .filter((load) => load !== 'propose-at-1')
+    .map(compare)
+    .reduce(lowerRatio)
   const lone = compare('propose-at-1')
-  const ms = (system) => `${rounded(figure(system, lone.load, 'p50 µs') / 1000)} ms`
   const name = ({ peer }) => PEERS[peer].split(' ')[0]
   const { callers, size } = partsOf(worst.load)
   return [
-    `With \`walStorage\` and the default codec, three processes on two cores store ${rounded(usual.ours)} writes a second for 64 callers, and ${name(usual)} ${rounded(usual.theirs)}.`,
-    `With ${callers} callers and commands of ${size}, ${name(worst)} ${worst.ratio < 1 ? 'wins' : 'comes closest'}, with ${rounded(worst.theirs)} against our ${rounded(worst.ours)}.`,
-    `A lone write takes ${ms(DEFAULT_CODEC)} in the median, and ${ms(lone.peer)} with ${name(lone)}.`,
+    `With \`walStorage\` and the default codec, three processes on two cores store ${usual.ours} writes a second for 64 callers; the fastest peer that we have run, ${name(usual)}, stores ${usual.theirs}.`,
+    `For one caller, that peer is ${name(lone)}: ${lone.theirs} against our ${lone.ours}.`,
+    `With ${callers} callers and commands of ${size}, ${name(worst)} ${worst.ratio < 1 ? 'wins' : 'comes closest'}: ${worst.theirs} against our ${worst.ours}.`,
   ].join('\n')
 }
 
@@ -70,18 +72,17 @@ function summary(measurements) {
   const [, machine] = sectionOf(measurements, 'peers').trim().split('\n')
   const comparisons = COMPARISONS.map(([what, whom, names]) => {
     const [ours, theirs, load] = names.split(' ')
-    const rate = (system) => rounded(valueIn(measurements, 'peers', [system, load], 'operations/s'))
-    const ratio = valueIn(measurements, 'peers', [ours, theirs, load], 'throughput')
-    return [what, whom, rate(ours), rate(theirs), winner(ratio)]
+    const rate = (system) => ratesOf(measurements, [system, load])
+    return [what, whom, rate(ours), rate(theirs), ratiosOf(measurements, [ours, theirs, load])]
   })
   const fresh = (seconds) => rounded(valueIn(measurements, 'cost', ['wal', seconds], 'proposals/s'))
   const times = TIMES.map((time) => timeOf(measurements, time))
   return [
     `Measured on ${machine.trim()}.`,
     '## Which is faster',
-    `\`npm run bench:peers\`${codecOf(measurements, 'peers')}, in operations per second. The factor is the median of the ratios within each round.`,
+    `\`npm run bench:peers\`${codecOf(measurements, 'peers')} unless stated, in operations per second. Ranges span the rounds; latencies are medians. Ratios divide helios-raft's rate by theirs within a round; bold means we usually lose.`,
     writes(measurements),
-    table(['load', 'compared with', 'helios-raft', 'theirs', 'faster'], comparisons),
+    table(['load', 'compared with', 'helios-raft', 'theirs', 'ratio'], comparisons),
     `A new cluster is slower while V8 compiles its code: ${fresh('0 to 5')} writes a second in its first 5 seconds, ` +
       `${fresh('20 to 25')} after 20 (\`npm run bench -- cost\`).`,
     '## How long things take',
@@ -98,11 +99,11 @@ function writes(measurements) {
         const us = numberOf(cells[column] ?? '–')
         return Number.isNaN(us) ? (cells[column] ?? '–') : rounded(us / 1000)
       })
-      const faster = system in PEERS ? winner(ratioTo(measurements, system, load)) : ''
-      return [at === 0 ? loadLabel(load) : '', WRITERS[system], rounded(numberOf(cells['operations/s'])), faster, ...ms]
+      const ratios = system in PEERS ? ratiosOf(measurements, ['helios-wal', system, load]) : ''
+      return [at === 0 ? loadLabel(load) : '', WRITERS[system], ratesOf(measurements, [system, load]), ratios, ...ms]
     }),
   )
-  return table(['callers × command', 'library', 'writes', 'faster', 'p50, ms', 'p99', 'p99.9'], rows)
+  return table(['callers × command', 'library', 'writes', 'ratio', 'p50, ms', 'p99', 'p99.9'], rows)
 }
 
 function writeLoads(measurements, ours = 'helios-wal') {
@@ -116,8 +117,19 @@ function measuredWith(measurements, load, systems) {
   return Object.keys(systems).filter((system) => rows.some((row) => row.system === system))
 }
 
-function ratioTo(measurements, peer, load) {
-  return valueIn(measurements, 'peers', ['helios-wal', peer, load], 'throughput')
+function ratesOf(measurements, row) {
+  const column = 'lowest..highest operations/s'
+  return rangeOf(rowIn(measurements, 'peers', row, column)[column].split('..'))
+}
+
+function ratiosOf(measurements, row) {
+  const { throughput, lowest, highest } = rowIn(measurements, 'peers', row, 'throughput')
+  const range = rangeOf([lowest, highest])
+  return numberOf(throughput) < 1 ? `**${range}**` : range
+}
+
+function rangeOf(cells, divisor = 1) {
+  return [...new Set(cells.map((cell) => rounded(numberOf(cell) / divisor)))].join('–')
 }
 
 const lowerRatio = (one, other) => (other.ratio < one.ratio ? other : one)
@@ -130,10 +142,6 @@ function partsOf(load) {
 function loadLabel(load) {
   const { callers, size } = partsOf(load)
   return `${callers} × ${size}`
-}
-
-function winner(ratio) {
-  return ratio >= 1 ? `helios-raft, ${rounded(ratio)} ×` : `**theirs, ${rounded(1 / ratio)} ×**`
 }
 
 /** Returns a suffix with the codec that the benchmark's notes name, if they name one. */
@@ -151,12 +159,21 @@ export function withFigures(root, page) {
 }
 
 function timeOf(measurements, [what, benchmark, row, column, unit, divisor]) {
-  const value = valueIn(measurements, benchmark, row, column) / divisor
   return [
     `${what}${codecOf(measurements, benchmark)}`,
-    `${rounded(value)} ${unit}`,
+    `${rangeOf(extremesOf(measurements, benchmark, row, column), divisor)} ${unit}`,
     `\`npm run bench -- ${benchmark}\``,
   ]
+}
+
+/** Returns the cells of the lowest and highest round, or the column's own cell if the rounds weren't recorded. */
+function extremesOf(measurements, benchmark, row, column) {
+  const ranged = `lowest..highest ${column}`
+  if (rowsIn(measurements, benchmark, ranged).length > 0)
+    return rowIn(measurements, benchmark, row, ranged)[ranged].split('..')
+  const found = rowIn(measurements, benchmark, row, column)
+  const columns = Object.keys(found)
+  return columns[columns.indexOf(column) + 1] === 'shortest' ? [found.shortest, found.longest] : [found[column]]
 }
 
 function table(head, rows) {

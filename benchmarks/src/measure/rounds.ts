@@ -55,12 +55,27 @@ export class Loads {
     })
     return { title: this.#title, columns: [...this.#columns, ...LOAD_COLUMNS], rows, chart: this.#chart }
   }
+
+  /** Returns a table with each variant's lowest and highest latencies over the rounds. */
+  rangesTable(): Table {
+    const rows = [...this.#variants.values()].map(({ cells, loads }) => [
+      ...cells,
+      rangeCell(loads.map(({ p50Us }) => p50Us)),
+      rangeCell(loads.map(({ p99Us }) => p99Us)),
+    ])
+    const columns = [...this.#columns, 'lowest..highest p50 µs', 'lowest..highest p99 µs']
+    return { title: 'Latencies over the rounds', columns, rows }
+  }
 }
 
 /** Returns table cells for throughput, p50, p99 and the range of throughput over the rounds. */
 export function summaryCells(rounds: readonly Measured[]): readonly Cell[] {
   const { perSecond, p50Us, p99Us, spread } = summarize(rounds)
-  return [perSecond, p50Us, p99Us, spread.map((rate) => rate.toFixed(0)).join('..')]
+  return [perSecond, p50Us, p99Us, rangeCell(spread)]
+}
+
+function rangeCell(values: readonly number[]): string {
+  return `${Math.min(...values).toFixed(0)}..${Math.max(...values).toFixed(0)}`
 }
 
 /** Returns the median, minimum and maximum of a figure over the rounds. */

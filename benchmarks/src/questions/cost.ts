@@ -127,7 +127,12 @@ function result(options: OptionsOf<'cost'>, { costs, systemCalls, fresh, generat
         ? []
         : [`A fresh cluster has ${cellText(early.ratio)} of its warm speed: ${early.why}.`]),
     ],
-    tables: [{ title: 'What a proposal takes', columns, rows }, loads.table(), ...firstLoadTables(firstLoads)],
+    tables: [
+      { title: 'What a proposal takes', columns, rows },
+      loads.table(),
+      loads.rangesTable(),
+      ...firstLoadTables(firstLoads),
+    ],
     figures: {
       'proposals/s-at-64': target(({ load }) => load.perSecond),
       'commit-p50-ms-at-64': target(({ load }) => load.p50Us / 1_000),

@@ -79,6 +79,7 @@ describe('benchmark statistics', () => {
       ['b', 1, 5, 10, 15, '1..9', 3],
       ['a', 1, 7, 14, 21, '7..7', 0],
     ])
+    expect(loads.rangesTable().rows[0]).toEqual(['b', 1, '2..18', '3..27'])
     expect(loads.of('b', 1)).toHaveLength(3)
     expect(loads.of('c', 1)).toEqual([])
   })

@@ -49,24 +49,25 @@ it.each(['README.md', 'docs/reference/benchmark-results.md'])('%s shows the late
 it('the README compares the default codec with the fastest peer of each load, and shows the load under which helios-raft does worst', () => {
   const peers = `### peers
 
-| system | load | operations/s | p50 µs |
-|---|---|---|---|
-| helios-wal | propose-at-64 | 9,000 | 1 |
-| helios-wal-msgpack | propose-at-64 | 6,000 | 1 |
-| hashicorp-wal | propose-at-64 | 2,000 | 1 |
-| dragonboat | propose-at-64 | 4,000 | 1 |
-| helios-wal-msgpack | propose-at-1024-16KiB | 600 | 1 |
-| dragonboat | propose-at-1024-16KiB | 1,000 | 1 |
-| helios-wal-msgpack | propose-at-1 | 400 | 2,500 |
-| dragonboat | propose-at-1 | 250 | 4,000 |
-| hashicorp-wal | propose-at-1 | 500 | 2,000 |
+| system | load | operations/s | p50 µs | lowest..highest operations/s |
+|---|---|---|---|---|
+| helios-wal | propose-at-64 | 9,000 | 1 | 8900..9100 |
+| helios-wal-msgpack | propose-at-64 | 6,000 | 1 | 5900..6100 |
+| hashicorp-wal | propose-at-64 | 2,000 | 1 | 1900..2100 |
+| dragonboat | propose-at-64 | 4,000 | 1 | 3900..4100 |
+| helios-wal-msgpack | propose-at-1024-16KiB | 600 | 1 | 500..700 |
+| dragonboat | propose-at-1024-16KiB | 1,000 | 1 | 900..1100 |
+| helios-wal-msgpack | propose-at-1 | 400 | 2,500 | 300..500 |
+| dragonboat | propose-at-1 | 250 | 4,000 | 150..350 |
+| hashicorp-wal | propose-at-1 | 500 | 2,000 | 400..600 |
 `
   const root = tempDirectory('helios-figures-')
   mkdirSync(join(root, 'benchmarks'))
   writeFileSync(join(root, 'benchmarks/measurements.md'), peers)
   writeFileSync(join(root, 'README.md'), read('README.md'))
   const page = withFigures(root, 'README.md')
-  expect(page).toContain('store 6,000 writes a second for 64 callers, and dragonboat 4,000.')
-  expect(page).toContain('With 1,024 callers and commands of 16 KiB, dragonboat wins, with 1,000 against our 600.')
-  expect(page).toContain('A lone write takes 2.5 ms in the median, and 2 ms with hashicorp/raft.')
+  expect(page).toContain('store 5,900–6,100 writes a second for 64 callers')
+  expect(page).toContain('the fastest peer that we have run, dragonboat, stores 3,900–4,100.')
+  expect(page).toContain('For one caller, that peer is hashicorp/raft: 400–600 against our 300–500.')
+  expect(page).toContain('With 1,024 callers and commands of 16 KiB, dragonboat wins: 900–1,100 against our 500–700.')
 })
