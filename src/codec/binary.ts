@@ -175,7 +175,7 @@ export class ByteReader {
   }
 
   need(length: number, name: string): void {
-    if (length > this.remaining) {
+    if (length > this.#bytes.length - this.#offset) {
       this.fail(`${name} needs ${length} bytes at offset ${this.#offset} and ${this.remaining} are left`)
     }
   }

@@ -42,7 +42,7 @@ export const entryList: Field<readonly LogEntry[]> = {
  * Writes one entry: a header of `entryOverheadBytes`, then the payload. The append-only log uses the same format on
  * disk.
  */
-export function writeEntry(writer: ByteWriter, entry: LogEntry): void {
+export function writeEntry(writer: Pick<ByteWriter, 'bytes' | 'offset'>, entry: LogEntry): void {
   const { index, term, timestamp, type } = entry
   if (!isCount(index)) refuse('the index of an entry', index, AN_INTEGER)
   if (!isCount(term)) refuse('the term of an entry', term, AN_INTEGER)

@@ -5,6 +5,7 @@
 import type { LogEntry, LogIndex } from '../core/types.js'
 import { RaftError } from '../errors.js'
 import { crc32 } from './crc32.js'
+import { putInteger } from './integers.js'
 
 /** Format version, stored in byte 0 of each record. */
 const ENTRY_VERSION = 1
@@ -48,10 +49,8 @@ export function encodeEntry(entry: LogEntry): Uint8Array<ArrayBuffer> {
   record[1] = type
   record[2] = 0
   record[3] = 0
-  record.writeUInt32BE(Math.floor(entry.index / HALF), 4)
-  record.writeUInt32BE(entry.index % HALF, 8)
-  record.writeUInt32BE(Math.floor(entry.term / HALF), 12)
-  record.writeUInt32BE(entry.term % HALF, 16)
+  putInteger(record, 4, entry.index)
+  putInteger(record, 12, entry.term)
   record.writeDoubleBE(entry.timestamp, 20)
   record.writeUInt32BE(data.byteLength, 28)
   record.set(data, ENTRY_HEADER_BYTES)

@@ -2,19 +2,12 @@
 // methods copy each operation to encode it, which took 40 % of a follower's CPU time.
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Level } from 'level'
+import type { NativeBatch } from '../../stores/level/reopening-level.js'
 import { notOpenError } from '../errors.js'
 import type { Operation } from './database.js'
 
 interface NativeLevel {
   _batch(operations: readonly Operation[], options: object): Promise<void>
-}
-
-interface NativeBatch {
-  _put(key: string, value: Buffer): void
-  _del(key: string): void
-  _clear(): void
-  _write(options: object): Promise<void>
-  close(): Promise<void>
 }
 
 /** The most operations that are passed to the native code in one turn of the event loop. */

@@ -2,6 +2,7 @@
 // content, so that a record under the wrong key counts as corrupt (H82). Also encodes the two records that every store
 // has, hard state and identity. The store decides where records go. Sources: H88, H89, H104.
 import { crc32 } from '../../codec/crc32.js'
+import { putFloat64, putInteger, putUint32 } from '../../codec/integers.js'
 import type { HardState } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
@@ -58,15 +59,12 @@ export class RecordWriter {
 
   count(value: number): this {
     if (!Number.isSafeInteger(value) || value < 0) throw unstorable(`${value} is not a whole number from 0 to 2^53 - 1`)
-    return this.#view(8, (view) => {
-      view.setUint32(0, Math.floor(value / HALF))
-      view.setUint32(4, value % HALF)
-    })
+    return this.#number(8, putInteger, value)
   }
 
   real(value: number): this {
     if (!Number.isFinite(value)) throw unstorable(`${value} is not a finite number`)
-    return this.#view(8, (view) => view.setFloat64(0, value))
+    return this.#number(8, putFloat64, value)
   }
 
   flag(value: boolean): this {
@@ -79,8 +77,7 @@ export class RecordWriter {
     if (bytes.byteLength > MAX_TEXT_BYTES) throw unstorable(`a string has ${bytes.byteLength} bytes`)
     // A lone surrogate would not survive the round trip (H104).
     if (DECODER.decode(bytes) !== value) throw unstorable('a string is not well-formed Unicode')
-    this.#view(2, (view) => view.setUint16(0, bytes.byteLength))
-    this.#parts.push(bytes)
+    this.#parts.push(Uint8Array.of(bytes.length >>> 8, bytes.length & 0xff), bytes)
     return this
   }
 
@@ -90,21 +87,21 @@ export class RecordWriter {
   }
 
   bytes(value: Uint8Array): this {
-    this.#view(4, (view) => view.setUint32(0, value.byteLength))
+    this.#number(4, putUint32, value.byteLength)
     this.#parts.push(value)
     return this
   }
 
   /** Appends the CRC and returns the finished record, which is valid only under `key`. */
   seal(key: Uint8Array): Uint8Array {
-    const body = Buffer.concat(this.#parts)
-    this.#view(CRC_BYTES, (view) => view.setUint32(0, crc32(body, crc32(key))))
-    return Buffer.concat(this.#parts)
+    const record = Buffer.concat([...this.#parts, new Uint8Array(CRC_BYTES)])
+    putUint32(record, record.length - CRC_BYTES, crc32(record.subarray(0, -CRC_BYTES), crc32(key)))
+    return record
   }
 
-  #view(bytes: number, write: (view: DataView) => void): this {
-    const part = new Uint8Array(bytes)
-    write(new DataView(part.buffer))
+  #number(sizeBytes: number, put: typeof putInteger, value: number): this {
+    const part = new Uint8Array(sizeBytes)
+    put(part, 0, value)
     this.#parts.push(part)
     return this
   }

@@ -1,5 +1,6 @@
 // Key layout of a log in LevelDB: a table byte and an 8-byte big-endian index, so that keys sort by index (H83).
 // Changing a number here changes the format: raise SCHEMA_VERSION in records.ts.
+import { putInteger } from '../../codec/integers.js'
 import type { LogIndex } from '../../core/types.js'
 
 /** Table prefixes, stored in the first byte of a key. */
@@ -28,11 +29,10 @@ const HALF = 0x1_0000_0000
 
 /** Returns the key for `index` in a table. */
 export function keyOf(table: Table, index: LogIndex): Uint8Array<ArrayBuffer> {
-  const key = new Uint8Array(KEY_BYTES)
-  const view = new DataView(key.buffer)
+  // Native code needs the key outside V8's heap. Node's pool saves an allocation there.
+  const key = Buffer.allocUnsafe(KEY_BYTES)
   key[0] = table
-  view.setUint32(1, Math.floor(index / HALF))
-  view.setUint32(5, index % HALF)
+  putInteger(key, 1, index)
   return key
 }
 

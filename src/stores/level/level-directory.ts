@@ -21,7 +21,7 @@ import {
 } from './database.js'
 import { type BlockRepair, hasDatabase, verifyDatabase } from './directory-guard.js'
 import { JournalWriter, type JournalWriterOptions, newestJournal } from './journal-writer.js'
-import { ReopeningLevel, type OpenedLevel } from './reopening-level.js'
+import { type NativeBatch, type OpenedLevel, ReopeningLevel } from './reopening-level.js'
 import { makeScratchCopy, removeScratchCopy } from './scratch-copy.js'
 import { openWithJournals } from './skipped-journals.js'
 import { tableBytesFor } from './table-size.js'
@@ -117,7 +117,7 @@ export class LevelDirectory implements LevelDatabase {
     })
     try {
       const journal = new JournalWriter(folder, await newestJournal(folder), { lock: this.#lock, ...this.#options })
-      return { level, journal }
+      return { level, journal, batch: level.batch() as unknown as NativeBatch }
     } catch (error) {
       await level.close()
       throw error

@@ -8,7 +8,7 @@
 export class ReadFence {
   readonly #reads = new Set<Promise<unknown>>()
   /** The reads in progress that may have started before the last write finished. */
-  #olderReads = new Set<Promise<unknown>>()
+  readonly #olderReads = new Set<Promise<unknown>>()
   /** Resolves when the write in progress has settled; null if there is none. */
   #writing: Promise<unknown> | null = null
   #isCompacting = false
@@ -34,7 +34,7 @@ export class ReadFence {
       await writing
     } finally {
       this.#writing = null
-      this.#olderReads = new Set(this.#reads)
+      for (const reading of this.#reads) this.#olderReads.add(reading)
     }
   }
 

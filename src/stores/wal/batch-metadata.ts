@@ -36,8 +36,7 @@ const NOTHING = new Uint8Array()
 /** Encodes batch metadata. Empty metadata, the usual case, takes no bytes. */
 export function encodeMetadata(metadata: BatchMetadata): Uint8Array {
   const { checkpoint, hardState, identity, resetTo, compactTo, isSealed = false } = metadata
-  const hasFields = [checkpoint, hardState, identity, resetTo, compactTo].some((part) => part !== undefined)
-  if (!hasFields && !isSealed) return NOTHING
+  if ((checkpoint ?? hardState ?? identity ?? resetTo ?? compactTo) === undefined && !isSealed) return NOTHING
   const writer = new RecordWriter().flag(isSealed)
   writeOptional(writer, checkpoint, (state) => writeState(writer, state))
   writeOptional(writer, hardState, (state) => writeHardState(writer, state))

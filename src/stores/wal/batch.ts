@@ -4,9 +4,10 @@
 //
 // One checksum is enough, because a batch is always read whole. Padding it to sectors would protect against disks
 // without powersafe overwrite, but the smallest write would take 4,096 bytes.
-import { ByteReader, ByteWriter } from '../../codec/binary.js'
+import { ByteReader } from '../../codec/binary.js'
 import { crc32 } from '../../codec/crc32.js'
 import { entryOverheadBytes, readEntry, writeEntry } from '../../codec/entries-field.js'
+import { putInteger, putUint32 } from '../../codec/integers.js'
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 
@@ -64,12 +65,10 @@ export class BatchEncoder {
    * RAFT_INVARIANT for an invalid value.
    */
   encode({ metadata, entries, sizeBytes }: Draft): Uint8Array<ArrayBuffer> {
-    const writer = new ByteWriter(this.#bufferFor(sizeBytes), 4)
-    writer.uint32(sizeBytes - BATCH_HEADER_BYTES)
-    writer.offset = METADATA_SIZE_OFFSET
-    writer.uint32(metadata.byteLength)
-    writer.offset = BATCH_HEADER_BYTES
-    writer.raw(metadata)
+    const writer = { bytes: this.#bufferFor(sizeBytes), offset: BATCH_HEADER_BYTES + metadata.length }
+    putUint32(writer.bytes, 4, sizeBytes - BATCH_HEADER_BYTES)
+    putUint32(writer.bytes, METADATA_SIZE_OFFSET, metadata.length)
+    if (metadata.length > 0) writer.bytes.set(metadata, BATCH_HEADER_BYTES)
     for (const entry of entries) writeEntry(writer, entry)
     return writer.bytes.subarray(0, writer.offset)
   }
@@ -84,12 +83,9 @@ export class BatchEncoder {
 
 /** Fills in the segment mark, batch number and CRC of an encoded batch. */
 export function stampBatch(batch: Uint8Array<ArrayBuffer>, { mark, number }: { mark: number; number: number }): void {
-  const writer = new ByteWriter(batch, 0)
-  writer.uint32(mark)
-  writer.offset = 8
-  writer.integer(number)
-  writer.offset = CRC_OFFSET
-  writer.uint32(batchCrc(batch, mark))
+  putUint32(batch, 0, mark)
+  putInteger(batch, 8, number)
+  putUint32(batch, CRC_OFFSET, batchCrc(batch, mark))
 }
 
 /**

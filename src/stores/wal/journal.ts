@@ -73,7 +73,7 @@ interface Ready {
 }
 
 /** Where a batch was written. */
-interface BatchPosition {
+export interface BatchPosition {
   readonly segment: Segment
   readonly offset: number
 }

@@ -21,7 +21,7 @@ import { Serial } from '../serial.js'
 import { deferOf } from './deprecated.js'
 import { draftOf } from './batch.js'
 import { DirectoryFiles } from './directory-files.js'
-import type { Journal } from './journal.js'
+import type { BatchPosition, Journal } from './journal.js'
 import type { LogFiles } from './log-files.js'
 import { type Change, checkedShape, type LogState, NEW_STATE, restoredLog, stateAfter } from './log-state.js'
 import { encodeMetadata } from './batch-metadata.js'
@@ -158,7 +158,7 @@ export class WalLogStore implements LogStore {
     await this.#serial.run(async () => {
       const { shape } = this.#state
       if (shapeCompacted(shape, index) !== shape) await this.#commit({ compactTo: index })
-      await this.#fatal('Removing a file', async () => await this.#journal?.tidy())
+      await this.#journal?.tidy().catch((error: unknown) => this.#fail('Removing a file', error))
     })
   }
 
@@ -220,10 +220,13 @@ export class WalLogStore implements LogStore {
     const batch = journal.encode(draft)
     const next = stateAfter(this.#state, change, { shape, segment })
 
-    const place = await this.#fatal('A write', async () => {
+    let place: BatchPosition
+    try {
       if (beginsSegment) await journal.advance(batch.byteLength)
-      return await journal.append(batch)
-    })
+      place = await journal.append(batch)
+    } catch (error) {
+      this.#fail('A write', error)
+    }
 
     // Update all state synchronously, so that a read sees the log either before or after the write.
     const [first] = entries
@@ -235,10 +238,7 @@ export class WalLogStore implements LogStore {
     this.#scheduleHighWaterMark()
   }
 
-  /**
-   * Schedules a high-water mark update, so that after a crash recovery knows how far the log had got, except for the
-   * last moments.
-   */
+  /** Schedules a high-water mark update, which tells recovery how far the log had got shortly before a crash. */
   #scheduleHighWaterMark(): void {
     if (this.#isMarkScheduled) return
     const defer = deferOf(this.#files)
@@ -252,20 +252,13 @@ export class WalLogStore implements LogStore {
   }
 
   async #recordHighWaterMark(): Promise<void> {
-    await this.#fatal('A write', async () => await this.#journal?.recordHighWaterMark(this.#committed))
+    await this.#journal?.recordHighWaterMark(this.#committed).catch((error: unknown) => this.#fail('A write', error))
   }
 
-  /**
-   * Runs `work` and treats a failure as fatal. The state on disk is then unknown, so the store rejects all further
-   * calls (H78).
-   */
-  async #fatal<T>(what: string, work: () => Promise<T>): Promise<T> {
-    try {
-      return await work()
-    } catch (error) {
-      this.#failure = fileFailure(`${what} in ${this.#files.place} failed, and nothing more is stored`, error)
-      throw this.#failure
-    }
+  /** After a failure the state on disk is unknown, so the store rejects all further calls (H78). */
+  #fail(what: string, error: unknown): never {
+    this.#failure = fileFailure(`${what} in ${this.#files.place} failed, and nothing more is stored`, error)
+    throw this.#failure
   }
 
   #usable(call: string): Journal {

@@ -1,5 +1,5 @@
 import fs from 'node:fs'
-import { AbstractChainedBatch } from 'abstract-level'
+import { createRequire } from 'node:module'
 import { afterEach, expect, test, vi } from 'vitest'
 import { MemoryNetwork, memoryStorage, RaftNode } from '../../../src/index.js'
 import { levelStorage } from '../../../src/stores/level/index.js'
@@ -8,11 +8,13 @@ import { tempDirectory } from '../../support/temp-directory.js'
 import { settle, TestClock } from '../../support/test-cluster.js'
 import { withoutFileThreads } from '../../support/without-file-threads.js'
 
+const levelBinding = createRequire(import.meta.resolve('level'))('classic-level/binding.js')
+
 afterEach(() => void vi.restoreAllMocks())
 
 test.each([
   ['walStorage', walStorage, () => vi.spyOn(fs, 'write')],
-  ['levelStorage', levelStorage, () => vi.spyOn(AbstractChainedBatch.prototype, 'write')],
+  ['levelStorage', levelStorage, () => vi.spyOn(levelBinding, 'batch_write')],
 ])('with %s, a node starts writing the next entry before it applies the previous one', async (_, storageOf, spy) => {
   withoutFileThreads()
   const storage = storageOf({ directory: tempDirectory('helios-order-') })
