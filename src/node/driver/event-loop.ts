@@ -6,7 +6,7 @@
 import type { CoreEvent } from '../../core/event.js'
 import type { Message } from '../../core/messages.js'
 import { Output } from '../../core/output.js'
-import type { NodeId } from '../../core/types.js'
+import type { LogIndex, NodeId } from '../../core/types.js'
 import { SOON } from '../../timers.js'
 import { invariantError } from '../failures/failures.js'
 import type { CoreObserver, SteppedCore } from '../runtime/internals.js'
@@ -24,10 +24,7 @@ const MAX_INBOX_MESSAGES = 65_536
 interface Turns {
   /** Carries out what the core requested in an `Output`, such as writing to the log and sending messages. */
   readonly processOutput: (output: Output) => void
-  /**
-   * Called at the end of each event loop turn to do the work outside the core, such as applying entries and emitting
-   * events.
-   */
+  /** Ends a turn with the work outside the core, such as applying entries and emitting events. */
   readonly afterTurn: () => void
 }
 
@@ -116,6 +113,15 @@ export class EventLoop implements Component {
     this.wake()
   }
 
+  /** Tells the core of applied entries. A turn that has applied all of them needs no further one for that. */
+  applied(index: LogIndex): void {
+    const isLastEvent = this.#isInTurn && !this.#isDraining && this.#inbox.length === 0
+    if (!isLastEvent || index < this.#runtime.state.commitIndex) return this.push({ type: 'applied', index })
+    this.#step({ type: 'applied', index, now: this.#now })
+    this.#flush()
+    if (this.#isRunning) this.#timer.arm(this.#deadline, this.#now)
+  }
+
   /** Schedules a turn, even if the inbox is empty. */
   wake(): void {
     if (this.#hasTurn || !this.#isRunning) return
@@ -126,6 +132,7 @@ export class EventLoop implements Component {
   /** Processes the inbox now, instead of in the next turn. */
   drainNow(): void {
     this.#turn()
+    this.#endTurn()
   }
 
   /** Runs one turn. The function is reused, because a new closure per turn would never get optimised. */
@@ -137,16 +144,16 @@ export class EventLoop implements Component {
     this.#isInTurn = true
     this.#isDraining = true
     this.#hasStartedIo = false
+    const { role } = this.#runtime.state
     try {
       this.#drain()
     } catch (error) {
       this.#runtime.fail(invariantError(error))
     }
     this.#isEndDue = true
-    // The transport and the log stores make their system calls within two microtasks. Apply after those, so that the
-    // disk and the other members work meanwhile.
-    const { state, appliedIndex } = this.#runtime
-    if (this.#hasStartedIo && state.commitIndex > appliedIndex) void SOON.then().then(this.#endTurn)
+    // The transport and the log stores make their system calls within two microtasks. End the turn after those, so
+    // that the disk and the other members work meanwhile. Only a new role is announced first.
+    if (this.#hasStartedIo && role === this.#runtime.state.role) void SOON.then().then(this.#endTurn)
     else this.#endTurn()
   }
 
@@ -182,7 +189,7 @@ export class EventLoop implements Component {
       this.#take(item)
     }
     this.#flush()
-    if (this.#isRunning) this.#timer.arm(this.#deadline)
+    if (this.#isRunning) this.#timer.arm(this.#deadline, this.#now)
   }
 
   /** Reads both clocks, the monotonic one first. The core relies on `now` never going backwards. */
@@ -218,8 +225,7 @@ export class EventLoop implements Component {
       case 'found':
         this.#step({ ...item, now, wallTime })
         return
-      // `persisted` and `applied` events occur for every batch, so build them without an object spread, which costs as
-      // much as the core's handling of the event.
+      // These occur for every batch, and an object spread would cost as much as the core's handling of the event.
       case 'persisted': {
         const { hardState, index, epoch, leasePromiseMs } = item
         this.#step({ type: 'persisted', hardState, index, epoch, leasePromiseMs, now })
@@ -234,8 +240,8 @@ export class EventLoop implements Component {
   }
 
   #receive(from: NodeId, message: Message): void {
-    const [now, wallTime] = [this.#now, this.#wallTime]
-    this.#step({ type: 'receive', now, wallTime, from, message, budgetBytes: this.#budgetFor(message) })
+    const budgetBytes = this.#budgetFor(message)
+    this.#step({ type: 'receive', now: this.#now, wallTime: this.#wallTime, from, message, budgetBytes })
     if (message.type === 'appendEntries')
       for (const entry of message.entries) this.#unaccountedBytes += entry.data.length
     if (message.type === 'proposeRequest')
@@ -244,6 +250,7 @@ export class EventLoop implements Component {
 
   /** Returns how much payload this node can accept from a message, in bytes. */
   #budgetFor({ type }: Message): number {
+    if (type !== 'appendEntries' && type !== 'proposeRequest') return 0
     const { budget, core } = this.#context
     // A write that fails would stop the node. Without space it answers that it is busy, and keeps running.
     if (this.#runtime.diskSpace.aboveFloorBytes <= this.#unaccountedBytes) return 0

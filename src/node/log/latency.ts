@@ -76,8 +76,9 @@ export class CommitLatency {
 
   /** Returns the median commit latency of the last few seconds, in ms; null if nothing was committed. */
   medianMs(nowMs: number): number | null {
-    const recent = this.#samples.filter(({ atMs }) => nowMs - atMs < WINDOW_MS).map(({ tookMs }) => tookMs)
-    return recent.sort((a, b) => a - b)[Math.floor(recent.length / 2)] ?? null
+    const recent: number[] = []
+    for (const { atMs, tookMs } of this.#samples) if (nowMs - atMs < WINDOW_MS) recent.push(tookMs)
+    return Float64Array.from(recent).sort()[Math.floor(recent.length / 2)] ?? null
   }
 }
 

@@ -8,6 +8,9 @@ interface TickSettings {
   readonly heartbeatIntervalMs: number
 }
 
+/** A timer that fires this soon isn't postponed. A leader's deadline moves back and forth with each write. */
+const SOON_MS = 5
+
 export class TickTimer {
   readonly #clock: Clock
   readonly #settings: TickSettings
@@ -32,10 +35,10 @@ export class TickTimer {
    * unchanged. If the deadline moves much later, as after a heartbeat, the timer is rescheduled so that an idle
    * follower isn't woken early.
    */
-  arm(deadline: number): void {
+  arm(deadline: number, now: number = Number.NEGATIVE_INFINITY): void {
     this.#deadline = deadline
     if (deadline === Number.POSITIVE_INFINITY) return
-    const isFarTooEarly = deadline - this.#firesAt > this.#lateMs && !this.#isPostponed
+    const isFarTooEarly = this.#firesAt > now + SOON_MS && deadline - this.#firesAt > this.#lateMs && !this.#isPostponed
     if (deadline < this.#firesAt || isFarTooEarly) this.#schedule(deadline)
   }
 

@@ -43,6 +43,13 @@ export class SpaceReports {
     this.#peers = peers
   }
 
+  /** Whether no member is known to be short of space, so that there is nothing to refuse or report. */
+  get isPlenty(): boolean {
+    if (this.#received.size > 0 || this.#announced !== null || this.#sent !== null) return false
+    const { settings, diskSpace } = this.#runtime
+    return diskSpace.freeBytes > STORED_COPIES * settings.limits.uncommittedBytes + 2 * diskSpace.reserveBytes
+  }
+
   /** The spare space on this node's disk, in bytes; Infinity if it keeps no reserve. */
   get ownBytes(): number {
     const { reserveBytes, spareBytes } = this.#runtime.diskSpace
@@ -65,7 +72,6 @@ export class SpaceReports {
   /** Leader only: the spare space that every voter of some responsive quorum has, in bytes. */
   get quorumBytes(): number {
     const { state } = this.#runtime
-    // This runs for every proposal, so it must be cheap while all disks have space.
     if (this.#received.size === 0 && this.ownBytes > this.#plentyBytes) return UNLIMITED
     const ofMajority = (voters: readonly NodeId[]): number => {
       const sizes = voters
@@ -109,7 +115,7 @@ export class SpaceReports {
     else if (state.progress.has(from)) this.#received.set(from, received)
   }
 
-  /** Sends this node's report if it is due. Called at the end of each turn. */
+  /** Sends this node's report if it is due. Called at the end of each turn, unless `isPlenty`. */
   endTurn(): void {
     const { state, settings, options, diskSpace } = this.#runtime
     const { currentTerm: term, now, leaderId } = state

@@ -7,8 +7,8 @@ import type { FullSnapshots } from './full-snapshots.js'
 import { isDiskShort, LogRetention, type StateSizes, type Trailing } from './log-retention.js'
 import type { SnapshotProgress } from './snapshot-progress.js'
 
-/** Minimum time between two checks of the limits, in ms. An idle node checks them with each tick. */
-const CHECK_INTERVAL_MS = 100
+/** Minimum time between two checks of the limits, in ms. On an idle node, only a measurement of the disk moves them. */
+const CHECK_INTERVAL_MS = { busy: 100, idle: 500 }
 
 type Applied = Pick<NodeLog, 'appliedIndex' | 'appliedBytes' | 'appliedWeight'>
 
@@ -28,7 +28,7 @@ export class LogCompactor {
   readonly #retention: LogRetention
   /** Set until the states on disk have been measured, so that a restart doesn't mistake them for small ones. */
   #isMeasuring: boolean
-  #checkAt = Number.NEGATIVE_INFINITY
+  #checked = { at: Number.NEGATIVE_INFINITY, index: 0 }
   #indexByDisk: LogIndex = 0
   /** The log's base index at the end of the last turn. */
   #baseIndex: LogIndex
@@ -54,7 +54,7 @@ export class LogCompactor {
     if (this.#isMeasuring) void this.#runtime.diskSpace.refresh().then(() => void (this.#isMeasuring = false))
   }
 
-  /** Called after each entry and in each turn, because the limits can change while nothing is applied. */
+  /** Called whenever the snapshot policy is checked, because the limits can change while nothing is applied. */
   onApplied(): void {
     this.#retention.onApplied(this.#log, this.#stateBytes)
   }
@@ -87,8 +87,10 @@ export class LogCompactor {
     const { state, diskSpace } = this.#runtime
     if (state.log.baseIndex !== this.#baseIndex) this.#reportStrandedPeers()
     this.#baseIndex = state.log.baseIndex
-    if (state.now < this.#checkAt || state.installing !== null) return
-    this.#checkAt = state.now + CHECK_INTERVAL_MS
+    const intervalMs = state.lastApplied === this.#checked.index ? CHECK_INTERVAL_MS.idle : CHECK_INTERVAL_MS.busy
+    if (state.now < this.#checked.at + intervalMs || state.installing !== null) return
+    this.#checked = { at: state.now, index: state.lastApplied }
+    this.onApplied()
     const sizes = this.#sizes
     this.#indexByDisk = this.#retention.indexByDisk(sizes)
     const limits = this.#retention.tighterLimits(state, sizes)

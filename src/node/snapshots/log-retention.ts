@@ -122,7 +122,7 @@ export class LogRetention {
     this.#latest = { lastIncludedIndex: snapshotIndex, allowedIndex, requiredIndex: 0, expendableIndex: 0 }
   }
 
-  /** Called after each entry. */
+  /** Call it several times for each of the `SAMPLES_PER_LIMIT` samples. */
   onApplied(applied: Applied, stateBytes: number): void {
     const { settings, rules } = this.#runtime
     // By default, `#limits` accounts for the state's size at each compaction, so that the log shrinks with the state.

@@ -25,7 +25,7 @@ interface DiskSpaceContext {
   wake(): void
 }
 
-/** When a measurement began, and how many bytes had been written by then. */
+/** A time, and how many bytes have been written by then. */
 interface Mark {
   readonly at: number
   readonly writtenBytes: number
@@ -36,6 +36,7 @@ const NEVER: Mark = { at: Number.NEGATIVE_INFINITY, writtenBytes: 0 }
 export class DiskSpace {
   readonly #context: DiskSpaceContext
   #volume: VolumeSpace | null = null
+  #defaultReserveBytes = 0
   #stateBytes = 0
   /** The space that the last refused snapshot needed, and the states' size then. */
   #refused = { sizeBytes: 0, stateBytes: 0 }
@@ -43,7 +44,9 @@ export class DiskSpace {
   /** The part of `#writtenBytes` that hadn't reached the disk at the last `poll`. */
   #pendingBytes = 0
   #volumeMark = NEVER
-  #statesMark = NEVER
+  /** A measurement is repeated once either figure of its mark is reached. */
+  #volumeDue = NEVER
+  #statesDue = NEVER
   #measuringVolume: Promise<void> | null = null
   #measuringStates: Promise<void> | null = null
 
@@ -59,7 +62,7 @@ export class DiskSpace {
 
   /** Bytes that the node leaves free; 0 if the store doesn't report its space. */
   get reserveBytes(): number {
-    return this.#volume === null ? 0 : this.reserveOf(this.#volume)
+    return this.#volume === null ? 0 : (this.#context.settings.limits.diskReserveBytes ?? this.#defaultReserveBytes)
   }
 
   /** Free bytes beyond the reserve. Negative once the reserve is in use. */
@@ -116,13 +119,11 @@ export class DiskSpace {
    */
   poll(pendingBytes = 0, now: number = this.#context.clock.now()): void {
     this.#pendingBytes = pendingBytes
-    const { storePlace, stateFolders } = this.#context.options.logStore
-    if (storePlace?.space !== undefined && this.#isDue(this.#volumeMark, now - VOLUME_INTERVAL_MS, this.freeBytes))
-      void this.refreshVolume()
-    const intervalMs = STATES_INTERVAL_MS + this.#stateBytes / STATE_BYTES_PER_MS
-    const stateBytes = Math.max(this.#stateBytes, LEAST_STATE_BYTES)
-    if (stateFolders?.sizeBytes !== undefined && this.#isDue(this.#statesMark, now - intervalMs, stateBytes))
-      void this.#measureStates()
+    const { logStore } = this.#context.options
+    const isVolumeDue = now >= this.#volumeDue.at || this.#writtenBytes >= this.#volumeDue.writtenBytes
+    if (isVolumeDue && logStore.storePlace?.space !== undefined) void this.refreshVolume()
+    const areStatesDue = now >= this.#statesDue.at || this.#writtenBytes >= this.#statesDue.writtenBytes
+    if (areStatesDue && logStore.stateFolders?.sizeBytes !== undefined) void this.#measureStates()
   }
 
   /** Measures now, or waits for the measurements in progress. Never rejects. */
@@ -136,11 +137,6 @@ export class DiskSpace {
     return isPlausible(volume) ? volume : null
   }
 
-  #isDue({ at, writtenBytes }: Mark, staleAt: number, sizeBytes: number): boolean {
-    if (this.#writtenBytes - writtenBytes >= Math.max(sizeBytes * WRITTEN_SHARE, MIB / 4)) return true
-    return at <= staleAt
-  }
-
   /** Like `refresh`, but leaves out the states, whose measurement may take seconds. */
   refreshVolume(): Promise<void> {
     const mark = this.#mark(this.#pendingBytes)
@@ -149,6 +145,8 @@ export class DiskSpace {
       this.#measuringVolume = null
       this.#volumeMark = mark
       this.#volume = volume
+      this.#volumeDue = dueAfter(mark, VOLUME_INTERVAL_MS, this.freeBytes)
+      if (volume !== null) this.#defaultReserveBytes = defaultReserveBytes(volume)
       if (wasShort || this.spareBytes < 0) this.#context.wake()
     })
     return this.#measuringVolume
@@ -159,8 +157,9 @@ export class DiskSpace {
     const mark = this.#mark(0)
     this.#measuringStates ??= orNull(() => stateFolders?.sizeBytes?.()).then((sizeBytes) => {
       this.#measuringStates = null
-      this.#statesMark = mark
       this.#stateBytes = sizeBytes ?? 0
+      const intervalMs = STATES_INTERVAL_MS + this.#stateBytes / STATE_BYTES_PER_MS
+      this.#statesDue = dueAfter(mark, intervalMs, Math.max(this.#stateBytes, LEAST_STATE_BYTES))
     })
     return this.#measuringStates
   }
@@ -168,6 +167,10 @@ export class DiskSpace {
   #mark(pendingBytes: number): Mark {
     return { at: this.#context.clock.now(), writtenBytes: this.#writtenBytes - pendingBytes }
   }
+}
+
+function dueAfter({ at, writtenBytes }: Mark, intervalMs: number, sizeBytes: number): Mark {
+  return { at: at + intervalMs, writtenBytes: writtenBytes + Math.max(sizeBytes * WRITTEN_SHARE, MIB / 4) }
 }
 
 /** Whether a store's report can be true. A wrong one must not make the node refuse writes. */

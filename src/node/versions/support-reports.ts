@@ -83,7 +83,8 @@ export class SupportReports {
   endTurn(wantedVersion: number): void {
     const { state, configuration } = this.#runtime
     this.#wantedVersion = wantedVersion
-    if (configuration === null) return
+    const isUnchanged = this.#compared === (state.role === 'leader' ? configuration : null) && !this.#hasTags
+    if (configuration === null || (isUnchanged && state.now < this.#nextReportAt)) return
     if (this.#lists.parts === '') this.#listPartsIfNeeded(configuration)
     for (const id of this.#overflows.keys())
       if (!hasOverflowed(findMember(configuration, id))) this.#overflows.delete(id)

@@ -97,6 +97,19 @@ describe('TickTimer', () => {
     expect([wakeUps, spy.mock.calls.length]).toEqual([0, 10])
   })
 
+  test("TickTimer isn't rescheduled for each write while a leader's deadline moves back and forth", async () => {
+    const { clock, ticks, timer } = make()
+    const schedule = vi.spyOn(clock, 'schedule')
+    for (let write = 0; write < 4; write++) {
+      timer.arm(clock.now() + 5, clock.now())
+      timer.arm(100, clock.now())
+      await clock.run(1)
+    }
+    expect(schedule).toHaveBeenCalledOnce()
+    await clock.run(200)
+    expect(ticks).toEqual([100])
+  })
+
   test('when the Raft tick timer fires very late, it yields to the event loop once so that pending input is processed before the tick (H105)', async () => {
     const { clock, ticks, timer } = make()
     const order: string[] = []
