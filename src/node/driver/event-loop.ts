@@ -144,7 +144,8 @@ export class EventLoop implements Component {
     this.#isInTurn = true
     this.#isDraining = true
     this.#hasStartedIo = false
-    const { role } = this.#runtime.state
+    const { state } = this.#runtime
+    const { role, leaderId } = state
     try {
       this.#drain()
     } catch (error) {
@@ -152,8 +153,8 @@ export class EventLoop implements Component {
     }
     this.#isEndDue = true
     // The transport and the log stores make their system calls within two microtasks. End the turn after those, so
-    // that the disk and the other members work meanwhile. Only a new role is announced first.
-    if (this.#hasStartedIo && role === this.#runtime.state.role) void SOON.then().then(this.#endTurn)
+    // that the disk and the other members work meanwhile. Only a new role or leader is announced first.
+    if (this.#hasStartedIo && role === state.role && leaderId === state.leaderId) void SOON.then().then(this.#endTurn)
     else this.#endTurn()
   }
 

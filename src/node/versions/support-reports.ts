@@ -45,6 +45,7 @@ export class SupportReports {
   #wantedVersion = 0
   #isListingParts = false
   #hasTags = false
+  #hasReplayed = false
   #nextReportAt = Number.NEGATIVE_INFINITY
 
   constructor(runtime: NodeRuntime, channels: Pick<Channels, 'connect'>) {
@@ -84,7 +85,8 @@ export class SupportReports {
     const { state, configuration } = this.#runtime
     this.#wantedVersion = wantedVersion
     const isUnchanged = this.#compared === (state.role === 'leader' ? configuration : null) && !this.#hasTags
-    if (configuration === null || (isUnchanged && state.now < this.#nextReportAt)) return
+    if (configuration === null || (isUnchanged && this.#hasReplayed && state.now < this.#nextReportAt)) return
+    this.#hasReplayed = state.lastApplied > 0 && state.lastApplied >= state.commitIndex && state.leaderId !== null
     if (this.#lists.parts === '') this.#listPartsIfNeeded(configuration)
     for (const id of this.#overflows.keys())
       if (!hasOverflowed(findMember(configuration, id))) this.#overflows.delete(id)
@@ -120,13 +122,12 @@ export class SupportReports {
 
   /** One member's list asks for those of the others, because an older program can't tell that they are needed. */
   #listPartsIfNeeded(configuration: Configuration): void {
-    const { state, options } = this.#runtime
+    const { options } = this.#runtime
     const { memberParts } = options.stateMachine
     if (memberParts === undefined || configuration.members.length === 1) return
     const isAsked = configuration.members.some(({ metadata }) => metadata?.[LIST_TAGS.parts] !== undefined)
     // During the replay after a restart, parts seem unused that aren't.
-    const hasReplayed = state.lastApplied > 0 && state.lastApplied >= state.commitIndex && state.leaderId !== null
-    if (!isAsked && !(hasReplayed && memberParts.isNeeded(stateVersionOf(configuration)))) return
+    if (!isAsked && !(this.#hasReplayed && memberParts.isNeeded(stateVersionOf(configuration)))) return
     const { lists } = options.stateMachine
     if (lists.parts.length > MAX_METADATA_LENGTH) return
     this.#lists = lists

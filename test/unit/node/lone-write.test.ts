@@ -4,6 +4,7 @@ import { MemoryNetwork, memoryStorage, RaftNode, type SnapshotPolicy } from '../
 import { Snapshots } from '../../../src/node/snapshots/snapshots.js'
 import { SnapshotSchedule } from '../../../src/node/snapshots/snapshot-schedule.js'
 import { TestClock } from '../../support/test-cluster.js'
+import { DiskCluster } from './disks/disk-cluster.js'
 
 afterEach(() => void vi.restoreAllMocks())
 
@@ -54,4 +55,17 @@ test('a lowered snapshot threshold takes effect without waiting for the next che
   node.reconfigure({ snapshot: { everyEntries: 5 } })
   await write(1)
   expect(snapshots).toHaveLength(1)
+})
+
+test("waitFor sees what an async listener did after another node's write, without waiting for a heartbeat", async () => {
+  const cluster = new DiskCluster(['a', 'b', 'c'])
+  const runs = await Promise.all(['a', 'b', 'c'].map((id) => cluster.start(id)))
+  await cluster.add(runs[0]!, 'memory', 1)
+  await cluster.clock.run(1_000)
+  const [leader, { node }] = [runs.find((run) => run.node.isLeader)!, runs.find((run) => !run.node.isLeader)!]
+  let appliedAt: number | null = null
+  node.once('applied', () => void Promise.resolve().then(() => (appliedAt = cluster.clock.now())))
+  const metAt = node.waitFor(() => appliedAt !== null).then(() => cluster.clock.now())
+  await cluster.add(leader, 'memory', 1)
+  expect(await cluster.settled(metAt)).toBe(appliedAt)
 })
