@@ -2,7 +2,6 @@
 // content, so that a record under the wrong key counts as corrupt (H82). Also encodes the two records that every store
 // has, hard state and identity. The store decides where records go. Sources: H88, H89, H104.
 import { crc32 } from '../../codec/crc32.js'
-import { putFloat64, putInteger, putUint32 } from '../../codec/integers.js'
 import type { HardState } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
@@ -59,12 +58,15 @@ export class RecordWriter {
 
   count(value: number): this {
     if (!Number.isSafeInteger(value) || value < 0) throw unstorable(`${value} is not a whole number from 0 to 2^53 - 1`)
-    return this.#number(8, putInteger, value)
+    this.#add(4).writeUInt32BE(Math.floor(value / HALF))
+    this.#add(4).writeUInt32BE(value % HALF)
+    return this
   }
 
   real(value: number): this {
     if (!Number.isFinite(value)) throw unstorable(`${value} is not a finite number`)
-    return this.#number(8, putFloat64, value)
+    this.#add(8).writeDoubleBE(value)
+    return this
   }
 
   flag(value: boolean): this {
@@ -77,7 +79,8 @@ export class RecordWriter {
     if (bytes.byteLength > MAX_TEXT_BYTES) throw unstorable(`a string has ${bytes.byteLength} bytes`)
     // A lone surrogate would not survive the round trip (H104).
     if (DECODER.decode(bytes) !== value) throw unstorable('a string is not well-formed Unicode')
-    this.#parts.push(Uint8Array.of(bytes.length >>> 8, bytes.length & 0xff), bytes)
+    this.#add(2).writeUInt16BE(bytes.byteLength)
+    this.#parts.push(bytes)
     return this
   }
 
@@ -87,23 +90,22 @@ export class RecordWriter {
   }
 
   bytes(value: Uint8Array): this {
-    this.#number(4, putUint32, value.byteLength)
+    this.#add(4).writeUInt32BE(value.byteLength)
     this.#parts.push(value)
     return this
   }
 
   /** Appends the CRC and returns the finished record, which is valid only under `key`. */
   seal(key: Uint8Array): Uint8Array {
-    const record = Buffer.concat([...this.#parts, new Uint8Array(CRC_BYTES)])
-    putUint32(record, record.length - CRC_BYTES, crc32(record.subarray(0, -CRC_BYTES), crc32(key)))
+    const record = Buffer.concat([...this.#parts, Buffer.alloc(CRC_BYTES)])
+    record.writeUInt32BE(crc32(record.subarray(0, -CRC_BYTES), crc32(key)), record.length - CRC_BYTES)
     return record
   }
 
-  #number(sizeBytes: number, put: typeof putInteger, value: number): this {
-    const part = new Uint8Array(sizeBytes)
-    put(part, 0, value)
+  #add(sizeBytes: number): Buffer {
+    const part = Buffer.alloc(sizeBytes)
     this.#parts.push(part)
-    return this
+    return part
   }
 }
 

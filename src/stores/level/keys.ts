@@ -1,6 +1,5 @@
 // Key layout of a log in LevelDB: a table byte and an 8-byte big-endian index, so that keys sort by index (H83).
 // Changing a number here changes the format: raise SCHEMA_VERSION in records.ts.
-import { putInteger } from '../../codec/integers.js'
 import type { LogIndex } from '../../core/types.js'
 
 /** Table prefixes, stored in the first byte of a key. */
@@ -32,7 +31,8 @@ export function keyOf(table: Table, index: LogIndex): Uint8Array<ArrayBuffer> {
   // Native code needs the key outside V8's heap. Node's pool saves an allocation there.
   const key = Buffer.allocUnsafe(KEY_BYTES)
   key[0] = table
-  putInteger(key, 1, index)
+  key.writeUInt32BE((index / HALF) >>> 0, 1)
+  key.writeUInt32BE(index >>> 0, 5)
   return key
 }
 
