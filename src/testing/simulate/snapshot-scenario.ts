@@ -95,6 +95,9 @@ class SnapshotScenario {
     for (const version of versions) {
       cluster.upgrade(version)
       await this.#until(() => cluster.versionAt(cluster.invariants.committed.lastIndex) >= version)
+      // Commands queued behind an unacknowledged entry could still be sent later, and make the snapshot unnecessary.
+      const { lastIndex } = cluster.invariants.committed
+      await this.#until(() => voter.current?.node.status().peers.every((peer) => peer.matchIndex >= lastIndex) ?? true)
       if (version === versions.at(-1)) lagging.crash()
       const commands = log.filter(({ context }) => (context.version ?? 1) === version)
       await this.#settled(commands.map(({ decode }) => voter.current?.node.propose(decode())))
@@ -116,10 +119,7 @@ class SnapshotScenario {
     return { fault, warnings: [], restarts: 0, installs: 0 }
   }
 
-  /**
-   * Creates the user's state machine without its `beforePropose` hook, because the replayed commands already went
-   * through that hook in the main run.
-   */
+  /** Creates the user's state machine without `beforePropose`, which the commands passed in the main run. */
   #create(): AnyStateMachine {
     const replica = new Replica(this.#tried.create())
     const { stateMachine } = replica
