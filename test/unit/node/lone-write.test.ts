@@ -8,7 +8,7 @@ import { DiskCluster } from './disks/disk-cluster.js'
 
 afterEach(() => void vi.restoreAllMocks())
 
-/** Starts a sole voter. Its clock stands still from then on. */
+/** Starts a sole voter. Its clock is paused from then on. */
 async function started(snapshot: SnapshotPolicy = {}) {
   const clock = new TestClock()
   const storage = memoryStorage()
