@@ -8,7 +8,7 @@ interface TickSettings {
   readonly heartbeatIntervalMs: number
 }
 
-/** A timer that fires this soon isn't postponed. A leader's deadline moves back and forth with each write. */
+/** A timer that fires this soon isn't postponed. Each write briefly sets a deadline `PIGGYBACK_WAIT_MS` ahead. */
 const SOON_MS = 5
 
 export class TickTimer {
