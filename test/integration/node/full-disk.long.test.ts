@@ -220,8 +220,9 @@ describe.skipIf(!canMount).each(STORES)('the %s store on a full disk', (_, stora
 })
 
 describe.skipIf(!canMount).each([
-  // A compaction of LevelDB takes up to about 16 MiB here, which must fit in a quarter of the reserve.
-  ['level', levelStorage, { sizeMib: 48, limits: { diskReserveBytes: 64 * 1024 * 1024 } }],
+  // The guide's minimum. A compaction that lags behind the writes takes up to about 25 tables of 1 MiB, which must fit
+  // in a quarter of the reserve.
+  ['level', levelStorage, { sizeMib: 64, limits: { diskReserveBytes: 128 * 1024 * 1024 } }],
   ['wal', walStorage, { sizeMib: 32, limits: {} }],
 ])('the %s store with a reserve', (_, storage, { sizeMib, limits }) => {
   async function startWithSmallDisk() {
