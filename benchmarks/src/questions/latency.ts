@@ -40,7 +40,7 @@ export async function latencyBenchmark(options: Options, progress: Progress): Pr
       progress(`${name} is started and gets each of two loads for ${warmUpSeconds} s`)
       if (cluster instanceof Cluster) await cluster.warmUp(warmUpSeconds, { commandBytes })
       else await cluster.load({ callers: WARM.callers, seconds: warmUpSeconds, commandBytes })
-      // A lone write takes other branches, so V8 needs thousands of them to optimize the code again.
+      // A lone write takes other branches, which V8 hasn't optimized yet.
       await cluster.load({ ...lone, seconds: warmUpSeconds })
     })
   const inTurn = (name: string, measure: (cluster: Cluster | BareCluster) => Promise<void>) =>
