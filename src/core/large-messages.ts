@@ -5,6 +5,7 @@
 import type { Core } from './core.js'
 import type { ProposeRequest, ProposeResponse, UnansweredForward } from './messages.js'
 import { heardAt, type Progress } from './progress.js'
+import { isVoter } from './quorum.js'
 import { appendToOwnLog } from './replication.js'
 import { broadcastAppends } from './send-entries.js'
 import { MAX_STALL_PATIENCE_MS } from './rules.js'
@@ -58,8 +59,9 @@ interface Context {
  */
 export function checkLargeMessages(core: Core): void {
   const { state, options, rules } = core
-  for (const progress of state.progress.values()) {
-    const isWaitedFor = progress.matchIndex < state.log.lastIndex && progress.state !== 'snapshot'
+  for (const [peer, progress] of state.progress) {
+    const isSentEntries = state.commitIndex >= state.termFirstIndex || isVoter(state.quorum, peer)
+    const isWaitedFor = isSentEntries && progress.matchIndex < state.log.lastIndex && progress.state !== 'snapshot'
     if (isWaitedFor && isResponsive(core, progress)) progress.stuckSince ??= state.now
     else clearStuck(progress)
   }
