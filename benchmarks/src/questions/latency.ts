@@ -37,11 +37,9 @@ export async function latencyBenchmark(options: Options, progress: Progress): Pr
   await using systems = new Systems((name: string) => startSystem(name, builds, directory))
   for (const name of names)
     await systems.start(name, options, async ({ cluster }) => {
-      progress(`${name} is started and gets each of two loads for ${warmUpSeconds} s`)
+      progress(`${name} is started and gets its load for ${warmUpSeconds} s`)
       if (cluster instanceof Cluster) await cluster.warmUp(warmUpSeconds, { commandBytes })
       else await cluster.load({ callers: WARM.callers, seconds: warmUpSeconds, commandBytes })
-      // A lone write takes other branches, which V8 hasn't optimized yet.
-      await cluster.load({ ...lone, seconds: warmUpSeconds })
     })
   const inTurn = (name: string, measure: (cluster: Cluster | BareCluster) => Promise<void>) =>
     systems.resume(name, async ({ cluster }) => {
