@@ -35,8 +35,8 @@ export const node = [
     types: ['interfaces', 'node/options', 'node/runtime'],
   }),
   folder('proposals', {
-    values: ['core', 'codec', 'node/platform', 'node/rules', 'node/runtime', 'node/calls'],
-    types: ['interfaces', 'node/options', 'node/log', 'node/peers', 'node/replicated'],
+    values: ['core', 'codec', 'node/platform', 'node/rules', 'node/runtime', 'node/calls', 'node/replicated'],
+    types: ['interfaces', 'node/options', 'node/log', 'node/peers'],
   }),
   folder('identity', {
     values: ['core', 'codec', 'node/platform', 'node/options'],

@@ -2,7 +2,6 @@
 // once. Its outcome is determined by the leader's response and then the local apply, or else remains unknown. A deposed
 // leader may still respond, so it gets a short grace period.
 import type { CoreView } from '../../core/state.js'
-import { FORWARD_WINDOW } from '../../core/forward-origins.js'
 import type { ProposeRefusal } from '../../core/messages.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
@@ -42,14 +41,6 @@ export class Forwards {
     this.#runtime = runtime
     this.#peers = peers
     this.#appended = appended
-  }
-
-  /**
-   * Whether no more proposals may be forwarded, counting the unanswered forwards plus `handed` batches that were
-   * submitted to the core. The leader tracks only `FORWARD_WINDOW` forward numbers.
-   */
-  isFull(handed: number): boolean {
-    return this.#open.size + handed >= FORWARD_WINDOW
   }
 
   /** Records that the core forwarded the calls to the leader. */

@@ -156,3 +156,9 @@ function fieldBytes(entry: SessionEntry): number {
   const commandBytes = entry.batch?.reduce((sum, { length }) => sum + BATCHED_COMMAND_OVERHEAD_BYTES + length, 0)
   return 3 * 8 + (commandBytes ?? entry.command.length)
 }
+
+/**
+ * Closes a session that can't exist, since none is opened at index 0. Every release applies it as a no-op, whereas an
+ * empty proposal would fail an assertion in older leaders.
+ */
+export const PROBE: Uint8Array = encodeSessionEntry({ type: 'close', id: 'probe', openedAt: 0 })

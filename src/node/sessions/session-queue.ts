@@ -10,7 +10,7 @@ import { ignore } from '../platform/promises.js'
 import { turnScheduler } from '../platform/system-clock.js'
 import type { ProposalCall } from '../proposals/proposal-call.js'
 import type { Proposals } from '../proposals/proposals.js'
-import { encodeSessionEntry } from '../replicated/session-entry.js'
+import { PROBE } from '../replicated/session-entry.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import { microtask } from '../../timers.js'
 import { SessionStep, type SessionStepOwner, type SessionStepPlan } from './session-step.js'
@@ -27,8 +27,6 @@ const [MIN_BATCH_BYTES, MAX_BATCH_BYTES] = [256 * 1024, 2 * 1024 * 1024]
 const BATCH_MS = 1_000
 /** Longest wait between two probes for an unanswered proposal, in election timeouts. */
 const MAX_PROBE_TIMEOUTS = 16
-/** Closes a session that can't exist, since none is opened at index 0. Every release applies it as a no-op. */
-const PROBE = encodeSessionEntry({ type: 'close', id: 'probe', openedAt: 0 })
 
 export interface QueueDependencies {
   readonly calls: PendingCalls

@@ -46,7 +46,7 @@ export class NodeObserver {
   readonly #readRequests = new ReadRequestChecker()
   readonly #changes = new ChangeRequestChecker()
   readonly #forwards = new ForwardChecker()
-  readonly #forwardWindow: ForwardWindowChecker
+  readonly #forwardWindow = new ForwardWindowChecker()
   readonly #logTime = new LogTimeChecker()
   readonly #commitBroadcasts = new CommitBroadcastChecker()
   /** The configuration in effect after the last step. */
@@ -71,7 +71,6 @@ export class NodeObserver {
   ) {
     this.#transfers = new TransferChecker(electionTimeoutMs)
     this.#compactions = new CompactionChecker(electionTimeoutMs)
-    this.#forwardWindow = new ForwardWindowChecker(electionTimeoutMs)
     this.id = id
     this.#invariants = invariants
     this.#disk = disk

@@ -1,7 +1,9 @@
 // A follower never retransmits forwarded proposals, so they must never overflow its transport's queue.
 import type { Limits } from 'helios-raft'
+import { FORWARD_WINDOW } from 'helios-raft/core'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { MAX_FORWARD_WINDOW_BYTES } from '../../../../src/node/proposals/forward-window.js'
+import { PROBE } from '../../../../src/node/replicated/session-entry.js'
 import { errorOf, type Sent, TestCluster } from '../../../support/test-cluster.js'
 
 const ELECTION_TIMEOUT_MS = 150
@@ -107,12 +109,38 @@ describe('the window of forwarded proposals', () => {
     expect(applied()).toEqual([2, 3, 4])
   })
 
-  it('a follower whose forwarding window stays full sends one more proposal after 1, 3, 7 and 15 election timeouts', async () => {
-    const { cluster, forwards, stall, burst } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
+  it('a follower whose forwarding window stays full sends one no-op per election timeout, and no proposal', async () => {
+    const { cluster, forwards, stall, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
+    const deliver = stall()
+    const calls = burst(Array.from({ length: 100 }, () => 100))
+    await cluster.clock.run(16.5 * ELECTION_TIMEOUT_MS)
+    expect(forwards()).toEqual([1_000, ...Array.from({ length: 16 }, () => PROBE.length)])
+    deliver()
+    await cluster.settled(Promise.all(calls), ELECTION_TIMEOUT_MS)
+    expect(applied()).toEqual(calls.map((_, at) => at + 1))
+  })
+
+  it.each([100, 300_000])(
+    'proposals of %i bytes that waited through a long outage succeed within an election timeout of its end',
+    async (size) => {
+      const { cluster, stall, burst, applied } = await started({ inflightBytes: 100, appendBytes: 100 })
+      stall()
+      const [, ...later] = burst([size, size, size])
+      await cluster.clock.run(33 * ELECTION_TIMEOUT_MS)
+      cluster.network.heal()
+      await cluster.settled(Promise.all(later), ELECTION_TIMEOUT_MS + 20)
+      expect(applied()).toEqual([2, 3])
+    },
+  )
+
+  it('a follower writes again after losing as many forwards as the leader tracks', async () => {
+    const { cluster, forwards, stall, burst, applied } = await started({ appendBytes: 1 })
     stall()
-    void burst(Array.from({ length: 100 }, () => 100))
-    await cluster.clock.run(16 * ELECTION_TIMEOUT_MS)
-    expect(forwards()).toEqual([1_000, 100, 100, 100, 100])
+    void burst(Array.from({ length: FORWARD_WINDOW }, () => 1))
+    await cluster.runUntil(() => forwards().length === FORWARD_WINDOW)
+    cluster.network.heal()
+    await cluster.settled(Promise.all(burst([10])), ELECTION_TIMEOUT_MS + 20)
+    expect(applied()).toEqual([1])
   })
 
   it('proposals that were lost with the connection to the leader no longer occupy the forwarding window', async () => {
