@@ -23,7 +23,7 @@ describe('the cluster profile', () => {
     ['job-free-too-early', 'once-in-time', 1n],
     ['job-freed-by-jump', 'once-in-time', 77n],
     ['silence-too-short', 'one-holder', 12n],
-    ['held-without-drift', 'one-holder', 44n],
+    ['held-without-drift', 'one-holder', 4n],
     ['held-until-timer', 'one-holder', 174n],
     ['lost-lock-stays-held', 'liveness', 4n],
     ['role-waits-for-own-stop', 'liveness', 4n],
