@@ -20,6 +20,10 @@ describe('states on disk in the simulator', () => {
     expect((await runSeed(3000000377n, { profile: 'disk', like: 3000000318n })).violation).toBeNull()
   })
 
+  it('a hung snapshot that arrives after applying has resumed is discarded, in seed 9000009189', async () => {
+    expect((await runSeed(9000009189n, { profile: 'disk', like: 9000009120n })).violation).toBeNull()
+  })
+
   it('a simulation with states on disk is deterministic, and a replay of its recorded fault script keeps the states on disk too', async () => {
     const recorder = new PlanRecorder()
     const { traceHash } = await runSeed(1n, { profile: 'disk', recorder })

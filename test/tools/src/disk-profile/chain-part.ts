@@ -90,17 +90,24 @@ export class ChainPart implements StateMachine<Uint8Array, ChainState> {
     return isThenable(result) ? result.then((state) => this.#applied(context, state)) : this.#applied(context, result)
   }
 
-  snapshot({ index }: SnapshotContext): Chunks | Promise<Chunks> {
+  snapshot({ index, signal }: SnapshotContext): Chunks | Promise<Chunks> {
     const damage = this.#damageIn('snapshot')
     if (damage !== null) throw damage
     if (this.disk !== undefined && (this.#phase !== 'idle' || this.#uncommittedBytes > 0))
       this.#fail('state-contract', `was asked for a snapshot of ${index} before it had committed its changes`)
     const capture = (chunks: Chunks): Chunks => {
+      if (signal.aborted) return this.#abandoned(chunks, index)
       this.#checkAt(index, 'snapshot-place', 'gave a snapshot of')
       return padded(chunks, this.#name === MEMORY_PART ? 0 : this.#context.settings.paddingBytes)
     }
     const chunks = this.chain.snapshot()
     return isThenable(chunks) ? chunks.then(capture) : capture(chunks)
+  }
+
+  /** Applying resumes when a snapshot is abandoned, so these chunks may hold a later state and must never be stored. */
+  async *#abandoned(chunks: Chunks, index: LogIndex): AsyncGenerator<Uint8Array> {
+    yield* chunks
+    this.#fail('snapshot-place', `had its abandoned snapshot of ${index} read to the end`)
   }
 
   async restore(chunks: Chunks, meta: SnapshotMeta): Promise<void> {
