@@ -1,6 +1,7 @@
 // Takes a consistent snapshot of all parts. Each part's snapshot is started, and its first chunk pulled, before
 // anything else is applied. Later chunks are pulled on demand, one part after the other.
 import type { SnapshotContext, SnapshotData } from '../interfaces/state-machine.js'
+import { unwatchAbort, watchAbort } from '../node/platform/abort-watch.js'
 import { ignore, isThenable } from '../node/platform/promises.js'
 import { snapshotChunks } from '../node/platform/snapshot-chunks.js'
 import { kindOf } from '../values.js'
@@ -46,7 +47,7 @@ export function beginSnapshot(part: Part, context: SnapshotContext): PartSnapsho
   const open = (given: SnapshotData): PartSnapshot => ({
     part,
     version,
-    chunks: new EagerChunks(snapshotChunks(given)),
+    chunks: new EagerChunks(snapshotChunks(given), context?.signal ?? new AbortController().signal),
   })
   const fail = (error: unknown): never => {
     throw part.failed(error)
@@ -61,29 +62,40 @@ export function beginSnapshot(part: Part, context: SnapshotContext): PartSnapsho
 
 /**
  * A chunk iterator that requests its first chunk in the constructor, so that the snapshot captures the state before
- * more commands are applied.
+ * more commands are applied. Until it is read, an abort closes it, because an abandoned snapshot may never get a reader.
  */
 class EagerChunks implements AsyncIterator<Uint8Array> {
   readonly #inner: AsyncIterator<Uint8Array>
+  readonly #signal: AbortSignal
+  readonly #onAbort = (): void => void this.return().catch(ignore)
   #first: Promise<IteratorResult<Uint8Array>> | null
+  #closed: Promise<unknown> | undefined
 
-  constructor(chunks: Chunks) {
+  constructor(chunks: Chunks, signal: AbortSignal) {
     if (typeof (chunks as Partial<Chunks> | undefined)?.[Symbol.asyncIterator] !== 'function')
       throw new TypeError(`it gave ${kindOf(chunks)}: give a Uint8Array, or an async iterable of them`)
     this.#inner = chunks[Symbol.asyncIterator]()
     // Wrap the result in a promise, because some iterators, such as those of arrays, return it synchronously.
     this.#first = Promise.resolve(this.#inner.next())
     this.#first.catch(ignore)
+    this.#signal = signal
+    if (signal.aborted) this.#onAbort()
+    else watchAbort(signal, this.#onAbort)
   }
 
   next(): Promise<IteratorResult<Uint8Array>> {
+    // A closed iterator would end early, which looks like a complete snapshot.
+    if (this.#first !== null && this.#signal.aborted) return Promise.reject(this.#signal.reason)
+    unwatchAbort(this.#signal, this.#onAbort)
     const first = this.#first
     this.#first = null
     return first ?? this.#inner.next()
   }
 
   async return(): Promise<IteratorResult<Uint8Array>> {
-    await this.#inner.return?.()
+    unwatchAbort(this.#signal, this.#onAbort)
+    this.#closed ??= this.#inner.return?.()
+    await this.#closed
     return { done: true, value: undefined }
   }
 }
