@@ -115,6 +115,7 @@ async function keep(part: Part, meta: SnapshotMeta, maxBytes: number): Promise<U
       return null
     }
   } catch (error) {
+    controller.abort()
     throw part.failed(error)
   }
   return kept

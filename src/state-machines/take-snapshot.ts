@@ -62,7 +62,7 @@ export function beginSnapshot(part: Part, context: SnapshotContext): PartSnapsho
 
 /**
  * A chunk iterator that requests its first chunk in the constructor, so that the snapshot captures the state before
- * more commands are applied. Until it is read, an abort closes it, because an abandoned snapshot may never get a reader.
+ * more commands are applied. An abort closes it, because its reader may not exist yet, or be waiting for a hung part.
  */
 class EagerChunks implements AsyncIterator<Uint8Array> {
   readonly #inner: AsyncIterator<Uint8Array>
@@ -83,18 +83,19 @@ class EagerChunks implements AsyncIterator<Uint8Array> {
     else watchAbort(signal, this.#onAbort)
   }
 
-  next(): Promise<IteratorResult<Uint8Array>> {
-    // A closed iterator would end early, which looks like a complete snapshot.
-    if (this.#first !== null && this.#signal.aborted) return Promise.reject(this.#signal.reason)
-    unwatchAbort(this.#signal, this.#onAbort)
-    const first = this.#first
+  async next(): Promise<IteratorResult<Uint8Array>> {
+    const pulled = this.#first ?? this.#inner.next()
     this.#first = null
-    return first ?? this.#inner.next()
+    const result = await pulled
+    // An aborted iterator may end early, which would look like a complete snapshot.
+    this.#signal.throwIfAborted()
+    if (result.done === true) unwatchAbort(this.#signal, this.#onAbort)
+    return result
   }
 
   async return(): Promise<IteratorResult<Uint8Array>> {
     unwatchAbort(this.#signal, this.#onAbort)
-    this.#closed ??= this.#inner.return?.()
+    this.#closed ??= (async () => await this.#inner.return?.())()
     await this.#closed
     return { done: true, value: undefined }
   }

@@ -115,7 +115,7 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     const { id, inner, invariants, gate } = this.#options
     if (!gate.isDead) invariants.snapshots.checkRequest(id, this.#lastApplied, context)
     const onEnd = (digest: Uint8Array): void => {
-      this.#checkDigest(context.index, digest)
+      if (!context.signal.aborted) this.#checkDigest(context.index, digest)
     }
     const chunks = inner.snapshot(context)
     const watch = (given: SnapshotData): AsyncIterable<Uint8Array> => digested(snapshotChunks(given), onEnd)

@@ -18,10 +18,7 @@ function setUp() {
       const chunks = [Uint8Array.of(1), Uint8Array.of(2)].values()
       return {
         next: async () => chunks.next(),
-        async return() {
-          closed.push(name)
-          return { done: true, value: undefined }
-        },
+        return: () => void closed.push(name),
       }
     },
   })
@@ -51,6 +48,37 @@ describe('an abandoned snapshot of a combined state machine', () => {
     resume()
     await pending
     expect(closed).toEqual(['a'])
+  })
+
+  it('closes a part that hangs while it is read, and does not take its early end for the end of its state', async () => {
+    const { controller, context, closed, fast } = setUp()
+    let end = (_: unknown): void => undefined
+    const iterator = {
+      next: () =>
+        new Promise((resolve) => {
+          end = resolve
+        }),
+      async return() {
+        closed.push('b')
+        end({ done: true })
+      },
+    }
+    const b = Object.assign(new Total(), { snapshot: () => ({ [Symbol.asyncIterator]: () => iterator }) })
+    const reading = readAll(await combine({ a: fast('a'), b }).snapshot(context))
+    await nextTurn()
+    controller.abort()
+    expect(closed).toEqual(['b'])
+    await expect(reading).rejects.toThrow(/part 'b'.*aborted/)
+  })
+
+  it("closes a part's iterator that fails while a restore copies it for rollback", async () => {
+    const { context, closed, fast } = setUp()
+    const iterator = { next: () => Promise.reject(new Error('unreadable')), return: () => void closed.push('copy') }
+    const a = Object.assign(new Total(), { snapshot: () => ({ [Symbol.asyncIterator]: () => iterator }) })
+    const chunks = await combine({ a: fast('a'), b: fast('b') }).snapshot(context)
+    const meta = { lastIncludedIndex: 1, lastIncludedTerm: 1, configuration: { members: [], votersOutgoing: [] } }
+    await expect(combine({ a, b: new Total() }).restore(chunks, meta as never)).rejects.toThrow("part 'a': unreadable")
+    expect(closed).toContain('copy')
   })
 
   it('rejects when it is read anyway, and closes each iterator once', async () => {

@@ -1,5 +1,6 @@
 // A state machine whose snapshot hangs or is merely slow: when the node abandons it, and that the log is still
 // compacted later.
+import { createReadStream } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { CHUNK_TIMEOUT_MS, SNAPSHOT_RETRY_MS } from '../../../../src/node/snapshots/snapshotter.js'
 import { SingleNodeServer } from '../single-node-server.js'
@@ -42,6 +43,30 @@ describe('a snapshot that hangs', () => {
     expect(server.machine.values).toEqual([1, 2, 3])
     await server.node.stop()
   })
+
+  it.each([
+    ['with', true],
+    ['without', false],
+  ])(
+    'a file stream %s the signal that arrives after its snapshot was abandoned is closed, and not stored',
+    async (_, hasSignal) => {
+      const server = await new SingleNodeServer({ snapshot: POLICY }).start()
+      let arrive = (_stream: AsyncIterable<Uint8Array>): void => undefined
+      server.machine.onSnapshot = () =>
+        new Promise((resolve) => {
+          arrive = resolve
+        })
+      await server.propose(1, 2)
+      await server.clock.run(CHUNK_TIMEOUT_MS + 500)
+      const { signal } = server.machine.snapshots[0]!
+      const stream = createReadStream(new URL(import.meta.url), hasSignal ? { signal } : {})
+      arrive(stream)
+      await new Promise<void>((resolve) => stream.once('close', resolve))
+      await server.clock.run(100)
+      expect([stream.closed, server.node.status().snapshotIndex]).toEqual([true, 0])
+      await server.node.stop()
+    },
+  )
 
   it('a slow state machine snapshot eventually succeeds, because the timeout applies to each chunk and doubles after every timed-out attempt', async () => {
     const server = await new SingleNodeServer({ snapshot: POLICY }).start()
