@@ -28,7 +28,7 @@ function setUp() {
 }
 
 describe('an abandoned snapshot of a combined state machine', () => {
-  it('closes the iterators of the other parts while one part hangs, and that of the hung part when it arrives', async () => {
+  it('an abandoned combined snapshot closes the iterators of the other parts while one part hangs, and that of the hung part when it arrives', async () => {
     const { controller, context, closed, resume, fast, slow } = setUp()
     const pending = combine({ a: fast('a'), nested: combine({ b: fast('b'), c: slow('c') }) }).snapshot(context)
     controller.abort()
@@ -39,7 +39,7 @@ describe('an abandoned snapshot of a combined state machine', () => {
     expect(closed).toEqual(['a', 'b', 'c'])
   })
 
-  it('closes the late iterator of an adopted state machine', async () => {
+  it('an abandoned combined snapshot closes the late iterator of an adopted state machine', async () => {
     const { controller, context, closed, resume, fast, slow } = setUp()
     const a = Object.assign(slow('a'), { version: 2 })
     const machine = combine({ a, b: fast('b') }, { adopt: 'a', adoptedVersion: 2 })
@@ -50,7 +50,7 @@ describe('an abandoned snapshot of a combined state machine', () => {
     expect(closed).toEqual(['a'])
   })
 
-  it('closes a part that hangs while it is read, and does not take its early end for the end of its state', async () => {
+  it('an abandoned combined snapshot closes a part that hangs while it is read, and does not take its early end for the end of its state', async () => {
     const { controller, context, closed, fast } = setUp()
     let end = (_: unknown): void => undefined
     const iterator = {
@@ -71,7 +71,7 @@ describe('an abandoned snapshot of a combined state machine', () => {
     await expect(reading).rejects.toThrow(/part 'b'.*aborted/)
   })
 
-  it("closes a part's iterator that fails while a restore copies it for rollback", async () => {
+  it("combine() closes a part's iterator that fails while a restore copies it for rollback", async () => {
     const { context, closed, fast } = setUp()
     const iterator = { next: () => Promise.reject(new Error('unreadable')), return: () => void closed.push('copy') }
     const a = Object.assign(new Total(), { snapshot: () => ({ [Symbol.asyncIterator]: () => iterator }) })
@@ -81,7 +81,7 @@ describe('an abandoned snapshot of a combined state machine', () => {
     expect(closed).toContain('copy')
   })
 
-  it('rejects when it is read anyway, and closes each iterator once', async () => {
+  it('an abandoned combined snapshot rejects when it is read anyway, and closes each iterator once', async () => {
     const { controller, context, closed, fast } = setUp()
     const chunks = await combine({ a: fast('a'), b: fast('b') }).snapshot(context)
     controller.abort()
@@ -91,7 +91,7 @@ describe('an abandoned snapshot of a combined state machine', () => {
 })
 
 describe('a complete snapshot of a combined state machine', () => {
-  it('leaves no listener on the signal, and is the same without a signal', async () => {
+  it('a complete combined snapshot leaves no listener on the signal, and is the same without a signal', async () => {
     const { context, fast } = setUp()
     const machine = combine({ a: fast('a'), b: fast('b') })
     const bytes = await readAll(await machine.snapshot(context))
