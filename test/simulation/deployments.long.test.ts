@@ -34,6 +34,7 @@ describe('the deployments profile', () => {
     [3_495n, 'a new leader does not rely on a voter that has never answered it'],
     [3_703n, 'a joining process gives up on a leader that has exited'],
     [8_266n, 'a closing voter waits for a leader that was elected at the last moment'],
+    [10_000_010_787n, 'a wiped member keeps asking to join while the leader lists its previous store'],
   ])('a simulated deployment violates no invariant with regression seed %i: %s', async (seed) => {
     expect(await runSeed(seed, { profile: 'deployments' })).toMatchObject({ seed, violation: null })
   })

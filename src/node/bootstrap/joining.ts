@@ -349,10 +349,11 @@ export class Joining {
     for (let hop = 0; hop < MAX_HOPS && this.#shouldContinue; hop++) {
       const answer = await this.#request(target, term, own)
       if (answer === null) return failure('member', `'${target.id}' at ${target.address} does not answer`)
-      if (answer.outcome === 'done') return null
-      if (answer.outcome !== 'notLeader') {
+      // Adding an existing member succeeds, even if that member is this id's previous store.
+      const storeId = findMember(answer.configuration, this.#runtime.options.id)?.storeId
+      if (answer.outcome === 'done' && (storeId === undefined || storeId === this.#identity.storeId)) return null
+      if (answer.outcome !== 'notLeader')
         return failure(answer.outcome === 'pending' ? 'busy' : 'leader', explainRefusal(target.id, own, answer))
-      }
       const leader = findMember(answer.configuration, answer.member)
       hasRoute ||= answer.configuration !== null
       const isLost = answer.term === term && (leader === null || leader.id === target.id)
@@ -384,10 +385,7 @@ export class Joining {
     return relocation?.address ?? own
   }
 
-  /**
-   * Sends the join request, retransmitting it until it is answered. Resolves with the final response, or null on
-   * timeout.
-   */
+  /** Retransmits the join request until it is answered. Resolves with the final response, or null on timeout. */
   #request({ id, address }: Endpoint, term: Term, own: string): Promise<MembershipResponse | null> {
     const { options, settings, clock } = this.#runtime
     const boot = this.#boot
@@ -469,6 +467,8 @@ export class Joining {
 
 function explainRefusal(leader: NodeId, own: string, { outcome, problem }: MembershipResponse): string {
   switch (outcome) {
+    case 'done':
+      return `'${leader}' still lists this id with another store: that member must be removed first`
     case 'invalid':
       return problem
     case 'pending':
