@@ -79,10 +79,7 @@ export class Joining {
   readonly #boot: number
   readonly #timers = new Set<{ readonly timer: Timer; readonly end: () => void }>()
   #lastNumber = 0
-  /**
-   * Set by `rejoin`: generates request numbers that continue from those that this node used as a member, because the
-   * leader ignores lower ones.
-   */
+  /** Set by `rejoin`: continues this node's request numbers as a member, because the leader ignores lower ones. */
   #numberAsMember: (() => number) | null = null
   #open: OpenRequest | null = null
   #isActive = false
@@ -120,9 +117,7 @@ export class Joining {
     void this.#waitForBootstrap().then(() => this.#run())
   }
 
-  /**
-   * Requests to join even though the store knows its cluster, until a leader adds this node or contacts it as a member.
-   */
+  /** Asks to join although the store knows its cluster, until a leader adds this node or contacts it as a member. */
   rejoin(nextNumber: () => number): void {
     if (this.#isActive || this.#runtime.isClosed || this.#runtime.configuration === null) return
     this.#numberAsMember = nextNumber
@@ -135,10 +130,8 @@ export class Joining {
    * membership is managed automatically then sends join requests even without the `join` option.
    */
   onRedirect(): void {
-    const { options, configuration } = this.#runtime
     this.#redirect = this.#earlier.redirect
-    if (this.#isActive || configuration !== null || tagsOf(options.joinAs) === null) return
-    if (options.transport.whoIsAt === undefined) return
+    if (!this.#awaitsLog || this.#runtime.options.transport.whoIsAt === undefined) return
     this.#isActive = true
     // Pause first, because the transport must never be called from inside one of its own callbacks (H99).
     void this.#pause(0).then(() => this.#run())
@@ -203,14 +196,20 @@ export class Joining {
     return this.#numberAsMember === null && own?.suffrage === 'voter' && own.storeId === this.#identity.storeId
   }
 
+  /** Whether this node's membership is managed automatically, and it has no configuration and isn't asking to join. */
+  get #awaitsLog(): boolean {
+    const { options, configuration, isClosed } = this.#runtime
+    return !this.#isActive && !isClosed && configuration === null && tagsOf(options.joinAs) !== null
+  }
+
   get #shouldContinue(): boolean {
-    // Stop if this node is the leader: when the response to its join request is lost, it may still become a voter and
-    // be elected.
+    // A node whose join response was lost may still become a voter, and be elected.
     return this.#isActive && this.#runtime.state.role !== 'leader' && !(this.#isInDoubt && this.#leader !== null)
   }
 
   async #run(): Promise<void> {
-    const { id: node, logger } = this.#runtime.options
+    const { options, clock, state, settings } = this.#runtime
+    const { id: node, logger } = options
     let pauseMs = FIRST_PAUSE_MS
     while (this.#shouldContinue) {
       const failure = await this.#tryAddresses()
@@ -222,7 +221,7 @@ export class Joining {
       const { address: member, reason, source } = failure
       if (source !== 'leader' && source !== 'busy') this.#endIfOrphaned()
       // Waiting is normal when many nodes join concurrently, since the leader adds them one at a time.
-      const isTransient = source === 'busy' && this.#runtime.options.joinAs.suffrage === 'learner'
+      const isTransient = source === 'busy' && options.joinAs.suffrage === 'learner'
       const level = isTransient || this.#isInDoubt ? 'debug' : 'warn'
       if (reason !== this.#problem) logger[level]({ node, member, reason }, 'Not added to the cluster yet')
       this.#problem = reason
@@ -230,6 +229,14 @@ export class Joining {
       if (!isTransient) pauseMs = Math.min(2 * pauseMs, this.#isInDoubt ? LONGEST_MEMBER_PAUSE_MS : LONGEST_PAUSE_MS)
     }
     this.#isActive = false
+    // The autopilot removes a member that is cut off before its log arrives, and `rejoin` needs a configuration.
+    const silenceMs = FIRST_SIGN_TIMEOUTS * settings.electionTimeoutMs
+    while (this.#awaitsLog) {
+      await this.#pause(silenceMs)
+      if (!this.#awaitsLog || clock.now() - state.leaderContactAt < silenceMs) continue
+      this.#isActive = true
+      void this.#run()
+    }
   }
 
   /**
@@ -251,10 +258,7 @@ export class Joining {
     return this.#runtime.options.bootstrap !== null && !this.#earlier.isKnown && this.#redirect === null
   }
 
-  /**
-   * If this node is in the bootstrap list, waits for the node that creates the cluster to add it. Join requests are
-   * sent only if that doesn't happen.
-   */
+  /** An initial member waits for the bootstrapping node to add it, and asks to join only if that doesn't happen. */
   async #waitForBootstrap(): Promise<void> {
     if (!this.#isInitialMember || this.#identity.belongsToCluster) return
     // Also stop waiting once this node has a configuration. Peers report their cluster only in the handshake, so those
@@ -264,9 +268,7 @@ export class Joining {
     if (this.#runtime.state.log.configurations.length > 0) this.#isActive = false
   }
 
-  /**
-   * Dials all addresses concurrently, then sends the request to each responding node in turn until the leader answers.
-   */
+  /** Dials all addresses concurrently, then asks each responding node in turn until the leader answers. */
   async #tryAddresses(): Promise<Outcome> {
     const { options, clock, settings } = this.#runtime
     const { id, join } = options
@@ -301,10 +303,7 @@ export class Joining {
     return failure ?? noResponse(`it knows no other address than its own, ${own}: give join that of a member`)
   }
 
-  /**
-   * Returns the addresses to try, except `own`: all that the names in `join` resolve to, the one that came with a
-   * refused handshake, and those of the known members.
-   */
+  /** Returns the addresses to try, except `own`: those in `join`, resolved, the redirect, and the known members'. */
   async #addressesBesides(own: string): Promise<readonly string[]> {
     const { id, join, transport } = this.#runtime.options
     const given = await Promise.all(join.map(async (address) => (await transport.addressesOf?.(address)) ?? [address]))

@@ -89,6 +89,29 @@ describe('joining a cluster', () => {
     expect((await b.propose(1)).result).toBe(2)
   })
 
+  it('an automatically managed node asks to join again if it is removed before any of the log has reached it', async () => {
+    const transport = new TcpTransport({ listen: '127.0.0.1:0', onWarning: () => undefined })
+    const address = await transport.listen()
+    const send = transport.send.bind(transport)
+    let isCutOff = true
+    const added = new Promise<void>((resolve) => {
+      transport.send = (to, message) => {
+        if (!isCutOff || message.type === 'membershipResponse') send(to, message)
+        if (message.type === 'membershipResponse' && message.outcome === 'done') resolve()
+      }
+    })
+    const a = await start('a', { transport, bootstrap: [{ id: 'a', address }] })
+    await a.propose(5)
+    const joinAs = { suffrage: 'learner', metadata: { 'helios.votes': 'may' } } as const
+    const b = await startTcp('b', { join: address, joinAs })
+    await added
+    await a.removeMember('b')
+    await a.waitFor(({ configuration }) => configuration.members.length === 2, { timeoutMs: 10_000 })
+    isCutOff = false
+    await b.ready()
+    expect((await b.propose(1)).result).toBe(6)
+  })
+
   it("a joining node can reuse a stopped member's address, and changeMembership still works afterwards", async () => {
     const { node: a, address } = await bootstrapNode('a')
     const joining = { join: address, joinAs: { suffrage: 'learner' } } as const
