@@ -1,7 +1,7 @@
 // Joins a node to a cluster given only an address. Identifies the node there, then asks the leader to add this one,
 // using the same request with which members forward a membership change. Every release serves that request, but only
 // newer ones redirect a non-member to the leader. The node retries until it has the membership that it wants. A node
-// whose store knows its cluster sends no request unless the program calls `rejoin`, because it may have been removed on
+// that has a configuration sends no request unless the program calls `rejoin`, because it may have been removed on
 // purpose.
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { MembershipRequest, MembershipResponse, Message } from '../../core/messages.js'
