@@ -112,6 +112,29 @@ describe('joining a cluster', () => {
     expect((await b.propose(1)).result).toBe(6)
   })
 
+  it('a learner keeps asking to join while the successful response lists its id with another store', async () => {
+    const transport = new TcpTransport({ listen: '127.0.0.1:0', onWarning: () => undefined })
+    const address = await transport.listen()
+    const send = transport.send.bind(transport)
+    let listsOtherStore = true
+    transport.send = (to, message) => {
+      if (!listsOtherStore) return send(to, message)
+      if (message.type !== 'membershipResponse') return
+      const listed = message.configuration?.members ?? []
+      const members = listed.map((member) => (member.id === 'b' ? { ...member, storeId: 'ab'.repeat(16) } : member))
+      send(to, { ...message, configuration: { members, votersOutgoing: [] } })
+    }
+    const a = await start('a', { transport, bootstrap: [{ id: 'a', address }] })
+    await a.propose(5)
+    const b = await startTcp('b', { join: address, joinAs: { suffrage: 'learner' } })
+    await waitForExplanation(b, 'still lists this id with another store')
+    await a.removeMember('b')
+    await a.waitFor(({ configuration }) => configuration.members.length === 2, { timeoutMs: 10_000 })
+    listsOtherStore = false
+    await b.ready()
+    expect((await b.propose(1)).result).toBe(6)
+  })
+
   it("a joining node can reuse a stopped member's address, and changeMembership still works afterwards", async () => {
     const { node: a, address } = await bootstrapNode('a')
     const joining = { join: address, joinAs: { suffrage: 'learner' } } as const

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import type { StateMachine } from '../../../../src/interfaces/state-machine.js'
 import { Invariants } from '../../../../src/testing/checkers/invariants.js'
 import { CheckedStateMachine } from '../../../../src/testing/checkers/checked-state-machine.js'
@@ -35,5 +35,21 @@ describe('CheckedStateMachine', () => {
 
   it('the simulator does not check entries that a state machine applies in the event loop turn in which its process crashed', () => {
     expect(applyOne(true)).toBeNull()
+  })
+
+  it.each([
+    ['compares the digest of a snapshot that the node still wants', false, 1],
+    ['ignores the digest of a snapshot that the node has abandoned', true, 0],
+  ])('the simulator %s', async (_, isAbandoned, comparisons) => {
+    const timeline = new Timeline()
+    const [invariants, gate] = [new Invariants(timeline, new Map()), new ProcessGate(timeline)]
+    const compare = vi.spyOn(invariants.snapshots, 'checkStateDigest')
+    const saving = { ...inner, snapshot: () => Uint8Array.of(1) }
+    const machine = new CheckedStateMachine({ id: 'a', inner: saving, invariants, gate, onApplied: () => {} })
+    const controller = new AbortController()
+    const chunks = await machine.snapshot({ index: 0, term: 0, signal: controller.signal })
+    if (isAbandoned) controller.abort()
+    for await (const chunk of chunks) expect([...chunk]).toEqual([1])
+    expect(compare).toHaveBeenCalledTimes(comparisons)
   })
 })
