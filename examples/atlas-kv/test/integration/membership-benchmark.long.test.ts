@@ -4,7 +4,7 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
 import { AtlasLoad } from './load.js'
-import { AtlasCluster, cleanUp } from './atlas-process.js'
+import { AtlasCluster, cleanUp, STABLE_LEADER_TIMINGS } from './atlas-process.js'
 import { endBenchmarks, hasRedisBenchmark, RedisBenchmarks, RUN_COUNT } from './redis-benchmark.js'
 
 const ELECTION_TIMEOUT_MS = 300
@@ -133,10 +133,9 @@ async function count({ load, benchmarks }: Drill, resp: number): Promise<void> {
     const part = keys.slice(at, at + 500)
     expect(await client.call('MGET', ...part)).toEqual(part.map((key) => load.values.get(key)))
   }
-  // Every node knows each member's progress, because the leader reports it.
   const lines = String(await client.call('RAFT', 'NODES')).match(/^id=.*$/gm)
   expect(lines).toHaveLength(3)
-  for (const line of lines ?? []) expect(line).toMatch(/ suffrage=voter change= leader=[01] .* lag=\d+ /)
+  for (const line of lines ?? []) expect(line).toMatch(/ suffrage=voter change= leader=[01] /)
   client.close()
 }
 
@@ -171,4 +170,24 @@ describe('membership changes under redis-benchmark', () => {
       }
     },
   )
+})
+
+describe('RAFT NODES after membership changes', () => {
+  // Needs a stable leader: during an election, a node answers with its own view, which has no progress.
+  it("every node reports each member's replication progress after a joined node has replaced the leader", async () => {
+    const cluster = await AtlasCluster.start(STABLE_LEADER_TIMINGS)
+    const first = await cluster.leader()
+    await cluster.join('node-4', cluster.node(first).http)
+    await admin(cluster.node(first).http, 'POST', '/transfer', { to: 'node-4' })
+    await admin(cluster.node('node-4').http, 'DELETE', `/nodes/${first}`)
+    await cluster.kill(first, 'SIGTERM')
+    for (const { resp } of cluster.nodes.filter(({ id }) => id !== first)) {
+      const client = await RespClient.connect(resp)
+      // After a linearizable read, this node knows the new leader.
+      await client.call('GET', 'n')
+      const text = String(await client.call('RAFT', 'NODES'))
+      client.close()
+      expect(text.match(/ suffrage=voter change= leader=[01] .* lag=\d+ /g) ?? [], text).toHaveLength(3)
+    }
+  }, 120_000)
 })
