@@ -35,6 +35,7 @@ describe('the deployments profile', () => {
     [3_703n, 'a joining process gives up on a leader that has exited'],
     [8_266n, 'a closing voter waits for a leader that was elected at the last moment'],
     [10_000_010_787n, 'a wiped member keeps asking to join while the leader lists its previous store'],
+    [11_000_007_930n, 'a stalled voter is replaced although leadership moves to a preferred voter meanwhile'],
   ])('a simulated deployment violates no invariant with regression seed %i: %s', async (seed) => {
     expect(await runSeed(seed, { profile: 'deployments' })).toMatchObject({ seed, violation: null })
   })

@@ -39,7 +39,11 @@ export async function watchHang(fleet: Fleet, budget: FaultBudget, random: Simul
   await expect(NAMED, "health() doesn't name it", () => isForgotten() || others.every((other) => names(other, pod)))
   cluster.coverage.count(`deployments.${hang}`)
   if (fleet.votes(pod) && others.some((other) => mayVote(other) && !fleet.votes(other))) {
-    await expect(GONE + 1, 'keeps its vote beside a spare', () => !fleet.votes(pod))
+    // Each leader times the stall itself, so a transfer to a preferred voter restarts the wait.
+    const before = cluster.leader
+    const hasMoved = (): boolean => settings.leadership.length > 1 && ![before, null].includes(cluster.leader)
+    const isInTime = await fleet.poll(GONE + 1, () => !fleet.votes(pod) || hasMoved())
+    await expect(isInTime ? GONE + 1 : 0, 'keeps its vote beside a spare', () => !fleet.votes(pod))
     cluster.coverage.count('deployments.stalledReplaced')
   }
   fleet.isolate(pod, null)
