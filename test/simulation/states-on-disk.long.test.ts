@@ -12,6 +12,10 @@ describe('states on disk in the simulator', () => {
     [114n, 'a starting node reports a damaged snapshot as corruption although the state on disk already holds it'],
     [239n, 'a leader keeps the log for a lagging peer when its retention limit changes while nothing is applied'],
     [357n, 'a node writes the marker for a damaged state before it reports the damage, even while a commit hangs'],
+    [
+      11_000_000_564n,
+      'a learner that rejects entries as busy gets them again within a heartbeat interval, and catches up',
+    ],
   ])('seed %i of the disk profile: %s', async (seed) => {
     expect(await runSeed(seed, { profile: 'disk' })).toMatchObject({ violation: null })
   })

@@ -7,8 +7,8 @@ import { entry, leader, range } from './outbound-leader.js'
 const QUESTION = [20, undefined, undefined]
 
 /** Builds a leader whose entries 21 to 23 have `sizeBytes` each and are sent one per message. */
-async function leaderWith(sizeBytes: number) {
-  const made = await leader({ appendEntries: 1 })
+async function leaderWith(sizeBytes: number, inflightBytes = 1e6) {
+  const made = await leader({ appendEntries: 1, inflightBytes })
   made.cache.append([21, 22, 23].map((index) => entry(index, 5, sizeBytes)))
   const send = (state: 'probe' | 'replicate', first: number, last: number) => {
     made.state.progress.get('b')!.state = state
@@ -50,6 +50,18 @@ describe('Outbound', () => {
       send('probe', 21, last)
       acknowledge(21)
       expect(send('replicate', 22, 23)).toEqual([[22, 23, 23]])
+    },
+  )
+
+  test.each([
+    ['no entry follows them', 22, 1e6],
+    ['they fill the send window', 23, 2 * CHEAP_BYTES],
+  ])(
+    'after a rewind, the leader probes behind the entries that it does not resend if %s',
+    async (_, last, windowBytes) => {
+      const { send } = await leaderWith(CHEAP_BYTES, windowBytes)
+      send('replicate', 21, 22)
+      expect(send('replicate', 21, last)).toEqual([[22, undefined, undefined]])
     },
   )
 })
