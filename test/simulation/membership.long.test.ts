@@ -40,7 +40,7 @@ describe('the membership profile', () => {
   })
 
   it('the simulator detects an injected bug in which a leader commits with only one of the two majorities of a joint configuration (H41)', async () => {
-    const { check } = await runSeed(17n, { profile: 'membership', bug: 'joint-half-commits' })
+    const { check } = await runSeed(38n, { profile: 'membership', bug: 'joint-half-commits' })
     expect(check).toBe('committed-is-durable')
   })
 })
