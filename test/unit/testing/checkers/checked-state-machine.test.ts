@@ -11,10 +11,15 @@ const inner: StateMachine<string, string> = {
   restore: () => Promise.reject(new Error('no snapshots here')),
 }
 
-function applyOne(isDead: boolean): string | null {
+function checked(wrapped: StateMachine<string, string>) {
   const timeline = new Timeline()
   const [invariants, gate] = [new Invariants(timeline, new Map()), new ProcessGate(timeline)]
-  const machine = new CheckedStateMachine({ id: 'a', inner, invariants, gate, onApplied: () => {} })
+  const machine = new CheckedStateMachine({ id: 'a', inner: wrapped, invariants, gate, onApplied: () => {} })
+  return { machine, invariants, gate }
+}
+
+function applyOne(isDead: boolean): string | null {
+  const { machine, invariants, gate } = checked(inner)
   if (isDead) gate.kill()
   void machine.apply('one', { index: 1, term: 1, timestamp: 0 })
   return invariants.violation
@@ -22,10 +27,8 @@ function applyOne(isDead: boolean): string | null {
 
 describe('CheckedStateMachine', () => {
   it("the simulator's wrapper passes on a state machine's addsData", () => {
-    const timeline = new Timeline()
-    const [invariants, gate] = [new Invariants(timeline, new Map()), new ProcessGate(timeline)]
     const adding = { ...inner, addsData: (command: string) => command === 'put' }
-    const machine = new CheckedStateMachine({ id: 'a', inner: adding, invariants, gate, onApplied: () => {} })
+    const { machine } = checked(adding)
     expect([machine.addsData('put'), machine.addsData('delete')]).toEqual([true, false])
   })
 
@@ -41,11 +44,9 @@ describe('CheckedStateMachine', () => {
     ['compares the digest of a snapshot that the node still wants', false, 1],
     ['ignores the digest of a snapshot that the node has abandoned', true, 0],
   ])('the simulator %s', async (_, isAbandoned, comparisons) => {
-    const timeline = new Timeline()
-    const [invariants, gate] = [new Invariants(timeline, new Map()), new ProcessGate(timeline)]
-    const compare = vi.spyOn(invariants.snapshots, 'checkStateDigest')
     const saving = { ...inner, snapshot: () => Uint8Array.of(1) }
-    const machine = new CheckedStateMachine({ id: 'a', inner: saving, invariants, gate, onApplied: () => {} })
+    const { machine, invariants } = checked(saving)
+    const compare = vi.spyOn(invariants.snapshots, 'checkStateDigest')
     const controller = new AbortController()
     const chunks = await machine.snapshot({ index: 0, term: 0, signal: controller.signal })
     if (isAbandoned) controller.abort()
