@@ -11,7 +11,7 @@ const inner: StateMachine<string, string> = {
   restore: () => Promise.reject(new Error('no snapshots here')),
 }
 
-function checked(wrapped: StateMachine<string, string>) {
+function checked(wrapped: StateMachine<string, string, Uint8Array | AsyncIterable<Uint8Array>>) {
   const timeline = new Timeline()
   const [invariants, gate] = [new Invariants(timeline, new Map()), new ProcessGate(timeline)]
   const machine = new CheckedStateMachine({ id: 'a', inner: wrapped, invariants, gate, onApplied: () => {} })
