@@ -26,9 +26,11 @@ export async function watchHang(fleet: Fleet, budget: FaultBudget, random: Simul
   if (!budget.mayFail(pod)) return
   const hang = random.pick(['hungDisk', 'hungApply'] as const)
   const others = fleet.running.filter((other) => other !== pod)
+  const fail = (what: string): void => {
+    if (!fleet.hasFailed) cluster.invariants.fail('stalled-is-replaced', `${pod.id} has a ${hang}, and ${what}`)
+  }
   const expect = async (alives: number, what: string, holds: () => boolean): Promise<void> => {
-    if (!(await fleet.poll(alives, holds)) && !fleet.hasFailed)
-      cluster.invariants.fail('stalled-is-replaced', `${pod.id} has a ${hang}, and ${what}`)
+    if (!(await fleet.poll(alives, holds))) fail(what)
   }
   // A voter that is preferred as leader may become the leader before its stall is detected.
   const mayLead = pod === leader || settings.leadership.length > 1
@@ -42,8 +44,9 @@ export async function watchHang(fleet: Fleet, budget: FaultBudget, random: Simul
     // Each leader times the stall itself, so a transfer to a preferred voter restarts the wait.
     const before = cluster.leader
     const hasMoved = (): boolean => settings.leadership.length > 1 && ![before, null].includes(cluster.leader)
-    const isInTime = await fleet.poll(GONE + 1, () => !fleet.votes(pod) || hasMoved())
-    await expect(isInTime ? GONE + 1 : 0, 'keeps its vote beside a spare', () => !fleet.votes(pod))
+    if (await fleet.poll(GONE + 1, () => !fleet.votes(pod) || hasMoved()))
+      await expect(GONE + 1, 'keeps its vote beside a spare under a new leader', () => !fleet.votes(pod))
+    else fail('keeps its vote beside a spare')
     cluster.coverage.count('deployments.stalledReplaced')
   }
   fleet.isolate(pod, null)
