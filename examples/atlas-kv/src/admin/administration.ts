@@ -1,7 +1,7 @@
 // Handles admin requests from both RESP and HTTP: listing and changing the members. Adds retries and validation to
 // RaftNode's public methods. Stateless except for some snapshot bookkeeping.
 import { setTimeout as wait } from 'node:timers/promises'
-import type { Member, MembershipOptions, MemberSpec, RaftNode, SnapshotMeta } from 'helios-raft'
+import type { Logger, Member, MembershipOptions, MemberSpec, RaftNode, SnapshotMeta } from 'helios-raft'
 import { isRaftError, RaftError } from 'helios-raft'
 import { addressOf, isWildcard } from '../config/values.js'
 import { UsageError } from '../config/usage-error.js'
@@ -39,19 +39,22 @@ interface AdministrationOptions {
   readonly client?: NodeClient | undefined
   /** How long to wait for a pending membership change to finish. @defaultValue 1000 */
   readonly patienceMs?: number | undefined
+  readonly logger?: Pick<Logger, 'debug'> | undefined
 }
 
 export class Administration {
   readonly #node: AdminNode
   readonly #client: NodeClient
   readonly #patienceMs: number
+  readonly #logger: AdministrationOptions['logger']
   #snapshotsInProgress = 0
   #lastSaveAt = Math.floor(Date.now() / 1000)
 
-  constructor({ node, client = new NodeClient(), patienceMs = PENDING_CHANGE_WAIT_MS }: AdministrationOptions) {
+  constructor({ node, client = new NodeClient(), patienceMs = PENDING_CHANGE_WAIT_MS, logger }: AdministrationOptions) {
     this.#node = node
     this.#client = client
     this.#patienceMs = patienceMs
+    this.#logger = logger
   }
 
   /** Unix time in seconds when the last snapshot became durable, or the server's start time if none has yet. */
@@ -76,7 +79,10 @@ export class Administration {
     if (role !== 'leader' && leader !== null && http !== '' && !wasForwarded) {
       const target = { client: this.#client, id: leader.id, http, from: id }
       const request = { path: '/admin/nodes', method: 'GET', timeoutMs: LIST_TIMEOUT_MS } as const
-      const seen = await forwardToLeader({ ...target, ...request }).catch(() => null)
+      const seen = await forwardToLeader({ ...target, ...request }).catch((error: unknown) => {
+        // Not a warning: cluster clients poll the members throughout a failover.
+        this.#logger?.debug({ leader: leader.id, error }, 'The leader did not list the members; using the local view')
+      })
       if (isClusterView(seen)) return seen
     }
     return clusterView(this.#node.status())

@@ -91,7 +91,7 @@ export class AtlasServer {
     const faults = new ClientFaults({ logger, now })
     this.#clientTls = new ClientTls(options, logger, faults)
     const client = new NodeClient({ trust: () => this.#clientTls.trustFor('http'), key: () => access.ownKey() })
-    this.#admin = new Administration({ node, client })
+    this.#admin = new Administration({ node, client, logger })
     const shared = {
       node,
       writer,
