@@ -79,9 +79,9 @@ export class LogBudget {
     return this.#remaining(this.usedBytes(isLeader) + extraBytes)
   }
 
-  /** Returns the entry bytes that may still be received from a leader, beyond `extraBytes`. */
+  /** Returns the bytes that may still be received, beyond `extraBytes`. An entry to write and apply counts once. */
   receivableBytes(extraBytes = 0): number {
-    return this.#remaining(this.unpersistedBytes + this.#committed.bytes + extraBytes)
+    return this.#remaining(this.unpersistedBytes + Math.min(this.#committed.bytes, this.#persisted.bytes) + extraBytes)
   }
 
   /** Counts a proposal that is waiting to be appended, or was forwarded to the leader. */

@@ -67,6 +67,18 @@ describe('LogBudget', () => {
     expect(budget.receivableBytes()).toBe(Number.POSITIVE_INFINITY)
   })
 
+  test('entries that are committed before a follower has persisted them count once toward limits.uncommittedBytes', () => {
+    const budget = new LogBudget({ limits: { uncommittedBytes: 100 } })
+    budget.append(run(1, 3, 10))
+    budget.append(run(4, 6, 10))
+    budget.committed(6)
+    expect(budget.receivableBytes()).toBe(40)
+    budget.persisted(3)
+    expect(budget.receivableBytes()).toBe(40)
+    budget.applied(3)
+    expect(budget.receivableBytes()).toBe(70)
+  })
+
   test('entries truncated from the log stop counting toward limits.uncommittedBytes', () => {
     const budget = new LogBudget({ limits: { uncommittedBytes: 100 } })
     budget.append(run(1, 2, 10))
