@@ -102,4 +102,5 @@ export const ACCEPTED_DIFFERENCES = {
     },
   ],
   '4c4e4d7e': [],
+  '692621eb': [],
 }
