@@ -3,7 +3,8 @@
 // don't return. This file decides when a node counts as behind; apply-stall.ts declines and offers leadership
 // accordingly.
 import type { Core } from './core.js'
-import type { ApplyBacklog, CoreView } from './state.js'
+import type { ApplyBacklog } from './stall-state.js'
+import type { CoreView } from './state.js'
 
 /**
  * A node counts as behind once applying its backlog would take this many election timeouts. It stays behind until that

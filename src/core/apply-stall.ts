@@ -6,7 +6,8 @@
 import { backlogAfterOffer, isBacklogOver, isBehind } from './apply-backlog.js'
 import type { Core } from './core.js'
 import type { ApplyStalledEvent } from './event.js'
-import { type ApplyStall, type CoreState, type CoreView, NO_APPLY_STALL } from './state.js'
+import { type ApplyStall, NO_APPLY_STALL } from './stall-state.js'
+import type { CoreState, CoreView } from './state.js'
 import { beginTransfer, mostUpToDate } from './transfer.js'
 
 /**

@@ -54,9 +54,8 @@ export { hasQuorum, isVoter, type Quorum, quorumOf, quorumValue } from './quorum
 export { RaftCore } from './raft-core.js'
 export { freshness } from './read-index.js'
 export { MAX_STALL_PATIENCE_MS, RULES, type Rules } from './rules.js'
+export type { ApplyBacklog, ApplyStall, StorageStall } from './stall-state.js'
 export type {
-  ApplyBacklog,
-  ApplyStall,
   CatchUp,
   Change,
   CoreOptions,
@@ -66,7 +65,6 @@ export type {
   PendingRead,
   RestoredState,
   SnapshotSource,
-  StorageStall,
   Transfer,
 } from './state.js'
 export type * from './types.js'

@@ -5,7 +5,8 @@
 import type { Core } from './core.js'
 import type { StorageStalledEvent } from './event.js'
 import { heardAt } from './progress.js'
-import { type CoreState, type CoreView, NO_STALL } from './state.js'
+import { NO_STALL } from './stall-state.js'
+import type { CoreState, CoreView } from './state.js'
 import { beginTransfer, mostUpToDate } from './transfer.js'
 import type { NodeId } from './types.js'
 
