@@ -4,7 +4,7 @@
 // A peer therefore counts as cut off only once entries sent to it were actually lost.
 import type { Core } from './core.js'
 import type { ProposeRequest, ProposeResponse, UnansweredForward } from './messages.js'
-import { heardAt, type Progress } from './progress.js'
+import { isResponsive, type Progress } from './progress.js'
 import { isVoter } from './quorum.js'
 import { appendToOwnLog } from './replication.js'
 import { broadcastAppends } from './send-entries.js'
@@ -162,10 +162,6 @@ function successorOf(context: Context): NodeId | null {
 function lostAfterMs(state: CoreView, { stuckSince, lostAt, contactAt }: PeerView): number {
   if (stuckSince === null || lostAt === null || (contactAt ?? 0) < lostAt) return 0
   return lostAt - Math.max(stuckSince, state.quorumCheckSince)
-}
-
-function isResponsive({ state, options }: Context, progress: PeerView): boolean {
-  return progress.contactAt !== null && state.now - heardAt(state, progress) < options.electionTimeoutMs
 }
 
 function peersWhere({ progress }: CoreView, holds: (progress: PeerView) => boolean): NodeId[] {

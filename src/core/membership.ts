@@ -7,6 +7,7 @@
 import { assert } from './assert.js'
 import type { Core } from './core.js'
 import { largestConfigurationBytes } from './configuration-codec.js'
+import { sendHeartbeat } from './heartbeat.js'
 import { withMemberTags } from './member-tags.js'
 import { appendConfiguration, boundToStores, dropRemovedPeers } from './members.js'
 import {
@@ -22,6 +23,7 @@ import { respondToChange } from './membership-responses.js'
 import type { ChangeEndReason } from './messages.js'
 import { heardAt } from './progress.js'
 import { isVoter } from './quorum.js'
+import { confirmedRound } from './read-index.js'
 import type { CatchUp, Change } from './state.js'
 import { nextStateVersion } from './state-version.js'
 import { transferBeforeLeaving } from './transfer.js'
@@ -32,6 +34,9 @@ export const CATCH_UP_ROUNDS = 10
 
 /** Number of election timeouts without a response from a learner after which the change fails. */
 export const SILENT_TIMEOUTS = 10
+
+/** Number of election timeouts within which the future voters must confirm a change of voters. */
+const CONFIRMATION_TIMEOUTS = 2
 
 /** Number of election timeouts without contact from the requesting node after which the change is dropped. */
 export const ABANDONED_TIMEOUTS = 5
@@ -265,7 +270,11 @@ function catchUp(core: Core, change: Change, current: Configuration): void {
   if (late !== undefined) return endChange(core, 'tooSlow', late.id)
   const caughtUp: Change = { ...change, catchUps }
   state.change = caughtUp
-  if (catchUps.every(({ round }) => round === 0)) appendWanted(core, caughtUp, current)
+  if (catchUps.some(({ round }) => round > 0)) return
+  const changesVoters = votersThatDiffer(current.members, change.wanted) > 0
+  if (options.confirmsVoterChanges && changesVoters && !change.force) confirmVoters(core, caughtUp, current)
+  else if (hasReachableQuorum(core, change, current)) appendWanted(core, change, current)
+  else endChange(core, 'noQuorum')
 }
 
 function nextRound({ state, options, rules }: Core, each: CatchUp): CatchUp {
@@ -275,8 +284,29 @@ function nextRound({ state, options, rules }: Core, each: CatchUp): CatchUp {
   return { id: each.id, round: each.round + 1, upTo: state.log.lastIndex, startedAt: state.now }
 }
 
+/**
+ * Appends a change of voters once a majority of the future voters has confirmed a new heartbeat round. The entry takes
+ * effect immediately, so without that majority nothing could commit again, not even a change back. The arrival of a
+ * response is no proof, because its sender may have died before the change was requested.
+ */
+function confirmVoters(core: Core, change: Change, current: Configuration): void {
+  const { state, options } = core
+  const voters = votersOf(change.wanted)
+  let { confirmation } = change
+  if (confirmation === undefined) {
+    state.readRound += 1
+    confirmation = { round: state.readRound, sentAt: state.now }
+    state.change = { ...change, confirmation }
+    // The scheduled heartbeats repeat the round if these are lost.
+    for (const [peer, progress] of state.progress) if (voters.includes(peer)) sendHeartbeat(core, peer, progress)
+  }
+  const isConfirmed = confirmedRound(core, { incoming: voters, outgoing: [] }) >= confirmation.round
+  const waitedMs = state.now - Math.max(confirmation.sentAt, state.quorumCheckSince)
+  if (isConfirmed) appendWanted(core, change, current)
+  else if (waitedMs >= CONFIRMATION_TIMEOUTS * options.electionTimeoutMs) endChange(core, 'noQuorum')
+}
+
 function appendWanted(core: Core, change: Change, current: Configuration): void {
-  if (!hasReachableQuorum(core, change, current)) return endChange(core, 'noQuorum')
   core.state.change = { ...change, phase: 'voting', catchUps: [] }
   appendConfiguration(core, stepTo(core, current, change.wanted))
 }
@@ -296,8 +326,8 @@ function finishChange(core: Core, change: Change): void {
 }
 
 /**
- * Returns whether a majority of the future voters responded within an election timeout. Newly added voters count as
- * reachable.
+ * Returns false if too many of the future voters have been silent for an election timeout, so that a hopeless change
+ * fails without a wait. True proves nothing: new voters count as reachable, and so does any within its grace period.
  */
 function hasReachableQuorum(core: Core, { wanted, force }: Change, current: Configuration): boolean {
   if (force) return true

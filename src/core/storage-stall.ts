@@ -4,7 +4,7 @@
 // disk is slow (H125). A follower with a stalled disk doesn't campaign.
 import type { Core } from './core.js'
 import type { StorageStalledEvent } from './event.js'
-import { heardAt } from './progress.js'
+import { isResponsive } from './progress.js'
 import { NO_STALL } from './stall-state.js'
 import type { CoreState, CoreView } from './state.js'
 import { beginTransfer, mostUpToDate } from './transfer.js'
@@ -61,7 +61,7 @@ export function checkStorageStall(core: Core): void {
  */
 export function successorOf({ state, options, rules }: SuccessorContext): NodeId | null {
   const heard = [...state.progress].filter(
-    ([id, progress]) => id !== options.id && state.now - heardAt(state, progress) < options.electionTimeoutMs,
+    ([id, progress]) => id !== options.id && isResponsive({ state, options }, progress),
   )
   if (!rules.hasWon(state.quorum, new Set(heard.map(([id]) => id)))) return null
   const ahead = heard

@@ -6,7 +6,7 @@ import type { Core } from './core.js'
 import type { TransferEvent } from './event.js'
 import { endLease } from './lease.js'
 import type { TransferEndReason, TransferRefusal } from './output.js'
-import { heardAt } from './progress.js'
+import { heardAt, isResponsive } from './progress.js'
 import { isVoter } from './quorum.js'
 import { send } from './send.js'
 import type { CoreOptions, CoreView, Transfer } from './state.js'
@@ -139,13 +139,15 @@ function targetOf(core: Core, to: NodeId | null): { readonly id: NodeId } | { re
 
 /**
  * Returns the most up-to-date node in `others` that responded within an election timeout, or null. Ties go to the node
- * that answered the latest heartbeat first, which is the nearest, or else to the most recent contact.
+ * that answered the latest heartbeat first, which is the nearest, or else to the most recent contact. If none has
+ * responded yet, as just after an election, those in their grace period count, and this leader's voters go first.
  */
 export function mostUpToDate(
   { state, options }: { readonly state: CoreView; readonly options: Pick<CoreOptions, 'electionTimeoutMs'> },
   others: readonly NodeId[],
 ): NodeId | null {
-  const heard = others
+  const responsive = others.filter((id) => isResponsive({ state, options }, state.progress.get(id)))
+  const heard = (responsive.length > 0 ? responsive : others)
     .map((id) => ({
       id,
       matchIndex: state.progress.get(id)?.matchIndex ?? 0,
@@ -155,7 +157,8 @@ export function mostUpToDate(
     .filter(({ heardAt: at }) => state.now - at < options.electionTimeoutMs)
   heard.sort((one, other) => {
     const laterMs = Number.isFinite(one.confirmedAt) ? one.heardAt - other.heardAt : other.heardAt - one.heardAt
-    return other.matchIndex - one.matchIndex || other.confirmedAt - one.confirmedAt || laterMs
+    const byVote = Number(state.grants.has(other.id)) - Number(state.grants.has(one.id))
+    return other.matchIndex - one.matchIndex || other.confirmedAt - one.confirmedAt || laterMs || byVote
   })
   return heard[0]?.id ?? null
 }

@@ -91,7 +91,8 @@ export class SelfRegistration {
     await this.#within(LEAVE_MS, (signal) => this.#remove(signal)).catch((error: unknown) => {
       const { id } = this.#monitor.engine.node
       const why = isRaftError(error, 'RAFT_ABORTED') ? `the others did not answer within ${LEAVE_MS} ms` : textOf(error)
-      const text = `'${id}' is closed, and may still be a member: ${why}. On another process, call node.removeMember('${id}')`
+      const remedy = `On another process, call node.removeMember('${id}'). If they have no majority, start '${id}' again`
+      const text = `'${id}' is closed, and may still be a member: ${why}. ${remedy}`
       throw new RaftError('RAFT_TIMEOUT', text, { outcome: 'unknown', cause: error })
     })
   }

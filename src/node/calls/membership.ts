@@ -6,6 +6,7 @@ import { CATCH_UP_ROUNDS, SILENT_TIMEOUTS } from '../../core/membership.js'
 import { LAST_JOIN_NUMBER } from '../../core/membership-calls.js'
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { ChangeOutcome } from '../../core/output.js'
+import { isResponsive } from '../../core/progress.js'
 import type { Configuration, LogIndex, NodeId } from '../../core/types.js'
 import { findMember } from '../../core/configuration.js'
 import { RaftError } from '../../errors.js'
@@ -166,8 +167,7 @@ export class Membership {
     const { options, state, settings } = this.#runtime
     if (id === options.id) return true
     if (state.role !== 'leader') return id === state.leaderId
-    const contactAt = state.progress.get(id)?.contactAt ?? null
-    return contactAt !== null && state.now - contactAt < settings.electionTimeoutMs
+    return isResponsive({ state, options: settings }, state.progress.get(id))
   }
 
   #refusalOf(id: NodeId): RefusedHello | null {

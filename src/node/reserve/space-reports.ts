@@ -3,7 +3,7 @@
 // unless it is repeated. Reports affect only which proposals are accepted, so a lost one can't make replicas differ.
 import { SPACE_REPORTS_SINCE } from '../../codec/message-layout.js'
 import type { SpaceReport } from '../../core/messages.js'
-import { heardAt } from '../../core/progress.js'
+import { heardAt, isResponsive } from '../../core/progress.js'
 import type { NodeId, Term } from '../../core/types.js'
 import { MARGIN_SHARE } from '../../interfaces/volume-space.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
@@ -74,9 +74,7 @@ export class SpaceReports {
     const { state } = this.#runtime
     if (this.#received.size === 0 && this.ownBytes > this.#plentyBytes) return UNLIMITED
     const ofMajority = (voters: readonly NodeId[]): number => {
-      const sizes = voters
-        .filter((id) => id === state.leaderId || this.#isResponsive(id))
-        .map((id) => this.#bytesOf(id))
+      const sizes = voters.filter((id) => id === state.leaderId || this.#mayBeAlive(id)).map((id) => this.#bytesOf(id))
       sizes.sort((one, other) => other - one || 0)
       return sizes[Math.floor(voters.length / 2)] ?? sizes.at(-1) ?? UNLIMITED
     }
@@ -88,13 +86,15 @@ export class SpaceReports {
    * peer that still accepts entries qualifies, including every peer that runs an older release.
    */
   successors(): NodeId[] {
-    const { state, diskSpace } = this.#runtime
+    const { state, settings, diskSpace } = this.#runtime
     // The margin keeps leadership from moving around among disks that fill together.
     const isBetter = (id: NodeId): boolean =>
       diskSpace.isFull
         ? this.#received.get(id)?.isFull !== true
         : this.#bytesOf(id) >= diskSpace.reserveBytes * MARGIN_SHARE
-    return [...state.progress.keys()].filter((id) => id !== state.leaderId && this.#isResponsive(id) && isBetter(id))
+    return [...state.progress.keys()].filter(
+      (id) => isResponsive({ state, options: settings }, state.progress.get(id)) && isBetter(id),
+    )
   }
 
   /** Leader only: returns a member's spare space. An older release reports none, so this node's is used. */
@@ -141,7 +141,8 @@ export class SpaceReports {
     return STORED_COPIES * settings.limits.uncommittedBytes + diskSpace.reserveBytes
   }
 
-  #isResponsive(peer: NodeId): boolean {
+  /** Includes the grace period, or a new leader that is short of space would refuse writes that its peers can take. */
+  #mayBeAlive(peer: NodeId): boolean {
     const { state, settings } = this.#runtime
     return state.now - heardAt(state, state.progress.get(peer)) < settings.electionTimeoutMs
   }

@@ -101,6 +101,20 @@ describe('close', () => {
     await expect(sim.close('c', { leave: true })).rejects.toThrow("would have no majority while 'b' is down")
     await sim.settled(sim.of('c').map('m').set('k', 1))
   })
+
+  it.each([0, 200, 400])(
+    'a process that leaves %i ms after the leader was killed keeps its vote, and restores the majority when it is reopened',
+    async (ms) => {
+      await sim.bootstrap(['a', 'b', 'c'])
+      const [leaving = '', staying = ''] = sim.followers
+      await sim.kill(sim.leader.node.id)
+      await sim.run(ms)
+      await expect(sim.close(leaving, { leave: true })).rejects.toThrow(`start '${leaving}' again`)
+      await sim.open(leaving)
+      await sim.settled(sim.of(staying).map('m').set('k', 1))
+      expect(sim.voters).toEqual(['a', 'b', 'c'])
+    },
+  )
 })
 
 describe('health', () => {

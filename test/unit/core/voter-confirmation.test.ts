@@ -1,0 +1,127 @@
+// The heartbeat round that an unforced change of voters waits for, and other decisions that must not rely on a dead
+// voter's grace period.
+import { describe, expect, it } from 'vitest'
+import { commitsWithout } from '../../../src/core/large-messages.js'
+import { successorOf } from '../../../src/core/storage-stall.js'
+import { CoreCluster, ofType, to } from '../../support/core-cluster.js'
+import { SoloCore } from '../../support/solo-core.js'
+
+function ledByA(voters = 'abc', learners = '', confirmsVoterChanges = true) {
+  const cluster = new CoreCluster({ voters: [...voters], learners: [...learners], confirmsVoterChanges })
+  return { cluster, leader: cluster.elect('a') }
+}
+
+describe('confirming a change of voters', () => {
+  it('a change of voters is appended after one round trip to the future voters, with no tick', () => {
+    const { cluster, leader } = ledByA('abc', 'de')
+    leader.change('set', ['a', 'b', 'd', 'e?'])
+    expect(cluster.network.map(({ to, message }) => `${message.type} ${to}`)).toEqual(['heartbeat b', 'heartbeat d'])
+    cluster.deliver(to('d'))
+    expect(leader.voters).toBe('abc/')
+    cluster.deliver(to('a'))
+    expect(leader.voters).toBe('abd/abc')
+  })
+
+  it('a response to an earlier heartbeat does not confirm a change of voters, although it arrives after the request', () => {
+    const { cluster, leader } = ledByA()
+    cluster.advance(30)
+    expect(cluster.deliver(ofType('heartbeat'))).toBe(2)
+    cluster.crash('c')
+    const id = leader.change('remove', ['b'])
+    cluster.run(199)
+    expect(leader.changes).toEqual([])
+    cluster.run(31)
+    expect(leader.changes).toEqual([{ type: 'ended', id, reason: 'noQuorum', member: '' }])
+    expect(leader.voters).toBe('abc/')
+  })
+
+  it('a leader that removes itself does not count toward the majority of the future voters', () => {
+    const { cluster, leader } = ledByA()
+    cluster.crash('c')
+    leader.change('remove', ['a'])
+    cluster.run(300)
+    expect(leader.changes).toMatchObject([{ reason: 'noQuorum' }])
+  })
+
+  it('the next scheduled heartbeat confirms a change of voters whose round was lost', () => {
+    const { cluster, leader } = ledByA()
+    leader.change('remove', ['b'])
+    expect(cluster.drop()).toBe(1)
+    cluster.run(30)
+    expect(leader.changes).toMatchObject([{ type: 'done' }])
+  })
+
+  it('a stall of the leader does not count toward the wait for the future voters', () => {
+    const { cluster, leader } = ledByA()
+    leader.change('remove', ['b'])
+    cluster.pass(1_000)
+    leader.step({ type: 'tick', now: leader.clock })
+    cluster.settle()
+    expect(leader.changes).toMatchObject([{ type: 'done' }])
+  })
+
+  it('a change of voters that is cancelled before its confirmation is never appended', () => {
+    const { cluster, leader } = ledByA()
+    leader.cancelChange(leader.change('remove', ['b']))
+    cluster.run(300)
+    expect(leader.voters).toBe('abc/')
+  })
+
+  it('the round of a change of voters does not confirm a read that began after it (H121)', () => {
+    const { cluster, leader } = ledByA()
+    leader.change('remove', ['b'])
+    cluster.deliver()
+    cluster.read('a')
+    expect(cluster.deliver(to('a'))).toBe(1)
+    expect(leader.reads).toEqual([])
+  })
+
+  it.each([
+    { change: 'a forced removal', voters: 'abc', id: 'b', force: true, confirms: true },
+    { change: 'the removal of a learner', voters: 'abc', id: 'd', force: false, confirms: true },
+    { change: 'the removal of the only other voter', voters: 'ab', id: 'b', force: false, confirms: true },
+    { change: 'a removal without confirmsVoterChanges', voters: 'abc', id: 'b', force: false, confirms: false },
+  ])('the leader appends $change in the step of its request', ({ voters, id, force, confirms }) => {
+    const { leader } = ledByA(voters, 'd', confirms)
+    leader.change('remove', [id], force)
+    expect(leader.state.log.lastIndex).toBe(2)
+  })
+})
+
+describe("a dead voter's grace period", () => {
+  function afterConfigurationEntry() {
+    const { cluster, leader } = ledByA('abc', 'd')
+    cluster.crash('c')
+    cluster.run(1_000)
+    leader.persistence = 'later'
+    leader.change('remove', ['d'])
+    cluster.settle()
+    return { state: leader.state, options: leader.options, rules: leader.options.rules }
+  }
+
+  it('a leader with a stalled disk has no successor if the election would need a dead voter, also just after a configuration entry', () => {
+    expect(successorOf(afterConfigurationEntry())).toBeNull()
+  })
+
+  it('a leader whose entries get lost does not expect a dead voter to commit them, also just after a configuration entry', () => {
+    expect(commitsWithout(afterConfigurationEntry(), ['b'])).toBe(false)
+  })
+
+  it('a leader that has had no response yet transfers leadership to a node that voted for it', () => {
+    const leader = new SoloCore()
+    leader.becomeLeader(['c'])
+    leader.transfer()
+    expect(leader.transfers).toMatchObject([{ type: 'begun', to: 'c' }])
+  })
+
+  it('a leader prefers a responsive successor to a silent one with a longer log, also just after a stall', () => {
+    const leader = new SoloCore()
+    leader.becomeLeader()
+    leader.propose('x')
+    leader.acknowledge('b', 2)
+    leader.clock += 1_000
+    leader.acknowledge('c', 1)
+    leader.transfer()
+    expect(leader.transfers).toMatchObject([{ type: 'begun', to: 'c' }])
+  })
+})
