@@ -16,12 +16,14 @@ import type { HardState, NodeId } from './types.js'
 
 /**
  * Campaigns when the election timeout expires. A leader steps down if it hasn't heard from a quorum within an election
- * timeout.
+ * timeout, or within two if the silence may be due to a delay that it knows of.
  */
 export function checkElectionTimers(core: Core): void {
   const { state, options } = core
   if (state.role === 'leader') {
-    if (state.now - quorumContactAt(core) < options.electionTimeoutMs) return
+    const contactAt = quorumContactAt(core)
+    const timeoutCount = state.delayedAt !== undefined && state.delayedAt >= contactAt ? 2 : 1
+    if (state.now - contactAt < timeoutCount * options.electionTimeoutMs) return
     becomeFollower(core, state.currentTerm, 'no quorum heard within an election timeout')
   } else if (isPromotable(core)) {
     if (state.now >= electionDueAt(core)) campaign(core)
@@ -92,9 +94,18 @@ export function handlePreVote(core: Core, from: NodeId, message: PreVote): void 
   const mayVote =
     currentConfiguration(state) !== null && !hasActiveLeader(core) && !isBoundByLease(core) && isTermDurable(state)
   const voteGranted = mayVote && term > state.currentTerm && isEligible(core, message)
-  // If two pre-votes cross on a long link, both would succeed and split the vote. The larger id abandons its round.
-  if (voteGranted && state.role === 'preCandidate' && from < core.options.id) state.preVoteRound += 1
+  if (voteGranted && state.role === 'preCandidate') breakPreVoteTie(core, from)
   send(core, from, { type: 'preVoteResponse', term: voteGranted ? term : state.currentTerm, round, voteGranted })
+}
+
+/**
+ * If two pre-votes cross on a long link, both would succeed and split the vote, so the larger id abandons its round. It
+ * does so only once per term, because its rival may never win: its timeout may be too short, or it may receive nothing.
+ */
+function breakPreVoteTie({ state, options }: Core, rival: NodeId): void {
+  if (rival > options.id || state.yieldedTerm === state.currentTerm) return
+  state.yieldedTerm = state.currentTerm
+  state.preVoteRound += 1
 }
 
 /** Counts a granted pre-vote, but only for the round that requested it (H12). */

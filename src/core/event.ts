@@ -18,6 +18,11 @@ import type {
 export interface TickEvent {
   readonly type: 'tick'
   readonly now: number
+  /**
+   * Whether a busy event loop delayed this tick. A leader then waits two election timeouts for its quorum, not one.
+   * @defaultValue false
+   */
+  readonly isLate?: boolean | undefined
 }
 
 /** A message arrived from an authenticated peer. */

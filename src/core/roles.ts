@@ -34,6 +34,7 @@ export function becomePreCandidate(core: Core): void {
   const { state, options } = core
   assert(isPromotable(core) && state.role !== 'leader', 'only a voter that does not lead campaigns')
   state.preVoteRound += 1
+  state.quorumCheckSince = state.now
   changeRole(core, 'preCandidate', 'election timeout')
   state.votes.add(options.id)
   resetElectionTimer(core)
@@ -50,6 +51,8 @@ export function becomeCandidate(core: Core, isTransfer: boolean): void {
   assert(isPromotable(core) && state.role !== 'leader', 'only a voter that does not lead campaigns')
   setTermAndVote(core, state.currentTerm + 1, options.id)
   changeRole(core, 'candidate', isTransfer ? 'its leader told it to take over' : 'won the pre-vote')
+  const isSlow = !isTransfer && state.now - state.quorumCheckSince > options.electionTimeoutMs / 2
+  if (isSlow) state.slowPreVoteTerm = state.currentTerm
   resetElectionTimer(core)
 }
 
@@ -73,6 +76,9 @@ export function becomeLeader(core: Core): void {
   for (const peer of peersOf(configuration, options.id)) {
     state.progress.set(peer, newProgress(state.log.lastIndex, findMember(configuration, peer)?.addedAt ?? 0))
   }
+  // A pre-vote may take up to two election timeouts. If the first responses got only one, a voter with such round trips
+  // would win and step down forever, ahead of the voters with longer timeouts.
+  if (state.slowPreVoteTerm === state.currentTerm) state.delayedAt = state.now
   state.quorumCheckSince = state.now
   state.burstAfter = state.log.lastIndex
   if (state.learnerBatch !== undefined) state.learnerBatch = undefined
