@@ -2,7 +2,8 @@
 // event loop turn, so that events that arrive together cost one write and one message per peer. Steps are never nested:
 // requests made from a callback are queued in the inbox (H99).
 //
-// No event is deferred, because deferring `applied` would make a leader's state look stale.
+// The tick comes last in its turn, so that no peer counts as silent while its message is in the inbox. No event is
+// deferred to a later turn, because deferring `applied` would make a leader's state look stale.
 import type { CoreEvent } from '../../core/event.js'
 import type { Message } from '../../core/messages.js'
 import { Output } from '../../core/output.js'
@@ -13,7 +14,7 @@ import type { CoreObserver, SteppedCore } from '../runtime/internals.js'
 import type { LogBudget } from '../log/log-budget.js'
 import type { Proposals } from '../proposals/proposals.js'
 import type { Reads } from '../calls/reads.js'
-import { turnScheduler } from '../platform/system-clock.js'
+import { systemClock, turnScheduler } from '../platform/system-clock.js'
 import { TickTimer } from '../platform/tick-timer.js'
 import type { InboxItem, Component, NodeRuntime } from '../runtime/runtime.js'
 
@@ -69,7 +70,8 @@ export class EventLoop implements Component {
     this.#context = context
     this.#scheduleTurn = turnScheduler(runtime.clock)
     const onTick = () => this.push({ type: 'tick' })
-    this.#timer = new TickTimer({ clock: runtime.clock, settings: runtime.settings, onTick })
+    const tryTickNow = () => this.#tryTickNow()
+    this.#timer = new TickTimer({ clock: runtime.clock, settings: runtime.settings, onTick, tryTickNow })
   }
 
   /** Whether the inbox is being drained, so that this turn's `afterTurn` has yet to run. */
@@ -99,6 +101,7 @@ export class EventLoop implements Component {
     if (type === 'receive') {
       if (this.#messageCount >= MAX_INBOX_MESSAGES) return
       this.#messageCount += 1
+      if (item.message.type === 'heartbeat') this.#expediteHeartbeat()
     } else if (type === 'proposals') {
       if (this.#hasProposals) return
       this.#hasProposals = true
@@ -133,6 +136,27 @@ export class EventLoop implements Component {
   drainNow(): void {
     this.#turn()
     this.#endTurn()
+  }
+
+  /**
+   * Runs a leader's late tick immediately. In a busy application, each wait for the event loop would delay the heartbeat
+   * by another slice of work. Not during a leadership transfer, which would time out before its outcome is read.
+   */
+  #tryTickNow(): boolean {
+    const { role, transfer } = this.#runtime.state
+    if (role !== 'leader' || transfer !== null) return false
+    this.push({ type: 'tick' })
+    this.drainNow()
+    return true
+  }
+
+  /**
+   * Answers a heartbeat before the application's next slice of work, unless the leader was answered recently (H16). The
+   * owner of a custom clock keeps control of the order of turns.
+   */
+  #expediteHeartbeat(): void {
+    const { clock, state } = this.#runtime
+    if (clock === systemClock && clock.now() - state.leaderContactAt > this.#timer.lateMs) void SOON.then(this.#turn)
   }
 
   /** Runs one turn. The function is reused, because a new closure per turn would never get optimised. */
@@ -183,14 +207,23 @@ export class EventLoop implements Component {
 
   #drain(): void {
     if (this.#inbox.length === 0) return
+    const hasTick = this.#hasTick
     const items = this.#takeInbox()
     this.#readClocks()
     for (const item of items) {
       if (!this.#isRunning) return
-      this.#take(item)
+      if (item.type !== 'tick') this.#take(item)
     }
+    if (hasTick) this.#tick()
     this.#flush()
     if (this.#isRunning) this.#timer.arm(this.#deadline, this.#now)
+  }
+
+  #tick(): void {
+    const now = this.#now
+    const { role, heartbeatDeadline } = this.#runtime.state
+    const isLate = role === 'leader' && now - heartbeatDeadline > this.#timer.lateMs
+    this.#step(isLate ? { type: 'tick', now, isLate } : { type: 'tick', now })
   }
 
   /** Reads both clocks, the monotonic one first. The core relies on `now` never going backwards. */

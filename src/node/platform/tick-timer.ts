@@ -1,6 +1,6 @@
 // The core's only timer: it fires a tick at the deadline of the last Output. A late timer usually means that this
 // process was paused, not that the cluster is silent, so the tick is postponed once to handle the messages that arrived
-// in the meantime (H105).
+// in the meantime (H105). A leader's tick isn't, because its followers are waiting for the heartbeat.
 import type { Clock, Timer } from '../../interfaces/clock.js'
 
 /** These settings are read on every use, because they can be reconfigured. */
@@ -15,6 +15,7 @@ export class TickTimer {
   readonly #clock: Clock
   readonly #settings: TickSettings
   readonly #onTick: () => void
+  readonly #tryTickNow: (() => boolean) | undefined
   #deadline = Number.POSITIVE_INFINITY
   #firesAt = Number.POSITIVE_INFINITY
   #timer: Timer | undefined
@@ -24,10 +25,13 @@ export class TickTimer {
     clock: Clock
     settings: TickSettings
     onTick: () => void
+    /** Runs a late tick synchronously if it can't wait, and returns whether it did. */
+    tryTickNow?: () => boolean
   }) {
     this.#clock = options.clock
     this.#settings = options.settings
     this.#onTick = options.onTick
+    this.#tryTickNow = options.tryTickNow
   }
 
   /**
@@ -38,7 +42,7 @@ export class TickTimer {
   arm(deadline: number, now: number = Number.NEGATIVE_INFINITY): void {
     this.#deadline = deadline
     if (deadline === Number.POSITIVE_INFINITY) return
-    const isFarTooEarly = this.#firesAt > now + SOON_MS && deadline - this.#firesAt > this.#lateMs && !this.#isPostponed
+    const isFarTooEarly = this.#firesAt > now + SOON_MS && deadline - this.#firesAt > this.lateMs && !this.#isPostponed
     if (deadline < this.#firesAt || isFarTooEarly) this.#schedule(deadline)
   }
 
@@ -50,7 +54,7 @@ export class TickTimer {
   }
 
   /** How late a timer may be before the process counts as having been paused, in ms. */
-  get #lateMs(): number {
+  get lateMs(): number {
     return this.#settings.heartbeatIntervalMs / 2
   }
 
@@ -65,8 +69,9 @@ export class TickTimer {
     const firedAt = this.#firesAt
     this.#timer = undefined
     this.#firesAt = Number.POSITIVE_INFINITY
-    const isLate = now - firedAt > this.#lateMs
+    const isLate = now - firedAt > this.lateMs
     if (isLate && !this.#isPostponed) {
+      if (now >= this.#deadline && this.#tryTickNow?.()) return
       this.#isPostponed = true
       this.#schedule(now)
       return
