@@ -49,8 +49,12 @@ export function configurationOf(voters: readonly number[]): Configuration {
 }
 
 /** Returns the membership change that makes these nodes the only voters. */
-export function changeTo(voters: readonly number[]): MembershipChange {
-  return { type: 'set', members: configurationOf(voters).members }
+export function changeTo(voters: readonly number[], model: Model): MembershipChange {
+  if (!model.demotes) return { type: 'set', members: configurationOf(voters).members }
+  const members = initialConfiguration(model).members.map(
+    (member, node): Member => ({ ...member, suffrage: voters.includes(node) ? 'voter' : 'learner' }),
+  )
+  return { type: 'set', members }
 }
 
 /** Returns a key that is equal for equal configurations. */

@@ -28,6 +28,7 @@ export type Invariant =
   | 'all members can apply the next version'
   | 'the version never falls'
   | 'one version at each index'
+  | 'every quorum can elect a leader'
 
 export interface BrokenInvariant {
   readonly invariant: Invariant

@@ -78,6 +78,8 @@ export interface Model {
   readonly leases: number
   /** The voter sets that may be requested from any leader. At most 16. */
   readonly changes: readonly (readonly number[])[]
+  /** Whether the nodes that a change omits stay as learners. @defaultValue false: they are removed */
+  readonly demotes?: boolean
   /** Maximum number of membership changes requested in one run, across all nodes. */
   readonly maxChanges: number
   /** Whether any leader may be asked to transfer leadership to any node, and may abort the transfer, at any time. */

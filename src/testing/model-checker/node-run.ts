@@ -126,7 +126,7 @@ export class NodeRun {
         time.expireTransfer(this.#state)
         return this.#event({ type: 'tick', now })
       case 'change': {
-        const change = changeTo(this.#model.changes[parameter] ?? [])
+        const change = changeTo(this.#model.changes[parameter] ?? [], this.#model)
         return this.#event({ type: 'changeMembership', now, wallTime: 0, id: 1, change, force: true })
       }
       case 'found': {

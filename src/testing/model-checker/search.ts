@@ -11,7 +11,7 @@ import { Environment } from './environment.js'
 import { NumberList, VisitedSet } from './hash-tables.js'
 import type { History } from './history.js'
 import { initialCluster } from './initial-cluster.js'
-import type { Invariant } from './invariants.js'
+import type { BrokenInvariant, Invariant } from './invariants.js'
 import { type Model, nodeCount } from './model.js'
 import { type ScriptStep, scriptText } from './script.js'
 import { hasRolledBackDisk, type NodeFacts, Tables, type Transition } from './tables.js'
@@ -28,8 +28,10 @@ export interface SearchResult {
   readonly violation: { readonly invariant: string; readonly script: string } | null
 }
 
-interface SearchOptions {
+export interface SearchOptions {
   readonly guard?: RemovedGuard | null
+  /** An additional invariant, checked once in each distinct state. It must not depend on the names of the nodes. */
+  readonly checkState?: ((cluster: Cluster, tables: Tables) => BrokenInvariant | null) | undefined
   /** Progress callback, called each time the breadth-first search finishes a depth level. */
   readonly onDepth?: ((depth: number, states: number) => void) | undefined
 }
@@ -79,6 +81,7 @@ export class Search {
   readonly tables: Tables
   readonly #model: Model
   readonly #checks: ClusterChecks
+  readonly #checkState: SearchOptions['checkState']
   readonly #title: string
   readonly #onDepth: ((depth: number, states: number) => void) | undefined
   /** The initial cluster state. */
@@ -97,8 +100,9 @@ export class Search {
   #expansion = 0
   #violation: SearchResult['violation'] = null
 
-  constructor(model: Model, { guard = null, onDepth }: SearchOptions = {}) {
+  constructor(model: Model, { guard = null, checkState, onDepth }: SearchOptions = {}) {
     this.#model = model
+    this.#checkState = checkState
     this.#onDepth = onDepth
     this.#title = guard === null ? model.name : `${model.name}, while ${guard.description}`
     const environment = new Environment(model, guard)
@@ -216,10 +220,13 @@ export class Search {
       const { packets, extendsBase } = this.#packetsAfter(cluster, nodes, { node, code, transition })
       this.#visit({ nodes, history, packets }, { parent: number, step, extendsBase })
     } else {
-      const steps = [...this.#stepsTo(number), { node, code, nodes, sent: transition.sent }]
-      const script = scriptText(this.tables, { title: this.#title, first: this.#first.nodes }, steps, history)
-      this.#violation = { invariant: history.invariant, script }
+      this.#report(history, [...this.#stepsTo(number), { node, code, nodes, sent: transition.sent }])
     }
+  }
+
+  #report(broken: BrokenInvariant, steps: readonly ScriptStep[]): void {
+    const script = scriptText(this.tables, { title: this.#title, first: this.#first.nodes }, steps, broken)
+    this.#violation ??= { invariant: broken.invariant, script }
   }
 
   /** Advances all clocks together. No role, log or term changes, so no invariant needs checking. */
@@ -272,6 +279,8 @@ export class Search {
     for (const packet of packets) frontier.push(packet)
     this.#parents.push(parent)
     this.#steps.push(step)
+    const broken = this.#checkState?.(cluster, this.tables)
+    if (broken) this.#report(broken, this.#stepsTo(this.#steps.length - 1))
   }
 
   #stepsTo(number: number): readonly ScriptStep[] {

@@ -2,6 +2,7 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { guardNamed } from '../../../../dist/testing/model-checker/removed-guards.js'
 import { findModel } from './models.js'
+import { searchModel } from './search-model.js'
 import { Search, type SearchResult } from '../../../../dist/testing/model-checker/search.js'
 
 /** The `workerData` passed to the thread. */
@@ -26,6 +27,7 @@ parentPort?.on('message', (name: string | null) => {
   const beganAt = performance.now()
   const guard = bug === undefined ? null : guardNamed(bug)
   const onDepth = (depth: number, states: number): void => post({ type: 'progress', model: model.name, depth, states })
-  const result = new Search(model, { guard, onDepth }).run()
+  // A stuck state on the way would hide the safety violation that a removed guard is meant to show.
+  const result = guard === null ? searchModel(model, { onDepth }) : new Search(model, { guard, onDepth }).run()
   post({ type: 'result', model: model.name, result, seconds: (performance.now() - beganAt) / 1_000 })
 })

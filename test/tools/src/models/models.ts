@@ -1,5 +1,6 @@
 // The models for `npm run modelcheck`, each explored exhaustively. The deep tier is too slow to run on every push.
 import type { Model, Start, StartDisk } from '../../../../dist/testing/model-checker/model.js'
+import { INTERRUPTED_CHANGES } from './interrupted-changes.js'
 
 /** Default settings for all models. */
 export const COMMON: Omit<Model, 'name' | 'description'> = {
@@ -108,7 +109,7 @@ const ROLLED_BACK = {
  */
 const REQUESTED = { ...COMMON, start: LED, reads: 1, candidates: [1], resends: false } as const
 
-/** Models explored on every push, slowest first. */
+/** Models explored on every push, roughly slowest first. */
 export const MODELS: readonly Model[] = [
   {
     ...COMMON,
@@ -126,6 +127,7 @@ export const MODELS: readonly Model[] = [
     crashes: 1,
     disks: 'slow',
   },
+  ...INTERRUPTED_CHANGES.map((bounds) => ({ ...COMMON, ...bounds })),
   {
     ...COMMON,
     name: 'pre-vote',
