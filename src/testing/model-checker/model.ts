@@ -80,6 +80,11 @@ export interface Model {
   readonly changes: readonly (readonly number[])[]
   /** Whether the nodes that a change omits stay as learners. @defaultValue false: they are removed */
   readonly demotes?: boolean
+  /**
+   * Whether a change waits until the future voters have confirmed a heartbeat round, which needs `heartbeats`.
+   * @defaultValue false: changes are forced
+   */
+  readonly confirmsVoterChanges?: boolean
   /** Maximum number of membership changes requested in one run, across all nodes. */
   readonly maxChanges: number
   /** Whether any leader may be asked to transfer leadership to any node, and may abort the transfer, at any time. */

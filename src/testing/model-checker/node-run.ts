@@ -127,7 +127,8 @@ export class NodeRun {
         return this.#event({ type: 'tick', now })
       case 'change': {
         const change = changeTo(this.#model.changes[parameter] ?? [], this.#model)
-        return this.#event({ type: 'changeMembership', now, wallTime: 0, id: 1, change, force: true })
+        const force = !this.#model.confirmsVoterChanges
+        return this.#event({ type: 'changeMembership', now, wallTime: 0, id: 1, change, force })
       }
       case 'found': {
         const { members } = initialConfiguration(this.#model)
@@ -310,11 +311,20 @@ export function isReported({ ignores = [] }: Partial<RemovedGuard>, { invariant 
 
 /** Returns a node's core options, which differ between nodes only in the id and the supported state machine version. */
 export function coreOptions(model: Model, node: number, boot: number): CoreOptions {
-  const { appendEntries, inflightMessages } = model
+  const { appendEntries, inflightMessages, confirmsVoterChanges } = model
   const stateVersion = versionOfIncarnation(model, boot)
   const timings = { electionTimeoutMs: time.ELECTION_TIMEOUT_MS, heartbeatIntervalMs: time.HEARTBEAT_INTERVAL_MS }
   const ranges = { appendEntries, inflightMessages }
-  return { id: nodeId(node), ...timings, seed: 1, boot, maxClockDriftRatio: 0, ...ranges, stateVersion }
+  return {
+    id: nodeId(node),
+    ...timings,
+    seed: 1,
+    boot,
+    maxClockDriftRatio: 0,
+    ...ranges,
+    stateVersion,
+    confirmsVoterChanges,
+  }
 }
 
 /** Returns which time-related fields of a node's state matter in this model, and so must not be normalized away. */
@@ -329,6 +339,7 @@ export function keptTimes({ preVote, leases, programs, oldDisks }: Model): time.
 function normalizeState(state: CoreState, model: Model): void {
   time.normalizeTime(state, keptTimes(model))
   state.preVoteRound = 0
+  state.yieldedTerm = undefined
   // Clear `knownCommitFrom`, which only names a leader in diagnostics and doesn't affect behaviour.
   state.knownCommitFrom = null
   // Pretend that the log has matched the leader's in this term. `matchedTerm` can only delay a read, so this lets the

@@ -134,14 +134,14 @@ function leadingText(core: CoreState, name: (id: NodeId | null) => string): stri
 
 function changeText(change: CoreState['change'], name: (id: NodeId | null) => string): string {
   if (change === null) return ''
-  const { phase, asked, wanted, catchUps } = change
+  const { phase, asked, wanted, catchUps, confirmation } = change
   const rounds = catchUps.map(({ id, round, upTo }) => `${name(id)}${round}.${upTo}`).sort()
   const namesOf = (members: readonly Member[]): string =>
     members
       .map(({ id }) => name(id))
       .sort()
       .join('')
-  return `${phase} ${namesOf(asked.members)} ${namesOf(wanted)} ${rounds.join()}`
+  return `${phase} ${namesOf(asked.members)} ${namesOf(wanted)} ${rounds.join()} ${confirmation?.round}`
 }
 
 function writeText(write: PendingWrite | null, name: (id: NodeId | null) => string): string {

@@ -11,7 +11,7 @@ const ONE_ELECTION = { start: { type: 'led' }, maxChanges: 1, crashes: 1, resend
 /** A third leader is elected too, but its entries reach no other node. */
 const TWO_ELECTIONS = { ...ONE_ELECTION, maxTerm: 3, lastTermReplicates: false } as const
 
-/** Slowest first. */
+/** Roughly slowest first. */
 export const INTERRUPTED_CHANGES: readonly Bounds[] = [
   {
     ...ONE_ELECTION,
@@ -77,5 +77,16 @@ export const INTERRUPTED_CHANGES: readonly Bounds[] = [
     learners: 1,
     changes: [[0, 1, 2, 3]],
     candidates: [1],
+  },
+  {
+    ...ONE_ELECTION,
+    name: 'confirmed-change',
+    description: 'a joint change waits for the future voters to confirm a round, with an election and a crash',
+    voters: 2,
+    learners: 1,
+    changes: [[1, 2]],
+    candidates: [1],
+    confirmsVoterChanges: true,
+    heartbeats: 'any',
   },
 ]

@@ -117,6 +117,30 @@ describe('nodeText', () => {
     expect(nodeText(later, [0, 1, 2])).toBe(nodeText(state, [0, 1, 2]))
   })
 
+  it('normalizeTime clears the delays that would keep a leader without a quorum from stepping down', () => {
+    const [{ core }] = elected(0, 1)
+    const delayed = { ...cloneCore(core), delayedAt: core.now, slowPreVoteTerm: 1 }
+    normalizeTime(delayed, { contact: false, leases: false, boots: false, echoes: false })
+    expect(delayed).toEqual(core)
+  })
+
+  it('the model checker treats leader states as distinct if their changes wait for different heartbeat rounds', () => {
+    const [state] = elected(0, 1)
+    const request = {
+      id: 1,
+      origin: null,
+      boot: 1,
+      askedAt: 0,
+      force: false,
+      asked: { type: 'set', members: [] },
+    } as const
+    const texts = [undefined, { round: 1, sentAt: 0 }, { round: 2, sentAt: 0 }].map((confirmation) => {
+      const change = { ...request, phase: 'catchingUp', wanted: [], catchUps: [], confirmation } as const
+      return nodeText({ ...state, core: { ...state.core, change } }, [0, 1, 2])
+    })
+    expect(new Set(texts).size).toBe(3)
+  })
+
   it.each<Partial<CoreState>>([{ knownCommitIndex: 1 }, { knownCommitTerm: 1 }, { lastRepair: 1 }])(
     'the model checker treats node states as distinct if they differ only in the Raft core field %o',
     (change) => {

@@ -60,6 +60,22 @@ describe('stuck states', () => {
     expect(new Search(SMALL, { guard: REFUSES_EQUAL_LOG }).run().complete).toBe(true)
   })
 
+  it.each([
+    ['any', true],
+    ['lost', false],
+  ] as const)('a model with confirmed changes appends one only if heartbeats arrive: %s', (heartbeats, isAppended) => {
+    const search = new Search({
+      ...LED,
+      voters: 2,
+      changes: [[1]],
+      maxChanges: 1,
+      confirmsVoterChanges: true,
+      heartbeats,
+    })
+    expect(search.run().complete).toBe(true)
+    expect(search.tables.nodes.some(({ terms }) => terms.length > 1)).toBe(isAppended)
+  })
+
   it('a model with demotions keeps the omitted voter as a learner', () => {
     const search = new Search({ ...LED, changes: [[0, 1]], maxChanges: 1, demotes: true })
     search.run()
