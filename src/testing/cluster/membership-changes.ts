@@ -37,6 +37,8 @@ interface ChangesWorld {
 
 interface OpenChange {
   readonly node: NodeId
+  /** Whether the process that received the request has neither ended nor failed since. */
+  readonly isAlive: () => boolean
   /**
    * Whether the process that received the request has run without interruption since. If so, the request must settle.
    */
@@ -59,6 +61,11 @@ export class MembershipChanges {
     return this.#wereRequested
   }
 
+  /** Whether a process that is still running has yet to settle a request. */
+  get hasOpenRequest(): boolean {
+    return [...this.#open].some(({ isAlive }) => isAlive())
+  }
+
   /** Sends the change request to `process`. The caller must already have resolved `leader` to a node id. */
   request<Command, Result, SM extends StateMachine<Command, Result>>(
     process: SimulatedProcess<Command, Result, SM>,
@@ -69,10 +76,10 @@ export class MembershipChanges {
     const { timeline, invariants, electionTimeoutMs, slowestRate, wasWiped } = this.#world
     const { timeoutMs = CHANGE_TIMEOUTS * electionTimeoutMs } = fault
     const pauses = current.pauseCount
-    const isHeard = (): boolean =>
-      process.current === current && process.state !== 'failed' && current.pauseCount === pauses
+    const isAlive = (): boolean => process.current === current && process.state !== 'failed'
+    const isHeard = (): boolean => isAlive() && current.pauseCount === pauses
     const abort = new AbortController()
-    const open: OpenChange = { node: process.id, isHeard, abort }
+    const open: OpenChange = { node: process.id, isAlive, isHeard, abort }
     this.#open.add(open)
     this.#wereRequested = true
     const latestMs = timeline.nowMs + timeoutMs / slowestRate + DEADLINE_SLACK_MS

@@ -27,6 +27,14 @@ const HEALTHY_TARGETS: RecoveryTargets = { timeouts: 10, callsPerNode: 3, callTi
 /** Client number used for the liveness calls. */
 const LIVENESS_CLIENT = -1
 
+/** Narrows what a membership change excuses. The project's own profiles use it; `simulate` doesn't. */
+export interface Excuses {
+  /** Returns whether these nodes needn't serve, given that a configuration has no quorum among them. */
+  mayLackQuorum(nodes: readonly NodeId[]): boolean
+  /** Returns how many leader changes the membership changes so far can explain. */
+  leaderChanges(): number
+}
+
 export interface LivenessOptions<Command, Result, SM extends StateMachine<Command, Result>> {
   readonly cluster: Cluster<Command, Result, SM>
   readonly caller: Caller<Command, Result, SM>
@@ -38,6 +46,8 @@ export interface LivenessOptions<Command, Result, SM extends StateMachine<Comman
   readonly nodes?: readonly NodeId[] | undefined
   /** The recovery targets that the cluster must meet. @defaultValue the targets for healthy disks */
   readonly pace?: RecoveryTargets | undefined
+  /** @defaultValue any lack of a quorum, and a leader change whenever a node's configuration changes */
+  readonly excuses?: Excuses | undefined
 }
 
 /** Clears every fault: makes all links and disks healthy, and gets every process running. */
@@ -75,12 +85,14 @@ export async function expectLiveness<Command, Result, SM extends StateMachine<Co
   }
   // Count leaders only from the highest current term on: delayed votes may still elect a leader for an earlier term.
   const term = Math.max(0, ...cluster.processes.map(({ current }) => current?.observer.state?.currentTerm ?? 0))
-  const [leadersBefore, configurationsBefore] = [invariants.leadersFrom(term), invariants.configurations.version]
+  const leadersBefore = invariants.leadersFrom(term)
+  const excusedChanges = (): number => options.excuses?.leaderChanges() ?? invariants.configurations.version
+  const excusedBefore = excusedChanges()
   await everyNodeServes(options, { what: 'its writes and linearizable reads', boundMs, actions: calls() })
   if (invariants.violation !== null) return
   const changes = invariants.leadersFrom(term) - leadersBefore
   // Allow one extra leader change per configuration change, because a removed leader transfers leadership.
-  const reconfigured = invariants.configurations.version - configurationsBefore
+  const reconfigured = excusedChanges() - excusedBefore
   // Allow one requested leadership transfer per node. A node may mistake an injected fault for a snapshot that blocked
   // its event loop, and transfer leadership before its next snapshot. That snapshot shows the node that its snapshots
   // don't block.
@@ -150,7 +162,7 @@ async function everyNodeServes<Command, Result, SM extends StateMachine<Command,
   options: LivenessOptions<Command, Result, SM>,
   { what, boundMs, actions }: Expectation<Command, SM>,
 ): Promise<void> {
-  const { cluster, nodes = cluster.soundIds } = options
+  const { cluster, excuses, nodes = cluster.soundIds } = options
   // Start the time limit only once all delayed messages have been delivered. They still arrive after the faults have
   // ended, even over a link that is now cut, and make a lost leader or quorum appear alive.
   const untilMs = cluster.network.clearAtMs + boundMs
@@ -163,11 +175,14 @@ async function everyNodeServes<Command, Result, SM extends StateMachine<Command,
   const members = memoizeUntilChange(cluster, () => nodes.filter((id) => isMember(cluster, id)))
   // Stop waiting if the healed nodes no longer form a quorum, because a pending membership change may have added nodes
   // that stay broken.
-  const suffice = memoizeUntilChange(cluster, () => canMakeProgress(cluster, nodes))
-  const isDone = (): boolean => !members().some((id) => waiting.has(id)) || !suffice()
+  const isExcused = memoizeUntilChange(
+    cluster,
+    () => !canMakeProgress(cluster, nodes) && (excuses?.mayLackQuorum(nodes) ?? true),
+  )
+  const isDone = (): boolean => !members().some((id) => waiting.has(id)) || isExcused()
   await cluster.run(untilMs, isDone)
   isOver = true
-  if (!suffice()) cluster.coverage.count('liveness.needsOthers')
+  if (isExcused()) cluster.coverage.count('liveness.needsOthers')
   if (isDone()) return
   const states = cluster.processes.map(describe).join(', ')
   cluster.invariants.fail(

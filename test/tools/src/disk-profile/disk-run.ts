@@ -82,8 +82,8 @@ export class DiskRun {
   }
 
   /** Checks that every member replaces its full snapshot with a checkpoint. The cluster must be healed and idle. */
-  expectCheckpoints(): Promise<void> {
-    return expectCheckpoints(this.#run.cluster, this.#states, this.settings.unitMs)
+  expectCheckpoints(longestTimeoutMs: number): Promise<void> {
+    return expectCheckpoints(this.#run.cluster, this.#states, longestTimeoutMs)
   }
 
   get #run(): { readonly cluster: ChainCluster; readonly faults: StateFaults } {

@@ -12,6 +12,7 @@ import type { WriteKind } from '../../../../dist/testing/disk/virtual-databases.
 import { expectAgreement, stopAll } from '../../../../dist/testing/liveness/final-checks.js'
 import { expectSettledMembership, healAll } from '../../../../dist/testing/liveness/liveness.js'
 import type { LayerRunOptions } from '../cluster-profile/run-layer.js'
+import { ChangeExcuses } from '../scenarios/change-excuses.js'
 import { replaceWiped } from '../scenarios/replace-wiped.js'
 import { Nemesis } from '../swarm/nemesis.js'
 import { RollbackFaults } from '../swarm/rollback-faults.js'
@@ -58,6 +59,7 @@ export async function runLevel(seed: bigint, options: LayerRunOptions): Promise<
 class LevelRun {
   readonly cluster: LevelCluster
   readonly #context: LevelContext
+  readonly #excuses: ChangeExcuses<LevelCommand, unknown, LevelMachine>
   readonly #random: SimulationRandom
   readonly #cuts: SimulationRandom
   readonly #levels = new Map<NodeId, VirtualLevels>()
@@ -87,6 +89,7 @@ class LevelRun {
       onIncarnation: (incarnation) => () => this.#onStarted(incarnation),
       traceWriter: options.writerOf(shape),
     })
+    this.#excuses = new ChangeExcuses(this.cluster)
     this.cluster.invariants.limitsLogForPeers = true
     this.cluster.setLinks(settings.links)
     this.cluster.setDisks(settings.disk)
@@ -119,10 +122,10 @@ class LevelRun {
     healAll(cluster)
     await expectSettledMembership(cluster, unitMs)
     await replaceWiped(cluster, unitMs)
-    const hasQuorum = canMakeProgress(cluster, cluster.soundIds)
-    if (hasQuorum) await this.#expectService()
+    const mustServe = canMakeProgress(cluster, cluster.soundIds) || !this.#excuses.mayLackQuorum(cluster.soundIds)
+    if (mustServe) await this.#expectService()
     await expectAgreement(cluster, { withinMs: 10 * unitMs, query: (machine) => machine.digest() })
-    if (hasQuorum) await this.#expectCleanStates()
+    if (mustServe) await this.#expectCleanStates()
     await stopAll(cluster)
     if (cluster.invariants.violation === null) this.#context.ledger.check()
   }

@@ -75,6 +75,7 @@ export const PLAN_DEFAULTS: PlanSettings = Object.freeze({
   levelRatio: LEVEL_RATIO,
   walRatio: 0,
   mixesTimings: false,
+  mixesForwarding: false,
   usesTcp: false,
   foundsUnderFaults: false,
   mixesVersions: false,

@@ -33,10 +33,10 @@ export async function expectLeaderThatApplies<Command, Result, SM extends StateM
   options: HungMachineOptions<Command, Result, SM>,
 ): Promise<void> {
   const { cluster, caller, electionTimeoutMs, nextCommand, hang } = options
-  const { invariants, leader, soundIds, ids } = cluster
+  const { invariants, leader, soundIds } = cluster
   if (invariants.violation !== null || leader === null || leader.current === null) return
   const others = soundIds.filter((id) => id !== leader.id)
-  if (soundIds.length < ids.length || !canMakeProgress(cluster, others)) return
+  if (!canMakeProgress(cluster, others)) return
   cluster.coverage.count('point.hungMachine')
   const release = hang(leader.current.stateMachine)
   const action = { type: 'propose', commands: [nextCommand()], asMany: false, input: 'hungMachine' } as const

@@ -3,6 +3,7 @@
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { Caller } from '../../../../dist/testing/cluster/caller.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
+import { canMakeProgress } from '../../../../dist/testing/cluster/quorum-view.js'
 
 /** Client id for this scenario's read. */
 const LEASE_CLIENT = -4
@@ -29,8 +30,7 @@ export async function expectLease<Command, Result, SM extends StateMachine<Comma
 }: LeaseOptions<Command, Result, SM>): Promise<void> {
   const { invariants, leader } = cluster
   const current = leader?.current ?? null
-  // If a disk was lost, too few voters may respond in time.
-  if (leader === null || current === null || cluster.soundIds.length < cluster.ids.length) return
+  if (leader === null || current === null || !canMakeProgress(cluster, cluster.soundIds)) return
   const timeoutMs = LEASE_TIMEOUTS * electionTimeoutMs
   caller.call({
     process: leader,

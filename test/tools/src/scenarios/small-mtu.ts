@@ -36,11 +36,11 @@ export async function expectWritesDespiteSmallMtu<Result, SM extends StateMachin
 ): Promise<void> {
   const { cluster, electionTimeoutMs } = options
   await expectLiveness(options)
-  const { invariants, leader, soundIds, ids } = cluster
+  const { invariants, leader, soundIds } = cluster
   const followers = cluster.processes.filter((one) => one !== leader && one.isUp && isMember(cluster, one.id))
-  if (invariants.violation !== null || leader === null || followers.length === 0 || soundIds.length < ids.length) return
+  if (invariants.violation !== null || leader === null || followers.length === 0) return
   const narrow = random.chance(0.7) ? leader : random.pick(followers)
-  const others = ids.filter((id) => id !== narrow.id)
+  const others = soundIds.filter((id) => id !== narrow.id)
   if (!canMakeProgress(cluster, others)) return
   const writer = narrow === leader && random.chance(0.5) ? random.pick(followers) : leader
   const { escape = null, testedAt = 0 } = leader.current?.observer.coreState ?? {}

@@ -5,6 +5,8 @@ import type { NodeId } from '../../../../dist/core/types.js'
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import { describe } from '../../../../dist/testing/checkers/configuration-checker.js'
+import type { ClusterView } from '../../../../dist/testing/cluster/cluster-view.js'
 import { canMakeProgress } from '../../../../dist/testing/cluster/quorum-view.js'
 
 /** Duration of the partial partition, in election timeouts. */
@@ -37,13 +39,14 @@ export async function expectSteadyLeader<Command, Result, SM extends StateMachin
   const partitionKind = random.pick(PARTITION_KINDS)
   cluster.coverage.count(`steady.${partitionKind}`)
   part(cluster, { leader, outcast }, partitionKind)
-  const [changesBefore, configurationsBefore] = [invariants.leaderChanges, invariants.configurations.version]
+  const changesBefore = invariants.leaderChanges
+  const votersBefore = votersOf(cluster)
   const term = cluster.leader?.current?.observer.state?.currentTerm ?? 0
   const automaticBefore = invariants.transfers.automaticCount(term)
   await cluster.run(cluster.nowMs + STEADY_TIMEOUTS * electionTimeoutMs)
   const changes = invariants.leaderChanges - changesBefore
-  // A delayed membership change may still replace or remove the leader.
-  if (invariants.configurations.version !== configurationsBefore) return cluster.network.heal()
+  // A delayed change of voters may still remove the leader, or make its quorum depend on the partitioned node.
+  if (votersOf(cluster) !== votersBefore || !mayMiss(outcast)) return cluster.network.heal()
   // A leadership transfer may also replace the leader, through a delayed TimeoutNow or because the leader hands over
   // before taking a snapshot. Transfers bypass leader stickiness by design. But the partition itself must not make the
   // leader start a transfer.
@@ -55,6 +58,11 @@ export async function expectSteadyLeader<Command, Result, SM extends StateMachin
   if (cluster.leader?.id !== leader)
     invariants.fail('leader-changes', `${leader} leads no more, and nobody followed it, while ${trouble} (H9)`)
   cluster.network.heal()
+}
+
+function votersOf({ invariants }: ClusterView): string | null {
+  const { newest } = invariants.configurations
+  return newest === null ? null : describe(newest.configuration)
 }
 
 function part<Command, Result, SM extends StateMachine<Command, Result>>(

@@ -49,6 +49,9 @@ const MIX: readonly (Bias | null)[] = [
 export const LEVEL_RATIO = 0.25
 const WAL_RATIO = 0.3
 
+/** Fraction of runs in which the nodes differ in their timings, and likewise in `forwardProposals`. */
+const MIXED_OPTIONS_RATIO = 0.15
+
 /** Fault kinds that can add a node that has never restarted, and so still runs the old version. */
 const ADDING: readonly NemesisKind[] = ['add', 'readd', 'replace']
 
@@ -88,7 +91,19 @@ export function drawSwarm(random: SimulationRandom, profile: SwarmProfile = 'def
   // cluster.
   const mayMix = !biased.nemesis.kinds.some((kind) => ADDING.includes(kind))
   const mixesVersions = mayMix && random.fork('versions').chance(0.25)
-  return { bias: name, shape, ...biased, mixesVersions, durationMs, maxEvents: MAX_EVENTS }
+  // The TCP transport's own timeouts don't allow for shorter election timeouts.
+  const mixesTimings = biased.mixesTimings ?? (name !== 'tcp' && random.fork('timings').chance(MIXED_OPTIONS_RATIO))
+  const mixesForwarding = random.fork('forwarding').chance(MIXED_OPTIONS_RATIO)
+  return {
+    bias: name,
+    shape,
+    ...biased,
+    mixesVersions,
+    mixesTimings,
+    mixesForwarding,
+    durationMs,
+    maxEvents: MAX_EVENTS,
+  }
 }
 
 function drawLimits(random: SimulationRandom): SwarmLimits {
