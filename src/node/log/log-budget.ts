@@ -98,7 +98,8 @@ export class LogBudget {
     const first = entries[0]
     if (first === undefined) return
     this.#truncate(first.index)
-    if (this.#lastIndex === 0) this.#appliedIndex = first.index - 1
+    // Entries from before a restart aren't counted, so they pass for applied until they are replaced.
+    if (this.#lastIndex === 0 || first.index <= this.#appliedIndex) this.#appliedIndex = first.index - 1
     this.#lastIndex = first.index + entries.length - 1
     let bytes = 0
     for (const entry of entries) bytes += entry.data.length

@@ -24,6 +24,16 @@ describe('LogBudget', () => {
     expect(budget.usedBytes(true)).toBe(0)
   })
 
+  test('entries that replace an uncommitted tail from before a restart count toward limits.uncommittedBytes', () => {
+    const budget = new LogBudget({ limits: { uncommittedBytes: 100 } })
+    budget.applied(10)
+    budget.append(run(101, 101, 10))
+    budget.append(run(11, 14, 10))
+    expect([budget.receivableBytes(), budget.unappliedEntries]).toEqual([60, 4])
+    budget.applied(14)
+    expect(budget.usedBytes(true)).toBe(0)
+  })
+
   test('the bytes of a partly applied batch of entries stop counting toward limits.uncommittedBytes when the rest of the batch is truncated', () => {
     const budget = new LogBudget({ limits: { uncommittedBytes: 256 } })
     budget.append(run(23, 31, 26))
