@@ -3,24 +3,41 @@
 import { isRaftError } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 
-/** Errors per window that aren't delayed, so that a test can provoke a few without advancing its clock. */
+/** Errors per window that are never delayed. */
 const IMMEDIATE_ERRORS = 16
+/** Errors of a burst that aren't delayed, so that a test can provoke them without advancing its clock. */
+const BURST_ERRORS = 1_000
+/** No burst is allowed for this long after a delayed error, so that a retry loop stays cheap, also in a simulation. */
+const COOLDOWN_MS = 1_000
 /** Above 0, so that a virtual clock advances during a retry loop. */
 const WINDOW_MS = 10
 /** Callers retry these even if they aren't `retryable`, as when a session's call names its `sequence`. */
 const TEMPORARY = ['RAFT_NO_SPACE', 'RAFT_NOT_LEADER', 'RAFT_OVERLOADED', 'RAFT_VERSION'] as const
 
-const windows = new WeakMap<Clock, { readonly timer: Timer; readonly delayed: (() => void)[]; count: number }>()
+interface ThrottleWindow {
+  readonly endsAt: number
+  readonly timer: Timer
+  readonly delayed: (() => void)[]
+  count: number
+}
+
+const windows = new WeakMap<Clock, ThrottleWindow>()
+const cooldownEnds = new WeakMap<Clock, number>()
 
 /** Rejects with `error`: immediately, or at the end of the window if temporary errors keep repeating. */
 export function rejectThrottled(clock: Clock, error: unknown): Promise<never> {
   const isRetryable = (error as { readonly retryable?: unknown } | null | undefined)?.retryable === true
   if (!isRetryable && !isRaftError(error, ...TEMPORARY)) return Promise.reject(error)
-  const startTimer = (): Timer => clock.schedule(clock.now() + WINDOW_MS, () => endThrottleWindow(clock))
-  const current = windows.get(clock) ?? { timer: startTimer(), delayed: [], count: 0 }
+  const now = clock.now()
+  const endsAt = now + WINDOW_MS
+  const startTimer = (): Timer => clock.schedule(endsAt, () => endThrottleWindow(clock))
+  const current = windows.get(clock) ?? { endsAt, timer: startTimer(), delayed: [], count: 0 }
   windows.set(clock, current)
   current.count += 1
-  if (current.count <= IMMEDIATE_ERRORS) return Promise.reject(error)
+  // A real clock passes the end of the window during a burst of slow calls, which must then yield to the timers.
+  const allowsBurst = now < current.endsAt && now >= (cooldownEnds.get(clock) ?? now)
+  if (current.count <= (allowsBurst ? BURST_ERRORS : IMMEDIATE_ERRORS)) return Promise.reject(error)
+  cooldownEnds.set(clock, now + COOLDOWN_MS)
   return new Promise((_, reject) => current.delayed.push(() => reject(error)))
 }
 

@@ -10,9 +10,10 @@ import { bytes, errorOf, settle, TestClock, TestCluster, type TestNode } from '.
 import { EngineCluster } from '../cluster/engine-cluster.js'
 import { ADD, SpaceCluster } from './reserve/space-cluster.js'
 
-const MAX_ATTEMPTS = 1_000
+const MAX_ATTEMPTS = 2_000
 const FOREVER = { timeoutMs: Number.POSITIVE_INFINITY }
 const IMMEDIATE_ERRORS = 16
+const BURST_ERRORS = 1_000
 
 type Call = () => Promise<unknown>
 
@@ -126,7 +127,7 @@ describe('retry loops on a node', () => {
     }
     loop().catch(ignore)
     await settle()
-    expect(attempts).toBe(IMMEDIATE_ERRORS)
+    expect(attempts).toBe(BURST_ERRORS)
   })
 
   it('a loop of propose on a full disk lets timers run', async () => {
@@ -136,10 +137,10 @@ describe('retry loops on a node', () => {
     expect(await codesUntilTimer(cluster.clock, call)).toEqual(['RAFT_NO_SPACE'])
   })
 
-  it('the first 16 retryable errors in 10 ms need no clock, and the next waits for the end of those 10 ms', async () => {
+  it('1,000 retryable errors need no clock, and after them 16 per 10 ms, while the next waits for the end of its 10 ms', async () => {
     const { cluster, node } = await upgrading()
-    for (let round = 0; round < 2; round++) {
-      for (let at = 0; at < IMMEDIATE_ERRORS; at++) await errorOf(node.propose(bytes(1)))
+    for (const count of [BURST_ERRORS, IMMEDIATE_ERRORS, IMMEDIATE_ERRORS]) {
+      for (let at = 0; at < count; at++) await errorOf(node.propose(bytes(1)))
       let isRejected = false
       node.propose(bytes(1)).catch(() => (isRejected = true))
       await cluster.clock.run(9)
@@ -151,13 +152,13 @@ describe('retry loops on a node', () => {
 
   it('errors that no retry can cure are never delayed', async () => {
     const { leader } = await started()
-    for (let at = 0; at < 100; at++)
+    for (let at = 0; at < BURST_ERRORS + 100; at++)
       expect(isRaftError(await errorOf(leader.propose(bytes(1), { timeoutMs: -1 })), 'RAFT_INVALID_OPTION')).toBe(true)
   })
 
   it('stopping a node delivers its delayed errors, and leaves no timer', async () => {
     const { cluster, node } = await upgrading()
-    const errors = Array.from({ length: 100 }, () => errorOf(node.propose(bytes(1))))
+    const errors = Array.from({ length: BURST_ERRORS + 100 }, () => errorOf(node.propose(bytes(1))))
     await cluster.stop()
     expect(new Set((await Promise.all(errors)).map(({ code }) => code))).toEqual(new Set(['RAFT_VERSION']))
     await cluster.clock.run(2) // Delivers the last messages.
@@ -190,7 +191,7 @@ describe('retry loops on the layers above a node', () => {
     }
     loop().catch(ignore)
     await settle()
-    expect(attempts).toBe(IMMEDIATE_ERRORS)
+    expect(attempts).toBe(BURST_ERRORS)
   })
 
   it('a loop of calls beyond the limit of a full lane lets timers run', async () => {
