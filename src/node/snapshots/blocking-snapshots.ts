@@ -2,7 +2,6 @@
 // event loop for about an election timeout or longer. The followers would otherwise elect a new leader, and the calls
 // in flight would fail. Every wait here is bounded: a snapshot is delayed, never prevented.
 import { heardAt } from '../../core/progress.js'
-import type { NodeId } from '../../core/types.js'
 import type { Transfers } from '../calls/transfers.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
@@ -26,6 +25,8 @@ export class BlockingSnapshots {
   blockedMs: number | null = null
   /** Whether this node, as a leader before its first snapshot, saw a voter stall when that voter's snapshot was due. */
   hasSeenStall = false
+  /** The boot number with which each voter last fell silent, by its `Progress`. */
+  readonly #silentBoots = new WeakMap<object, number>()
   /** When the node's main loop last ran during the snapshot in progress; null if no snapshot is in progress. */
   #turnAt: number | null = null
   #longestGapMs = 0
@@ -43,14 +44,22 @@ export class BlockingSnapshots {
     return (this.blockedMs === null ? this.hasSeenStall : this.blockedMs > 0) && this.#runtime.state.role === 'leader'
   }
 
-  /** Lets a leader learn from the other voters' snapshots whether its own first one will block. */
+  /**
+   * Lets a leader learn from the other voters' snapshots whether its own first one will block. A silence counts as a
+   * stall only once the same incarnation answers again, because the voter may instead be down or restarting.
+   */
   watchVoters(): void {
-    const { state, options, settings } = this.#runtime
+    const { state, settings } = this.#runtime
     if (this.blockedMs !== null || state.role !== 'leader') return
-    const silentMs = (id: NodeId): number => state.now - heardAt(state, state.progress.get(id))
-    this.hasSeenStall ||= state.quorum.incoming.some(
-      (id) => id !== options.id && silentMs(id) >= settings.electionTimeoutMs,
-    )
+    const timeoutAgo = state.now - settings.electionTimeoutMs
+    for (const id of state.quorum.incoming) {
+      const progress = state.progress.get(id)
+      // An incarnation that has answered no heartbeat yet is still starting.
+      if (progress === undefined || progress.peerSentMs < 0) continue
+      if (heardAt(state, progress) <= timeoutAgo) this.#silentBoots.set(progress, progress.peerBoot)
+      else if (progress.confirmedAt > timeoutAgo)
+        this.hasSeenStall ||= this.#silentBoots.get(progress) === progress.peerBoot
+    }
   }
 
   /** Returns whether the snapshot that is due may start now. If not, ask again in each turn of the node's main loop. */
@@ -106,8 +115,8 @@ export class BlockingSnapshots {
   }
 
   /**
-   * Whether a voter's event loop may be blocked right now: it was heard recently, but has answered no heartbeat since
-   * `dueAt`.
+   * Whether a voter's event loop may be blocked right now: it has answered no heartbeat since `dueAt`, but was heard
+   * recently, or has had little time to answer a new leader.
    */
   #awaitsFollower(dueAt: number, now: number): boolean {
     const { state, settings } = this.#runtime
@@ -115,15 +124,18 @@ export class BlockingSnapshots {
     if (now - dueAt >= waitMs) return false
     return state.quorum.incoming.some((id) => {
       const progress = state.progress.get(id)
-      if (progress === undefined || progress.contactAt === null) return false
+      if (progress === undefined) return false
+      // A longer wait for a voter that is down would push this snapshot into another voter's slot.
+      if (progress.contactAt === null) return now - state.quorumCheckSince < settings.electionTimeoutMs
       return progress.confirmedAt < dueAt && now - progress.contactAt < waitMs
     })
   }
 
+  /** Counts only real responses: `heardAt` includes dead voters just after an election or a configuration entry. */
   #hasQuorumWithoutSelf(now: number): boolean {
-    const { state, options, settings } = this.#runtime
+    const { state, settings } = this.#runtime
     const heard = state.quorum.incoming.filter(
-      (id) => id !== options.id && now - heardAt(state, state.progress.get(id)) < settings.electionTimeoutMs,
+      (id) => now - (state.progress.get(id)?.contactAt ?? Number.NEGATIVE_INFINITY) < settings.electionTimeoutMs,
     )
     return 2 * heard.length > state.quorum.incoming.length
   }

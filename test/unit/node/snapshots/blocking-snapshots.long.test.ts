@@ -132,6 +132,27 @@ test.each(SEEDS)(
   },
 )
 
+test.each([
+  { event: 'restarts', voterCount: 3, returns: true },
+  { event: 'stays down', voterCount: 5, returns: false },
+])(
+  "if snapshots don't block, a leader keeps leading through its first one although one of $voterCount voters $event",
+  { timeout: 60_000 },
+  async ({ voterCount, returns }) => {
+    cluster = await new BlockingCluster({ voterCount, policy: {}, blockMs: 0, seed: 1 }).start()
+    const { leader } = cluster
+    const { currentTerm } = leader.status()
+    const follower = followerOf(cluster)
+    await cluster.write({ perSecond: 1_000, forMs: 7_000 })
+    await cluster.stopNode(follower)
+    await cluster.clock.run(2_000)
+    if (returns) await cluster.startNode(follower)
+    await cluster.write({ perSecond: 1_000, forMs: 5_000 })
+    await cluster.clock.runUntil(() => leader.status().snapshotIndex > 0, { stepMs: 500, withinMs: 60_000 })
+    expect(leader.status()).toMatchObject({ role: 'leader', currentTerm })
+  },
+)
+
 function followerOf({ voters, leader }: BlockingCluster): string {
   return voters.find((id) => id !== leader.id)!
 }
