@@ -38,6 +38,7 @@ export class Maintenance {
    * was opened or restored, because its log time may be far behind.
    */
   #skewMs: number | null = null
+  #calibration: Promise<unknown> | undefined
   #ownTickAt = -1
   #upgrading: Promise<readonly NodeId[]> | null = null
   /** The last reason for postponed work that was logged, so that retries don't repeat it. */
@@ -67,9 +68,20 @@ export class Maintenance {
   get isOverdue(): boolean {
     const { nextExpiry, header } = this.#store.catalog
     if (header === null || nextExpiry === Number.POSITIVE_INFINITY) return false
-    // A slow wall clock would hide an outage, so wait for the first tick.
-    if (this.#skewMs === null && this.#ticker !== null) return true
     return Math.max(nextExpiry, header.now) + OVERDUE_MS < this.#logTime()
+  }
+
+  /**
+   * Returns the tick that a read must wait for while the clock's skew is unknown, because a slow wall clock would hide an
+   * outage. It is tried once, and never rejects: a member that can't write trusts its wall clock. The ticker then keeps
+   * trying, and logs why it fails.
+   */
+  calibrate(host: Pick<StateHost, 'propose'>): Promise<unknown> | undefined {
+    const canExpire = Number.isFinite(this.#store.catalog.nextExpiry)
+    if (!canExpire || this.#skewMs !== null || this.#ticker === null) return undefined
+    if (layerAccess.get(this.#node)?.refusesWrites()) return undefined
+    this.#calibration ??= this.tick(false, host).catch(ignore)
+    return this.#calibration
   }
 
   /** Estimates log time. `LogClock` alone lags after the machine has slept, or an entry was applied late. */
@@ -112,6 +124,7 @@ export class Maintenance {
     const [node, clock] = [this.#node, this.#clock]
     this.#stop()
     this.#skewMs = null
+    this.#calibration = undefined
     if (!this.#store.isOpen || !layerAccess.has(node)) return
     this.#ticker = new DueTicker({
       node: { isLeader: true, on: node.on.bind(node), off: node.off.bind(node) } as AnyRaftNode,

@@ -1,11 +1,15 @@
 // Hides keys whose TTL has passed from this process's reads. Only a log entry removes such a key, and none arrives
 // without a majority. Nothing here is replicated.
+import { isRaftError } from '../../errors.js'
+import { layerAccess } from '../../node/layer-access.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import type { Engine } from '../engine/engine.js'
 import type { MapEntry } from '../state/maps/entry.js'
 
 /** How far ahead one scan of a map collects the keys that will expire, in ms. */
 const HORIZON_MS = 1_000
+/** How long all calls of `sync` together wait for this process to register. */
+const REGISTRATION_WAIT_MS = 5_000
 
 type Entries = ReadonlyMap<string, MapEntry>
 
@@ -18,6 +22,8 @@ interface Expiring {
 export class Expiry {
   readonly #engine: Engine
   readonly #expiring = new WeakMap<Entries, Expiring>()
+  /** When `sync` stops waiting for a registration that hangs; null until it first waits. */
+  #waitsUntil: number | null = null
 
   constructor(engine: Engine) {
     const { state } = engine
@@ -25,13 +31,24 @@ export class Expiry {
     state.events.on('changed', (map, key) => this.#onChanged(state.parts.maps.table(map)?.entries, key))
   }
 
-  /** See `Cluster.sync`. Until this process has registered, a fast wall clock would hide keys that are still valid. */
+  /**
+   * See `Cluster.sync`. Until this process has registered, a fast wall clock would hide keys that are still valid, so it
+   * waits for that. Registering is a write, and a process that can't write trusts its wall clock instead.
+   */
   async sync(options?: CallOptions): Promise<void> {
     const { node, liveness, state, clock } = this.#engine
     const left = this.#engine.deadline(options ?? {})
     await node.read(() => undefined, options)
-    if (liveness.hasRegistered || liveness.isExcluded) return
-    if ((state.parts.maps.nextDue() ?? Number.POSITIVE_INFINITY) <= clock.wallTime()) await liveness.registered(left())
+    if (liveness.hasRegistered || liveness.isExcluded || layerAccess.get(node)?.refusesWrites()) return
+    if ((state.parts.maps.nextDue() ?? Number.POSITIVE_INFINITY) > clock.wallTime()) return
+    this.#waitsUntil ??= clock.now() + REGISTRATION_WAIT_MS
+    const timeoutMs = Math.min(this.#waitsUntil - clock.now(), left().timeoutMs as number)
+    if (timeoutMs <= 0) return
+    try {
+      await liveness.registered({ ...options, timeoutMs })
+    } catch (error) {
+      if (!isRaftError(error, 'RAFT_TIMEOUT')) throw error
+    }
   }
 
   hasExpired({ endsAt }: MapEntry): boolean {

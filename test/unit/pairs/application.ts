@@ -27,6 +27,8 @@ type Program = (cluster: Cluster) => unknown
 export class Application extends ProcessCluster {
   /** How far each process's wall clock is ahead. */
   readonly skewMs: Record<string, number> = {}
+  /** The node option of the processes that start from now on. */
+  forwardProposals = true
   readonly #volume = new Volume()
   readonly #disks = new Map<string, Disk>()
   #limits: ClusterLimits | undefined
@@ -65,6 +67,7 @@ export class Application extends ProcessCluster {
       clock,
       logger: SILENT,
       ...timings,
+      forwardProposals: this.forwardProposals,
       limits: { commandBytes: COMMAND_BYTES, diskReserveBytes: this.#reserveBytes },
     }
     const cluster = await super.open(id, { storage, node, states: { level }, aliveMs: ALIVE_MS, limits: this.#limits })
@@ -108,6 +111,11 @@ export class Application extends ProcessCluster {
   /** Makes the disk reserve larger than the free space. */
   fillDisks(): void {
     this.#reserve(this.#volume.freeBytes + 1)
+  }
+
+  /** Leaves so little of the reserve free that every write is refused, also one that adds no data. */
+  exhaustDisks(): void {
+    this.#reserve(100 * this.#volume.freeBytes)
   }
 
   freeDisks(): void {
