@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { extractRevision, ROOT } from '../../test/integration/upgrade/release.mjs'
 import { exitUnlessCloned, PREVIOUS_RELEASE } from './old-releases.mjs'
-import { EXCLUSIONS } from './old-tests/exclusions.mjs'
+import { CORRECTED_RESULTS, EXCLUSIONS } from './old-tests/exclusions.mjs'
 import { publicTests } from './old-tests/public-tests.mjs'
 
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { list: { type: 'boolean' } } })
@@ -44,6 +44,7 @@ function runTests(files) {
   for (const name of ['dist', 'node_modules']) symlinkSync(join(ROOT, name), join(checkout, name), 'junction')
   writeFileSync(join(checkout, 'selected.json'), JSON.stringify(files))
   console.log(`Running ${files.length} test files of ${PREVIOUS_RELEASE} on today's build`)
+  for (const { title, reason } of CORRECTED_RESULTS) console.log(`Skipping ${title}: ${reason}`)
   const vitest = join(ROOT, 'node_modules/vitest/vitest.mjs')
   const config = fileURLToPath(new URL('./old-tests/vitest.config.mjs', import.meta.url))
   return (

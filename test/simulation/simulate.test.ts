@@ -250,13 +250,14 @@ describe('simulate', () => {
   })
 
   it('simulate() does not report diverging replicas when a node is behind only because no leader is left to bring it up to date', async () => {
-    // n3 lost its disk, and its vote is needed once the leader is removed, so there is no leader when the learner
-    // restarts.
+    // n4 loses its disk just after confirming the leader's removal. Its vote is then needed, so there is no leader
+    // when the learner restarts.
     const faults = [
       { atMs: 1_000, type: 'crash', node: 'n5' },
-      { atMs: 1_594, type: 'wipe', node: 'n3' },
       { atMs: 4_214, type: 'demote', node: 'leader' },
+      { atMs: 4_400, type: 'link', lossRatio: 0, duplicateRatio: 0, latencyMs: [10, 10] },
       { atMs: 4_430, type: 'remove', node: 'leader' },
+      { atMs: 4_445, type: 'wipe', node: 'n4' },
       { atMs: 5_000, type: 'crash', node: 'leader' },
       { atMs: 9_000, type: 'restart', node: 'n5' },
     ] as const

@@ -1,7 +1,16 @@
 // Lists the previous release's tests that old-tests.mjs leaves out although they import only public entry points.
-// A test that fails because the library behaves differently doesn't belong here: restore the behavior.
+// A test that fails because the library behaves differently doesn't belong here, unless it expects a bug.
 
 /** `path` is a test file, or a folder with a trailing slash. */
 export const EXCLUSIONS = [
   { path: 'test/lint/trees.test.ts', reason: "It tests that release's lint rules and folders." },
+]
+
+/** Single tests that expect the result of a bug that an issue had fixed. `title` matches a part of the test's title. */
+export const CORRECTED_RESULTS = [
+  {
+    title: /behind only because no leader is left to bring it up to date/,
+    reason:
+      'It gets a cluster without a leader from an unforced removal that counts a wiped voter, which is now refused.',
+  },
 ]

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { COMPILED } from '../../test/compiled-modules.mjs'
+import { CORRECTED_RESULTS } from './exclusions.mjs'
 
 const checkout = process.cwd()
 
@@ -24,6 +25,7 @@ export default {
   oxc: { tsconfig: false },
   test: {
     include: JSON.parse(readFileSync('selected.json', 'utf8')),
+    testNamePattern: `^${CORRECTED_RESULTS.map(({ title }) => `(?!.*${title.source})`).join('')}`,
     // The timeouts, workers and setup files are those of that release.
     testTimeout: 90_000,
     hookTimeout: 90_000,

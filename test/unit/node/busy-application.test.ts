@@ -1,6 +1,7 @@
 // An application that works in slices, and yields to the event loop between them, keeps its leader (H16, H105).
-import { type Clock, systemClock } from 'helios-raft'
+import type { Clock } from 'helios-raft'
 import { afterEach, expect, it } from 'vitest'
+import { systemClock } from '../../../src/node/platform/system-clock.js'
 import { heartbeat } from '../../support/solo-core.js'
 import { settle, type TestClock, TestCluster } from '../../support/test-cluster.js'
 
