@@ -74,6 +74,21 @@ it('a busy leader survives responses that are late by more than an election time
   expect(leader.isLeader).toBe(true)
 })
 
+it('a leader counts a response that arrives between its timer and its turn before it checks its quorum', async () => {
+  await start()
+  const { leader, clock, network } = cluster
+  await clock.run(1_000)
+  const heartbeats = network.sent.flatMap(({ message }) => (message.type === 'heartbeat' ? message : []))
+  const answeredHeartbeatAt = heartbeats.at(-1)!.sentMs + 100
+  await clock.run(answeredHeartbeatAt + 10 - clock.now())
+  const { from, message } = network.sent.findLast((sent) => sent.message.type === 'heartbeatResponse')!
+  network.isolate(leader.id)
+  await clock.run(550)
+  clock.schedule(answeredHeartbeatAt + 600, () => network.inject(from, leader.id, message))
+  await clock.run(100)
+  expect(leader.isLeader).toBe(true)
+})
+
 it('a busy leader that is cut off steps down within two election timeouts and a slice', async () => {
   const clocks = await start()
   const { leader } = cluster
