@@ -262,7 +262,7 @@ function startCatchUp(core: Core, change: Change, current: Configuration): void 
 function catchUp(core: Core, change: Change, current: Configuration): void {
   const { state, options } = core
   for (const { id, round, startedAt } of change.catchUps) {
-    const silentMs = state.now - Math.max(startedAt, state.progress.get(id)?.contactAt ?? 0)
+    const silentMs = state.now - Math.max(startedAt, heardAt(state, state.progress.get(id)))
     if (round > 0 && silentMs >= SILENT_TIMEOUTS * options.electionTimeoutMs) return endChange(core, 'unreachable', id)
   }
   const catchUps = change.catchUps.map((each) => nextRound(core, each))

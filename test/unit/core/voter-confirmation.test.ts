@@ -60,6 +60,16 @@ describe('confirming a change of voters', () => {
     expect(leader.changes).toMatchObject([{ type: 'done' }])
   })
 
+  it('a stall of the leader does not count as silence of a learner that is catching up', () => {
+    const { cluster, leader } = ledByA('a', 'b')
+    leader.propose('x')
+    leader.change('promote', ['b'])
+    cluster.pass(2_000)
+    leader.step({ type: 'tick', now: leader.clock })
+    cluster.settle()
+    expect(leader.changes.at(-1)).toMatchObject({ type: 'done' })
+  })
+
   it('a change of voters that is cancelled before its confirmation is never appended', () => {
     const { cluster, leader } = ledByA()
     leader.cancelChange(leader.change('remove', ['b']))
