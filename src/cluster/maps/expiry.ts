@@ -42,12 +42,14 @@ export class Expiry {
     if (liveness.hasRegistered || liveness.isExcluded || layerAccess.get(node)?.refusesWrites()) return
     if ((state.parts.maps.nextDue() ?? Number.POSITIVE_INFINITY) > clock.wallTime()) return
     this.#waitsUntil ??= clock.now() + REGISTRATION_WAIT_MS
-    const timeoutMs = Math.min(this.#waitsUntil - clock.now(), left().timeoutMs as number)
-    if (timeoutMs <= 0) return
+    const waitMs = this.#waitsUntil - clock.now()
+    if (waitMs <= 0) return
+    const timeoutMs = Math.min(waitMs, left().timeoutMs as number)
     try {
       await liveness.registered({ ...options, timeoutMs })
     } catch (error) {
-      if (!isRaftError(error, 'RAFT_TIMEOUT')) throw error
+      // The caller's own timeout doesn't show that this process can't write.
+      if (!isRaftError(error, 'RAFT_TIMEOUT') || timeoutMs < waitMs) throw error
     }
   }
 

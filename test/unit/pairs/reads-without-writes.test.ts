@@ -74,11 +74,11 @@ it('on full disks, a Level read fails rather than return an expired key, and wor
   expect(await app.settled(db.get('code'))).toBeUndefined()
 })
 
-it('while registration hangs, sync resolves by its timeoutMs, and rejects when its signal aborts', async () => {
+it('while sync waits for a registration, it rejects at its timeoutMs or when its signal aborts', async () => {
   const app = await Application.start()
   await app.settled(app.of('a').map('codes').set('ada', 1, { ttlMs: 30_000 }))
   const cluster = app.of(await restartAfterOutage(app, overload))
-  expect(await durationOf(app, cluster.sync({ timeoutMs: 500 }))).toBeLessThan(600)
+  await expect(app.settled(cluster.sync({ timeoutMs: 500 }))).rejects.toMatchObject({ code: 'RAFT_TIMEOUT' })
   const controller = new AbortController()
   app.clock.schedule(app.clock.now() + 500, () => controller.abort())
   await expect(app.settled(cluster.sync({ signal: controller.signal }))).rejects.toMatchObject({ code: 'RAFT_ABORTED' })
