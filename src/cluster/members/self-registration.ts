@@ -13,6 +13,8 @@ import type { MemberHealth } from './member-health.js'
  * can't be delayed.
  */
 const VOTE_TRANSFER_MS = 2_000
+/** The same with `shrinkOnClose`, which may demote several voters in turn, at two or three round trips each. */
+const SHRINK_MS = 3_000
 /**
  * Extra time for a closing voter to have a non-voter promoted in its place, in ms. It applies if a leader was elected
  * just before `VOTE_TRANSFER_MS` ran out.
@@ -71,7 +73,7 @@ export class SelfRegistration {
     // If this process's `bye` (deregistration) command didn't reach the cluster, further commands won't either, so give
     // up.
     if (!presence.hasClosed(node.id)) return
-    await this.#within(VOTE_TRANSFER_MS, async (signal) => {
+    await this.#within(tags.shrinkOnClose ? SHRINK_MS : VOTE_TRANSFER_MS, async (signal) => {
       if (tags.votes === 'diskless') await this.#remove(signal)
       else await this.#awaitVoteTransfer(signal)
       await this.#shrink(signal)

@@ -1,5 +1,6 @@
 // Tests that a cluster reduces its number of voters only when the operator asks for that, and logs a warning when it
 // does.
+import { presets } from 'helios-raft'
 import { memoryStorage } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ALIVE_MS, GONE_MS, LONG_GONE_MS, ProcessCluster } from '../process-cluster.js'
@@ -160,6 +161,20 @@ describe('with shrinkOnClose', () => {
       expect(sizeWarnings()).toContainEqual(expect.stringContaining(`${last}: Only '${last}' votes now`))
     },
   )
+
+  it('with shrinkOnClose and round trips of 280 ms, the leader serves alone after four followers close together', async () => {
+    await sim.bootstrap(['a', 'b', 'c', 'd', 'e'], (id) => {
+      const transport = sim.network.transport(id)
+      const send = transport.send.bind(transport)
+      transport.send = (to, message) => void sim.clock.schedule(sim.clock.now() + 140, () => send(to, message))
+      return { ...SHRINKS, transport, aliveMs: 10_000, node: { clock: sim.clock, seed: 1, ...presets.wan } }
+    })
+    await sim.run(3_000)
+    const { leader } = sim
+    await sim.settled(Promise.all(sim.followers.map((id) => sim.of(id).close())))
+    await sim.settled(leader.map('m').set('k', 1))
+    expect(sim.voters).toEqual([leader.node.id])
+  })
 
   it('with shrinkOnClose, a crashed voter keeps its vote, and so does a second voter that closes much later', async () => {
     await sim.bootstrap(['a', 'b', 'c'], () => SHRINKS)
