@@ -11,19 +11,14 @@ import { holdsKnownCommit, mayLead } from './disk-rollback.js'
 import { nextRandom } from './prng.js'
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate, setLeader } from './roles.js'
 import { isTermDurable, send } from './send.js'
-import { electionDueAt, quorumContactAt, resetElectionTimer } from './timers.js'
+import { electionDueAt, isSilentTooLong, quorumContactAt, resetElectionTimer } from './timers.js'
 import type { HardState, NodeId } from './types.js'
 
-/**
- * Campaigns when the election timeout expires. A leader steps down if it hasn't heard from a quorum within an election
- * timeout, or within two if the silence may be due to a delay that it knows of.
- */
+/** Campaigns when the election timeout expires. A leader steps down if its quorum has been silent for too long. */
 export function checkElectionTimers(core: Core): void {
-  const { state, options } = core
+  const { state } = core
   if (state.role === 'leader') {
-    const contactAt = quorumContactAt(core)
-    const timeoutCount = state.delayedAt !== undefined && state.delayedAt >= contactAt ? 2 : 1
-    if (state.now - contactAt < timeoutCount * options.electionTimeoutMs) return
+    if (!isSilentTooLong(core, quorumContactAt(core))) return
     becomeFollower(core, state.currentTerm, 'no quorum heard within an election timeout')
   } else if (isPromotable(core)) {
     if (state.now >= electionDueAt(core)) campaign(core)
@@ -95,6 +90,7 @@ export function handlePreVote(core: Core, from: NodeId, message: PreVote): void 
     currentConfiguration(state) !== null && !hasActiveLeader(core) && !isBoundByLease(core) && isTermDurable(state)
   const voteGranted = mayVote && term > state.currentTerm && isEligible(core, message)
   if (voteGranted && state.role === 'preCandidate') breakPreVoteTie(core, from)
+  if (state.role === 'preCandidate' && !isEligible(core, message)) state.rejectedRivalTerm = state.currentTerm
   send(core, from, { type: 'preVoteResponse', term: voteGranted ? term : state.currentTerm, round, voteGranted })
 }
 
@@ -110,9 +106,15 @@ function breakPreVoteTie({ state, options }: Core, rival: NodeId): void {
 
 /** Counts a granted pre-vote, but only for the round that requested it (H12). */
 export function handlePreVoteResponse(core: Core, from: NodeId, message: PreVoteResponse): void {
-  const { state, rules } = core
-  const isOfThisRound = message.round === state.preVoteRound && message.term === state.currentTerm + 1
-  if (state.role !== 'preCandidate' || !message.voteGranted || !isOfThisRound) return
+  const { state, options, rules } = core
+  if (state.role !== 'preCandidate' || !message.voteGranted || message.term !== state.currentTerm + 1) return
+  if (message.round !== state.preVoteRound) {
+    // This node's rounds are too short for its links, and it may have the only log that can win. The grant for the next
+    // round will follow within the longest timeout, so keep the current round open.
+    if (state.rejectedRivalTerm === state.currentTerm)
+      state.electionDeadline = state.now + 2 * options.electionTimeoutMs
+    return
+  }
   state.votes.add(from)
   if (rules.hasWon(state.quorum, state.votes) && isPromotable(core) && mayLead(core)) requestVotes(core, false)
 }

@@ -20,6 +20,7 @@ export interface TickEvent {
   readonly now: number
   /**
    * Whether a busy event loop delayed this tick. A leader then waits two election timeouts for its quorum, not one.
+   * Another node leaves its election timeout to the next tick, so that the driver can first read pending messages.
    * @defaultValue false
    */
   readonly isLate?: boolean | undefined

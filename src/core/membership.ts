@@ -23,9 +23,9 @@ import { respondToChange } from './membership-responses.js'
 import type { ChangeEndReason } from './messages.js'
 import { heardAt } from './progress.js'
 import { isVoter } from './quorum.js'
-import { confirmedRound } from './read-index.js'
 import type { CatchUp, Change } from './state.js'
 import { nextStateVersion } from './state-version.js'
+import { isSilentTooLong } from './timers.js'
 import { transferBeforeLeaving } from './transfer.js'
 import type { Configuration, Member, NodeId } from './types.js'
 
@@ -287,7 +287,8 @@ function nextRound({ state, options, rules }: Core, each: CatchUp): CatchUp {
 /**
  * Appends a change of voters once a majority of the future voters has confirmed a new heartbeat round. The entry takes
  * effect immediately, so without that majority nothing could commit again, not even a change back. The arrival of a
- * response is no proof, because its sender may have died before the change was requested.
+ * response is no proof, because its sender may have died before the change was requested. A voter must also have the
+ * committed entries, because one with a full or hung disk still answers heartbeats.
  */
 function confirmVoters(core: Core, change: Change, current: Configuration): void {
   const { state, options } = core
@@ -295,14 +296,19 @@ function confirmVoters(core: Core, change: Change, current: Configuration): void
   let { confirmation } = change
   if (confirmation === undefined) {
     state.readRound += 1
-    confirmation = { round: state.readRound, sentAt: state.now }
+    confirmation = { round: state.readRound, index: state.commitIndex, sentAt: state.now }
     state.change = { ...change, confirmation }
     // The scheduled heartbeats repeat the round if these are lost.
     for (const [peer, progress] of state.progress) if (voters.includes(peer)) sendHeartbeat(core, peer, progress)
   }
-  const isConfirmed = confirmedRound(core, { incoming: voters, outgoing: [] }) >= confirmation.round
-  const waitedMs = state.now - Math.max(confirmation.sentAt, state.quorumCheckSince)
-  if (isConfirmed) appendWanted(core, change, current)
+  const { round, index, sentAt } = confirmation
+  const confirmedVoters = voters.filter((id) => {
+    if (id === options.id) return state.persistedIndex >= index
+    const progress = state.progress.get(id)
+    return progress !== undefined && progress.confirmedRound >= round && progress.matchIndex >= index
+  })
+  const waitedMs = state.now - Math.max(sentAt, state.quorumCheckSince)
+  if (confirmedVoters.length > voters.length / 2) appendWanted(core, change, current)
   else if (waitedMs >= CONFIRMATION_TIMEOUTS * options.electionTimeoutMs) endChange(core, 'noQuorum')
 }
 
@@ -336,7 +342,7 @@ function hasReachableQuorum(core: Core, { wanted, force }: Change, current: Conf
   const isReachable = (id: NodeId): boolean => {
     if (id === options.id || !votersOf(current.members).includes(id)) return true
     const progress = state.progress.get(id)
-    return progress !== undefined && state.now - heardAt(state, progress) < options.electionTimeoutMs
+    return progress !== undefined && !isSilentTooLong(core, heardAt(state, progress))
   }
   return voters.filter(isReachable).length > voters.length / 2
 }

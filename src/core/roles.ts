@@ -51,8 +51,7 @@ export function becomeCandidate(core: Core, isTransfer: boolean): void {
   assert(isPromotable(core) && state.role !== 'leader', 'only a voter that does not lead campaigns')
   setTermAndVote(core, state.currentTerm + 1, options.id)
   changeRole(core, 'candidate', isTransfer ? 'its leader told it to take over' : 'won the pre-vote')
-  const isSlow = !isTransfer && state.now - state.quorumCheckSince > options.electionTimeoutMs / 2
-  if (isSlow) state.slowPreVoteTerm = state.currentTerm
+  state.preVoteMs = isTransfer ? 0 : state.now - state.quorumCheckSince
   resetElectionTimer(core)
 }
 
@@ -76,9 +75,6 @@ export function becomeLeader(core: Core): void {
   for (const peer of peersOf(configuration, options.id)) {
     state.progress.set(peer, newProgress(state.log.lastIndex, findMember(configuration, peer)?.addedAt ?? 0))
   }
-  // A pre-vote may take up to two election timeouts. If the first responses got only one, a voter with such round trips
-  // would win and step down forever, ahead of the voters with longer timeouts.
-  if (state.slowPreVoteTerm === state.currentTerm) state.delayedAt = state.now
   state.quorumCheckSince = state.now
   state.burstAfter = state.log.lastIndex
   if (state.learnerBatch !== undefined) state.learnerBatch = undefined

@@ -243,7 +243,7 @@ export class Membership {
       case 'noQuorum':
         return new RaftError(
           'RAFT_INVALID_CONFIGURATION',
-          `fewer than a majority of the remaining voters were heard from within ${electionTimeoutMs} ms: first bring them back, or remove those that don't answer; with force the change is made anyway, and nothing may commit until they are back`,
+          `fewer than a majority of the remaining voters were heard from within ${electionTimeoutMs} ms: first bring them back, or remove those that don't answer; a voter that lags or can't write to its disk doesn't count either; with force the change is made anyway, and nothing may commit until they are back`,
         )
       case 'cancelled':
         return new RaftError(

@@ -139,12 +139,12 @@ export class EventLoop implements Component {
   }
 
   /**
-   * Runs a leader's late tick immediately. In a busy application, each wait for the event loop would delay the heartbeat
-   * by another slice of work. Not during a leadership transfer, which would time out before its outcome is read.
+   * Runs a late tick immediately. In a busy application, each wait for the event loop costs a slice of work, so a leader's
+   * heartbeats would be late, and a follower would count as stalled and never campaign. Not during a leadership
+   * transfer, which would time out before its outcome is read.
    */
   #tryTickNow(): boolean {
-    const { role, transfer } = this.#runtime.state
-    if (role !== 'leader' || transfer !== null) return false
+    if (this.#runtime.state.transfer !== null) return false
     this.push({ type: 'tick' })
     this.drainNow()
     return true
@@ -214,16 +214,18 @@ export class EventLoop implements Component {
       if (!this.#isRunning) return
       if (item.type !== 'tick') this.#take(item)
     }
-    if (hasTick) this.#tick()
+    this.#tickIfDue(hasTick)
     this.#flush()
     if (this.#isRunning) this.#timer.arm(this.#deadline, this.#now)
   }
 
-  #tick(): void {
+  /** A leader whose heartbeat is late doesn't wait for its timer, which may be several slices of work away. */
+  #tickIfDue(hasTick: boolean): void {
     const now = this.#now
     const { role, heartbeatDeadline } = this.#runtime.state
-    const isLate = role === 'leader' && now - heartbeatDeadline > this.#timer.lateMs
-    this.#step(isLate ? { type: 'tick', now, isLate } : { type: 'tick', now })
+    const isLate = role === 'leader' ? now - heartbeatDeadline > this.#timer.lateMs : hasTick && this.#timer.isPostponed
+    if (isLate) this.#step({ type: 'tick', now, isLate })
+    else if (hasTick) this.#step({ type: 'tick', now })
   }
 
   /** Reads both clocks, the monotonic one first. The core relies on `now` never going backwards. */

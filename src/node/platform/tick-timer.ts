@@ -1,6 +1,6 @@
 // The core's only timer: it fires a tick at the deadline of the last Output. A late timer usually means that this
-// process was paused, not that the cluster is silent, so the tick is postponed once to handle the messages that arrived
-// in the meantime (H105). A leader's tick isn't, because its followers are waiting for the heartbeat.
+// process was paused, not that the cluster is silent, so it fires again once the messages that arrived in the meantime
+// have been read (H105).
 import type { Clock, Timer } from '../../interfaces/clock.js'
 
 /** These settings are read on every use, because they can be reconfigured. */
@@ -53,6 +53,11 @@ export class TickTimer {
     this.#deadline = Number.POSITIVE_INFINITY
   }
 
+  /** Whether the timer was late, and will fire again after pending input has been read. */
+  get isPostponed(): boolean {
+    return this.#isPostponed
+  }
+
   /** How late a timer may be before the process counts as having been paused, in ms. */
   get lateMs(): number {
     return this.#settings.heartbeatIntervalMs / 2
@@ -70,14 +75,12 @@ export class TickTimer {
     this.#timer = undefined
     this.#firesAt = Number.POSITIVE_INFINITY
     const isLate = now - firedAt > this.lateMs
-    if (isLate && !this.#isPostponed) {
-      if (now >= this.#deadline && this.#tryTickNow?.()) return
-      this.#isPostponed = true
-      this.#schedule(now)
-      return
-    }
-    this.#isPostponed = false
-    if (now >= this.#deadline) this.#onTick()
+    this.#isPostponed = isLate && !this.#isPostponed
+    if (this.#isPostponed) this.#schedule(now)
+    const isDue = now >= this.#deadline
+    const hasTicked = isDue && isLate && this.#tryTickNow?.()
+    if (hasTicked || this.#isPostponed) return
+    if (isDue) this.#onTick()
     else this.arm(this.#deadline)
   }
 }

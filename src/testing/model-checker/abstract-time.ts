@@ -58,7 +58,8 @@ export function normalizeTime(state: CoreState, keeps: KeptTimes): void {
   state.newsDeadline = Number.POSITIVE_INFINITY
   state.quorumCheckSince = now
   state.delayedAt = undefined
-  state.slowPreVoteTerm = undefined
+  state.preVoteMs = undefined
+  state.rejectedRivalTerm = undefined
   const isContact = keeps.contact && Number.isFinite(state.leaderContactAt)
   state.leaderContactAt = isContact ? now : Number.NEGATIVE_INFINITY
   state.freshAt = Number.NEGATIVE_INFINITY

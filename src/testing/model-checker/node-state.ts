@@ -141,7 +141,7 @@ function changeText(change: CoreState['change'], name: (id: NodeId | null) => st
       .map(({ id }) => name(id))
       .sort()
       .join('')
-  return `${phase} ${namesOf(asked.members)} ${namesOf(wanted)} ${rounds.join()} ${confirmation?.round}`
+  return `${phase} ${namesOf(asked.members)} ${namesOf(wanted)} ${rounds.join()} ${confirmation?.round}.${confirmation?.index}`
 }
 
 function writeText(write: PendingWrite | null, name: (id: NodeId | null) => string): string {

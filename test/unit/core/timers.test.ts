@@ -86,3 +86,12 @@ describe('election timeouts', () => {
     expect(node.take('requestVote')).toHaveLength(2)
   })
 })
+
+it('a follower leaves its expired election timeout to the tick after a late one (H16)', () => {
+  const core = new SoloCore()
+  core.tick(core.state.electionDeadline - 1)
+  core.step({ type: 'tick', now: core.clock + 2, isLate: true })
+  expect(core.state.role).toBe('follower')
+  core.step({ type: 'tick', now: core.clock + 2 })
+  expect(core.state.role).toBe('preCandidate')
+})

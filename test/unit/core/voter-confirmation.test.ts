@@ -43,6 +43,19 @@ describe('confirming a change of voters', () => {
     expect(leader.changes).toMatchObject([{ reason: 'noQuorum' }])
   })
 
+  it.each(['a', 'c'])(
+    'the voter %s does not confirm a change of voters while its disk hangs, although it answers heartbeats',
+    (id) => {
+      const { cluster, leader } = ledByA()
+      cluster.node(id).persistence = 'later'
+      leader.propose('x')
+      cluster.settle()
+      leader.change('remove', ['b'])
+      cluster.run(300)
+      expect(leader.changes).toMatchObject([{ reason: 'noQuorum' }])
+    },
+  )
+
   it('the next scheduled heartbeat confirms a change of voters whose round was lost', () => {
     const { cluster, leader } = ledByA()
     leader.change('remove', ['b'])

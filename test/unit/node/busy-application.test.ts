@@ -64,6 +64,15 @@ it.each(Object.entries(BUSY_NODES))('slices of up to 200 ms on %s cause no elect
   }
 })
 
+it.each([120, 200])('followers that work in slices of %i ms replace a silent leader', async (sliceMs) => {
+  const clocks = await start()
+  const { leader, followers } = cluster
+  for (const { id } of followers) clocks.get(id)!.setSlices(sliceMs)
+  cluster.network.isolate(leader.id)
+  await cluster.clock.run(6_000)
+  expect(followers.filter(({ isLeader }) => isLeader)).toHaveLength(1)
+})
+
 it('a busy leader survives responses that are late by more than an election timeout', async () => {
   const clocks = await start()
   const { leader } = cluster

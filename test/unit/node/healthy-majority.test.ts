@@ -70,6 +70,21 @@ describe('a voter that campaigns in vain', () => {
     },
   )
 
+  it.each([320, 800])(
+    'a voter with a timeout of 150 ms is elected over round trips of %i ms if no other log can win',
+    async (roundTripMs) => {
+      await startWithShortTimeoutOnA()
+      await cluster.clock.run(1_000)
+      cluster.network.isolate('b')
+      await cluster.settled(cluster.node('a').propose(bytes(0)))
+      cluster.network.isolate('a')
+      await cluster.clock.run(300)
+      cluster.network.isolate('c')
+      cluster.network.latencyMs = roundTripMs / 2
+      await expectLastingLeader()
+    },
+  )
+
   it('a voter that sends but receives nothing does not block the election of another (H13)', async () => {
     await startWithShortTimeoutOnA()
     cluster.network.latencyMs = 160

@@ -119,7 +119,7 @@ describe('nodeText', () => {
 
   it('normalizeTime clears the delays that would keep a leader without a quorum from stepping down', () => {
     const [{ core }] = elected(0, 1)
-    const delayed = { ...cloneCore(core), delayedAt: core.now, slowPreVoteTerm: 1 }
+    const delayed = { ...cloneCore(core), delayedAt: core.now, preVoteMs: 1, rejectedRivalTerm: 1 }
     normalizeTime(delayed, { contact: false, leases: false, boots: false, echoes: false })
     expect(delayed).toEqual(core)
   })
@@ -134,10 +134,12 @@ describe('nodeText', () => {
       force: false,
       asked: { type: 'set', members: [] },
     } as const
-    const texts = [undefined, { round: 1, sentAt: 0 }, { round: 2, sentAt: 0 }].map((confirmation) => {
-      const change = { ...request, phase: 'catchingUp', wanted: [], catchUps: [], confirmation } as const
-      return nodeText({ ...state, core: { ...state.core, change } }, [0, 1, 2])
-    })
+    const texts = [undefined, { round: 1, index: 1, sentAt: 0 }, { round: 2, index: 1, sentAt: 0 }].map(
+      (confirmation) => {
+        const change = { ...request, phase: 'catchingUp', wanted: [], catchUps: [], confirmation } as const
+        return nodeText({ ...state, core: { ...state.core, change } }, [0, 1, 2])
+      },
+    )
     expect(new Set(texts).size).toBe(3)
   })
 
