@@ -76,11 +76,11 @@ export class TickTimer {
     this.#firesAt = Number.POSITIVE_INFINITY
     const isLate = now - firedAt > this.lateMs
     this.#isPostponed = isLate && !this.#isPostponed
-    if (this.#isPostponed) this.#schedule(now)
     const isDue = now >= this.#deadline
-    const hasTicked = isDue && isLate && this.#tryTickNow?.()
-    if (hasTicked || this.#isPostponed) return
-    if (isDue) this.#onTick()
+    // The tick arms the timer again, and its deadline stays in the past only if it has postponed an election.
+    if (isDue && isLate && this.#tryTickNow?.()) this.#isPostponed &&= now >= this.#deadline
+    else if (this.#isPostponed) this.#schedule(now)
+    else if (isDue) this.#onTick()
     else this.arm(this.#deadline)
   }
 }

@@ -133,6 +133,21 @@ describe('TickTimer', () => {
     expect(ticks).toEqual([-1, 2_000])
   })
 
+  test('a late TickTimer whose immediate tick moves the deadline sets no timer before that deadline', async () => {
+    const clock = new TestClock(0)
+    const tryTickNow = () => {
+      timer.arm(400)
+      return true
+    }
+    const timer = new TickTimer({ clock, settings: { heartbeatIntervalMs: 100 }, onTick: () => {}, tryTickNow })
+    timer.arm(100)
+    const schedule = vi.spyOn(clock, 'schedule')
+    clock.jump(300)
+    await clock.run(0)
+    expect(schedule.mock.calls.map(([atMs]) => atMs)).toEqual([400])
+    expect(timer.isPostponed).toBe(false)
+  })
+
   test('a TickTimer that is only slightly late does not yield', async () => {
     const { clock, ticks, timer } = make()
     timer.arm(100)
