@@ -19,12 +19,12 @@ async function refusalOf(opening: Promise<RecordedRun>): Promise<string> {
   throw new Error(`no OpenError: ${String(error)}`)
 }
 
-/** Returns the trace of the first seed that finds the bug. */
+/** Returns the trace of the first seed that finds the bug in a cluster that has replicated entries. */
 async function broken(bug: string): Promise<readonly string[]> {
   for (let seed = 1n; seed <= 100n; seed++) {
     const lines: string[] = []
     const { violation } = await runSeed(seed, { bug, onTrace: (line) => lines.push(line) })
-    if (violation !== null) return lines
+    if (violation !== null && lines.some((line) => line.includes('appendEntriesResponse'))) return lines
   }
   throw new Error(`no seed up to 100 finds ${bug}`)
 }
