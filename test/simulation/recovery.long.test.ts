@@ -18,4 +18,8 @@ describe('recovery after the faults', () => {
   it('a simulated cluster bootstraps although the reset of an old connection is reported after the new connection is up', async () => {
     expect((await runSeed(1000044161n, { like: 1000034460n })).violation).toBeNull()
   })
+
+  it('the simulator waits for a new learner that receives a long log in messages of 16 bytes', async () => {
+    expect((await runSeed(2048n, { profile: 'liveness' })).violation).toBeNull()
+  })
 })

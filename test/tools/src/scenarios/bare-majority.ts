@@ -55,11 +55,19 @@ export async function expectServiceOfBareMajority<Command, Result, SM extends St
 async function addLearner<Command, Result, SM extends StateMachine<Command, Result>>(
   options: LivenessOptions<Command, Result, SM>,
 ): Promise<void> {
-  const { cluster } = options
+  const { cluster, electionTimeoutMs } = options
   const node = Array.from({ length: MAX_VOTERS }, (_, at) => `n${at + 1}`).find((id) => !cluster.ids.includes(id))
   if (node === undefined) return
   cluster.setDisks(HEALTHY_DISK)
   await request(options, { type: 'add', node, suffrage: 'learner' })
+  // With tiny limits in bytes, a long log takes more round trips than the check allows for. Wait while it is arriving.
+  const lastIndex = (): number => cluster.process(node)?.disk.lastIndex ?? 0
+  const hasCaughtUp = (): boolean => lastIndex() >= cluster.invariants.committed.lastIndex
+  let previousIndex = -1
+  while (lastIndex() > previousIndex) {
+    previousIndex = lastIndex()
+    await cluster.run(cluster.nowMs + electionTimeoutMs, hasCaughtUp)
+  }
   await expectLiveness(options)
 }
 
