@@ -15,7 +15,7 @@ const BUDGETS: Readonly<Record<string, number>> = {
   cli: 11_393,
   cluster: 80_201,
   codec: 8_689,
-  core: 22_724,
+  core: 22_924,
   interfaces: 751,
   node: 85_162,
   opentelemetry: 254,
@@ -23,7 +23,7 @@ const BUDGETS: Readonly<Record<string, number>> = {
   'state-machines': 6_744,
   'status-page': 7_045,
   stores: 29_686,
-  testing: 92_822,
+  testing: 92_622,
   'try-out': 2,
   transports: 14_681,
 }
