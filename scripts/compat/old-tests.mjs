@@ -1,8 +1,7 @@
 // Runs the previous release's tests that use only public entry points against the working tree's build.
 // Usage: node scripts/compat/old-tests.mjs [--list] [PART_OF_A_PATH...]
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
@@ -14,7 +13,10 @@ import { publicTests } from './old-tests/public-tests.mjs'
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { list: { type: 'boolean' } } })
 exitUnlessCloned([PREVIOUS_RELEASE])
 
-const checkout = mkdtempSync(join(tmpdir(), 'helios-old-tests-'))
+// Inside the clone, the tests find its node_modules without a link. Node.js sometimes leaves a link unresolved, and then
+// loads a dependency twice.
+mkdirSync(join(ROOT, 'data'), { recursive: true })
+const checkout = mkdtempSync(join(ROOT, 'data', 'old-tests-'))
 try {
   extractRevision(PREVIOUS_RELEASE, { folder: checkout, paths: ['package.json', 'tsconfig.base.json', 'test'] })
   const files = selectTests()
@@ -41,7 +43,7 @@ function selectTests() {
 function runTests(files) {
   // With these, the programs that tests start get today's build too, whether they import it by name or by path.
   copyFileSync(join(ROOT, 'package.json'), join(checkout, 'package.json'))
-  for (const name of ['dist', 'node_modules']) symlinkSync(join(ROOT, name), join(checkout, name), 'junction')
+  symlinkSync(join(ROOT, 'dist'), join(checkout, 'dist'), 'junction')
   writeFileSync(join(checkout, 'selected.json'), JSON.stringify(files))
   console.log(`Running ${files.length} test files of ${PREVIOUS_RELEASE} on today's build`)
   for (const { title, reason } of CORRECTED_RESULTS) console.log(`Skipping ${title}: ${reason}`)
