@@ -1,7 +1,7 @@
 // Makes a leader offer leadership to another voter before it takes a snapshot, if its previous snapshot blocked the
 // event loop for about an election timeout or longer. The followers would otherwise elect a new leader, and the calls
 // in flight would fail. Every wait here is bounded: a snapshot is delayed, never prevented.
-import { heardAt } from '../../core/progress.js'
+import { heardAt, isResponsive } from '../../core/progress.js'
 import type { Transfers } from '../calls/transfers.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
@@ -131,11 +131,10 @@ export class BlockingSnapshots {
     })
   }
 
-  /** Counts only real responses: `heardAt` includes dead voters just after an election or a configuration entry. */
   #hasQuorumWithoutSelf(now: number): boolean {
     const { state, settings } = this.#runtime
-    const heard = state.quorum.incoming.filter(
-      (id) => now - (state.progress.get(id)?.contactAt ?? Number.NEGATIVE_INFINITY) < settings.electionTimeoutMs,
+    const heard = state.quorum.incoming.filter((id) =>
+      isResponsive({ state: { now }, options: settings }, state.progress.get(id)),
     )
     return 2 * heard.length > state.quorum.incoming.length
   }
