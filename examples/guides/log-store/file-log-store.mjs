@@ -123,6 +123,7 @@ async function replaceFile(path, content) {
     throw error
   })
   await rename(temporary, path)
+  if (process.platform === 'win32') return // Windows can't sync a directory
   await writeSynced(dirname(path), () => undefined, 'r')
 }
 
