@@ -19,6 +19,9 @@ let file
 /** What runs before each test that is declared from now on. */
 let preparations = []
 
+/** Finds the function among the arguments after a title. Options, such as tags, and a timeout are ignored. */
+const bodyOf = (args) => args.find((argument) => typeof argument === 'function')
+
 /** Loads the tests of a file. */
 export async function load(url, fileName) {
   file = fileName
@@ -26,23 +29,28 @@ export async function load(url, fileName) {
   await import(url)
 }
 
-export function describe(name, body) {
+export function describe(name, ...rest) {
+  const body = bodyOf(rest)
   const outer = preparations
   groups.push(name)
   body()
   groups.pop()
   preparations = outer
 }
-describe.each = (cases) => (title, body) => {
-  for (const [number, values] of cases.entries()) describe(`${title} #${number}`, () => body(...values))
-}
+describe.each =
+  (cases) =>
+  (title, ...rest) => {
+    const body = bodyOf(rest)
+    for (const [number, values] of cases.entries()) describe(`${title} #${number}`, () => body(...values))
+  }
 
 /** `prepare` must be synchronous, and declared before its tests. */
 export function beforeEach(prepare) {
   preparations = [...preparations, prepare]
 }
 
-export function it(title, check) {
+export function it(title, ...rest) {
+  const check = bodyOf(rest)
   const own = preparations
   const body = () => {
     for (const prepare of own) prepare()
@@ -52,16 +60,19 @@ export function it(title, check) {
   const name = [file, ...groups, title].join(' > ')
   tests.set(id, { id, name, fileName: file, startPosition: whereCalled(), body })
 }
-it.each = (cases) => (title, body) => {
-  // Of random lives the first is enough here: each takes long, and the next ones kill little more.
-  const judging = title.includes('seed') ? cases.slice(0, 1) : cases
-  for (const [number, one] of judging.entries()) {
-    const values = Array.isArray(one) ? one : [one]
-    it(`${format(title, ...values)} #${number}`, () => body(...values))
+it.each =
+  (cases) =>
+  (title, ...rest) => {
+    const body = bodyOf(rest)
+    // Of random lives the first is enough here: each takes long, and the next ones kill little more.
+    const judging = title.includes('seed') ? cases.slice(0, 1) : cases
+    for (const [number, one] of judging.entries()) {
+      const values = Array.isArray(one) ? one : [one]
+      it(`${format(title, ...values)} #${number}`, () => body(...values))
+    }
   }
-}
 
-export const test = Object.assign((title, body) => it(title, body), { each: it.each })
+export const test = Object.assign((...args) => it(...args), { each: it.each })
 
 /** By it Stryker knows which tests changed since the last run. */
 function whereCalled() {

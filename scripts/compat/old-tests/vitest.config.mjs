@@ -26,6 +26,8 @@ export default {
   test: {
     include: JSON.parse(readFileSync('selected.json', 'utf8')),
     testNamePattern: `^${CORRECTED_RESULTS.map(({ title }) => `(?!.*${title.source})`).join('')}`,
+    // Slow tests run too, so their tag needs no definition.
+    strictTags: false,
     // The timeouts, workers and setup files are those of that release.
     testTimeout: 90_000,
     hookTimeout: 90_000,
