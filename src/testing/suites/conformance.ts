@@ -153,7 +153,7 @@ function print(value: unknown): string {
 }
 
 /** Returns the same text for equal values, regardless of key order. */
-function canonical(value: unknown): string {
+export function canonical(value: unknown): string {
   if (isBytes(value)) return `bytes(${Array.from(value, (byte) => byte.toString(16).padStart(2, '0')).join('')})`
   if (Array.isArray(value)) return `[${value.map(canonical).join(', ')}]`
   if (typeof value !== 'object' || value === null)

@@ -4,7 +4,7 @@ import type { LogPosition } from '../../interfaces/log-store.js'
 import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'
 import { commands, type LogFixture } from './log-fixture.js'
 
-type NoteCommitted = (position: LogPosition) => Promise<void>
+type NoteCommitted = (position: Required<LogPosition>) => Promise<void>
 
 /** Creates a conformance case for `noteCommitted`, on a store that already holds entries 1 to 5 of term 2. */
 function commitCase(

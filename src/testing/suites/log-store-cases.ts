@@ -1,12 +1,12 @@
 // Conformance cases for LogStore, one per rule of its contract. Each failure message states what was expected of the
 // store. Sources: interfaces/log-store.ts, hazards H48, H78 to H90, H96, H102.
-import type { LogEntry } from '../../core/types.js'
+import type { HardState, LogEntry } from '../../core/types.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
 import { type ConformanceCase, expectEqual, expectRejection, expectThat } from './conformance.js'
-import { ALL, command, commands, type LogFixture } from './log-fixture.js'
+import { ALL, command, commands, configurationEntry, type LogFixture } from './log-fixture.js'
 import { LOG_POSITION_CASES } from './log-position-cases.js'
 
-const IDENTITY: StoreIdentity = {
+const IDENTITY: Required<StoreIdentity> = {
   clusterId: 'clüster',
   nonce: 'nonce',
   storeId: 'store-1',
@@ -96,7 +96,7 @@ const durability: readonly Case[] = [
     body: async (fixture) => {
       await fixture.open()
       await fixture.store.write({ entries: commands(1, 5, 1) })
-      const hardState = { currentTerm: 3, votedFor: 'b' }
+      const hardState: Required<HardState> = { currentTerm: 3, votedFor: 'b' }
       const entries = [...commands(4, 5, 2), ...commands(6, 8, 3)]
       await fixture.store.write({ hardState, identity: IDENTITY, entries })
       const restored = await fixture.crash()
@@ -114,11 +114,13 @@ const durability: readonly Case[] = [
     body: async (fixture) => {
       await fixture.open()
       const all = Uint8Array.from({ length: 256 }, (_, byte) => byte)
-      const entries: LogEntry[] = [
-        { index: 1, term: 1, type: 'noop', timestamp: 0, data: new Uint8Array() },
-        { index: 2, term: 1, type: 'command', timestamp: 1_700_000_000_123.25, data: all },
-        { index: 3, term: 4, type: 'command', timestamp: Number.MAX_SAFE_INTEGER, data: new Uint8Array(1) },
-      ]
+      const entryOfType: Record<LogEntry['type'], Required<LogEntry>> = {
+        noop: { index: 1, term: 1, type: 'noop', timestamp: 0, data: new Uint8Array() },
+        command: { index: 2, term: 1, type: 'command', timestamp: 1_700_000_000_123.25, data: all },
+        configuration: configurationEntry(3, 1),
+        session: { index: 4, term: 4, type: 'session', timestamp: Number.MAX_SAFE_INTEGER, data: new Uint8Array(1) },
+      }
+      const entries = Object.values(entryOfType)
       await fixture.store.write({ entries })
       await fixture.expectLog(entries, 'the entries that were written')
       await fixture.crash()

@@ -5,6 +5,7 @@ import { type Run, runCases, checkSuite, type StoreFactory } from './conformance
 import { LogFixture } from './log-fixture.js'
 import { LOG_COMMIT_CASES } from './log-commit-cases.js'
 import { LOG_FOLDER_CASES } from './log-folder-cases.js'
+import { LOG_MARKER_CASE } from './log-marker-cases.js'
 import { LOG_STORE_CASES } from './log-store-cases.js'
 import { randomLogCase } from './log-store-random.js'
 
@@ -34,7 +35,7 @@ export async function testLogStore(
   checkSuite(factory, run)
   await runCases({
     title: 'LogStore',
-    cases: [...LOG_STORE_CASES, ...LOG_COMMIT_CASES, ...LOG_FOLDER_CASES, randomLogCase(options.seed)],
+    cases: [...LOG_STORE_CASES, ...LOG_COMMIT_CASES, ...LOG_FOLDER_CASES, LOG_MARKER_CASE, randomLogCase(options.seed)],
     prepare: () => {
       const fixture = new LogFixture(factory())
       return { subject: fixture, finish: () => fixture.finish() }

@@ -1,11 +1,34 @@
 // Helpers for the snapshot store suite: a store under test that can be restarted or crashed, and factories for metadata
 // and content. The fixture closes every store that it opened.
 import { sha256 } from '../../codec/sha256.js'
-import type { LogIndex } from '../../core/types.js'
+import type { Configuration, LogIndex, Member, TermStart } from '../../core/types.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
-import { expectEqual, expectThat, type StoreFactory } from './conformance.js'
+import { canonical, expectEqual, expectThat, type StoreFactory } from './conformance.js'
 import { joined } from '../../values.js'
+import { warnOnce } from '../states/warn-once.js'
+
+// These are `Required`, so that a new field doesn't compile until the suites cover it.
+const MEMBER: Required<Member> = {
+  id: 'a',
+  address: '10.0.0.1:7000',
+  suffrage: 'voter',
+  metadata: { zone: 'nörd', __proto: 'x', '': '' },
+  storeId: 'store-a',
+  addedAt: 2,
+}
+
+/** A configuration with every possible field set. */
+export const CONFIGURATION: Required<Configuration> = {
+  members: [MEMBER, { id: 'b', address: '[::1]:7000', suffrage: 'learner' }],
+  votersOutgoing: [{ ...MEMBER, id: 'c', address: 'c.example:1', storeId: 'store-c' }],
+  stateVersion: 3,
+}
+
+const TERM_HISTORY: readonly Required<TermStart>[] = [
+  { first: 1, term: 4, timestamp: 1_600_000_000_000.25 },
+  { first: 3, term: 7, timestamp: 1_700_000_000_000.5 },
+]
 
 /** Manages the SnapshotStore under test in one conformance case: opens, restarts, crashes and closes it. */
 export class SnapshotFixture {
@@ -76,7 +99,13 @@ export async function expectSnapshot(
   expected: { readonly index: LogIndex; readonly content: Uint8Array; readonly what: string },
 ): Promise<void> {
   const { index, content, what } = expected
-  expectEqual(snapshot.meta, metaAt(index), `${what}: meta`)
+  // Losing the term history only warns, because a store may have been written before that field existed.
+  expectEqual({ ...snapshot.meta, termHistory: TERM_HISTORY }, metaAt(index), `${what}: meta`)
+  if (canonical(snapshot.meta.termHistory) !== canonical(TERM_HISTORY)) {
+    warnOnce([
+      "the snapshot store loses meta.termHistory, so after a disk is rolled back, a snapshot can overwrite a member's committed entries unnoticed: store the whole meta, for example as JSON",
+    ])
+  }
   expectEqual(snapshot.sizeBytes, content.byteLength, `${what}: sizeBytes`)
   expectEqual(snapshot.digest, sha256(content), `${what}: digest, which must be the SHA-256 of the content`)
   expectSame(await collect(snapshot.read()), content, what)
@@ -122,18 +151,13 @@ export function contentOf(sizeBytes: number, salt: number): Uint8Array {
 }
 
 /** Returns snapshot metadata with every possible field set, in joint consensus. */
-export function metaAt(index: LogIndex): SnapshotMeta {
+export function metaAt(index: LogIndex): Required<SnapshotMeta> {
   return {
     lastIncludedIndex: index,
     lastIncludedTerm: 7,
     lastIncludedTimestamp: 1_700_000_000_000.5,
     configurationIndex: Math.max(0, index - 1),
-    configuration: {
-      members: [
-        { id: 'a', address: '10.0.0.1:7000', suffrage: 'voter', metadata: { zone: 'nörd', __proto: 'x', '': '' } },
-        { id: 'b', address: '[::1]:7000', suffrage: 'learner' },
-      ],
-      votersOutgoing: [{ id: 'c', address: 'c.example:1', suffrage: 'voter' }],
-    },
+    configuration: CONFIGURATION,
+    termHistory: TERM_HISTORY,
   }
 }

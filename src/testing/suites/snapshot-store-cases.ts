@@ -251,7 +251,7 @@ const receiving: readonly Case[] = [
     },
   },
   {
-    name: 'a partial snapshot with the same meta and digest resumes where it stopped after a restart or a crash',
+    name: 'a transfer continues from writtenBytes after a restart or a crash, which is 0 unless the store resumes it',
     body: async (fixture) => {
       await fixture.open()
       const content = contentOf(400_000, 4)
@@ -268,6 +268,21 @@ const receiving: readonly Case[] = [
       await writeAll(sink, content, 300_000)
       await sink.commit()
       await fixture.expectLatest(9, content, 'the snapshot that was received in parts')
+    },
+  },
+  {
+    name: 'resuming, if implemented: commit also verifies the bytes from before the restart (H60)',
+    body: async (fixture) => {
+      await fixture.open()
+      const content = contentOf(400_000, 4)
+      const source = { digest: sha256(content), sizeBytes: content.byteLength }
+      const interrupted = await fixture.store.create(metaAt(9), source)
+      await interrupted.write(contentOf(300_000, 5))
+      await fixture.restart()
+      const sink = await fixture.store.create(metaAt(9), source)
+      if (sink.writtenBytes === 0) return await sink.abort()
+      await writeAll(sink, content, sink.writtenBytes)
+      await expectRejection(sink.commit(), 'commit of a resumed snapshot whose beginning is damaged', 'RAFT_CORRUPTION')
     },
   },
   {

@@ -5,6 +5,7 @@ import type { Message, ProposeRequest } from '../../core/messages.js'
 import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'
 import { bulk, control, type TransportFixture } from './transport-fixture.js'
 import { withArticle } from '../../values.js'
+import { CONFIGURATION } from './snapshot-fixture.js'
 
 const MiB = 1024 * 1024
 /** Largest message size tested on a transport that has no size limit of its own. */
@@ -28,6 +29,7 @@ const EVERY_TYPE: readonly Message[] = [
     entries: [
       { index: 10, term: 6, type: 'noop', timestamp: 1_700_000_000_000, data: new Uint8Array(0) },
       { index: 11, term: 7, type: 'command', timestamp: 1_700_000_000_001, data: Uint8Array.from([1, 2, 3]) },
+      { index: 12, term: 7, type: 'session', timestamp: 1_700_000_000_001, data: Uint8Array.from([4]) },
     ],
   },
   { type: 'appendEntriesResponse', ...session, outcome: 'mismatch', index: 9, hintIndex: 8, hintTerm: 4 },
@@ -56,7 +58,7 @@ const EVERY_TYPE: readonly Message[] = [
       lastIncludedTerm: 6,
       lastIncludedTimestamp: 1_700_000_000_000,
       configurationIndex: 3,
-      configuration: { members: [{ id: 'a', address: '10.0.0.1:7', suffrage: 'voter' }], votersOutgoing: [] },
+      configuration: CONFIGURATION,
     },
     digest: new Uint8Array(32).fill(7),
     sizeBytes: 9,

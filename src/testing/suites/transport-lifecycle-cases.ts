@@ -3,6 +3,7 @@
 import { isError } from '../../values.js'
 import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'
 import { bulk, control, type TransportFixture } from './transport-fixture.js'
+import { warnOnce } from '../states/warn-once.js'
 
 export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixture>[] = [
   {
@@ -136,6 +137,19 @@ export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixtur
       expectEqual(b.numbersFrom('a'), [], 'what b received')
       a.isRefusing = false
       await fixture.connect(a, b)
+    },
+  },
+  {
+    name: 'a warning if a message is delivered to another node at the address of its recipient',
+    async body(fixture) {
+      const a = await fixture.started('a')
+      const b = await fixture.started('b')
+      a.transport.send({ id: 'moved', address: b.address }, control(1))
+      await fixture.settle(a, b)
+      if (!b.numbersFrom('a').includes(1)) return
+      warnOnce([
+        'the transport delivers a message to any node at the address, so a vote can count for the wrong candidate: close a connection unless `accept` returns the id that you dialled',
+      ])
     },
   },
   {
