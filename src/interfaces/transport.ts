@@ -56,8 +56,8 @@ export interface Transport {
   /** Maximum size of an encoded message, in bytes. Larger messages are dropped. */
   readonly maxMessageBytes: number
   /**
-   * Listen address as `host:port`, if known; read only after `start`. The node warns if other members dial a different
-   * port.
+   * Listen address as `host:port`, if known; read only after `start`. A joining node offers it to the leader, unless
+   * the option `addresses` lists that node. The node warns if other members dial a different port.
    */
   readonly address?: string | undefined
   /**

@@ -19,6 +19,7 @@ import type { FixedOptions } from '../options/options.js'
 import { ignore } from '../platform/promises.js'
 import { tagsOf } from '../options/member-tags.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
+import { sendOrLog } from '../platform/transport-errors.js'
 
 /** Looks up where a member may be dialled. The address book of the `peers` component implements it. */
 export interface MemberAddresses {
@@ -266,12 +267,12 @@ export class Bootstrap {
   }
 
   #poll(): void {
-    const { id: own, clock, settings, transport } = this.#runtime.options
+    const { id: own, clock, settings } = this.#runtime.options
     const list = this.#awaitedMembers
     if (list === null || this.#isClosed) return this.#onListened()
     for (const member of list) {
       if (member.id !== own && !this.#context.table.isPresent(member.id))
-        transport.send(this.#context.addresses.candidatesOf(member), CONNECT_PROBE)
+        sendOrLog(this.#runtime.options, this.#context.addresses.candidatesOf(member), CONNECT_PROBE)
     }
     if (clock.now() >= this.#nextProbeAt) void this.#probeJoinAddresses()
     if (clock.now() >= this.#nextRecheckAt) this.#recheck(list)
@@ -287,13 +288,13 @@ export class Bootstrap {
    * of initial members.
    */
   #onProbe(id: NodeId): void {
-    const { clock, transport } = this.#runtime.options
+    const { clock, options } = this.#runtime
     const count = ((this.#probeCounts.get(id) ?? 0) + 1) % PROBES_PER_RESPONSE
     this.#probeCounts.set(id, count)
     if (count > 0) return
     // The transport must never be called from inside one of its own callbacks (H99).
     clock.schedule(clock.now(), () => {
-      if (!this.#isClosed) transport.send({ id }, PROBE_RESPONSE)
+      if (!this.#isClosed) sendOrLog(options, { id }, PROBE_RESPONSE)
     })
   }
 
@@ -306,7 +307,8 @@ export class Bootstrap {
     const { id: own, clock, transport } = this.#runtime.options
     this.#nextRecheckAt = clock.now() + RECHECK_INTERVAL_MS
     for (const { id, address } of list)
-      if (id !== own && this.#isPresentAndEmpty(id)) void probe(transport, { address, expectedId: id })
+      if (id !== own && this.#isPresentAndEmpty(id))
+        void probe(transport, { address, expectedId: id }, this.#runtime.options)
   }
 
   /**

@@ -5,7 +5,7 @@
 // purpose.
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { MembershipRequest, MembershipResponse, Message } from '../../core/messages.js'
-import type { Member, NodeId, Term } from '../../core/types.js'
+import type { Member, Term } from '../../core/types.js'
 import { findMember } from '../../core/configuration.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { isUnspecified } from '../options/member-spec.js'
@@ -14,12 +14,14 @@ import { rejoinAdvice } from './bootstrap.js'
 import type { EarlierCluster } from './earlier-cluster.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Identity } from '../identity/identity.js'
-import type { PeerHello } from '../identity/peer-table.js'
 import { isAboutCredentials } from '../../values.js'
 import { probe } from '../identity/probe.js'
 import type { ForeignNode } from '../identity/refusal-hint.js'
 import { identityError, storeCreatedAt } from '../identity/store-identity.js'
 import { ownAddressOf, peerAddresses, relocationOf } from '../platform/relocation.js'
+import { sendOrLog } from '../platform/transport-errors.js'
+import { reportMistakeOnce } from '../platform/fallback-logger.js'
+import { explainLost, explainRefusal, NO_ADDRESS_TEXT } from './join-text.js'
 
 const FIRST_PAUSE_MS = 250
 const LONGEST_PAUSE_MS = 5_000
@@ -37,8 +39,6 @@ const REQUEST_TIMEOUTS = 15
  * have been redirected to a leader that has since exited.
  */
 const FIRST_SIGN_TIMEOUTS = 3
-/** Every release with this protocol version or a later one redirects a non-member to the leader. */
-const REDIRECTS_SINCE = 3
 /** Maximum number of redirects from member to member before starting over. */
 const MAX_HOPS = 5
 /** Election timeouts without a leader after which a diskless process may conclude that its cluster was replaced. */
@@ -223,7 +223,8 @@ export class Joining {
       // Waiting is normal when many nodes join concurrently, since the leader adds them one at a time.
       const isTransient = source === 'busy' && options.joinAs.suffrage === 'learner'
       const level = isTransient || this.#isInDoubt ? 'debug' : 'warn'
-      if (reason !== this.#problem) logger[level]({ node, member, reason }, 'Not added to the cluster yet')
+      if (reason === NO_ADDRESS_TEXT) reportMistakeOnce(logger, { node, member }, `Not added to the cluster: ${reason}`)
+      else if (reason !== this.#problem) logger[level]({ node, member, reason }, 'Not added to the cluster yet')
       this.#problem = reason
       await this.#pause(isTransient ? this.#runtime.settings.heartbeatIntervalMs : pauseMs)
       if (!isTransient) pauseMs = Math.min(2 * pauseMs, this.#isInDoubt ? LONGEST_MEMBER_PAUSE_MS : LONGEST_PAUSE_MS)
@@ -275,6 +276,7 @@ export class Joining {
     const own = this.#ownAddress
     const noResponse = (reason: string): JoinFailure => ({ address: join[0] ?? '', reason, source: 'none' })
     if (own === null) {
+      if (typeof options.transport.address !== 'string') return noResponse(NO_ADDRESS_TEXT)
       return noResponse(
         `this node listens on all interfaces, and the others have to know where: give it addresses: { '${id}': 'host:port' }`,
       )
@@ -351,6 +353,9 @@ export class Joining {
       // Adding an existing member succeeds, even if that member is this id's previous store.
       const storeId = findMember(answer.configuration, this.#runtime.options.id)?.storeId
       if (answer.outcome === 'done' && (storeId === undefined || storeId === this.#identity.storeId)) return null
+      // An id is a valid address only for a transport that routes by id.
+      if (answer.outcome === 'unreachable' && own === this.#runtime.options.id && first.address !== first.id)
+        return failure('leader', NO_ADDRESS_TEXT)
       if (answer.outcome !== 'notLeader')
         return failure(answer.outcome === 'pending' ? 'busy' : 'leader', explainRefusal(target.id, own, answer))
       const leader = findMember(answer.configuration, answer.member)
@@ -417,20 +422,12 @@ export class Joining {
       const repeat = async (): Promise<void> => {
         while (this.#open?.number === number) {
           if (!this.#shouldContinue || isOverdue()) return end(null)
-          this.#send({ id, address }, request)
+          sendOrLog(options, { id, address }, request)
           await this.#pause(settings.electionTimeoutMs)
         }
       }
       void repeat()
     })
-  }
-
-  #send(to: Endpoint, message: Message): void {
-    try {
-      this.#runtime.options.transport.send(to, message)
-    } catch {
-      // The transport contract forbids throwing. The request is retransmitted anyway.
-    }
   }
 
   /** The leader's id and address, if it has contacted this node within an election timeout; otherwise null. */
@@ -462,37 +459,4 @@ export class Joining {
       this.#timers.add(held)
     })
   }
-}
-
-function explainRefusal(leader: NodeId, own: string, { outcome, problem }: MembershipResponse): string {
-  switch (outcome) {
-    case 'done':
-      return `'${leader}' still lists this id with another store: that member must be removed first`
-    case 'invalid':
-      return problem
-    case 'pending':
-      return `'${leader}' is the leader, and another membership change is in progress`
-    case 'unreachable':
-      return `'${leader}' is the leader, but can't reach this node at ${own}: check that address, and the network between the two`
-    case 'tooSlow':
-      return 'this node does not catch up: the log grows faster than this node can receive it'
-    case 'noQuorum':
-      return `'${leader}' is the leader, but can't reach enough voters to add another voter`
-    default:
-      return `'${leader}' could not finish the change (${outcome})`
-  }
-}
-
-function explainLost(asked: NodeId, hasRoute: boolean, hello: PeerHello | null, clusterExists: boolean): string {
-  if (!hasRoute && hello?.nonce === '') {
-    return hello.hasList && !clusterExists
-      ? `the cluster has not been created yet: '${asked}' is waiting for the other initial members`
-      : `'${asked}' belongs to no cluster yet, and is waiting to be added too`
-  }
-  if (hasRoute || (hello?.maxVersion ?? 0) >= REDIRECTS_SINCE)
-    return `'${asked}' knows no leader that could add this node`
-  return (
-    `'${asked}' does not lead its cluster, and runs a release that is too old to say who does: give the address of the leader, or ` +
-    'upgrade the members first'
-  )
 }

@@ -77,7 +77,7 @@ export class CloneGuard {
     this.#suspects.set(peer, suspect)
     // Followers don't message each other, so silence alone doesn't prove that the earlier process has ended. Dial it:
     // if it responds, its handshake is passed to `check`.
-    void probe(this.#runtime.options.transport, { address, expectedId: peer })
+    void probe(this.#runtime.options.transport, { address, expectedId: peer }, this.#runtime.options)
     return suspect
   }
 }

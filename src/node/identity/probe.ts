@@ -3,6 +3,7 @@
 import type { NodeId } from '../../core/types.js'
 import { isRaftError, textOf } from '../../errors.js'
 import type { Transport } from '../../interfaces/transport.js'
+import { logTransportError, type TransportOwner } from '../platform/transport-errors.js'
 
 /** What a probe found at one address. */
 export type ProbeOutcome =
@@ -30,10 +31,14 @@ interface ProbeTarget {
 const INCONCLUSIVE =
   /\b(EAI_AGAIN|EAI_FAIL|ESERVFAIL|EREFUSED|query\w+ ECONNREFUSED|ETIMEOUT|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|ENETDOWN)\b/
 
-/** Probes an address. Never throws or rejects, and may be called from inside a callback of the transport. */
+/**
+ * Probes an address. Never throws or rejects, and may be called from inside a callback of the transport.
+ * @param owner - logs an error of `answersAt`
+ */
 export async function probe(
   transport: Pick<Transport, 'whoIsAt' | 'answersAt'>,
   { address, expectedId: id }: ProbeTarget,
+  owner?: TransportOwner,
 ): Promise<ProbeOutcome> {
   // Yield first, because the transport must never be called from inside one of its own callbacks (H99).
   await Promise.resolve()
@@ -47,6 +52,7 @@ export async function probe(
     return { type: 'unknown', address, reason: "the transport can't probe addresses" }
   } catch (error) {
     // The transport contract doesn't allow `answersAt` to reject, so an error from it says nothing about the address.
+    if (id !== undefined && owner !== undefined) logTransportError(owner, id, error)
     return { type: id === undefined ? classify(error) : 'unknown', address, reason: textOf(error) }
   }
 }

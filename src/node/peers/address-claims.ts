@@ -79,7 +79,7 @@ export class AddressClaims {
   }
 
   #probe(expectedId: NodeId, address: string): Promise<ProbeOutcome> {
-    return probe(this.#runtime.options.transport, { address, expectedId })
+    return probe(this.#runtime.options.transport, { address, expectedId }, this.#runtime.options)
   }
 }
 

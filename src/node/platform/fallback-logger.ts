@@ -52,3 +52,15 @@ export function reportMistake(logger: Logger, fields: object, message: string): 
   if (logger instanceof FallbackLogger) logger.reportMistake(fields, message)
   else logger.warn(fields, message)
 }
+
+/** The messages that each node's logger has had. They are constants, which bounds each set. */
+const reportedMistakes = new WeakMap<Logger, Set<string>>()
+
+/** Like `reportMistake`, but only once per node and message. Returns whether it has warned now. */
+export function reportMistakeOnce(logger: Logger, fields: object, message: string): boolean {
+  const messages = reportedMistakes.get(logger) ?? new Set()
+  if (messages.has(message)) return false
+  reportedMistakes.set(logger, messages.add(message))
+  reportMistake(logger, fields, message)
+  return true
+}

@@ -1,0 +1,39 @@
+// Logs the errors of transport methods that must never throw. The node continues as if a message had been lost, which
+// Raft tolerates.
+import { textOf } from '../../errors.js'
+import type { Clock } from '../../interfaces/clock.js'
+import type { Logger } from '../../interfaces/logger.js'
+import type { Destination, Transport } from '../../interfaces/transport.js'
+import { reportMistakeOnce, stackOf } from './fallback-logger.js'
+import { LogThrottle } from './logger.js'
+
+/** The options of the node that uses a transport. */
+export interface TransportOwner {
+  readonly id: string
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly transport: Transport
+}
+
+const TEXT = 'The transport threw, so a peer was not reached: fix the cause, and check the transport with testTransport'
+
+const throttles = new WeakMap<TransportOwner, LogThrottle>()
+
+/** Sends a message. Never throws. */
+export function sendOrLog(owner: TransportOwner, to: Destination, message: Parameters<Transport['send']>[1]): void {
+  try {
+    owner.transport.send(to, message)
+  } catch (error) {
+    logTransportError(owner, to.id, error)
+  }
+}
+
+/** Logs an error, throttled. A node without a logger shows only its first one. */
+export function logTransportError(owner: TransportOwner, peer: string, error: unknown): void {
+  const throttle = throttles.get(owner) ?? new LogThrottle(owner.clock)
+  throttles.set(owner, throttle)
+  if (!throttle.allows(TEXT)) return
+  const fields = { node: owner.id, peer, reason: textOf(error), ...stackOf(error) }
+  const isFirst = reportMistakeOnce(owner.logger, fields, TEXT)
+  if (!isFirst) owner.logger.warn(fields, TEXT)
+}
