@@ -22,7 +22,7 @@ export interface StoredSnapshot {
   readonly meta: SnapshotMeta
   /** Size of the content. */
   readonly sizeBytes: number
-  /** SHA-256 of the content. */
+  /** SHA-256 of the content, computed when it was written. The node verifies the content against it. */
   readonly digest: Uint8Array
   /**
    * Streams the content. A read in progress stays valid after a newer snapshot is committed, as does any read that

@@ -36,6 +36,7 @@ import {
   storedConfiguration,
 } from './stored-log.js'
 import { checkStates, omittedFrom, openStates, refuseDamagedState } from './stored-states.js'
+import { readVerified } from '../snapshots/verified-read.js'
 
 /** Options of `recoverCluster`. */
 export interface RecoverClusterOptions extends RaftStorage {
@@ -247,8 +248,7 @@ function nullWhereReplayed(log: RestoredLog): (error: unknown) => null {
 
 /** Reads to the end, because the digest is checked there. */
 async function readThrough(snapshot: StoredSnapshot): Promise<StoredSnapshot> {
-  const chunks = snapshot.read()[Symbol.asyncIterator]()
-  while ((await chunks.next()).done !== true);
+  for await (const _ of readVerified(snapshot));
   return snapshot
 }
 

@@ -79,15 +79,37 @@ export async function checkEntriesAfter(
   }
 }
 
-/** Checks that no entry has a later term than this node has seen. @throws RaftError RAFT_CORRUPTION */
-export function checkTerms({ termRuns, previousTerm, hardState }: RestoredLog): void {
-  const lastTerm = termRuns.at(-1)?.term ?? previousTerm
-  if (lastTerm <= hardState.currentTerm) return
+/** Checks that the terms and indexes from `open` describe a possible log. @throws RaftError RAFT_CORRUPTION */
+export function checkTerms(log: RestoredLog): void {
+  const problem = logProblem(log)
+  if (problem === null) return
   throw new RaftError(
     'RAFT_CORRUPTION',
-    `the log store holds an entry of term ${lastTerm}, and currentTerm is only ${hardState.currentTerm}: ` +
-      CORRUPTION_ADVICE,
+    `the log store ${problem} (a custom store must write atomically, and pass testLogStore): ${CORRUPTION_ADVICE}`,
   )
+}
+
+/** Tolerates term runs and configurations of compacted entries, which are harmless. */
+function logProblem(log: RestoredLog): string | null {
+  const { firstIndex, lastIndex, previousTerm, termRuns, configurations } = log
+  const { currentTerm } = log.hardState
+  const range = `reports entries ${firstIndex} to ${lastIndex}`
+  if (![firstIndex, lastIndex, previousTerm, currentTerm].every(Number.isSafeInteger))
+    return `${range}, with an index or term that is not an integer of type number`
+  if (firstIndex < 1 || lastIndex < firstIndex - 1) return `${range}, which is impossible`
+  if (lastIndex >= firstIndex && !termRuns.some(({ first }) => first <= firstIndex))
+    return `${range}, but no term for the first of them`
+  if (!isSorted([...termRuns.map(({ first }) => first), Math.max(firstIndex, lastIndex)]))
+    return `${range}, but termRuns that are out of order or beyond them`
+  if (!isSorted([...configurations.map(({ index }) => index), lastIndex]))
+    return `${range}, but configurations that are out of order or beyond them`
+  const lastTerm = termRuns.at(-1)?.term ?? previousTerm
+  if (lastTerm < previousTerm || !isSorted(termRuns.map(({ term }) => term))) return `${range}, whose terms decrease`
+  return lastTerm > currentTerm ? `holds an entry of term ${lastTerm}, and currentTerm is only ${currentTerm}` : null
+}
+
+function isSorted(numbers: readonly number[]): boolean {
+  return numbers.every((number, at) => number >= (numbers[at - 1] ?? 0))
 }
 
 /** The configuration in an entry of the store. @throws RaftError RAFT_CORRUPTION if it isn't valid */

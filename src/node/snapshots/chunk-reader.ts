@@ -3,6 +3,7 @@
 import { isNonRetaining } from '../../buffers.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import { joined } from '../../values.js'
+import { readVerified } from './verified-read.js'
 
 const NOTHING = new Uint8Array(0)
 /** A chunk above this share of the requested size counts as full. */
@@ -33,7 +34,7 @@ export class ChunkReader {
   async seek(offset: number): Promise<void> {
     if (this.#iterator !== null && offset === this.#offset) return
     const held = this.#iterator
-    this.#iterator = this.#snapshot.read(offset)[Symbol.asyncIterator]()
+    this.#iterator = readVerified(this.#snapshot, offset)[Symbol.asyncIterator]()
     this.#offset = offset
     this.#rest = NOTHING
     // Start the new read before closing the old one, so that the snapshot stays pinned throughout.

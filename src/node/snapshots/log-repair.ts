@@ -8,6 +8,7 @@ import type { FixedOptions } from '../options/options.js'
 import { damageText } from '../failures/failures.js'
 import type { SnapshotsRuntime } from '../runtime/runtime.js'
 import type { Snapshotter } from './snapshotter.js'
+import { readVerified } from './verified-read.js'
 
 /** How long a repair waits for a snapshot, in ms. The snapshotter abandons a hung snapshot much sooner. */
 const SNAPSHOT_TIMEOUT_MS = 3_600_000
@@ -107,7 +108,7 @@ export async function isCoveredBySnapshot(
   try {
     const snapshot: StoredSnapshot | null = await store.latest()
     if (snapshot === null || snapshot.meta.lastIncludedIndex < index) return false
-    for await (const _ of snapshot.read()) if (isCancelled()) return false
+    for await (const _ of readVerified(snapshot)) if (isCancelled()) return false
     return true
   } catch (error) {
     if (isRaftError(error, 'RAFT_CORRUPTION')) return false

@@ -13,6 +13,7 @@ import { type OpenFile, openFile, readInto, removeFile } from './open-file.js'
 import { readAhead } from './read-ahead.js'
 import { decodeHeader, FIXED_HEADER_BYTES, headerLength, type SnapshotHeader } from './snapshot-header.js'
 import { equalBytes } from '../../values.js'
+import { builtInReads } from '../../store-traits.js'
 
 /**
  * Bytes of each chunk that a read yields; the last one may be smaller. A chunk nearly fills a message of the default
@@ -173,6 +174,7 @@ class FileSnapshot implements StoredSnapshot {
   static {
     // Each chunk has a buffer of its own, and is hashed before it is yielded.
     markNonRetaining(FileSnapshot.prototype, 'read')
+    builtInReads.set(FileSnapshot.prototype.read, 'asynchronous')
   }
 
   readonly #header: SnapshotHeader

@@ -13,6 +13,7 @@ import type {
 } from '../../interfaces/log-store.js'
 import { EMPTY_SHAPE, type LogShape, restoredShape, shapeAfter, shapeCompacted } from '../log-shape.js'
 import { MemoryMarkers } from './memory-markers.js'
+import { memoryLogs } from '../../store-traits.js'
 
 /** A log in memory, for tests, examples and browsers. A second `open` without `close` is RAFT_LOCKED (H85). */
 export class MemoryLogStore implements LogStore {
@@ -31,6 +32,7 @@ export class MemoryLogStore implements LogStore {
       throw new RaftError('RAFT_LOCKED', 'This MemoryLogStore is open already. Give each node a store of its own.')
     }
     this.#opened = true
+    memoryLogs.add(this)
     return {
       ...restoredShape(this.#shape),
       hardState: { ...this.#hardState },

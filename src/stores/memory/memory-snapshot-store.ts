@@ -15,6 +15,7 @@ import {
   sinkEndedError,
 } from '../snapshot-rules.js'
 import { equalBytes } from '../../values.js'
+import { builtInReads, newMemoryStores } from '../../store-traits.js'
 
 interface Content {
   readonly chunks: Uint8Array[]
@@ -33,6 +34,11 @@ export class MemorySnapshotStore implements SnapshotStore {
   #latest: StoredSnapshot | null = null
   #partial: Partial | null = null
   readonly #openSinks: Map<'local' | 'received', MemorySink> = new Map()
+
+  constructor() {
+    // A subclass may persist its snapshots.
+    if (new.target === MemorySnapshotStore) newMemoryStores.add(this)
+  }
 
   /**
    * Creates a sink. Rejects with RAFT_INVARIANT if another sink of that kind is open, or `meta` or `source` is invalid.
@@ -66,6 +72,7 @@ export class MemorySnapshotStore implements SnapshotStore {
   async close(): Promise<void> {
     for (const sink of this.#openSinks.values()) sink.end()
     this.#openSinks.clear()
+    newMemoryStores.delete(this)
   }
 
   #resume(meta: SnapshotMeta, source: SnapshotSource): Content {
@@ -151,6 +158,10 @@ class MemorySink implements SnapshotSink {
 }
 
 class MemorySnapshot implements StoredSnapshot {
+  static {
+    builtInReads.set(MemorySnapshot.prototype.read, 'synchronous')
+  }
+
   readonly meta: SnapshotMeta
   readonly sizeBytes: number
   readonly #chunks: readonly Uint8Array[]

@@ -8,6 +8,7 @@ import type { ProcessGate } from '../world/process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'
 import { omittedBy, ORIGINS, type SnapshotOrigin, type StatesOnDisk } from './states-on-disk.js'
 import type { VirtualSnapshots } from './virtual-snapshots.js'
+import { builtInReads } from '../../store-traits.js'
 
 /** What the simulated snapshot store needs to reach the disk on behalf of its process. */
 interface Access {
@@ -108,6 +109,10 @@ class VirtualSink implements SnapshotSink {
 }
 
 class VirtualStoredSnapshot implements StoredSnapshot {
+  static {
+    builtInReads.set(VirtualStoredSnapshot.prototype.read, 'asynchronous')
+  }
+
   readonly meta: SnapshotMeta
   readonly sizeBytes: number
   readonly #access: Access

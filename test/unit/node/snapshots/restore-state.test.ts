@@ -1,11 +1,13 @@
 // A state machine that is slow to restore a snapshot. The node has to wait for it, but logs warnings.
 import { expect, it } from 'vitest'
+import { sha256 } from '../../../../src/codec/sha256.js'
 import type { StoredSnapshot } from '../../../../src/interfaces/snapshot-store.js'
 import { restore } from '../../../../src/node/snapshots/restore-state.js'
 import { TestClock, settle } from '../../../support/test-cluster.js'
 
 const meta = { lastIncludedIndex: 7, lastIncludedTerm: 1, lastIncludedTimestamp: 0, configurationIndex: 1 }
-const snapshot = { meta, sizeBytes: 0, async *read() {} } as unknown as StoredSnapshot
+const digest = sha256(new Uint8Array())
+const snapshot = { meta, sizeBytes: 0, digest, async *read() {} } as unknown as StoredSnapshot
 
 it('a slow restore is logged after 20 s, then at doubling intervals until it finishes', async () => {
   const clock = new TestClock()
