@@ -95,6 +95,7 @@ export class FileLogStore {
 const copy = (entry) => ({ ...entry, data: new Uint8Array(entry.data) })
 const digestOf = (text) => createHash('sha256').update(text).digest('hex')
 
+/** The first line is a checksum, because the node can't tell a damaged entry from an intact one. */
 function encode({ entries, ...rest }) {
   const text = JSON.stringify({
     ...rest,

@@ -1,4 +1,4 @@
-// A minimal Transport on TCP sockets. It has none of the optional methods, and no TLS, backoff or pings.
+// A minimal Transport on TCP sockets. It has none of the optional methods, and no TLS or backoff.
 import { connect, createServer } from 'node:net'
 import { crc32 } from 'node:zlib'
 import { decodeMessage, encodeMessage, isRaftError, messageLane, RaftError } from 'helios-raft'
@@ -6,6 +6,9 @@ import { decodeMessage, encodeMessage, isRaftError, messageLane, RaftError } fro
 const HEADER_BYTES = 8
 const HELLO_FRAME_BYTES = 1 + 512
 const HELLO_TIMEOUT_MS = 5_000
+const PING = new Uint8Array(0)
+const PING_INTERVAL_MS = 1_000
+const MAX_SILENT_INTERVALS = 5
 const MAX_QUEUED_BYTES = 16 * 1024 * 1024
 
 export class SocketTransport {
@@ -66,12 +69,13 @@ export class SocketTransport {
     try {
       for await (const payload of frames(link.socket, () => (link.isOpen ? this.maxMessageBytes : HELLO_FRAME_BYTES))) {
         if (this.#local === null) break
+        if (link.isOpen && payload.byteLength === 0) continue // a ping
         if (!link.isOpen) this.#open(link, payload)
         else this.#local.receive(link.id, decodeMessage(payload))
         link.heardAt = this.#heardCount += 1
       }
     } catch (error) {
-      if (isRaftError(error)) status = 'closed' // refused or damaged
+      if (isRaftError(error)) status = 'closed' // refused, damaged or silent
     }
     link.end()
     this.#links.delete(link)
@@ -98,6 +102,9 @@ class Link {
   heardAt = 0
   #queue = []
   #queuedBytes = 0
+  #pingTimer
+  #bytesRead = 0
+  #silentIntervals = 0
 
   constructor(socket, id, lane) {
     Object.assign(this, { socket, id, lane })
@@ -123,12 +130,24 @@ class Link {
   open() {
     clearTimeout(this.timer)
     this.isOpen = true
+    this.#pingTimer = setInterval(() => this.#ping(), PING_INTERVAL_MS)
     for (const payload of this.#queue.splice(0)) this.write(payload)
   }
 
   end() {
     clearTimeout(this.timer)
+    clearInterval(this.#pingTimer)
     this.socket.destroy()
+  }
+
+  /** A connection can stop delivering without closing. Closing it makes the next `send` dial again. */
+  #ping() {
+    // Count bytes instead of frames, because a large frame may take long on a slow link.
+    const { bytesRead } = this.socket
+    this.#silentIntervals = bytesRead > this.#bytesRead ? 0 : this.#silentIntervals + 1
+    this.#bytesRead = bytesRead
+    if (this.#silentIntervals < MAX_SILENT_INTERVALS) this.send(PING)
+    else this.socket.destroy(new RaftError('RAFT_TIMEOUT', `'${this.id}' has stopped sending`))
   }
 }
 
