@@ -10,6 +10,8 @@ import { dirname, join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { freePorts } from '../test/support/free-addresses.js'
 import { fileURLToPath } from 'node:url'
+import { commandLine } from './build/programs.mjs'
+import { pack } from './release/packed-library.mjs'
 
 const IDS = ['a', 'b', 'c']
 /** A page and a route handler for each kind of cache. */
@@ -146,11 +148,11 @@ async function tryBuild(extra) {
   await end('a', 'SIGKILL')
 }
 
-const npm = (flags, cwd) => execFileSync('npm', flags, { cwd, encoding: 'utf8' })
+const npm = (flags, cwd) => execFileSync(...commandLine('npm', flags), { cwd, encoding: 'utf8' })
 const ports = await freePorts(6)
-const [{ filename }] = JSON.parse(npm(['pack', '--json', '--ignore-scripts', '--pack-destination', folder], root))
+const { tarball } = pack(root, folder)
 for (const [name, text] of Object.entries({ 'package.json': '{}', ...APPLICATION })) write(name, text)
-npm(['install', '--no-audit', '--no-fund', `./${filename}`, `next@${version}`, 'react', 'react-dom'], folder)
+npm(['install', '--no-audit', '--no-fund', tarball, `next@${version}`, 'react', 'react-dom'], folder)
 const installed = JSON.parse(readFileSync(join(folder, 'node_modules/next/package.json'), 'utf8')).version
 for (const extra of ['cacheComponents: true', 'experimental: { useCache: true }']) {
   await tryBuild(extra)

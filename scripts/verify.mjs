@@ -3,6 +3,7 @@
 import { spawn } from 'node:child_process'
 import { constants } from 'node:os'
 import { fileURLToPath } from 'node:url'
+import { commandLine } from './build/programs.mjs'
 import { promisesOf } from './promises.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
@@ -25,11 +26,7 @@ function run(command) {
   const [program, ...args] = command.split(' ')
   return new Promise((resolve, reject) => {
     let printed = ''
-    running = spawn(program, args, {
-      cwd: root,
-      stdio: ['ignore', 'pipe', 'pipe'],
-      shell: process.platform === 'win32',
-    })
+    running = spawn(...commandLine(program, args), { cwd: root, stdio: ['ignore', 'pipe', 'pipe'] })
     for (const stream of [running.stdout, running.stderr]) stream.on('data', (chunk) => (printed += chunk))
     running.once('error', reject)
     running.once('close', (code) => resolve({ code, lines: printed.trimEnd().split('\n') }))

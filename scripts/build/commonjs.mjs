@@ -1,7 +1,8 @@
 // Builds a CommonJS copy of the compiled library, for loaders that can't `require` ES modules: Jest, and Node.js before
 // 22.12. All other loaders get the ES modules for `require` too. scripts/ensure.mjs and scripts/prepare.mjs run this
 // after the compiler.
-import { readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { readFileSync, utimesSync, writeFileSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { basename, join, posix } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { COMMONJS, COMMONJS_MARK } from './compiler.mjs'
@@ -20,7 +21,7 @@ function declarationsOf(entry) {
 async function build({ rolldown }, { failOnWarning, isPackage, movedTo }) {
   // Take the timestamp first, because files compiled after this point may be missing from the bundle.
   const began = new Date()
-  rmSync(folder, { recursive: true, force: true })
+  await rm(folder, { recursive: true, force: true })
   const bundle = await rolldown({
     input: Object.fromEntries(
       entries.map((each) => [basename(each.require.default, '.cjs'), join(root, each.default)]),

@@ -1,6 +1,6 @@
 // Locates the project's TypeScript compiler: the native one, which is four times as fast. The `typescript` package is
 // an older JavaScript version, kept because the linter and the API reference generator parse the sources with it.
-import { existsSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, statSync, unlinkSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -31,6 +31,6 @@ export function removeLeftOvers() {
   for (const file of readdirSync(at('dist'), { recursive: true })) {
     const [, name] = /^(.+)\.(?:js|d\.ts)(?:\.map)?$/.exec(file) ?? []
     if (name === undefined || name.startsWith(COMMONJS + sep)) continue
-    if (!existsSync(join(at('src'), `${name}.ts`))) rmSync(join(at('dist'), file))
+    if (!existsSync(join(at('src'), `${name}.ts`))) unlinkSync(join(at('dist'), file))
   }
 }

@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url'
 import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
 import { bullmqBackend } from 'helios-raft/bullmq'
 import { openCluster } from 'helios-raft/cluster'
+import { commandLine } from '../build/programs.mjs'
 import { changedScripts, recordReview, versionOf } from './bullmq-scripts.mjs'
 import { putIntoPage, tableOf } from './runtimes/table.mjs'
 
@@ -38,10 +39,9 @@ function install(release, folder) {
     `bullmq@${release}`,
     'ioredis@5',
   ]
-  execFileSync('npm', args, {
+  execFileSync(...commandLine('npm', args), {
     cwd: folder,
     env,
-    shell: process.platform === 'win32',
     stdio: ['ignore', 'ignore', 'inherit'],
   })
   return join(folder, 'node_modules/bullmq')

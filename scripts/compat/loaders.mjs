@@ -7,6 +7,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, sep } from 'node:path'
+import { commandLine } from '../build/programs.mjs'
 import { KINDS, LOADERS, titleOf, WRITTEN } from './loaders/list.mjs'
 import { packLibrary } from '../release/packed-library.mjs'
 import { putIntoPage, tableOf } from './runtimes/table.mjs'
@@ -25,10 +26,9 @@ async function install(folder, loaders) {
   writeFileSync(join(folder, 'package.json'), '{ "private": true }\n')
   const packages = new Set(loaders.flatMap((loader) => loader.packages))
   const args = ['install', '--no-audit', '--no-fund', '--ignore-scripts', '--loglevel=error', tarball, ...packages]
-  execFileSync('npm', args, {
+  execFileSync(...commandLine('npm', args), {
     cwd: folder,
     env,
-    shell: process.platform === 'win32',
     stdio: ['ignore', 'ignore', 'inherit'],
   })
 }

@@ -7,6 +7,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { commandLine } from '../build/programs.mjs'
 import { packLibrary } from '../release/packed-library.mjs'
 import { binaryOf } from './runtimes/binaries.mjs'
 import { FEATURES, RUNTIMES } from './runtimes/list.mjs'
@@ -19,8 +20,7 @@ const { devDependencies, peerDependencies } = JSON.parse(readFileSync(join(root,
 const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_')))
 
 function run(program, args, cwd) {
-  const shell = process.platform === 'win32' && program === 'npm'
-  return execFileSync(program, args, { cwd, env, shell, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] })
+  return execFileSync(program, args, { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] })
 }
 
 /** Fills an empty folder with the packages, the test programs, and certificates from two authorities. */
@@ -30,7 +30,7 @@ async function prepareFolder(folder) {
   writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }\n')
   const peers = Object.keys(peerDependencies).map((name) => `${name}@${devDependencies[name]}`)
   const options = ['--no-audit', '--no-fund', '--ignore-scripts', '--loglevel=error']
-  run('npm', ['install', ...options, tarball, atlas, ...peers], folder)
+  run(...commandLine('npm', ['install', ...options, tarball, atlas, ...peers]), folder)
   cpSync(join(root, 'scripts/compat/runtimes/programs'), folder, { recursive: true })
   const certificates = join(root, 'examples/certificates/bin/helios-certs.js')
   run(process.execPath, [certificates, '--nodes', 'a,b,c', '--out', 'certificates'], folder)

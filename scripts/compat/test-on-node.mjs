@@ -3,13 +3,13 @@
 import { spawnSync } from 'node:child_process'
 import { delimiter, dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { commandLine } from '../build/programs.mjs'
 import { binaryOf, newestVersionOf } from './runtimes/binaries.mjs'
 import { nodeOf } from './runtimes/list.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const shell = process.platform === 'win32'
 
-/** Returns an environment in which npm, and every program that starts `node` by name, runs on that release. */
+/** Returns an environment in which every program that starts `node` by name, as npm scripts do, runs on that release. */
 async function environmentOf(release) {
   const version = await newestVersionOf(nodeOf(release === 'newest' ? '*' : release))
   const binary = await binaryOf(nodeOf(version))
@@ -31,10 +31,9 @@ const env = await environmentOf(release).catch((error) => {
   console.error(`No test ran, because Node.js ${release} can't be obtained through npm: ${error.message}`)
   process.exit(1)
 })
-const { status, error } = spawnSync('npm', ['test', '--silent', '--', ...args], {
+const { status, error } = spawnSync(...commandLine('npm', ['test', '--silent', '--', ...args]), {
   cwd: root,
   env,
-  shell,
   stdio: 'inherit',
 })
 if (error) throw error

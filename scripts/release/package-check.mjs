@@ -7,6 +7,7 @@ import { join, posix } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
+import { commandLine } from '../build/programs.mjs'
 import { COMMONJS } from '../build/compiler.mjs'
 import { problemsOfSize } from './package-size.mjs'
 import { JOINED } from '../build/bundle-library.mjs'
@@ -35,8 +36,7 @@ const NEEDED = ['package.json', 'README.md', 'LICENSE', 'CHANGELOG.md', 'UPGRADI
 const ALERTS = 'examples/atlas-kv/deploy/monitoring/alerts.yml'
 
 function run(command, args) {
-  const isScript = process.platform === 'win32'
-  const result = spawnSync(command, args, { cwd: root, encoding: 'utf8', shell: isScript, maxBuffer: 64 * 1024 * 1024 })
+  const result = spawnSync(...commandLine(command, args), { cwd: root, encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 })
   if (result.error) throw result.error
   return result
 }
@@ -114,9 +114,8 @@ async function problemsByPublint(tarball) {
 }
 
 function problemsByAttw(tarball) {
-  const attw = join(root, 'node_modules/@arethetypeswrong/cli/dist/index.js')
-  const args = [attw, tarball, '--no-color', '--no-emoji', '--format', 'ascii']
-  const { status, stdout, stderr } = run(process.execPath, args)
+  const args = [tarball, '--no-color', '--no-emoji', '--format', 'ascii']
+  const { status, stdout, stderr } = run('attw', args)
   return status === 0 ? [] : [`attw ended with ${status}:\n${stdout}${stderr}`]
 }
 

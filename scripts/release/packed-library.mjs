@@ -1,10 +1,12 @@
 // Builds the package as it is published, with bundled modules and only the files that users can reach. A plain
 // `npm pack` gives an equivalent package with sources and source maps, which is larger and starts more slowly.
-import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readFileSync, realpathSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { commandLine, extractArchive } from '../build/programs.mjs'
 import { slimPackage } from './slim-package.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -12,24 +14,22 @@ const root = fileURLToPath(new URL('../..', import.meta.url))
 /** Matches relative Markdown links to other files. */
 export const LINK = /(!?)\[([^\]]*)\]\(([^)\s:#]+)(#[^)\s]*)?\)/g
 
-function run(command, args, cwd) {
-  const options = { cwd, encoding: 'utf8', shell: process.platform === 'win32', maxBuffer: 2 ** 26 }
-  const { status, stdout, stderr, error } = spawnSync(command, args, options)
-  if (error) throw error
-  if (status !== 0) throw new Error(`${command} ${args[0]} ended with ${status}: ${stderr}`)
-  return stdout
-}
-
-/** Packs the contents of `from`. */
+/** Packs the contents of `from` into `directory`. Returns the tarball's path, its file list and its size. */
 export function pack(from, directory) {
-  const args = ['pack', '--json', '--ignore-scripts', '--pack-destination', directory]
-  const [{ filename, files, size }] = JSON.parse(run('npm', args, from))
+  // Under `npm run --silent`, npm would not print why it failed.
+  const args = ['pack', '--json', '--ignore-scripts', '--loglevel=error', '--pack-destination', directory]
+  const options = { cwd: from, encoding: 'utf8', stdio: 'pipe', maxBuffer: 2 ** 26 }
+  const answer = execFileSync(...commandLine('npm', args), options)
+  // npm 12 prints an object keyed by package name, and earlier versions an array.
+  const [packed] = Object.values(JSON.parse(answer))
+  if (packed?.filename === undefined) throw new Error(`npm pack named no file, but printed: ${answer.slice(0, 500)}`)
+  const { filename, files, size } = packed
   return { tarball: join(directory, filename), paths: files.map(({ path }) => path), sizeBytes: size }
 }
 
 /** Extracts a tarball into `directory/package` and returns that path. */
 export function unpack(tarball, directory) {
-  run('tar', ['-xzf', tarball, '-C', directory], directory)
+  extractArchive(readFileSync(tarball), directory)
   return join(directory, 'package')
 }
 
@@ -37,13 +37,14 @@ export function unpack(tarball, directory) {
  * Packs the library into `directory`. Resolves with the tarball's path, its file list and its size. Needs a built dist.
  */
 export async function packLibrary(directory) {
-  const stage = realpathSync(mkdtempSync(join(tmpdir(), 'helios-raft-pack-')))
+  // The bundler reports real paths. Only the native call also expands Windows's short names, such as RUNNER~1.
+  const stage = realpathSync.native(mkdtempSync(join(tmpdir(), 'helios-raft-pack-')))
   try {
     const contents = unpack(pack(root, stage).tarball, stage)
     await slimPackage(contents)
     mkdirSync(directory, { recursive: true })
     return pack(contents, directory)
   } finally {
-    rmSync(stage, { recursive: true, force: true })
+    await rm(stage, { recursive: true, force: true })
   }
 }

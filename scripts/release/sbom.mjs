@@ -6,6 +6,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { commandLine } from '../build/programs.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const {
@@ -22,8 +23,8 @@ const temporary = mkdtempSync(join(tmpdir(), 'helios-raft-sbom-'))
 const folder = join(temporary, manifest.name)
 
 function npm(...args) {
-  const options = { cwd: folder, env, encoding: 'utf8', shell: process.platform === 'win32', maxBuffer: 2 ** 26 }
-  return execFileSync('npm', [...args, '--package-lock-only', '--omit=dev'], {
+  const options = { cwd: folder, env, encoding: 'utf8', maxBuffer: 2 ** 26 }
+  return execFileSync(...commandLine('npm', [...args, '--package-lock-only', '--omit=dev']), {
     ...options,
     stdio: ['ignore', 'pipe', 'inherit'],
   })

@@ -1,6 +1,6 @@
 // Turns a compiled copy of the repository into the published package, in place: bundles the modules, and deletes what
 // no program, compiler or reader of the manual reaches. It deletes sources, so it must never run on a working clone.
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import ts from 'typescript'
@@ -39,7 +39,7 @@ export async function slimPackage(stage) {
 /** Also removes the comments that name the maps, because Vite and webpack warn about a map that is missing. */
 function removeSourceMaps(dist) {
   for (const file of filesIn(dist)) {
-    if (file.endsWith('.map')) rmSync(file)
+    if (file.endsWith('.map')) unlinkSync(file)
     else if (/\.(js|d\.ts)$/.test(file)) writeFileSync(file, readFileSync(file, 'utf8').replace(SOURCE_MAP_COMMENT, ''))
   }
 }
@@ -51,7 +51,7 @@ function filesIn(folder) {
 }
 
 function removeAllBut(files, kept) {
-  for (const file of files) if (!kept.has(file)) rmSync(file)
+  for (const file of files) if (!kept.has(file)) unlinkSync(file)
 }
 
 /** Returns `roots` and all files that they import, directly or not, also with `import()`. */

@@ -10,6 +10,8 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { commandLine } from '../build/programs.mjs'
+import { pack } from '../release/packed-library.mjs'
 import { measureHang } from './takeover-hang.mjs'
 
 if (process.argv.length === 3 && process.argv[2] === '--hang') {
@@ -40,7 +42,7 @@ const folder = mkdtempSync(join(tmpdir(), 'helios-raft-takeover-'))
 const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_')))
 
 function npm(args, cwd) {
-  return execFileSync('npm', args, { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] })
+  return execFileSync(...commandLine('npm', args), { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] })
 }
 
 /** Echoes the processes' output, and records when each ran the job and which are ready or have exited. */
@@ -90,13 +92,13 @@ async function takeOver(child, { works, ready, ended }) {
 }
 
 try {
-  const [{ filename }] = JSON.parse(npm(['pack', '--json', '--ignore-scripts', '--pack-destination', folder], root))
+  const { tarball } = pack(root, folder)
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
-  npm(['install', '--no-audit', '--no-fund', join(folder, filename)], folder)
+  npm(['install', '--no-audit', '--no-fund', tarball], folder)
   writeFileSync(join(folder, 'cluster-options.mjs'), sampleOf('cluster-options.mjs'))
   writeFileSync(join(folder, 'app.mjs'), sampleOf('app.mjs') + (isDeployment ? PROBE : ''))
   console.log(`The manual's app.mjs, in ${folder}: npx helios-raft try app.mjs`)
-  const child = spawn('npx', ['helios-raft', 'try', 'app.mjs'], {
+  const child = spawn(...commandLine('npx', ['helios-raft', 'try', 'app.mjs']), {
     cwd: folder,
     env,
     stdio: ['pipe', 'pipe', 'inherit'],

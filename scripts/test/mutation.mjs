@@ -6,6 +6,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
+import { commandLine } from '../build/programs.mjs'
 import { AREAS } from '../../test/mutation/areas.mjs'
 import { changedLines } from '../../test/mutation/choice.mjs'
 import { chosenMutants, scoreLines, survivorLines } from '../../test/mutation/score.mjs'
@@ -93,7 +94,7 @@ const config = {
 
 if (!existsSync(node) || !existsSync(stryker)) {
   console.error('installing StrykerJS ...')
-  run('npm', ['ci', '--no-audit', '--no-fund'], folder)
+  run(...commandLine('npm', ['ci', '--no-audit', '--no-fund']), folder)
 }
 mkdirSync(reports, { recursive: true })
 dropSkipped(config.incrementalFile)

@@ -2,10 +2,11 @@
 // commands in docs/how-to/install.md. Nodes are run after each install. A git dependency is built on the user's
 // machine, which takes a minute or two, so it is always tested with npm, but with pnpm and Yarn only if
 // EVERY_INSTALL=1.
-import { cpSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import type { Server } from 'node:http'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { commandLine, extractArchive } from '../../scripts/build/programs.mjs'
 import { createRepository, serveRepository } from './git-repository.js'
 import {
   compile,
@@ -24,7 +25,7 @@ import {
 const tempRoot = makeDirectory('install')
 const tools = join(tempRoot, 'node_modules')
 const COMMANDS = {
-  npm: ['npm'],
+  npm: commandLine('npm', []).flat(),
   pnpm: [join(tools, 'pnpm/pnpm')],
   'yarn 1': [process.execPath, join(tools, 'yarn/bin/yarn.js')],
   'yarn 4': [process.execPath, join(tools, '@yarnpkg/cli-dist/bin/yarn.js')],
@@ -97,8 +98,8 @@ function copyProject(): string {
   return project
 }
 
-async function expectSameFilesAsPacked(project: string): Promise<void> {
-  await execute('tar', ['-xzf', packed, '-C', project])
+function expectSameFilesAsPacked(project: string): void {
+  extractArchive(readFileSync(packed), project)
   const filesIn = (folder: string): string[] => readdirSync(folder, { recursive: true, encoding: 'utf8' }).sort()
   expect(filesIn(join(project, 'node_modules/helios-raft'))).toEqual(filesIn(join(project, 'package')))
 }
@@ -108,6 +109,8 @@ beforeAll(async () => {
   commit = await createRepository(sources)
   ;({ server, url } = await serveRepository(sources))
   packed = await pack(tempRoot)
+  // pnpm's install script puts its binary in place, and npm 12 runs only approved ones.
+  writeFileSync(join(tempRoot, 'package.json'), JSON.stringify({ allowScripts: { pnpm: true } }))
   await npm(['install', '--no-audit', '--no-fund', '--loglevel=error', '--prefix', tempRoot, ...PACKAGES], tempRoot)
   expect(await compile(template, 'tsconfig.json', { options: ['--noCheck'] })).toBe('')
 }, 600_000)
@@ -126,7 +129,7 @@ describe('installing the package', () => {
       for (const args of commands()) {
         await execute(command, [...first, ...args], { cwd: project, env: environment, maxBuffer: 2 ** 26 })
       }
-      if (manager === 'npm' && from === 'git') await expectSameFilesAsPacked(project)
+      if (manager === 'npm' && from === 'git') expectSameFilesAsPacked(project)
       await expectReadmeSampleToRun(project)
       await expectThreeNodesInMemory(project)
       await expectNodeToKeepItsState(project, 'level')

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify, stripVTControlCharacters } from 'node:util'
 import { expect } from 'vitest'
+import { commandLine } from '../../scripts/build/programs.mjs'
 
 export const root: string = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -40,7 +41,7 @@ export function createProject(): string {
 }
 
 export async function npm(args: readonly string[], cwd: string): Promise<string> {
-  const { stdout } = await execute('npm', [...args], { cwd, env, shell: process.platform === 'win32' })
+  const { stdout } = await execute(...commandLine('npm', args), { cwd, env })
   return stdout
 }
 

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { ClusterOptions } from 'helios-raft/cluster'
+import { commandLine } from '../../../scripts/build/programs.mjs'
 import { UsageError } from '../base/command-line.js'
 import { type Build, buildsOf, THIS_CHECKOUT } from '../cluster/checkouts.js'
 import { memberAddresses } from '../cluster/member.js'
@@ -122,7 +123,7 @@ function install(folder: string, packages: readonly string[], progress: Progress
     mkdirSync(folder, { recursive: true })
     if (!existsSync(join(folder, 'package.json'))) writeFileSync(join(folder, 'package.json'), '{}')
     const flags = ['--no-audit', '--no-fund', '--silent', '--save-exact']
-    execFileSync('npm', ['install', ...flags, ...packages], { cwd: folder, stdio: 'inherit' })
+    execFileSync(...commandLine('npm', ['install', ...flags, ...packages]), { cwd: folder, stdio: 'inherit' })
   }
   // Node resolves packages relative to the importing module, so write a module that does the importing into the install
   // folder.

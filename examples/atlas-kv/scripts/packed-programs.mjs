@@ -1,5 +1,5 @@
 // Bundles each Atlas KV program into a few files: finding, reading and linking 800 small ones took more than half the CPU time of a start.
-import { rmSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { rolldown } from 'rolldown'
 import { FOLDER } from './clone-programs.mjs'
@@ -32,7 +32,7 @@ export async function bundlePrograms({ from, to }) {
   })
   // Function and class names may appear in a program's output.
   const dir = join(to, FOLDER)
-  rmSync(dir, { recursive: true, force: true })
+  await rm(dir, { recursive: true, force: true })
   await bundle.write({ dir, format: 'esm', keepNames: true })
   await bundle.close()
 }

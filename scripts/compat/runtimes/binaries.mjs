@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { commandLine } from '../../build/programs.mjs'
 
 const cache = fileURLToPath(new URL('../../../node_modules/.cache/runtimes', import.meta.url))
 const run = promisify(execFile)
@@ -17,7 +18,7 @@ export async function binaryOf({ package: name, version, binary }) {
   writeFileSync(join(folder, 'package.json'), '{ "private": true }\n')
   console.error(`fetching ${name} ${version} ...`)
   const args = ['install', '--no-audit', '--no-fund', '--no-save', '--ignore-scripts', `${name}@${version}`]
-  await run('npm', args, { cwd: folder, shell: process.platform === 'win32' })
+  await run(...commandLine('npm', args), { cwd: folder })
   const installed = find(folder, binary)
   if (installed === null) throw new Error(`${name}@${version} has no program for this machine`)
   return installed
@@ -25,7 +26,7 @@ export async function binaryOf({ package: name, version, binary }) {
 
 /** Resolves with the highest published version of the major version `version`, or of all for `*`. The tag `latest` may mark an older release line. */
 export async function newestVersionOf({ package: name, version: major }) {
-  const { stdout } = await run('npm', ['view', '--json', name, 'versions'], { shell: process.platform === 'win32' })
+  const { stdout } = await run(...commandLine('npm', ['view', '--json', name, 'versions']))
   const newest = JSON.parse(stdout)
     .filter((version) => /^\d+\.\d+\.\d+$/.test(version) && (major === '*' || version.startsWith(`${major}.`)))
     .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))

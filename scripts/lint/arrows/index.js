@@ -19,7 +19,7 @@ const FORKED_NODES = ['test/integration/support/forked-cluster.mjs', 'test/integ
 export const TREES = [
   { root: 'src', arrows: [...library, ...node, ...testing] },
   { root: 'test/tools/src', arrows: tools, shared: [FREE_ADDRESSES, ...FORKED_NODES] },
-  { root: 'benchmarks/src', arrows: benchmarks, shared: [FREE_ADDRESSES] },
+  { root: 'benchmarks/src', arrows: benchmarks, shared: [FREE_ADDRESSES, 'scripts/build/programs.mjs'] },
   { root: 'playground/src', arrows: playground, shared: ['test/tools/dist/bugs/node-bugs.js'] },
   { root: 'examples/atlas-kv/src', arrows: atlas },
 ]

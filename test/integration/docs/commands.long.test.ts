@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
+import { commandLine } from '../../../scripts/build/programs.mjs'
 import { expectNoFaults } from '../../unit/docs/check-report.js'
 import { pages, locationOf } from '../../unit/docs/pages.js'
 import { root } from './samples.js'
@@ -26,7 +27,8 @@ const helps = new Map(SCRIPTS_WITH_HELP.map((name) => [name, helpOf(name)]))
 
 /** Runs through npm, which builds anything missing: a fresh clone has no compiled benchmarks. */
 function helpOf(name: string): string {
-  return spawnSync('npm', ['run', '--silent', name, '--', '--help'], { cwd: root, encoding: 'utf8' }).stdout
+  const args = ['run', '--silent', name, '--', '--help']
+  return spawnSync(...commandLine('npm', args), { cwd: root, encoding: 'utf8' }).stdout
 }
 
 it('every npm script and option that the docs mention exists', () => {

@@ -4,6 +4,7 @@ import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
 import { afterEach, expect, it } from 'vitest'
+import { commandLine } from '../../../scripts/build/programs.mjs'
 import { threeMembers } from '../cluster/web/site.js'
 import { copyOfExamples, importExample } from './guide-examples.js'
 import { cleanUp, run } from './samples.js'
@@ -57,9 +58,12 @@ it.runIf(process.env['WITH_NEST'] === '1')(
   async () => {
     const directory = copyOfExamples('nest-js')
     writeFileSync(join(directory, 'package.json'), '{ "private": true }')
-    execFileSync('npm', ['install', '--legacy-peer-deps', '--ignore-scripts', '--silent', ...PACKAGES], {
-      cwd: directory,
-    })
+    execFileSync(
+      ...commandLine('npm', ['install', '--legacy-peer-deps', '--ignore-scripts', '--silent', ...PACKAGES]),
+      {
+        cwd: directory,
+      },
+    )
     cpSync(new URL('nest-app.mjs', import.meta.url), join(directory, 'app.mjs'))
     const { code, printed } = await run(directory, ['app.mjs'])
     expect(code, printed).toBe(0)

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { extractArchive } from '../../../scripts/build/programs.mjs'
 import { COMPILER } from '../../../scripts/build/compiler.mjs'
 
 export const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
@@ -50,7 +51,7 @@ export function buildRelease(revision) {
 
 /** Writes the given paths of a revision into an existing folder. */
 export function extractRevision(revision, { folder, paths }) {
-  run('tar', ['-x'], { cwd: folder, input: git('archive', '--format=tar', revision, ...paths) })
+  extractArchive(git('archive', '--format=tar', revision, ...paths), folder)
 }
 
 /** Moves a finished build into the cache. If a concurrent process was first, its identical build stays. */

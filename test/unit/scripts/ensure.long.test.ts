@@ -2,8 +2,8 @@
 // fake compiler that only record their calls.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { delimiter, dirname, join } from 'node:path'
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, describe, expect, it } from 'vitest'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -11,8 +11,9 @@ import { tempDirectory } from '../../support/temp-directory.js'
 const scripts = fileURLToPath(new URL('../../../scripts', import.meta.url))
 const children: ChildProcess[] = []
 
+const NPM_PATH = 'programs/npm-cli.js'
 /** A fake npm. It is slow on purpose, so that concurrent installs would be detected. */
-const NPM = `#!/usr/bin/env node
+const NPM = `
 const { appendFileSync, mkdirSync, writeFileSync } = require('node:fs')
 appendFileSync('calls', 'install begins\\n')
 if (process.env.NPM_FAILS) process.exit(7)
@@ -32,11 +33,12 @@ function createTree(): string {
     '../examples/atlas-kv/scripts/clone-programs.mjs',
     'build/compiler.mjs',
     'build/installed.mjs',
+    'build/lock.mjs',
+    'build/programs.mjs',
   ])
     cpSync(join(scripts, name), join(tree, 'scripts', name))
   writeFileSync(join(tree, 'package-lock.json'), '{}')
-  writeFileSync(join(tree, 'programs/npm'), NPM)
-  chmodSync(join(tree, 'programs/npm'), 0o755)
+  writeFileSync(join(tree, NPM_PATH), NPM)
   return tree
 }
 
@@ -45,8 +47,7 @@ function ensure(
   args: readonly string[],
   environment: Readonly<Record<string, string>> = {},
 ): ChildProcess {
-  const PATH = join(tree, 'programs') + delimiter + process.env['PATH']
-  const env = { ...process.env, ...environment, PATH }
+  const env = { ...process.env, ...environment, npm_execpath: join(tree, NPM_PATH) }
   const child = spawn(process.execPath, ['scripts/ensure.mjs', ...args], {
     cwd: tree,
     env,
@@ -151,8 +152,7 @@ describe('ensure.mjs', () => {
       const program =
         "process.on('SIGTERM', () => { console.log('closing'); process.exit() }); console.log('up'); setInterval(() => {}, 1000)"
       writeFileSync(join(tree, 'program.cjs'), program)
-      const PATH = join(tree, 'programs') + delimiter + process.env['PATH']
-      const env = { ...process.env, PATH, npm_lifecycle_event: 'start' }
+      const env = { ...process.env, npm_execpath: join(tree, NPM_PATH), npm_lifecycle_event: 'start' }
       // The trailing `; true` keeps the shell from exec'ing the program.
       const script = 'node scripts/ensure.mjs node program.cjs; true'
       const shell = spawn('sh', ['-c', script], { cwd: tree, env, stdio: ['ignore', 'pipe', 'inherit'] })

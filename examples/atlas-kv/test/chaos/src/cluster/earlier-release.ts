@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync } f
 import { join } from 'node:path'
 import {
   buildRelease,
+  extractRevision,
   FIXED_VOTES_RELEASE,
   hasRevision,
   ROOT,
@@ -25,9 +26,7 @@ export function buildEarlierServer(): string | null {
   mkdirSync(join(atlas, '..'), { recursive: true })
   const unfinished = mkdtempSync(`${atlas}-`)
   try {
-    const archive = ['archive', '--format=tar', `${commit}:${ATLAS}`, 'package.json', 'tsconfig.json', 'src']
-    const input = execFileSync('git', archive, { cwd: ROOT, maxBuffer: 2 ** 30 })
-    execFileSync('tar', ['-x'], { cwd: unfinished, input })
+    extractRevision(`${commit}:${ATLAS}`, { folder: unfinished, paths: ['package.json', 'tsconfig.json', 'src'] })
     // Without this link the old server would import the current library.
     mkdirSync(join(unfinished, 'node_modules'))
     symlinkSync('../../..', join(unfinished, 'node_modules/helios-raft'))

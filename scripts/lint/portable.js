@@ -1,0 +1,30 @@
+// Lint rules against calls that work on Linux, but fail on Windows or in a path with a space or an accent.
+
+const USE_COMMAND_LINE = 'use commandLine of scripts/build/programs.mjs'
+const NO_SHELL = `a shell splits a path at its spaces: ${USE_COMMAND_LINE}`
+/** A call whose first argument may be a program, followed by that program's arguments. */
+const START = 'CallExpression[arguments.length>1]'
+
+/** ESLint rule: npm, npx and tar are started through scripts/build/programs.mjs, and nothing through an implicit shell. */
+export const portablePrograms = ruleAgainst({
+  'ObjectExpression > Property[key.name="shell"]': NO_SHELL,
+  'ImportDeclaration[source.value=/child_process$/] > [imported.name=/^exec(Sync)?$/]': NO_SHELL,
+  [`${START}[arguments.0.value=/^np[mx](.cmd)?$/][callee.name!="commandLine"]`]: `on Windows this is a batch file: ${USE_COMMAND_LINE}`,
+  [`${START}[arguments.0.value="tar"]`]:
+    'GNU tar misreads Windows paths: use extractArchive of scripts/build/programs.mjs',
+})
+
+/** ESLint rule: no `rmSync` or `cpSync` (https://github.com/nodejs/node/issues/61067 and 54476). */
+export const portableFiles = ruleAgainst({
+  'Identifier[name=/^(rm|cp)Sync$/]':
+    'on Windows, some Node.js releases skip a non-ASCII path here, or crash: use unlinkSync or node:fs/promises',
+})
+
+/** Like `no-restricted-syntax`, whose list a later block of the configuration would replace. */
+function ruleAgainst(messagesBySelector) {
+  function create(context) {
+    const listenerOf = ([selector, message]) => [selector, (node) => context.report({ node, message })]
+    return Object.fromEntries(Object.entries(messagesBySelector).map(listenerOf))
+  }
+  return { meta: { type: 'problem', schema: [] }, create }
+}
