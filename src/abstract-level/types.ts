@@ -58,9 +58,9 @@ export interface LevelStateStats {
 
 /** How keys and values are stored, as in abstract-level. */
 export interface DatabaseEncodings<K, V> {
-  /** The encoding of keys: a name or an encoding object. @defaultValue 'utf8' */
+  /** The encoding of keys: a built-in name or an encoding object. @defaultValue 'utf8' */
   readonly keyEncoding?: string | Transcoder.PartialEncoding<K> | undefined
-  /** The encoding of values: a name or an encoding object. @defaultValue 'utf8' */
+  /** The encoding of values: a built-in name or an encoding object. @defaultValue 'utf8' */
   readonly valueEncoding?: string | Transcoder.PartialEncoding<V> | undefined
 }
 

@@ -88,7 +88,11 @@ export interface ClusterOptions {
    * @defaultValue false
    */
   signals?: boolean | (() => unknown) | undefined
-  /** Your own state machines, by name. A rolling deployment can add one later. @defaultValue none */
+  /**
+   * Your own state machines, by name. Create new ones for each `openCluster`, because the log is applied again. A rolling
+   * deployment can add one later.
+   * @defaultValue none
+   */
   states?: Readonly<Record<string, AnyStateMachine>> | undefined
   /**
    * How long a process may miss its heartbeats before its locks, roles and jobs are released, in ms. Use the same value

@@ -4,6 +4,7 @@ import { msgpackCodec } from '../codec/msgpack.js'
 import { RaftError } from '../errors.js'
 import type { ApplyContext, StateMachine } from '../interfaces/state-machine.js'
 import { readAll, snapshotChunks } from '../node/platform/snapshot-chunks.js'
+import { ORIGIN, type Origin } from '../node/platform/machine-tree.js'
 import { checkFunction, checkKeys, isOptions, refuse, show } from '../option-checks.js'
 import { isPlainObject } from '../values.js'
 import { fromTable, replaceFields, type StateTable, toTable } from './state-table.js'
@@ -56,6 +57,9 @@ const FORMAT = 'helios-raft/state/1'
  * Creates a state machine whose state is plain data in memory. A snapshot encodes the whole state in one step, which
  * blocks the event loop, so implement `StateMachine` yourself for a large state. If `apply` stores anything but plain
  * data, such as a class instance, snapshots fail with an error that names the value's path.
+ *
+ * Create one for each node. If a node restarts on the same store with this very object, and has no snapshot to restore,
+ * it resets the state to what it was at the first start before it replays the log.
  * @throws RaftError RAFT_INVALID_OPTION
  * @example
  * import { createStateMachine } from 'helios-raft'
@@ -83,7 +87,7 @@ export function createStateMachine<State extends object, Command, Result>(
   const state = (Object.getPrototypeOf(initialState) === null ? Object.create(null) : {}) as State
   replaceFields(state, decode(initial, state).values)
 
-  return {
+  const machine: PlainStateMachine<State, Command, Result> = {
     state,
     apply: (command, context) => apply(state, command, context),
     snapshot: () => snapshotChunks(encode(state, 'state')),
@@ -97,6 +101,17 @@ export function createStateMachine<State extends object, Command, Result>(
     ...(version !== undefined && { version }),
     ...(digest !== undefined && { digest: (context) => digest(state, context) }),
   }
+  const capture: Origin['capture'] = () => {
+    try {
+      // Not `initial`, because the application may have filled the state before the start.
+      const bytes = new Uint8Array(encode(state, 'state'))
+      return () => replaceFields(state, decode(bytes, state).values)
+    } catch {
+      // A state that isn't plain data fails each snapshot, but doesn't prevent a start.
+      return null
+    }
+  }
+  return Object.assign(machine, { [ORIGIN]: { machine, capture } })
 }
 
 function checkOptions<State extends object, Command, Result>(

@@ -19,6 +19,8 @@ const NEW = 0
 
 export class Part {
   readonly name: string
+  /** The state machine as the application gave it. `machine` wraps it if it has a `disk`. */
+  readonly given: AnyStateMachine
   readonly machine: StateMachine<unknown, unknown, SnapshotData>
   /** The states on disk in this sub-state machine. */
   readonly diskStates: NamedDiskStates
@@ -30,6 +32,8 @@ export class Part {
    * Description of the failed snapshot restore that left this part's state inconsistent; null if the state is intact.
    */
   damage: string | null = null
+  /** Whether a restored snapshot contained this part. One from before the part was added doesn't. */
+  wasInSnapshot = false
   readonly #beforePropose = memoized((command, context) =>
     this.machine.beforePropose === undefined ? command : this.machine.beforePropose(command, context),
   )
@@ -37,6 +41,7 @@ export class Part {
   /** @param isAdopted - whether it once ran alone. Its state on disk then keeps the name and folder of that time */
   constructor(name: string, machine: AnyStateMachine, isAdopted: boolean) {
     this.name = name
+    this.given = machine
     const found = findDisks(machine, isAdopted ? undefined : name)
     this.machine = found.machine
     this.diskStates = found.states
@@ -82,7 +87,7 @@ export class Part {
     this.#version = Math.max(this.#version, version)
   }
 
-  /** Sets the version of an adopted part, which follows the cluster's version for as long as it ran alone. */
+  /** Sets the version before a replay, or of an adopted part, which follows the cluster's for as long as it ran alone. */
   follow(version: number): void {
     this.#version = version
   }
@@ -141,6 +146,7 @@ export class Part {
   async restore(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
     try {
       await this.machine.restore(chunks, meta)
+      this.wasInSnapshot = true
     } catch (error) {
       throw this.failed(error)
     }

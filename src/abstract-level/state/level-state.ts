@@ -8,7 +8,8 @@ import { hostListeners } from '../../node/layer-access.js'
 import { BoundedMap } from '../../node/platform/bounded-map.js'
 import { memoized } from '../../node/platform/hook-memo.js'
 import { ignore, isThenable } from '../../node/platform/promises.js'
-import { checkCount, checkGivenKeys, refuse } from '../../option-checks.js'
+import { warnerOf } from '../../node/platform/machine-tree.js'
+import { checkCount, checkGivenKeys, refuse, show } from '../../option-checks.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { isShortage, notOpenError } from '../errors.js'
 import type {
@@ -27,7 +28,7 @@ import { LevelStore } from './level-store.js'
 import { Maintenance, passesWrites } from './maintenance.js'
 import { OutsideReads, recordingDisk } from './outside-reads.js'
 import { Transaction } from './transaction.js'
-import { TypedDatabase } from './typed-database.js'
+import { type NamedEncodings, TypedDatabase } from './typed-database.js'
 
 const MIB = 1024 * 1024
 const DEFAULTS = { cacheBytes: 16 * MIB, feedBytes: 16 * MIB, verifiedBytes: 64 * MIB }
@@ -65,13 +66,14 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
    * The encoding objects that commands have used, by name. Reads get a copy of this map, so that only log entries
    * change what a name means.
    */
-  readonly #encodings = new BoundedMap<unknown, unknown>(256)
+  readonly #encodings: NamedEncodings = new BoundedMap(256)
   /**
    * Throws while a member's program has no `execute`. Unset once a command was applied, because such a member can't get
    * past that log entry anyway.
    */
   #checkMembers: (() => void) | undefined
   #hasWarnedOfAsync = false
+  #hasWarnedOfName = false
   readonly #validateOnce = memoized((command, context) => this.#validate(command as Command, context))
 
   /** Creates the state without I/O; the node opens it at startup. @throws RaftError RAFT_INVALID_OPTION */
@@ -144,7 +146,9 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
     name: string,
     encodings: DatabaseEncodings<K, V> = {},
   ): Pick<TransactionDatabase<K, V>, 'get'> {
-    const database = new TypedDatabase(new OutsideReads(this.#store), name, encodings, new Map(this.#encodings))
+    const database = new TypedDatabase(new OutsideReads(this.#store), name, encodings, {
+      named: new Map(this.#encodings),
+    })
     return { get: (key) => database.get(key) }
   }
 
@@ -258,10 +262,22 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
       throw new RaftError('RAFT_VERSION', text)
     }
     this.#checkMembers = undefined
+    const scope = { named: this.#encodings, index: context.index, onEarlierName: this.#warnOfName }
     return this.execute(
       command,
-      { database: (name, encodings = {}) => new TypedDatabase(transaction, name, encodings, this.#encodings) },
+      { database: (name, encodings = {}) => new TypedDatabase(transaction, name, encodings, scope) },
       context,
     )
+  }
+
+  /** Only warns, because a refusal would stop the replay of a log that has such a command. */
+  readonly #warnOfName = (name: unknown): void => {
+    if (this.#hasWarnedOfName) return
+    this.#hasWarnedOfName = true
+    const text = `A command names the encoding ${show(name)}, which is unknown after a restart, so that such a command then stops the node: give the encoding object in every command`
+    // No node knows of a state behind a wrapper, or in a test tool.
+    const warn = warnerOf.get(this)
+    if (warn) warn(text)
+    else process.emitWarning(text, 'HeliosRaftWarning')
   }
 }

@@ -9,6 +9,17 @@ import type { Transaction } from './transaction.js'
 const RANGE_KEYS = ['gt', 'gte', 'lt', 'lte', 'reverse', 'limit']
 const BUILT_IN = /^(utf-?8|json|buffer|binary|view|hex|base64)(\+buffer)?$/
 
+/** The encoding objects that commands have given, by name, each with the last log entry that gave it. */
+export type NamedEncodings = Map<unknown, { readonly encoding: unknown; readonly index: number | undefined }>
+
+interface EncodingScope {
+  readonly named: NamedEncodings
+  /** The entry that is being applied, if any. */
+  readonly index?: number
+  /** Called for a name that only an earlier entry has defined. After a restart, that entry may not be applied again. */
+  readonly onEarlierName?: (name: unknown) => void
+}
+
 export class TypedDatabase<K, V> implements TransactionDatabase<K, V> {
   readonly #transaction: Transaction
   readonly #space: KeySpace
@@ -16,17 +27,12 @@ export class TypedDatabase<K, V> implements TransactionDatabase<K, V> {
   readonly #values: Coder<V>
 
   /** Validates the database's name and encodings. @throws RaftError RAFT_INVALID_OPTION */
-  constructor(
-    transaction: Transaction,
-    name: string,
-    encodings: DatabaseEncodings<K, V>,
-    named: Map<unknown, unknown>,
-  ) {
+  constructor(transaction: Transaction, name: string, encodings: DatabaseEncodings<K, V>, scope: EncodingScope) {
     checkGivenKeys(encodings, ['keyEncoding', 'valueEncoding'], 'option of database')
     this.#transaction = transaction
     this.#space = new KeySpace(name)
-    this.#keys = coderIn(named, encodings.keyEncoding)
-    this.#values = coderIn(named, encodings.valueEncoding)
+    this.#keys = coderIn(scope, encodings.keyEncoding)
+    this.#values = coderIn(scope, encodings.valueEncoding)
   }
 
   get(key: K): V | undefined {
@@ -64,8 +70,10 @@ export class TypedDatabase<K, V> implements TransactionDatabase<K, V> {
 }
 
 /** Like `coderOf`, but records an object in `named`, so that its name resolves later, unless that is a built-in one. */
-function coderIn<T>(named: Map<unknown, unknown>, encoding: unknown): Coder<T> {
+function coderIn<T>({ named, index, onEarlierName }: EncodingScope, encoding: unknown): Coder<T> {
   const name = (encoding as { readonly name?: unknown } | null | undefined)?.name
-  if (typeof name === 'string' && name !== '' && !BUILT_IN.test(name)) named.set(name, encoding)
-  return coderOf(named.get(encoding) ?? encoding)
+  if (typeof name === 'string' && name !== '' && !BUILT_IN.test(name)) named.set(name, { encoding, index })
+  const known = named.get(encoding)
+  if (known && known.index !== index) onEarlierName?.(encoding)
+  return coderOf(known?.encoding ?? encoding)
 }

@@ -1,0 +1,32 @@
+// How the node finds the application's own objects in a state machine, which may be combined from parts.
+
+/** The key of a state machine's `Origin`. Registered globally, so that other copies of the library find it. */
+export const ORIGIN: unique symbol = Symbol.for('helios-raft/origin')
+
+/** What `createStateMachine` and `combine` record about their result. */
+export interface Origin {
+  /** The object that was returned. A copy such as `{ ...machine }` shares its state, but may hold more. */
+  readonly machine: object
+  readonly parts?: ReadonlyMap<string, Subtree>
+  /** Returns a function that brings back the current state, without that of the parts. Null if it can't be copied. */
+  capture(): (() => void) | null
+}
+
+/** A whole state machine, or one of its parts. */
+export interface Subtree {
+  /** The object as the application gave it. */
+  readonly given: { readonly version?: number | undefined; readonly [ORIGIN]?: Origin }
+  readonly diskStates: ReadonlyMap<string, unknown>
+  /** False for a part that no restored snapshot contained. */
+  readonly wasInSnapshot?: boolean
+}
+
+/** Maps a state machine to the function that logs a warning on its latest node. */
+export const warnerOf: WeakMap<object, (message: string) => void> = new WeakMap()
+
+/** Lists a state machine and all its parts, each with what a message calls it. */
+export function subtreesOf(tree: Subtree, path: readonly string[] = []): (readonly [string, Subtree])[] {
+  const name = path.length === 0 ? 'the state machine' : `the part '${path.join('/')}'`
+  const parts = [...(tree.given[ORIGIN]?.parts ?? [])]
+  return [[name, tree], ...parts.flatMap(([key, part]) => subtreesOf(part, [...path, key]))]
+}

@@ -1,0 +1,91 @@
+// The node warns of mistakes in a state machine, once and without a logger.
+import { json } from 'node:stream/consumers'
+import { combine } from 'helios-raft'
+import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
+import { levelStorage } from 'helios-raft/level'
+import { expect, it } from 'vitest'
+import { Driver } from '../../../support/level-driver.js'
+import { recordWarnings } from '../../../support/process-warnings.js'
+import { tempDirectory } from '../../../support/temp-directory.js'
+import { createRestarts } from './restarts.js'
+
+class Page {
+  version = 1
+  apply = () => ++this.version
+  snapshot = () => Buffer.from(JSON.stringify(this))
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    Object.assign(this, await json(chunks))
+  }
+}
+
+/** `Page` after the steps in docs/how-to/implement-a-state-machine.md. */
+class RepairedPage {
+  readonly version = 1_000_000
+  revision = 1
+  apply = () => ++this.revision
+  snapshot = () => Buffer.from(JSON.stringify({ version: this.revision }))
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    this.revision = ((await json(chunks)) as Page).version
+  }
+}
+
+it.each([
+  ['the state machine', () => new Page()],
+  ["the part 'page'", () => combine({ page: new Page() })],
+])('an apply that changes the version of %s causes one warning', async (name, create) => {
+  const { start, warnings } = createRestarts()
+  const node = await start(create())
+  for (const command of [1, 2, 3]) await node.propose({ part: 'page', command })
+  expect(warnings).toEqual([expect.stringMatching(`\`version\` of ${name} changed.*rename your field`)])
+})
+
+it("the guide's steps start a cluster whose version has followed a count of edits", async () => {
+  const { start, run, warnings } = createRestarts()
+  const node = await start(new Page())
+  for (const version of [2, 3, 4]) {
+    await node.propose('edit')
+    await node.waitFor(({ stateVersion }) => stateVersion?.inForce === version)
+    if (version === 3) await node.takeSnapshot()
+  }
+  await node.stop()
+  await expect(start(new Page())).rejects.toMatchObject({ code: 'RAFT_VERSION' })
+  warnings.length = 0
+
+  const repaired = await start(new RepairedPage())
+  expect((await repaired.propose('edit')).result).toBe(5)
+  await repaired.waitFor(({ stateVersion }) => stateVersion?.inForce === 1_000_000)
+  await repaired.takeSnapshot()
+  await repaired.stop()
+  expect(await run(new RepairedPage(), 'edit')).toBe(6)
+  expect(warnings).toEqual([])
+})
+
+const cents = { name: 'cents', format: 'utf8' as const, encode: String, decode: Number }
+
+class Prices extends LevelState<string[], void> {
+  override execute(encodings: string[], transaction: LevelTransaction): void {
+    for (const name of encodings)
+      transaction
+        .database<string, number>('prices', { valueEncoding: name === 'object' ? cents : name })
+        .put('tea', 250)
+  }
+}
+
+const NAMED: unknown = expect.stringMatching(/names the encoding 'cents'.*give the encoding object/)
+
+it('a Level command causes one warning if it names an encoding that only an earlier command gave', async () => {
+  const directory = tempDirectory()
+  const { start, warnings } = createRestarts()
+  const node = await start(new Prices(), levelStorage({ directory }))
+  for (const command of [['object'], ['json'], ['object', 'cents']]) await node.propose(command)
+  expect(warnings).toEqual([])
+  await node.proposeMany([['cents'], ['cents']])
+  expect(warnings).toEqual([NAMED])
+})
+
+it("a LevelState without a node reports an encoding's name as a process warning", async () => {
+  const warnings = recordWarnings()
+  const driver = await Driver.open(new Prices())
+  for (const name of ['object', 'cents', 'cents']) await driver.apply([name])
+  expect(warnings).toEqual([NAMED])
+})
