@@ -9,6 +9,7 @@ import { warnOnce } from '../states/warn-once.js'
 import { DISK_COMMIT_CASES, DISK_SNAPSHOT_CASES } from './state-machine-disk-cases.js'
 import { COVERAGE_CASES, HOOK_CASES } from './state-machine-hook-cases.js'
 import { type Invariant, invariantCase } from './state-machine-invariant.js'
+import { MISTAKE_CASES } from './state-machine-mistake-cases.js'
 import { RELEASE_CASES } from './state-machine-release-cases.js'
 import { RESTART_CASES } from './state-machine-restart-cases.js'
 import { MANUAL, rule, type StateMachineCase } from './state-machine-rule.js'
@@ -132,6 +133,7 @@ export const stateMachineCases = (invariant: Invariant | null): readonly StateMa
   // won't fix it.
   ...(invariant === null ? [] : [invariantCase(invariant)]),
   ...RELEASE_CASES,
+  ...MISTAKE_CASES,
   ...COVERAGE_CASES,
 ]
 

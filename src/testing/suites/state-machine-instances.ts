@@ -6,11 +6,13 @@ import { join } from 'node:path'
 import { textOf } from '../../errors.js'
 import type { SnapshotData, StateMachine } from '../../interfaces/state-machine.js'
 import { findDisks, type NamedDiskStates } from '../../node/disks/find-disks.js'
+import { watchVersions } from '../../node/replicated/version-watch.js'
 import { refuse } from '../../option-checks.js'
 import { kindOf } from '../../values.js'
 import { findIgnoredDisks, type IgnoredDisk } from '../states/ignored-disks.js'
 import { isLevelState, type LevelStateWatch } from '../states/level-state-watch.js'
 import { partsByPath } from '../states/parts.js'
+import { warnOnce } from '../states/warn-once.js'
 import { DiskDriver } from './state-machine-disks.js'
 
 export type Machine = StateMachine<unknown, unknown, SnapshotData>
@@ -74,6 +76,7 @@ export class Instance {
   #current: { readonly given: Machine; readonly machine: Machine; readonly states: NamedDiskStates } | null = null
   /** The state machine object that still needs cleanup. It is set even if the object's `disk` property is invalid. */
   #unreleased: Machine | null = null
+  #checkVersions: (() => void) | undefined
 
   constructor(options: InstanceOptions, passesFolder: boolean, watch?: LevelStateWatch) {
     this.#watch = watch
@@ -119,10 +122,13 @@ export class Instance {
     this.#current = { given: this.#unreleased, ...findDisks(this.#unreleased) }
     this.disks.attach(this.#current.states)
     this.#watch?.add(this.#unreleased)
+    const tree = { given: this.#unreleased, diskStates: this.#current.states }
+    this.#checkVersions = watchVersions(tree, (message) => warnOnce([message]))
   }
 
   /** Closes the disks and cleans up the state machine, but keeps the folder. */
   async stop(): Promise<void> {
+    this.#checkVersions?.()
     await runAll([() => this.disks.close(), () => this.#cleanUp()])
   }
 

@@ -20,6 +20,8 @@ const MIN_PROPOSED_COUNT = 20
 export interface Proposal {
   /** Returns a freshly decoded copy of what went into the log. Null if the command was refused. */
   readonly decode: (() => unknown) | null
+  /** Returns a copy of an accepted command as it was before it was encoded. */
+  readonly original?: () => unknown
 }
 
 interface Tally {
@@ -73,7 +75,7 @@ export class Proposer {
       const text = `addsData threw '${textOf(error)}' for ${print(generated)}`
       throw new Error(`${text}: it must return a boolean for each command that is accepted`, { cause: error })
     }
-    return { decode }
+    return { decode, original: () => copyOf(prepared) }
   }
 
   /** Returns what the user should know about the commands so far. It repeats no finding in other words. */

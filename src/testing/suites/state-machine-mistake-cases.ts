@@ -1,0 +1,87 @@
+// Cases of testStateMachine for ordinary JavaScript mistakes. They only warn, because every node makes such a mistake
+// alike, so it breaks no rule of the contract.
+import { isDeepStrictEqual } from 'node:util'
+import { ORIGIN } from '../../node/platform/machine-tree.js'
+import { type Pair, print, Printed } from '../states/difference.js'
+import { isAlike, partsOf } from '../states/own-state.js'
+import { nameOfPart, partsByPath } from '../states/parts.js'
+import { warnOnce } from '../states/warn-once.js'
+import type { Replica } from './state-machine-replica.js'
+import type { Fixture, StateMachineCase } from './state-machine-rule.js'
+
+const CHECK = { contract: 'apply takes the commands as the codec decodes them, and changes the state in place' }
+
+export const MISTAKE_CASES: readonly StateMachineCase[] = [
+  { name: 'a warning if a command has another effect once it is decoded', body: warnOfDecodedForm },
+  { name: 'a warning if apply returns a new state and never changes the real one', body: warnOfReducer },
+]
+
+async function warnOfDecodedForm(fixture: Fixture): Promise<void> {
+  const warnings: string[] = []
+  await fixture.check(CHECK, fixture.log(), async (log) => {
+    if (warnings.length > 0) return
+    const replica = await fixture.create()
+    const twin = await fixture.create()
+    let change: string | undefined
+    for (const command of log) {
+      const proposal = replica.propose(command)
+      const decoded = proposal.decode?.()
+      const original = proposal.original?.()
+      if (!isDeepStrictEqual(original, decoded)) change = `${print(original)} reaches apply as ${print(decoded)}`
+      const result = await replica.applyProposal(proposal)
+      const [outcome] = await Promise.allSettled([twin.applyProposal(proposal, original)])
+      // An `apply` that only takes the decoded form was written for it.
+      if (outcome.status === 'rejected') return
+      if (!change || (isAlike(result, outcome.value) && isAlike(await contentOf(replica), await contentOf(twin))))
+        continue
+      warnings.push(
+        `the command ${change}, which gives another result or state: write apply for the decoded form, for example with Buffer.from(bytes)`,
+      )
+      return
+    }
+  })
+  warnOnce(warnings)
+}
+
+/** Avoids the snapshots of `createStateMachine`, which differ even if a `Buffer` or `undefined` is merely stored. */
+function contentOf(replica: Replica): unknown {
+  const parts = [...partsByPath(replica.instance.stateMachine).values()]
+  return parts.every((part) => ORIGIN in part) ? parts.map(stateOf) : replica.state()
+}
+
+async function warnOfReducer(fixture: Fixture): Promise<void> {
+  for (const path of (await fixture.traits()).pathsInMemory) {
+    const found = { isCleared: false, returnsState: false }
+    await fixture.check(CHECK, fixture.longLog(), async (log) => {
+      if (found.isCleared) return
+      const replica = await fixture.create()
+      const part = partsByPath(replica.instance.stateMachine).get(path)
+      const initial = new Printed(stateOf(part))
+      for (const command of log) {
+        const result = partsOf(await replica.apply(command))
+        const state = partsOf(stateOf(part))
+        if (state === null || new Printed(stateOf(part)).text !== initial.text) {
+          found.isCleared = true
+          return
+        }
+        const isAddressed = path === '' || path.split('/')[0] === partsOf(command)?.get('part')
+        if (isAddressed && result && isSuccessor(result, [...state])) found.returnsState = true
+      }
+    })
+    if (found.returnsState && !found.isCleared)
+      warnOnce([
+        `the apply of ${nameOfPart(path)} seems to return a new state, and never changed the real one: change \`state\` in place, because the returned value is only the command's result`,
+      ])
+  }
+}
+
+/** Whether a result has all fields of the state, and another value in one. Any field counts if the state has none yet. */
+function isSuccessor(result: ReadonlyMap<unknown, unknown>, fields: readonly Pair[]): boolean {
+  if (fields.length === 0) return result.size > 0
+  return fields.every(([key]) => result.has(key)) && fields.some(([key, value]) => !isAlike(result.get(key), value))
+}
+
+/** Returns the field `state`, without invoking a getter. */
+function stateOf(part: unknown): unknown {
+  return Object.getOwnPropertyDescriptor(part, 'state')?.value
+}
