@@ -145,7 +145,9 @@ export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixtur
       const a = await fixture.started('a')
       const b = await fixture.started('b')
       a.transport.send({ id: 'moved', address: b.address }, control(1))
-      await fixture.settle(a, b)
+      // The second round gives the first connection time. Replies aren't awaited, since a faulty transport mislabels them.
+      await fixture.connect(a, b)
+      await fixture.connect(a, b)
       if (!b.numbersFrom('a').includes(1)) return
       warnOnce([
         'the transport delivers a message to any node at the address, so a vote can count for the wrong candidate: close a connection unless `accept` returns the id that you dialled',

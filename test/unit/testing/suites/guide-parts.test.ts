@@ -4,10 +4,10 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { command } from '../../../src/testing/suites/log-fixture.js'
-import { control, TransportFixture } from '../../../src/testing/suites/transport-fixture.js'
-import { tempDirectory } from '../../support/temp-directory.js'
-import { importExample } from './guide-examples.js'
+import { command } from '../../../../src/testing/suites/log-fixture.js'
+import { control, TransportFixture } from '../../../../src/testing/suites/transport-fixture.js'
+import { tempDirectory } from '../../../support/temp-directory.js'
+import { importExample } from '../../../integration/docs/guide-examples.js'
 
 const { FileLogStore } = (await importExample('log-store/file-log-store.mjs')) as any
 const { SocketTransport } = (await importExample('transport/socket-transport.mjs')) as any

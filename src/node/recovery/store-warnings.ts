@@ -1,11 +1,17 @@
-// Warns of a durable log whose snapshots are kept in memory. Once that log is compacted, its node can't restart.
+// The warnings about a node's stores at startup: an unsafe location, and a durable log with snapshots in memory.
 import type { RestoredLog } from '../../interfaces/log-store.js'
 import { memoryLogs, newMemoryStores } from '../../store-traits.js'
 import { reportMistake } from '../platform/fallback-logger.js'
 import type { RunningOptions } from '../runtime/runtime.js'
 
+/** Call once the log is open. */
+export function logStoreWarnings(options: RunningOptions, log: RestoredLog): void {
+  for (const warning of options.logStore.storePlace?.warnings ?? []) options.logger.warn({ node: options.id }, warning)
+  warnOfVolatileSnapshots(options, log)
+}
+
 /** A log counts as durable if it reports disk usage, or if it was used before its snapshot store was. */
-export function warnOfVolatileSnapshots(
+function warnOfVolatileSnapshots(
   { id, logger, logStore, snapshotStore, settings }: RunningOptions,
   { identity }: RestoredLog,
 ): void {
