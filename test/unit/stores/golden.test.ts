@@ -3,6 +3,7 @@
 // vitest with -u.
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import type { LogEntry } from '../../../src/core/types.js'
 import { FileSnapshotStore } from '../../../src/stores/files/index.js'
@@ -12,10 +13,10 @@ import { openStore, immediateAccess } from '../../support/crashing-log.js'
 import { WatchedDatabase } from '../../support/watched-database.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
-const LEVEL = new URL('../../golden/level-schema-1.txt', import.meta.url)
-const WAL = new URL('../../golden/wal-format-1.txt', import.meta.url)
-const REACHED = new URL('../../golden/wal-reached-1.txt', import.meta.url)
-const SNAPSHOT = new URL('../../golden/snapshot-file-1.txt', import.meta.url)
+const LEVEL = fileURLToPath(new URL('../../golden/level-schema-1.txt', import.meta.url))
+const WAL = fileURLToPath(new URL('../../golden/wal-format-1.txt', import.meta.url))
+const REACHED = fileURLToPath(new URL('../../golden/wal-reached-1.txt', import.meta.url))
+const SNAPSHOT = fileURLToPath(new URL('../../golden/snapshot-file-1.txt', import.meta.url))
 
 const TABLES: Readonly<Record<string, string>> = {
   '01': 'meta',
@@ -53,7 +54,7 @@ test('the LevelDB log records match the golden file', async () => {
   await store.open()
   await store.write({ hardState, identity, resetTo: { index: 5, term: 1 }, entries })
   const lines = [...(await database.raw())].map(([key, value]) => `${key} ${value} # ${TABLES[key.slice(0, 2)]}`)
-  await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(LEVEL.pathname)
+  await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(LEVEL)
 })
 
 test('a LevelDB log written with schema version 1 is still readable', async () => {
@@ -97,8 +98,8 @@ test('the WAL segments and the high-water mark file match the golden files', asy
   await store.close()
   const textOf = (names: readonly string[]) => names.map((name) => `${name}\n${dump(files.bytesOf(name))}`).join('\n')
   const segments = files.names.filter((name) => name.endsWith('.wal'))
-  await expect(textOf(segments)).toMatchFileSnapshot(WAL.pathname)
-  await expect(textOf(files.names.filter((name) => !segments.includes(name)))).toMatchFileSnapshot(REACHED.pathname)
+  await expect(textOf(segments)).toMatchFileSnapshot(WAL)
+  await expect(textOf(files.names.filter((name) => !segments.includes(name)))).toMatchFileSnapshot(REACHED)
 })
 
 /** Without and with the `reached` file, which older releases didn't write. */
@@ -159,7 +160,7 @@ test('FileSnapshotStore writes a snapshot file that matches the golden file byte
   await sink.commit()
   expect(await readdir(directory)).toEqual([NAME])
   const hex = (await readFile(join(directory, NAME))).toString('hex')
-  await expect(`${hex.match(/.{1,64}/g)?.join('\n')}\n`).toMatchFileSnapshot(SNAPSHOT.pathname)
+  await expect(`${hex.match(/.{1,64}/g)?.join('\n')}\n`).toMatchFileSnapshot(SNAPSHOT)
 })
 
 test('a snapshot file written with format version 1 is still readable', async () => {

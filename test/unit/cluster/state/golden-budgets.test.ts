@@ -1,11 +1,12 @@
 // The golden file for the budgets of state version 4: commands, results, events, usage and the snapshot. These decide
 // what every later release must evict or refuse when it replays a log (H89), so the file never changes.
+import { fileURLToPath } from 'node:url'
 import { msgpackCodec } from 'helios-raft'
 import { expect, test } from 'vitest'
 import { DEFAULT_LIMITS } from '../../../../src/cluster/state/budgets.js'
 import { BudgetReplica } from './budget-replica.js'
 
-const GOLDEN = new URL('../../../golden/cluster-state-4-budgets.txt', import.meta.url)
+const GOLDEN = fileURLToPath(new URL('../../../golden/cluster-state-4-budgets.txt', import.meta.url))
 const LIMITS = { ...DEFAULT_LIMITS, sessionBytes: 1_400, cacheBytes: 700, rateLimitBytes: 1_005, memoryBytes: 1_500 }
 
 const value = Uint8Array.of(0xa2, 0x68, 0x69)
@@ -56,7 +57,7 @@ test('the budgets of state version 4 produce the results, events, usage and snap
     lines.push(`${hex(msgpackCodec.encode(command))} ${answer} ${used.join(' ')}`)
   }
   for await (const chunk of state.snapshot()) lines.push(hex(chunk))
-  await expect(`${lines.join('\n')}\n${state.digest()}\n`).toMatchFileSnapshot(GOLDEN.pathname)
+  await expect(`${lines.join('\n')}\n${state.digest()}\n`).toMatchFileSnapshot(GOLDEN)
   const twin = await replica.twin()
   expect([twin.state.digest(), twin.state.usage()]).toEqual([state.digest(), state.usage()])
 })

@@ -1,5 +1,6 @@
 // The golden file for the queues under state version 4: commands, results, events, the memory estimate and the snapshot.
 // These decide what every later release must accept or refuse when it replays a log (H89), so the file never changes.
+import { fileURLToPath } from 'node:url'
 import { msgpackCodec } from 'helios-raft'
 import { expect, test } from 'vitest'
 import { DEFAULT_LIMITS } from '../../../../src/cluster/state/budgets.js'
@@ -7,7 +8,7 @@ import { type ClusterCommand, ClusterState } from '../../../../src/cluster/state
 
 const STARTED = 1_700_000_000_000
 const LIMITS = { ...DEFAULT_LIMITS, jobs: 4, jobBytes: 1_000, doneJobBytes: 900, memoryBytes: 30_000 }
-const GOLDEN = new URL('../../../golden/cluster-state-4-queues.txt', import.meta.url)
+const GOLDEN = fileURLToPath(new URL('../../../golden/cluster-state-4-queues.txt', import.meta.url))
 
 const [queue, data] = ['mails', Uint8Array.of(0xa2, 0x68, 0x69)]
 const add = { type: 'add', queue, data } as const
@@ -56,7 +57,7 @@ test('the queues under version 4 produce the results, events, memory estimate an
     lines.push(`${hex(bytes)} ${JSON.stringify(answer)} ${state.parts.queues.heapBytes}`)
   }
   for await (const chunk of state.snapshot()) lines.push(hex(chunk))
-  await expect(`${lines.join('\n')}\n${state.digest()}\n`).toMatchFileSnapshot(GOLDEN.pathname)
+  await expect(`${lines.join('\n')}\n${state.digest()}\n`).toMatchFileSnapshot(GOLDEN)
   const restored = new ClusterState()
   await restored.restore(state.snapshot())
   expect([restored.digest(), restored.heapBytes]).toEqual([state.digest(), state.heapBytes])

@@ -2,6 +2,7 @@
 // ones (H89). After an intended change, raise the version of ClusterState, keep the old file beside the new one, and
 // run vitest with -u.
 import { readFile } from 'node:fs/promises'
+import { fileURLToPath } from 'node:url'
 import { msgpackCodec } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 import { type ClusterCommand, ClusterState, versionRequest } from '../../../../src/cluster/state/cluster-state.js'
@@ -113,14 +114,14 @@ describe.each([
   [4, OF_BULLMQ_4],
 ])('version %i', (version, commands) => {
   const name = version < 3 ? version : `${version}-${commands === OF_RATES ? 'rates' : 'bullmq'}`
-  const golden = new URL(`../../../golden/cluster-state-${name}.txt`, import.meta.url)
+  const golden = fileURLToPath(new URL(`../../../golden/cluster-state-${name}.txt`, import.meta.url))
   const apply = (state: ClusterState, command: ClusterCommand, at: number): string =>
     JSON.stringify(state.apply(command, { index: at + 1, term: 1, timestamp: STARTED + 100 * at, version }))
 
   test("the cluster state machine's encoded commands, their results and its snapshot match the golden file", async () => {
     const state = new ClusterState()
     const lines = commands.map((command, at) => `${hex(msgpackCodec.encode(command))} ${apply(state, command, at)}`)
-    await expect(`${lines.join('\n')}\n${await contentOf(state)}\n`).toMatchFileSnapshot(golden.pathname)
+    await expect(`${lines.join('\n')}\n${await contentOf(state)}\n`).toMatchFileSnapshot(golden)
   })
 
   test('the cluster state machine still produces the recorded results and state hash from the commands and snapshot in the golden file', async () => {
