@@ -1,9 +1,9 @@
 // Checks the table of allowed imports between folders: it is acyclic, so each tree can be read bottom-up, and it names
 // only folders that exist.
-import { readdirSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
+import { pathsBelow } from '../support/paths.js'
 import { findCycle } from './graph.js'
 
 interface Tree {
@@ -40,7 +40,7 @@ describe.each(TREES)('allowed imports in $root', ({ root: tree, arrows }) => {
   })
 
   it('every folder named in the lint table of allowed imports between folders exists', () => {
-    const files = readdirSync(join(root, tree), { recursive: true, encoding: 'utf8' })
+    const files = pathsBelow(join(root, tree))
     const isThere = (zone: string) =>
       files.some((file) => (zone.endsWith('*.ts') ? posix.dirname(file) === posix.dirname(zone) : file === zone))
     expect(arrows.map(({ zone }) => zone).filter((zone) => !isThere(zone))).toEqual([])

@@ -1,21 +1,22 @@
 // Builds import graphs and finds cycles in them.
-import { readdirSync, readFileSync } from 'node:fs'
-import { dirname, join, relative, resolve } from 'node:path'
+import { readFileSync } from 'node:fs'
+import { join, posix } from 'node:path'
 import ts from 'typescript'
+import { pathsBelow } from '../support/paths.js'
 
 /** Maps each file or folder to those that it imports. */
 export type Graph = ReadonlyMap<string, readonly string[]>
 
 /** What each file of a tree imports. Files are paths in the tree, packages are names. */
 export function importsOf(root: string, imports: 'values' | 'values and types'): Graph {
-  const files = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((name) => /(?<!\.d)\.ts$/.test(name))
+  const files = pathsBelow(root).filter((name) => /(?<!\.d)\.ts$/.test(name))
   return new Map(
     files.map((name) => {
       const source = readFileSync(join(root, name), 'utf8')
       const specifiers = ts
         .preProcessFile(imports === 'values' ? withoutTypes(source) : source)
         .importedFiles.map(({ fileName }) => fileName)
-      return [name, specifiers.map((specifier) => pathOf(root, name, specifier))]
+      return [name, specifiers.map((specifier) => pathOf(name, specifier))]
     }),
   )
 }
@@ -28,9 +29,9 @@ function withoutTypes(source: string): string {
   return source.replace(/^(import|export) type [^']+ from '[^']+'|\bimport\('[^']+'\)\.(?=[A-Z])/gm, '')
 }
 
-function pathOf(root: string, from: string, specifier: string): string {
+function pathOf(from: string, specifier: string): string {
   if (!specifier.startsWith('.')) return specifier
-  return relative(root, resolve(root, dirname(from), specifier)).replace(/\.js$/, '.ts')
+  return posix.join(posix.dirname(from), specifier).replace(/\.js$/, '.ts')
 }
 
 /** Returns the first cycle found, as a path that ends where it starts, or an empty array. */

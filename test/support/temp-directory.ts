@@ -1,6 +1,6 @@
 // Temporary directories that are removed automatically. Concurrent tests must not use them, because vitest tracks only
 // one current test.
-import { mkdirSync, mkdtempSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, realpathSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,7 +10,8 @@ import { onTestFinished, TestRunner } from 'vitest'
 const fileDirectories: string[] = []
 
 /**
- * Creates an empty directory whose name starts with `prefix`, in `parent`, which is created if necessary.
+ * Creates an empty directory whose name starts with `prefix`, in `parent`, which is created if necessary. Returns
+ * its real path.
  *
  * In a test or `beforeEach`, it is removed after the `afterEach` hooks and after every `onTestFinished` callback that
  * is registered later, so create it before whatever uses it. Anywhere else, it is removed after the file's `afterAll`
@@ -18,7 +19,8 @@ const fileDirectories: string[] = []
  */
 export function tempDirectory(prefix = 'helios-', { parent = tmpdir() } = {}): string {
   mkdirSync(parent, { recursive: true })
-  const directory = mkdtempSync(join(parent, prefix))
+  // Tools report real paths, but the temporary directory is behind a link on macOS, and may have a short name on Windows.
+  const directory = realpathSync.native(mkdtempSync(join(parent, prefix)))
   if (TestRunner.getCurrentTest() === undefined) fileDirectories.push(directory)
   else onTestFinished(() => remove(directory))
   return directory

@@ -5,12 +5,12 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { RaftError } from 'helios-raft'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { importExample } from './guide-examples.js'
 import { samplesOf } from './samples.js'
 
 const NO_SPACE = Object.assign(new Error('no space left on device'), { code: 'ENOSPC' })
-const hasModes = process.platform !== 'win32'
 const modeOf = (file: string): number => statSync(file).mode & 0o777
 
 /** Runs the guide's `backUp` on a node whose backup yields one chunk, and then fails with `error` if that is given. */
@@ -45,7 +45,7 @@ describe('the samples that write files', () => {
     expect([readdirSync(directory), readFileSync(file, 'utf8')]).toEqual([['state.backup'], 'previous'])
   })
 
-  it.runIf(hasModes)('only the owner may read the files of backUp, FileLogStore and Payer', async () => {
+  it.runIf(has('unixModes'))('only the owner may read the files of backUp, FileLogStore and Payer', async () => {
     const directory = tempDirectory()
     const [backup = '', log = '', notes = ''] = ['backup', 'log', 'notes'].map((name) => join(directory, name))
     await backUp(backup)

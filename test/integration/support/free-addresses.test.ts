@@ -23,7 +23,7 @@ describe('freePorts', () => {
 
   it('another process is refused an allocated port on which no server listens yet', async () => {
     const [port] = await freePorts(1)
-    const program = `import('${MODULE}').then(({ reservePort }) => reservePort(${port})).then(JSON.stringify).then(console.log)`
+    const program = `import(${JSON.stringify(MODULE)}).then(({ reservePort }) => reservePort(${port})).then(JSON.stringify).then(console.log)`
     const { stdout } = await promisify(execFile)(process.execPath, ['--eval', program])
     expect(stdout).toBe('false\n')
   })

@@ -2,6 +2,7 @@
 // frames, queues and connections are bounded.
 import { encodeMessage } from 'helios-raft'
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { bulk, control, entries, frame, hello, KIND, Node, RawSocket, RawServer, until } from './support.js'
 
 const cleanups: (() => unknown)[] = []
@@ -191,21 +192,18 @@ describe('TcpTransport and unknown clients', () => {
   })
 
   // Other systems have only one loopback address.
-  it.runIf(process.platform === 'linux')(
-    'a known member can reconnect while unknown clients hold all handshake slots',
-    async () => {
-      holdSweeps()
-      const a = await started('a')
-      const before = await accepted(a, 'b')
-      await until(() => a.statuses.length > 0, 'b is up')
-      before.socket.destroy()
-      const silent = await Promise.all(Array.from({ length: 64 }, (_, at) => stranger(a, `127.0.1.${1 + (at % 8)}`)))
-      const late = await stranger(a, '127.0.1.9')
-      await until(() => late.isClosed, 'there is no place for another stranger')
-      await accepted(a, 'b')
-      expect(silent.some(({ isClosed }) => isClosed)).toBe(false)
-    },
-  )
+  it.runIf(has('linux'))('a known member can reconnect while unknown clients hold all handshake slots', async () => {
+    holdSweeps()
+    const a = await started('a')
+    const before = await accepted(a, 'b')
+    await until(() => a.statuses.length > 0, 'b is up')
+    before.socket.destroy()
+    const silent = await Promise.all(Array.from({ length: 64 }, (_, at) => stranger(a, `127.0.1.${1 + (at % 8)}`)))
+    const late = await stranger(a, '127.0.1.9')
+    await until(() => late.isClosed, 'there is no place for another stranger')
+    await accepted(a, 'b')
+    expect(silent.some(({ isClosed }) => isClosed)).toBe(false)
+  })
 })
 
 describe('TcpTransport and misconfigured or unresponsive peers', () => {

@@ -10,6 +10,7 @@ import { CHECKSUMS, FENCED_KEY, NO_KEY, VALUES } from '../../../src/abstract-lev
 import { ignore } from '../../../src/node/platform/promises.js'
 import * as space from '../../../src/stores/files/space.js'
 import { MAX_INFO_LOG_BYTES } from '../../../src/stores/level/info-log.js'
+import { has } from '../../support/facilities.js'
 import { turn } from '../../support/level-driver.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { errorOf } from '../../support/test-cluster.js'
@@ -111,7 +112,7 @@ describe('the LevelDB of a LevelState', () => {
     expect(database.tables.list()).toEqual([{ level: 2, sizeBytes: expect.any(Number), firstKey: '\x00' }])
   })
 
-  it.skipIf(process.platform === 'win32')(
+  it.runIf(has('openFileChanges'))(
     "a compaction frees the space of LevelDB's info log only once that log exceeds its size limit",
     async () => {
       const database = await openGuarded()
@@ -126,7 +127,7 @@ describe('the LevelDB of a LevelState', () => {
     },
   )
 
-  it.skipIf(process.platform === 'win32')(
+  it.runIf(has('openFileChanges'))(
     "a LevelState that only overwrites keys, and so requests no compaction, frees the space of LevelDB's info log",
     async () => {
       const database = await openGuarded()

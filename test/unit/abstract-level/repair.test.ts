@@ -10,6 +10,7 @@ import { GuardedLevel } from '../../../src/abstract-level/state/guarded-level.js
 import { addRecords, encodeSummary, receiptKey, seal, SUMMARY_KEY } from '../../../src/abstract-level/state/records.js'
 import type { NodeOpenContext } from '../../../src/node/disks/open-context.js'
 import { findMisorderedKeys } from '../../../src/stores/level/misordered-keys.js'
+import { has } from '../../support/facilities.js'
 import { Driver } from '../../support/level-driver.js'
 import {
   compactAll,
@@ -139,7 +140,7 @@ describe('a LevelState of an earlier release', () => {
     expect(await (await Driver.open(new LevelState(), folder)).level().get(LONG_KEY)).toBeUndefined()
   })
 
-  it.runIf(process.platform === 'linux')(
+  it.runIf(has('linux'))(
     'a repair keeps the new value of a deleted and rewritten key, even if LevelDB skips the journal that holds the value',
     async () => {
       const folder = await affectedFolder(LONG_KEY, DELETION)

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { Level } from 'level'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { GuardedLevel } from '../../../src/abstract-level/state/guarded-level.js'
+import { has } from '../../support/facilities.js'
 import { Driver } from '../../support/level-driver.js'
 import { beforeLevelOpens, failNextChainedBatch, makeUnopenable } from '../../support/level-open-faults.js'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -25,7 +26,7 @@ async function openState() {
   return { driver, folder: join(driver.folder, 'db-0') }
 }
 
-test.runIf(process.platform === 'linux')(
+test.runIf(has('linux'))(
   'a LevelState keeps its last commit even if LevelDB skips its journal file during a start that then fails',
   async () => {
     const { driver, folder } = await openState()
@@ -47,7 +48,7 @@ test("a LevelState is not replaced by an empty one when LevelDB can't access CUR
   expect(await driver.level().get('k')).toBe('new')
 })
 
-test.runIf(process.platform === 'linux')(
+test.runIf(has('linux'))(
   "a LevelState's database that is reopened without its journal file serves no read until the skipped writes are recovered",
   async () => {
     const database = await GuardedLevel.open(tempDirectory(), { cacheBytes: 0, verifiedBytes: 0 })

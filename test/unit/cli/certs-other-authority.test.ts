@@ -5,9 +5,11 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, expect, it } from 'vitest'
 import { problemOfName } from '../../../src/transports/tcp/security/certificate-ids.js'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { helios } from './helios.js'
 
+const hasOpenssl = has('openssl')
 const CA = ['basicConstraints=critical,CA:TRUE', 'keyUsage=critical,keyCertSign']
 
 let directory: string
@@ -26,7 +28,7 @@ function makeAuthority(subject: string, extensions: readonly string[]): void {
   openssl('req', ...flags.split(' '), '-keyout', 'ca.key', '-out', 'ca.crt', '-subj', subject)
 }
 
-it.each([
+it.runIf(hasOpenssl).each([
   ['a SHA-1 hash', 'hash'],
   ['another value, as in Go', '0102030405060708090a0b0c0d0e0f1011121314'],
   ['absent', 'none'],
@@ -36,20 +38,23 @@ it.each([
   expect(String(openssl('verify', '-CAfile', 'ca.crt', 'a.crt'))).toContain('a.crt: OK')
 })
 
-it("the organization of another tool's authority doesn't become the cluster id", async () => {
+it.runIf(hasOpenssl)("the organization of another tool's authority doesn't become the cluster id", async () => {
   makeAuthority('/O=Acme/CN=Root', CA)
   await certs('--nodes', 'a')
   expect(problemOfName(certificateOf('a'), { nodeId: 'a', clusterId: 'shop' })).toBeNull()
 })
 
-it.each(['Acme', 'shop'])("--cluster %s under another tool's authority also holds after a renewal", async (cluster) => {
-  makeAuthority('/O=Acme/CN=Root', CA)
-  await certs('--nodes', 'a', '--cluster', cluster)
-  expect(await certs()).toMatchObject({ code: 0 })
-  expect(certificateOf('a').subjectAltName).toContain(`URI:raft://${cluster}/a`)
-})
+it.runIf(hasOpenssl).each(['Acme', 'shop'])(
+  "--cluster %s under another tool's authority also holds after a renewal",
+  async (cluster) => {
+    makeAuthority('/O=Acme/CN=Root', CA)
+    await certs('--nodes', 'a', '--cluster', cluster)
+    expect(await certs()).toMatchObject({ code: 0 })
+    expect(certificateOf('a').subjectAltName).toContain(`URI:raft://${cluster}/a`)
+  },
+)
 
-it.each([
+it.runIf(hasOpenssl).each([
   ['is no authority', ['basicConstraints=CA:FALSE']],
   ['may not sign certificates', ['basicConstraints=CA:TRUE', 'keyUsage=digitalSignature']],
 ])('helios-raft certs writes nothing if ca.crt %s', async (_, extensions) => {
@@ -58,7 +63,7 @@ it.each([
   expect(existsSync(join(directory, 'a.key'))).toBe(false)
 })
 
-it('helios-raft certs warns if the authority has name constraints', async () => {
+it.runIf(hasOpenssl)('helios-raft certs warns if the authority has name constraints', async () => {
   makeAuthority('/CN=Root', [...CA, 'nameConstraints=permitted;DNS:example.com'])
   expect((await certs('--nodes', 'a')).stderr).toContain('openssl verify')
 })

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { connect, createServer, type TLSSocket } from 'node:tls'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { issueCertificate, type KeyAndCertificate, makeAuthority } from '../../../src/cli/certs/certificates.js'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { helios } from './helios.js'
 
@@ -77,6 +78,7 @@ describe('test certificates', () => {
 describe('helios-raft certs', () => {
   let directory: string
   const read = (name: string) => readFileSync(join(directory, name), 'utf8')
+  const modeOf = (name: string) => statSync(join(directory, name)).mode & 0o777
   const run = async (...args: readonly string[]) => {
     const { code, stdout, stderr } = await helios('certs', '--json', '--out', directory, ...args)
     if (code !== 0) throw new Error(`exit ${code}: ${stderr}`)
@@ -87,13 +89,14 @@ describe('helios-raft certs', () => {
     directory = join(tempDirectory(), 'certs')
   })
 
-  it("helios-raft certs creates a CA and each node's key and certificate with owner-only permissions", async () => {
-    expect(await run('--nodes', 'node-1,node-2')).toEqual(['ca made', 'node-1 made', 'node-2 made'])
-    const modes = ['.', 'ca.crt', 'ca.key', 'node-1.crt', 'node-1.key', 'node-2.key'].map(
-      (name) => statSync(join(directory, name)).mode & 0o777,
-    )
-    expect(modes).toEqual([0o700, 0o600, 0o600, 0o600, 0o600, 0o600])
-  })
+  it.runIf(has('unixModes'))(
+    "helios-raft certs creates a CA and each node's key and certificate with owner-only permissions",
+    async () => {
+      expect(await run('--nodes', 'node-1,node-2')).toEqual(['ca made', 'node-1 made', 'node-2 made'])
+      const modes = ['.', 'ca.crt', 'ca.key', 'node-1.crt', 'node-1.key', 'node-2.key'].map(modeOf)
+      expect(modes).toEqual([0o700, 0o600, 0o600, 0o600, 0o600, 0o600])
+    },
+  )
 
   it('helios-raft certs adds nodes and renews certificates with the existing CA, and keeps keys unless --new-keys is set', async () => {
     await run(
@@ -128,7 +131,7 @@ describe('helios-raft certs', () => {
       await run('--new-keys')
     }
     expect([read('a.key.old-1'), read('a.key.old-2')]).toEqual(keys)
-    for (const name of ['a.key', 'a.key.old-1']) expect(statSync(join(directory, name)).mode & 0o777).toBe(0o600)
+    if (has('unixModes')) expect(['a.key', 'a.key.old-1'].map(modeOf)).toEqual([0o600, 0o600])
   })
 
   it("renewal leaves a CA bundle, a copy and another issuer's certificate as they are, and refuses to replace them", async () => {
@@ -142,23 +145,26 @@ describe('helios-raft certs', () => {
       'www.crt': withOtherIssuer((await issueCertificate(stranger, 'www')).cert),
     }
     for (const [name, text] of Object.entries(others)) writeFileSync(join(directory, name), text)
-    symlinkSync('missing', join(directory, 'dangling.crt'))
+    if (has('symlinks')) symlinkSync('missing', join(directory, 'dangling.crt'))
     expect(await run()).toEqual(['ca kept', 'a renewed'])
     expect((await helios('certs', '--out', directory)).stderr).toMatch(/www\.crt is not .* left as it is/)
     await expect(run('--nodes', 'www')).rejects.toThrow('move it and its key aside')
     for (const [name, text] of Object.entries(others)) expect(read(name)).toBe(text)
   })
 
-  it('renewal keeps the mode of a certificate, and writes through a symbolic link', async () => {
-    await run('--nodes', 'a')
-    const [former, target] = [read('a.crt'), join(directory, 'target')]
-    renameSync(join(directory, 'a.crt'), target)
-    symlinkSync(target, join(directory, 'a.crt'))
-    chmodSync(target, 0o644)
-    await run()
-    expect(read('target')).not.toBe(former)
-    expect(statSync(target).mode & 0o777).toBe(0o644)
-  })
+  it.runIf(has('unixModes') && has('symlinks'))(
+    'renewal keeps the mode of a certificate, and writes through a symbolic link',
+    async () => {
+      await run('--nodes', 'a')
+      const [former, target] = [read('a.crt'), join(directory, 'target')]
+      renameSync(join(directory, 'a.crt'), target)
+      symlinkSync(target, join(directory, 'a.crt'))
+      chmodSync(target, 0o644)
+      await run()
+      expect(read('target')).not.toBe(former)
+      expect(modeOf('target')).toBe(0o644)
+    },
+  )
 
   it("renewal completes with a warning if it can't keep a file's owner", async () => {
     await run('--nodes', 'a')
@@ -170,7 +176,7 @@ describe('helios-raft certs', () => {
     const stderr = expect.stringMatching(/only you can read the new .*a\.key[^]*a\.crt/)
     expect(await helios('certs', '--out', directory, '--new-keys')).toMatchObject({ code: 0, stderr })
     expect(new X509Certificate(read('a.crt')).checkPrivateKey(createPrivateKey(read('a.key')))).toBe(true)
-    expect(statSync(join(directory, 'a.key')).mode & 0o777).toBe(0o600)
+    if (has('unixModes')) expect(modeOf('a.key')).toBe(0o600)
   })
 
   it('helios-raft certs warns if the CA expires before the requested date, and names a key that it cannot read', async () => {

@@ -11,6 +11,7 @@ import type { LogEntry } from '../../../src/core/types.js'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
 import { WalLogStore } from '../../../src/stores/wal/wal-log-store.js'
+import { LOCK_OWNER } from '../../support/directory-locks.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { Collector, flipBit, hashesOf, helios } from './helios.js'
 
@@ -86,7 +87,7 @@ describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
     const { logStore } = storageOf(store)
     await logStore.open()
     onTestFinished(() => logStore.close())
-    const stderr = expect.stringContaining(`in use by process ${process.pid}: stop that node`)
+    const stderr = expect.stringContaining(`in use by ${LOCK_OWNER}: stop that node`)
     for (const name of [...READERS, 'export'] as const)
       expect(await helios(name, data)).toEqual({ code: 4, stdout: '', stderr })
   })
@@ -214,7 +215,11 @@ it.each(['h', 'h:0', 'http://h:7000', '::1:7000'])(
   },
 )
 
-it.runIf(process.getuid?.() === 0)("recover warns root if the directory is another user's", async () => {
+// Not a facility, because CI may run as any user.
+const isRoot = process.getuid?.() === 0
+if (!isRoot) console.log('skipped: the check that needs root')
+
+it.runIf(isRoot)("recover warns root if the directory is another user's", async () => {
   await write('wal')
   expect((await helios('recover', data)).stderr).toBe('')
   chownSync(folder, 1234, 1234)

@@ -1,8 +1,9 @@
 // Checks that the names in documentation tables exist: files, their functions, test titles, and names used by the
 // simulator. Reads sources as text.
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { pathsBelow } from '../../support/paths.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 /** The simulator's entire source, in which seeded bugs, profiles and checks appear as strings or keys. */
@@ -72,6 +73,6 @@ export function read(path: string): string {
 }
 
 export function filesIn(folder: string, name: RegExp): readonly string[] {
-  const files = readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
-  return files.filter((file) => name.test(file) && !file.includes('node_modules')).map((file) => join(folder, file))
+  const files = pathsBelow(join(root, folder))
+  return files.filter((file) => name.test(file) && !file.includes('node_modules')).map((file) => `${folder}/${file}`)
 }

@@ -1,5 +1,5 @@
 // The type check of scripts/compat/old-programs.mjs, on two tiny packages.
-import { mkdirSync, realpathSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -79,7 +79,7 @@ describe('checkExports', () => {
   }
 
   beforeAll(() => {
-    root = realpathSync(tempDirectory())
+    root = tempDirectory()
     const cases = [...BREAKS, ...COMPATIBLE]
     const [before, after] = [cases.map((each) => each[2]), cases.map((each) => each[3])]
     const folders = {

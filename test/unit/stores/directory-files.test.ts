@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 // Loads the module's imports on the real platform, because later files of this process share them.
 import '../../../src/stores/wal/directory-files.js'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { withoutFileThreads } from '../../support/without-file-threads.js'
 
@@ -23,7 +24,7 @@ async function loadedOn(platform: string): Promise<typeof import('../../../src/s
   return await import(/* @vite-ignore */ href)
 }
 
-test.each([
+test.runIf(has('directorySync')).each([
   { platform: 'linux', flag: constants.O_DSYNC, syncs: 0 },
   { platform: 'darwin', flag: 0, syncs: 1 },
 ])(
@@ -31,6 +32,8 @@ test.each([
   async ({ platform, flag, syncs }) => {
     const open = vi.spyOn(fs, 'open')
     const fdatasync = vi.spyOn(fs, 'fdatasync')
+    // O_DSYNC is trusted only on some file systems, such as ext4.
+    vi.spyOn(fs.promises, 'statfs').mockResolvedValue({ type: 0xef53 } as never)
     syncBuiltinESMExports()
     const { DirectoryFiles } = await loadedOn(platform)
     const directory = tempDirectory('helios-files-')

@@ -6,6 +6,8 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { DirectoryLock } from '../../../src/stores/files/directory-lock.js'
+import { LOCK_OWNER } from '../../support/directory-locks.js'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 let root: string
@@ -22,7 +24,7 @@ describe('DirectoryLock', () => {
   test("DirectoryLock refuses a second owner, naming the holder's pid, until it is released", async () => {
     const [first, second] = [new DirectoryLock(root), new DirectoryLock(root)]
     await first.take()
-    const refusal = { code: 'RAFT_LOCKED', message: expect.stringContaining(`process ${process.pid}`) }
+    const refusal = { code: 'RAFT_LOCKED', message: expect.stringContaining(LOCK_OWNER) }
     await expect(second.take()).rejects.toMatchObject(refusal)
     await first.release()
     await first.release()
@@ -31,13 +33,16 @@ describe('DirectoryLock', () => {
     expect(await readdir(root)).toEqual([])
   })
 
-  test('the lock socket is writable by all users, so any user can tell a stale lock from a live one', async () => {
-    const lock = new DirectoryLock(root)
-    await lock.take()
-    const socket = (await readdir(root)).find((name) => name.startsWith('lock-')) ?? ''
-    expect((await stat(join(root, socket))).mode & 0o222).toBe(0o222)
-    await lock.release()
-  })
+  test.runIf(has('unixSockets'))(
+    'the lock socket is writable by all users, so any user can tell a stale lock from a live one',
+    async () => {
+      const lock = new DirectoryLock(root)
+      await lock.take()
+      const socket = (await readdir(root)).find((name) => name.startsWith('lock-')) ?? ''
+      expect((await stat(join(root, socket))).mode & 0o222).toBe(0o222)
+      await lock.release()
+    },
+  )
 
   test('exactly one of several concurrent DirectoryLock.take() calls succeeds', async () => {
     for (let round = 0; round < 10; round++) {
@@ -66,22 +71,29 @@ describe('DirectoryLock', () => {
     expect(await readdir(root)).toEqual(['lock-99999999-0', 'owner-99999999-0'])
   })
 
-  test("DirectoryLock respects an older release's socket-only lock, and removes it once it is stale", async () => {
-    const older = createServer((socket) => socket.destroy()).listen(join(root, 'socket'))
-    await once(older, 'listening')
-    // The hard link survives the server's close, as the socket file would survive a kill.
-    await link(join(root, 'socket'), join(root, 'lock-99999999-0'))
-    const lock = new DirectoryLock(root)
-    const refusal = { code: 'RAFT_LOCKED', message: expect.stringContaining('in use by process 99999999.') }
-    await expect(lock.take().finally(() => once(older.close(), 'close'))).rejects.toMatchObject(refusal)
-    await lock.take()
-    await lock.release()
-    expect(await readdir(root)).toEqual([])
-  })
+  test.runIf(has('unixSockets') && has('shortTmpdir'))(
+    "DirectoryLock respects an older release's socket-only lock, and removes it once it is stale",
+    async () => {
+      const older = createServer((socket) => socket.destroy()).listen(join(root, 'socket'))
+      await once(older, 'listening')
+      // The hard link survives the server's close, as the socket file would survive a kill.
+      await link(join(root, 'socket'), join(root, 'lock-99999999-0'))
+      const lock = new DirectoryLock(root)
+      const refusal = { code: 'RAFT_LOCKED', message: expect.stringContaining('in use by process 99999999.') }
+      await expect(lock.take().finally(() => once(older.close(), 'close'))).rejects.toMatchObject(refusal)
+      await lock.take()
+      await lock.release()
+      expect(await readdir(root)).toEqual([])
+    },
+  )
 
-  test.each(['linux', 'darwin'])(
+  test.runIf(has('unixSockets')).for([
+    ['linux', 'linux'],
+    ['darwin', 'shortTmpdir'],
+  ] as const)(
     'DirectoryLock works in a directory whose path exceeds the socket path limit, on %s',
-    async (platform) => {
+    async ([platform, facility], { skip }) => {
+      skip(!has(facility))
       const directory = join(root, 'd'.repeat(100), 'e'.repeat(100))
       await mkdir(directory, { recursive: true })
       vi.stubGlobal('process', Object.create(process, { platform: { value: platform } }))

@@ -7,6 +7,7 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { syncsWrites, warningsAbout } from '../../../src/stores/files/file-system.js'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 vi.mock('node:fs/promises', async (load) => {
@@ -27,6 +28,8 @@ afterEach(() => {
 
 /** Makes every fsync of a directory fail with `code`. */
 function refuseDirectorySync(code: string): void {
+  // Report ext4, because the temporary directory may be on tmpfs, which gets another warning.
+  vi.mocked(statfs).mockResolvedValue({ ...fs.statfsSync(root), type: 0xef53 })
   const { fsync } = fs
   vi.spyOn(fs, 'fsync').mockImplementation((fd, done) => {
     if (fs.fstatSync(fd).isDirectory()) done(Object.assign(new Error(`${code}: fsync`), { code }))
@@ -34,7 +37,7 @@ function refuseDirectorySync(code: string): void {
   })
 }
 
-describe('a directory that cannot be fsynced', () => {
+describe.runIf(has('directorySync'))('a directory that cannot be fsynced', () => {
   test.each(['EINVAL', 'ENOTSUP', 'EBADF'])(
     'walStorage opens with a warning when directory fsync fails with %s',
     async (code) => {
@@ -66,7 +69,7 @@ describe('a directory that cannot be fsynced', () => {
   })
 })
 
-describe.runIf(process.platform === 'linux')('on Linux', () => {
+describe.runIf(has('linux'))('on Linux', () => {
   test('walStorage warns when the log is on tmpfs', async () => {
     const memory = await mkdtemp('/dev/shm/helios-place-')
     try {

@@ -7,6 +7,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { FileThread, MAX_TRANSFER_BYTES } from '../../../src/stores/files/file-thread.js'
 import { DirectoryLock } from '../../../src/stores/files/directory-lock.js'
 import { FILE_THREADS, FileThreads, MAX_FILE_THREADS, PROBE } from '../../../src/stores/files/file-threads.js'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 let threads: FileThreads
@@ -82,7 +83,7 @@ test('a chain of calls on a thread lets the event loop run, even if each reply i
   expect(order).toEqual(['event loop', 'reply'])
 })
 
-test.skipIf(process.platform === 'win32')(
+test.runIf(has('mkfifo'))(
   "hung calls delay no other call: the pool grows, and at its limit calls go to libuv's pool",
   async () => {
     await started()

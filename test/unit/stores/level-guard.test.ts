@@ -2,7 +2,7 @@
 // length, the last write of a closed log, and a stale version of a metadata record (H81, H88, H123).
 import { randomBytes } from 'node:crypto'
 import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { crc32c } from '../../../src/stores/level/crc32c.js'
 import { verifyDatabase } from '../../../src/stores/level/directory-guard.js'
@@ -10,10 +10,8 @@ import { levelStorage } from '../../../src/stores/level/index.js'
 import { scanJournal } from '../../../src/stores/level/journal.js'
 import { unpackSnappy } from '../../../src/stores/level/snappy.js'
 import { command, commands } from '../../../src/testing/suites/log-fixture.js'
+import { WITHOUT_LOCKS } from '../../support/directory-locks.js'
 import { tempDirectory } from '../../support/temp-directory.js'
-
-/** Copy options that skip the lock and owner files, which are not part of the log. */
-const AS_IT_RUNS = { recursive: true, filter: (path: string) => !/^(lock|owner)-/.test(basename(path)) }
 
 let root = ''
 beforeEach(() => {
@@ -145,7 +143,7 @@ describe('a LevelDB log after a power cut', () => {
     await logStore.write({ entries: commands(1, 3, 1) })
     await logStore.write({ entries: [{ ...command(4, 1), data: new Uint8Array(200_000).fill(7) }] })
     const directory = join(root, 'node')
-    await cp(join(root, 'living'), directory, AS_IT_RUNS)
+    await cp(join(root, 'living'), directory, WITHOUT_LOCKS)
     await logStore.close()
     return { directory, journal: await newest(directory, /\.log$/) }
   }
@@ -177,7 +175,7 @@ describe('a LevelDB log after a power cut', () => {
     await logStore.compact(3)
     for (const [at, directory] of [join(root, 'one'), join(root, 'two')].entries()) {
       await logStore.write({ entries: [command(6 + at, 1)] })
-      await cp(living, directory, AS_IT_RUNS)
+      await cp(living, directory, WITHOUT_LOCKS)
       const journal = await newest(directory, /\.log$/)
       const bytes = await readFile(journal)
       // The deletion (0) of entry 1's 9-byte key.

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { copyDatabase } from '../../../src/stores/level/scratch-copy.js'
 import { command } from '../../../src/testing/suites/log-fixture.js'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { flipBit, hashesOf } from '../cli/helios.js'
 
@@ -29,13 +30,18 @@ beforeEach(async () => {
   // Reopening converts the journal into a table.
   await logStore.open()
   await logStore.close()
-  vi.stubEnv('TMPDIR', scratch)
+  stubTmpdir(scratch)
 })
 afterEach(() => void vi.unstubAllEnvs())
 
+function stubTmpdir(path: string): void {
+  // Windows reads TEMP instead.
+  for (const name of ['TMPDIR', 'TEMP']) vi.stubEnv(name, path)
+}
+
 const namesLike = (pattern: RegExp) => readdirSync(folder).filter((name) => pattern.test(name))
 
-test.skipIf(process.platform === 'win32')(
+test.runIf(has('symlinks'))(
   'a LevelDB log that is opened read-only, even by a relative path, takes no space for its tables in TMPDIR',
   async () => {
     const before = hashesOf(directory)
@@ -50,7 +56,7 @@ test.skipIf(process.platform === 'win32')(
   },
 )
 
-test.skipIf(process.platform === 'win32')('a scratch copy links to the manifest, which may be large', async () => {
+test.runIf(has('symlinks'))('a scratch copy links to the manifest, which may be large', async () => {
   await copyDatabase(folder, scratch)
   expect(namesLike(/^MANIFEST/).map((name) => lstatSync(join(scratch, name)).isSymbolicLink())).toEqual([true])
 })
@@ -88,7 +94,7 @@ test("a read-only open of a database whose creation was interrupted doesn't rewr
 })
 
 test('a read-only open with an unusable TMPDIR advises another folder, not a start of the node', async () => {
-  vi.stubEnv('TMPDIR', join(scratch, 'missing'))
+  stubTmpdir(join(scratch, 'missing'))
   const message = expect.stringMatching(/ENOENT.*set TMPDIR to another folder\.$/)
   const { logStore } = levelStorage({ directory })
   await expect(logStore.open({ readOnly: true })).rejects.toMatchObject({ code: 'RAFT_STORAGE', message })

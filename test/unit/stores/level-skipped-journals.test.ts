@@ -7,6 +7,7 @@ import { Level } from 'level'
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { LevelLogStore, levelStorage } from '../../../src/stores/level/index.js'
 import { ALL, commands } from '../../../src/testing/suites/log-fixture.js'
+import { has } from '../../support/facilities.js'
 import {
   beforeLevelOpens,
   failNextChainedBatch,
@@ -40,7 +41,7 @@ async function closedLog() {
   return { store, folder, journal: join(folder, readdirSync(folder).find((name) => name.endsWith('.log'))!) }
 }
 
-test.runIf(process.platform === 'linux').each([
+test.runIf(has('linux')).each([
   ['open', makeUnopenable],
   ['read', makeUnreadable],
 ])(
@@ -72,7 +73,7 @@ async function interruptedLog(prepare?: () => unknown) {
 
 const keptIn = (folder: string) => readdirSync(folder).filter((name) => name.endsWith('.kept'))
 
-test.runIf(process.platform === 'linux').each([
+test.runIf(has('linux')).each([
   ['with', () => undefined],
   ['without', () => vi.mocked(link).mockRejectedValueOnce(Object.assign(new Error('link'), { code: 'EPERM' }))],
 ])(
@@ -90,7 +91,7 @@ test.runIf(process.platform === 'linux').each([
   },
 )
 
-test.runIf(process.platform === 'linux')(
+test.runIf(has('linux'))(
   'a LevelDB log fails with RAFT_CORRUPTION if the backup copy of a skipped journal has lost writes',
   async () => {
     const { store, folder } = await interruptedLog()

@@ -14,6 +14,8 @@ import {
 import { MAX_INFO_LOG_BYTES } from '../../../src/stores/level/info-log.js'
 import { ALL, command, commands } from '../../../src/testing/suites/log-fixture.js'
 import { metaAt } from '../../../src/testing/suites/snapshot-fixture.js'
+import { LOCK_OWNER } from '../../support/directory-locks.js'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 let root = ''
@@ -36,20 +38,23 @@ describe('levelStorage', () => {
     expect(await readdir(root)).toEqual([])
   })
 
-  test('levelStorage creates its directory and missing parents with owner-only permissions', async () => {
-    const directory = join(root, 'deep', 'node')
-    const { logStore, snapshotStore } = levelStorage({ directory })
-    await logStore.open()
-    const sink = await snapshotStore.create(metaAt(3))
-    await sink.write(new Uint8Array(10))
-    await sink.commit()
-    for (const path of [join(root, 'deep'), directory, join(directory, 'log'), join(directory, 'snapshots')]) {
-      expect(await modeOf(path), path).toBe('700')
-    }
-    const [file = ''] = await readdir(join(directory, 'snapshots'))
-    expect(await modeOf(join(directory, 'snapshots', file))).toBe('600')
-    await logStore.close()
-  })
+  test.runIf(has('unixModes'))(
+    'levelStorage creates its directory and missing parents with owner-only permissions',
+    async () => {
+      const directory = join(root, 'deep', 'node')
+      const { logStore, snapshotStore } = levelStorage({ directory })
+      await logStore.open()
+      const sink = await snapshotStore.create(metaAt(3))
+      await sink.write(new Uint8Array(10))
+      await sink.commit()
+      for (const path of [join(root, 'deep'), directory, join(directory, 'log'), join(directory, 'snapshots')]) {
+        expect(await modeOf(path), path).toBe('700')
+      }
+      const [file = ''] = await readdir(join(directory, 'snapshots'))
+      expect(await modeOf(join(directory, 'snapshots', file))).toBe('600')
+      await logStore.close()
+    },
+  )
 
   test('levelStorage keeps the log and snapshots when reopened by the same or a new instance', async () => {
     const directory = join(root, 'node')
@@ -75,7 +80,7 @@ describe('levelStorage', () => {
     await first.open()
     const error = await rejection(levelStorage({ directory }).logStore.open())
     expect(error).toMatchObject({ code: 'RAFT_LOCKED' })
-    expect(String(error)).toContain(`'${join(directory, 'log')}' is in use by process ${process.pid}`)
+    expect(String(error)).toContain(`'${join(directory, 'log')}' is in use by ${LOCK_OWNER}`)
     await first.write({ entries: commands(1, 1, 1) })
     await first.close()
     const second = levelStorage({ directory }).logStore
@@ -119,7 +124,7 @@ describe('levelStorage', () => {
     }
   })
 
-  test.runIf(process.platform === 'linux')(
+  test.runIf(has('linux'))(
     'levelStorage fails instead of hanging where no directory can be created, as in /proc',
     async () => {
       const error = await rejection(levelStorage({ directory: '/proc/helios/node' }).logStore.open())
@@ -134,7 +139,7 @@ describe('levelStorage', () => {
   })
 })
 
-test.skipIf(process.platform === 'win32')("levelStorage frees the space of LevelDB's info log as it runs", async () => {
+test.runIf(has('openFileChanges'))("levelStorage frees the space of LevelDB's info log as it runs", async () => {
   const { logStore } = levelStorage({ directory: root })
   await logStore.open()
   onTestFinished(() => logStore.close())
@@ -145,15 +150,18 @@ test.skipIf(process.platform === 'win32')("levelStorage frees the space of Level
   expect((await stat(path)).size).toBeLessThan(10_000)
 })
 
-test("LevelDB's info log, which is sparse once it was trimmed, doesn't count toward the size of a log", async () => {
-  const { logStore } = levelStorage({ directory: root })
-  await logStore.open()
-  onTestFinished(() => logStore.close())
-  await logStore.write({ entries: commands(1, 3, 1) })
-  await truncate(join(root, 'log', 'LOG'), 64 * MAX_INFO_LOG_BYTES)
-  await logStore.compact(2)
-  expect(logStore.sizeBytes).toBeLessThan(10_000)
-})
+test.runIf(has('openFileChanges'))(
+  "LevelDB's info log, which is sparse once it was trimmed, doesn't count toward the size of a log",
+  async () => {
+    const { logStore } = levelStorage({ directory: root })
+    await logStore.open()
+    onTestFinished(() => logStore.close())
+    await logStore.write({ entries: commands(1, 3, 1) })
+    await truncate(join(root, 'log', 'LOG'), 64 * MAX_INFO_LOG_BYTES)
+    await logStore.compact(2)
+    expect(logStore.sizeBytes).toBeLessThan(10_000)
+  },
+)
 
 test('a large read of a LevelDB log leaves no iterator with a batch of several entries, which classic-level would keep', async () => {
   const database = new Level<Uint8Array, Uint8Array>(root)

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { beforeEach, expect, test } from 'vitest'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { commands } from '../../../src/testing/suites/log-fixture.js'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 let root = ''
@@ -29,23 +30,20 @@ async function closedLog(): Promise<string> {
   return join(root, 'log')
 }
 
-test.runIf(process.platform === 'linux')(
-  'an unreadable journal fails with RAFT_STORAGE and the file name',
-  async () => {
-    const folder = await closedLog()
-    const journal = (await readdir(folder)).find((name) => name.endsWith('.log')) ?? ''
-    await rm(join(folder, journal))
-    // Its first page can't be read.
-    await symlink('/proc/self/mem', join(folder, journal))
-    const error = await problemOf(root)
-    expect(error).toMatchObject({ code: 'RAFT_STORAGE' })
-    expect(String(error)).toContain(`'${join(folder, journal)}' can't be read: EIO`)
-  },
-)
+test.runIf(has('linux'))('an unreadable journal fails with RAFT_STORAGE and the file name', async () => {
+  const folder = await closedLog()
+  const journal = (await readdir(folder)).find((name) => name.endsWith('.log')) ?? ''
+  await rm(join(folder, journal))
+  // Its first page can't be read.
+  await symlink('/proc/self/mem', join(folder, journal))
+  const error = await problemOf(root)
+  expect(error).toMatchObject({ code: 'RAFT_STORAGE' })
+  expect(String(error)).toContain(`'${join(folder, journal)}' can't be read: EIO`)
+})
 
 const READER = `
   import { truncate } from 'node:fs/promises'
-  import { levelStorage } from '${new URL('../../../dist/stores/level/index.js', import.meta.url).href}'
+  import { levelStorage } from "${new URL('../../../dist/stores/level/index.js', import.meta.url).href}"
   const { logStore } = levelStorage({ directory: process.argv[1] })
   await logStore.open()
   // The table stays mapped, and now its bytes can't be read.
@@ -54,7 +52,7 @@ const READER = `
   await logStore.read(1, 1, 1)
 `
 
-test.runIf(process.platform === 'linux')(
+test.runIf(has('linux'))(
   'when a memory-mapped LevelDB table file becomes unreadable, the process dies with SIGBUS, and the next start reports that file as corrupt',
   async () => {
     const folder = await closedLog()

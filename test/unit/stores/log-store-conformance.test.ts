@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { cp, mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { MemoryLevel } from 'memory-level'
 import { describe, test } from 'vitest'
 import type { LogStore } from '../../../src/interfaces/log-store.js'
@@ -13,6 +13,7 @@ import { MemoryLogStore } from '../../../src/stores/memory/index.js'
 import type { StoreFactory } from '../../../src/testing/suites/conformance.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
 import { testLogStore } from '../../../src/testing/suites/log-store-suite.js'
+import { WITHOUT_LOCKS } from '../../support/directory-locks.js'
 import { sized } from '../../support/sized.js'
 
 describe('MemoryLogStore', () => {
@@ -81,10 +82,7 @@ async function copyOfOneMoment(directory: string): Promise<string> {
   for (let attempt = 0; attempt < 1_000; attempt++) {
     const copy = join(directory, '..', randomUUID())
     const before = await listing(directory)
-    // The lock and owner files aren't part of the log. In a copy they would look like an owner that just crashed on
-    // another machine.
-    const filter = (path: string) => !/^(lock|owner)-/.test(basename(path))
-    const isWhole = await cp(directory, copy, { recursive: true, filter }).then(
+    const isWhole = await cp(directory, copy, WITHOUT_LOCKS).then(
       () => true,
       () => false,
     )

@@ -3,9 +3,10 @@ import { execFileSync } from 'node:child_process'
 import { rm, stat } from 'node:fs/promises'
 import { expect, test } from 'vitest'
 import { MachineMarker } from '../../../src/stores/files/machine.js'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
-test.runIf(process.platform === 'linux')(
+test.runIf(has('linux') && has('mkfifo'))(
   "the directory lock's per-machine marker file can be read and written without blocking when a FIFO has been put at its path",
   async () => {
     const directory = tempDirectory('helios-note-')

@@ -58,7 +58,8 @@ test("a read of a LevelDB log fails with RAFT_STORAGE while a table file can't b
   await rename(middle, `${middle}.away`)
   await expect(store.read(1, 12, ALL)).rejects.toMatchObject({
     code: 'RAFT_STORAGE',
-    message: expect.stringContaining(middle),
+    // LevelDB appends its file names with a slash on every system.
+    message: expect.stringContaining(`${folder}/${tables[1]}`),
   })
 
   await rename(`${middle}.away`, middle)

@@ -5,6 +5,7 @@ import { beforeEach, describe, expect, it } from 'vitest'
 import type { Access } from '../../src/access/access.js'
 import { LoginThrottle } from '../../src/access/login-throttle.js'
 import { textLogger } from '../../src/log/text-logger.js'
+import { has } from '../../../../test/support/facilities.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { accessOf } from './access.js'
 
@@ -76,7 +77,7 @@ describe('passwords', () => {
 
   it('a world-readable password file causes a warning, and an unreadable one an error', async () => {
     await accessOf({ passwordFile: file('a', 0o644) }, logger)
-    expect(lines.join('')).toContain('can be read by everybody on this machine: chmod 600')
+    if (has('unixModes')) expect(lines.join('')).toContain('can be read by everybody on this machine: chmod 600')
     await expect(accessOf({ passwordFile: join(directory, 'none') })).rejects.toThrow('there is no such file')
     await expect(accessOf({ passwordFile: directory })).rejects.toThrow(`cannot read --requirepass-file`)
   })

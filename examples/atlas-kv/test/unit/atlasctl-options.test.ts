@@ -1,4 +1,5 @@
 // atlasctl's command line: parsing of arguments and flags, and the errors for invalid ones.
+import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { atlasctlHelp, resolveAtlasctlOptions } from '../../src/config/atlasctl-options.js'
 import { UsageError } from '../../src/config/usage-error.js'
@@ -16,7 +17,7 @@ describe('resolveAtlasctlOptions', () => {
       command: 'restore',
       file: 'f',
       dataDirectory: 'd',
-      raftDirectory: 'd/raft',
+      raftDirectory: join('d', 'raft'),
       store: null,
       nodeId: 'n',
       raft: '0.0.0.0:7',
@@ -84,7 +85,7 @@ describe('resolveAtlasctlOptions', () => {
     const recover = {
       command: 'recover',
       dataDirectory: 'd',
-      raftDirectory: 'd/raft',
+      raftDirectory: join('d', 'raft'),
       nodeId: 'n1',
       raft: '10.0.0.1:7000',
     }

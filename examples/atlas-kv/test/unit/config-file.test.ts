@@ -1,6 +1,7 @@
 // Config files of both layouts, as people really save them: each either parses to the same settings or is rejected with
 // line, column and cause.
 import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { parseConfigFile } from '../../src/config/config-file.js'
 import { resolveAtlasOptions } from '../../src/config/options.js'
@@ -65,8 +66,8 @@ describe('a configuration file', () => {
   it('all nodes can share one config file with a cluster section, and each node gets its own directories and ports', () => {
     const content = sample('raft.yaml')
     expect(resolve(content, ['--raft-node-id', 'node1'])).toMatchObject({
-      dataDirectory: 'data/node1',
-      raftDirectory: 'wal/node1',
+      dataDirectory: join('data', 'node1'),
+      raftDirectory: join('wal', 'node1'),
       resp: { port: 6379 },
       http: { port: 8080 },
       raft: { host: 'localhost', port: 8081 },
@@ -77,7 +78,7 @@ describe('a configuration file', () => {
     })
     expect(resolve(content, [], { ATLAS_RAFT_NODE_ID: 'node3', ATLAS_DATA_DIR: 'here' })).toMatchObject({
       dataDirectory: 'here',
-      raftDirectory: 'wal/node3',
+      raftDirectory: join('wal', 'node3'),
       resp: { port: 6381 },
       http: { port: 8280 },
       raft: { port: 8083 },

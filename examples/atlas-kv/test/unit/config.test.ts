@@ -1,4 +1,5 @@
 // The settings of helios-atlasd: both flag styles, environment variables, defaults and invalid values.
+import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { resolveAtlasOptions } from '../../src/config/options.js'
 import { UsageError } from '../../src/config/usage-error.js'
@@ -16,7 +17,7 @@ describe('resolveAtlasOptions', () => {
     expect(options).toMatchObject({
       nodeId: 'node-1',
       dataDirectory: './data',
-      raftDirectory: 'data/raft',
+      raftDirectory: join('data', 'raft'),
       resp: { host: '127.0.0.1', port: 6379 },
       raft: { host: '127.0.0.1', port: 7000 },
       http: null,
@@ -133,7 +134,7 @@ describe('resolveAtlasOptions', () => {
     expect(rows.map((row) => row.trim().split(/ {2,}/))).toEqual(
       expect.arrayContaining([
         ['data-dir', 'd', '--data-dir'],
-        ['raft-data-dir', 'd/raft', 'default'],
+        ['raft-data-dir', join('d', 'raft'), 'default'],
         ['store', 'level', 'ATLAS_STORE'],
         ['raft-peers', 'n2:h:1', 'HELIOS_RAFT_PEERS'],
         ['raft-join', 'default'],

@@ -54,7 +54,8 @@ const leave = (flags = '--raft-join=127.0.0.1:8080') =>
       [
         ...(flags.includes('--data-dir') ? [] : [`--data-dir=${directory}`]),
         '--raft-node-id=node-1',
-        ...flags.split(' '),
+        // A path may contain spaces.
+        ...flags.split(/ (?=--)/),
       ],
       {},
     ) as never,

@@ -2,7 +2,8 @@
 import { describe, expect, it } from 'vitest'
 import type { SystemName } from '../../../../benchmarks/src/peers/comparisons.js'
 import type { System } from '../../../../benchmarks/src/peers/system.js'
-import { CAN_PAUSE, Systems } from '../../../../benchmarks/src/cluster/systems.js'
+import { Systems } from '../../../../benchmarks/src/cluster/systems.js'
+import { has } from '../../../support/facilities.js'
 
 /** Initially running, like a system that was just started. */
 class FakeSystem implements System {
@@ -28,7 +29,7 @@ class FakeSystem implements System {
   }
 }
 
-describe.runIf(CAN_PAUSE)('Systems', () => {
+describe.runIf(has('unixSignals'))('Systems', () => {
   const place = { directory: '' }
 
   function fakes() {

@@ -1,6 +1,7 @@
 import { uptime } from 'node:os'
 import { describe, expect, test, vi } from 'vitest'
 import { linuxUptime, wakingClock } from '../../../../src/node/platform/waking-clock.js'
+import { has } from '../../../support/facilities.js'
 
 const HOUR = 3_600_000
 
@@ -111,11 +112,11 @@ describe('wakingClock', () => {
   })
 })
 
-test.runIf(process.platform === 'linux')('linuxUptime returns the time since boot in milliseconds', () => {
+test.runIf(has('linux'))('linuxUptime returns the time since boot in milliseconds', () => {
   expect(Math.abs((linuxUptime() as number) - uptime() * 1_000)).toBeLessThan(60_000)
 })
 
-test.runIf(process.platform === 'linux')('linuxUptime works on Node.js 22.2, which has no getBuiltinModule', () => {
+test.runIf(has('linux'))('linuxUptime works on Node.js 22.2, which has no getBuiltinModule', () => {
   vi.stubGlobal('process', Object.create(process, { getBuiltinModule: { value: undefined } }))
   const upMs = linuxUptime()
   vi.unstubAllGlobals()

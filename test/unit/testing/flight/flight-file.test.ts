@@ -4,6 +4,7 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { type FlightRecorder, flightRecorder, replay, type ReplayedStep } from '../../../../src/testing/index.js'
 import type { Logger } from '../../../../src/interfaces/logger.js'
+import { has } from '../../../support/facilities.js'
 import { tempDirectory } from '../../../support/temp-directory.js'
 import { recordSolo, soloStart, WatchedCore } from './recordings.js'
 
@@ -53,7 +54,7 @@ describe('flightRecorder with a file', () => {
     expect((await replay(recording, { onStep: (step) => steps.push(step) })).divergedAt).toBeNull()
     expect(steps.at(-1)?.status).toMatchObject({ role: 'leader', lastApplied: core.state.lastApplied })
     expect(Buffer.from(recorder.dump()).equals(recording)).toBe(true)
-    expect(statSync(file).mode & 0o777).toBe(0o600)
+    if (has('unixModes')) expect(statSync(file).mode & 0o777).toBe(0o600)
   })
 
   it('the flight recorder rotates between two files that total at most maxBytes, and the files can be replayed separately or together', async () => {

@@ -2,7 +2,7 @@
 import { hostname } from 'node:os'
 import fc from 'fast-check'
 import { combine, createStateMachine } from 'helios-raft'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Bank, outcomeOf, payment } from './disk-machines.js'
 
 const outcome = (name: string, create: () => object) =>
@@ -49,6 +49,19 @@ describe('long logs', () => {
   })
 })
 
+/** This machine's own time zone or locale might equal that of the machine that testStateMachine mimics. */
+function pinZoneAndLocale(): void {
+  vi.stubEnv('TZ', 'UTC')
+  const compare = vi.spyOn(String.prototype, 'localeCompare')
+  compare.mockImplementation(function (this: string, other, locale = 'en') {
+    return new Intl.Collator(locale).compare(this, other)
+  })
+  onTestFinished(() => {
+    compare.mockRestore()
+    vi.unstubAllEnvs()
+  })
+}
+
 describe('differences between nodes', () => {
   const ALL_NODES = 'all nodes hold the same state'
   const returning = (resultAt: (timestamp: number) => unknown) => () =>
@@ -60,9 +73,9 @@ describe('differences between nodes', () => {
     ['the default locale (localeCompare)', () => 'ä'.localeCompare('z')],
     ['the host name (os.hostname)', () => hostname()],
   ])('testStateMachine names %s if a result depends on it', async (source, resultAt) => {
-    const zone = process.env.TZ
+    pinZoneAndLocale()
     expect(await outcome(ALL_NODES, returning(resultAt))).toContain(`\`apply\` reads ${source}`)
-    expect(process.env.TZ).toBe(zone)
+    expect(process.env.TZ).toBe('UTC')
   })
 
   it('testStateMachine accepts local time and an explicit locale if every machine gets the same results', async () => {

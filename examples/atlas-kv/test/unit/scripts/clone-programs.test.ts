@@ -1,6 +1,6 @@
 // Which Atlas KV programs a clone runs: the bundled ones, unless something was compiled or installed after bundling.
 import { spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, realpathSync, utimesSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, utimesSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { beforeEach, describe, expect, it } from 'vitest'
@@ -13,7 +13,7 @@ const INSTALL = 'node_modules/.package-lock.json'
 let tree = ''
 
 beforeEach(() => {
-  tree = realpathSync(tempDirectory('clone-programs-test-'))
+  tree = tempDirectory('clone-programs-test-')
   cpSync(source, join(tree, 'examples/atlas-kv/scripts/clone-programs.mjs'))
 })
 

@@ -6,11 +6,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 const { status, stdout } = spawnSync('redis-server', ['--version'], { encoding: 'utf8' })
-export const hasRedis: boolean = status === 0
+/** The ports of Redis to Windows have no socket files. */
+export const hasRedis: boolean = status === 0 && process.platform !== 'win32'
 /** Atlas KV matches Redis 7.0 on x86-64. With any other version or architecture, cases known to differ are skipped. */
 export const isRelease70: boolean = hasRedis && stdout.includes(' v=7.0.')
 export const isX86: boolean = process.arch === 'x64'
-if (!hasRedis) console.log('skipped: redis-server is not installed (Debian: apt install redis-server)')
+if (!hasRedis) console.log('skipped: redis-server for Unix is not installed (Debian: apt install redis-server)')
 else if (!isRelease70 || !isX86) console.log('skipped in part: redis-server is not release 7.0 on x86-64')
 
 /** Errors that later releases have reworded, and their text in 7.0. */

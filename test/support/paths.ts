@@ -1,0 +1,8 @@
+// Paths with forward slashes on every system, for tests that compare them with text.
+import { readdirSync } from 'node:fs'
+import { sep } from 'node:path'
+
+/** Returns the relative paths of all files and folders below `folder`. */
+export function pathsBelow(folder: string | URL): readonly string[] {
+  return readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((path) => path.replaceAll(sep, '/'))
+}
