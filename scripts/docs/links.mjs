@@ -5,6 +5,9 @@ import { dirname, join, relative, resolve } from 'node:path'
 /** The target of an inline link or image, of an HTML attribute, or of a link reference definition. */
 const TARGET = /\]\(([^()\s]+)(?: "[^"]*")?\)|<\w+ [^>]*?\b(?:href|src|srcset)="([^"\s]+)|^\[[^\]]+\]: (\S+)/gm
 
+/** Each page is parsed once, because the API reference links to the same large pages hundreds of times. */
+const anchorsByPath = new Map()
+
 const proseOf = (text) => text.replace(/^```[^]*?^```/gm, '')
 
 /** Returns the relative links and images of a page's text, ignoring code blocks. */
@@ -19,7 +22,9 @@ export function isAlive(root, { page, link }) {
   const path = target === '' ? join(root, page) : resolve(root, dirname(page), target)
   if (relative(root, path).startsWith('..') || !existsSync(path)) return false
   if (anchor === undefined) return true
-  return statSync(path).isFile() && anchorsOf(readFileSync(path, 'utf8')).includes(anchor)
+  if (!statSync(path).isFile()) return false
+  if (!anchorsByPath.has(path)) anchorsByPath.set(path, anchorsOf(readFileSync(path, 'utf8')))
+  return anchorsByPath.get(path).includes(anchor)
 }
 
 /** Returns the anchors that Markdown renderers generate for the headings. */

@@ -1,5 +1,5 @@
 // The reporter for `npm test`: one line per group of files as it finishes, then Vitest's own failure report and
-// summary.
+// summary, and how to run the tests that were left out.
 // Passing tests print nothing, except for lines that begin with "skipped" and explain what is missing on this machine.
 import { PassThrough } from 'node:stream'
 import { MinimalReporter } from 'vitest/node'
@@ -37,16 +37,33 @@ export default class GroupReporter extends MinimalReporter {
     ended.push(file)
     if (ended.length < fileCount) return
     this.#groups.delete(name)
-    this.log(lineOf(name, ended))
+    this.#logGroup(name, ended)
   }
 
   onTestRunEnd(files, errors, reason) {
     // With `--shard` or `--bail`, or when a worker crashes, some files never finish.
-    for (const [name, { ended }] of this.#groups) if (ended.length > 0) this.log(lineOf(name, ended))
+    for (const [name, { ended }] of this.#groups) if (ended.length > 0) this.#logGroup(name, ended)
     for (const note of this.#skipNotes) this.log(note)
     const hasFailed = reason !== 'passed' || errors.length > 0
     if (hasFailed && this.#stderr.length > 0) this.error(`\nstderr of this run:\n${Buffer.concat(this.#stderr)}`)
     super.onTestRunEnd(files, errors, reason)
+    const slowCount = this.#statesOf(files).filter((state) => state === 'slow').length
+    if (slowCount === 0) return
+    this.log(`Skipped as slow: ${slowCount}. To run the rest:`)
+    this.log('  npm test -- --tagsFilter=slow   the slow tests')
+    this.log('  npm test -- PATH                every test in a file or folder')
+    this.log('  npm run test:all                every test, including the long ones')
+  }
+
+  #logGroup(name, files) {
+    this.log(lineOf(name, files, this.#statesOf(files)))
+  }
+
+  /** Returns the state of each test. Vitest doesn't tell one that was left out as slow from one that can't run here. */
+  #statesOf(files) {
+    const skipsSlow = this.ctx.config.tagsFilter?.includes('!slow')
+    const tests = files.flatMap((file) => [...file.children.allTests()])
+    return tests.map((test) => (skipsSlow && test.tags.includes('slow') ? 'slow' : test.result().state))
   }
 }
 
@@ -54,11 +71,10 @@ export default class GroupReporter extends MinimalReporter {
  * Formats a group's line. The time is summed over its files, including loading. Files run in parallel, so the run takes
  * less than the groups' total.
  */
-function lineOf(name, files) {
-  const states = files.flatMap((file) => [...file.children.allTests()].map((test) => test.result().state))
+function lineOf(name, files, states) {
   const durationsMs = files.map((file) => file.diagnostic()).map((took) => took.collectDuration + took.duration)
   const seconds = durationsMs.reduce((sum, ms) => sum + ms, 0) / 1_000
-  const remarks = ['failed', 'skipped'].flatMap((state) => {
+  const remarks = ['failed', 'slow', 'skipped'].flatMap((state) => {
     const count = states.filter((each) => each === state).length
     return count === 0 ? [] : [`${count} ${state}`]
   })

@@ -1,6 +1,6 @@
-// `npm test`: runs all tests except the long ones (`npm run test:long`), and prints one line per group. With a path or
-// `-t NAME`, it runs all matching tests, including long ones, with Vitest's normal output. Accepts every option of
-// `vitest run`.
+// `npm test`: runs all tests except the slow and the long ones, and prints one line per group. With a path, `-t NAME` or
+// `--project`, it runs all matching tests, including slow and long ones, with Vitest's normal output. Accepts every
+// option of `vitest run`.
 import { fileURLToPath } from 'node:url'
 import { parseCLI } from 'vitest/node'
 
@@ -16,5 +16,9 @@ function defaults() {
   const reporters = [fileURLToPath(new URL('test-reporter.mjs', import.meta.url))]
   // Vitest adds this reporter automatically only if no reporter is specified.
   if (process.env.GITHUB_ACTIONS === 'true') reporters.push('github-actions')
-  return ['--project=!long*', ...(options.reporter === undefined ? reporters.map((name) => `--reporter=${name}`) : [])]
+  return [
+    '--project=!long*',
+    ...(options.tagsFilter === undefined ? ['--tagsFilter=!slow'] : []),
+    ...(options.reporter === undefined ? reporters.map((name) => `--reporter=${name}`) : []),
+  ]
 }

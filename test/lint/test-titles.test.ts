@@ -20,7 +20,7 @@ const VERBS = new Set(
 /** A prefix that cites hazards or a section of the paper, such as "H20: " or "§5.4: ". */
 const CITATION = /^(?:H\d|§)[^:]*: /
 
-it('no test title begins with a verb that has no subject', () => {
+it('no test title begins with a verb that has no subject', { tags: 'slow' }, () => {
   const titles = testFiles().flatMap((file) =>
     titlesIn(readFileSync(join(root, file), 'utf8')).map((title) => ({ file, title })),
   )

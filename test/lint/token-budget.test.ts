@@ -40,7 +40,7 @@ function tokensByFolder(): ReadonlyMap<string, number> {
   return tokens
 }
 
-it('every folder of src has a token budget and stays within it', () => {
+it('every folder of src has a token budget and stays within it', { tags: 'slow' }, () => {
   const tokens = tokensByFolder()
   const excesses = [...tokens].flatMap(([folder, count]) => {
     const budget = BUDGETS[folder] ?? 0

@@ -12,6 +12,9 @@ chai.Assertion.addMethod('toMatchFileSnapshot', function (path) {
 export const expect = Object.assign((...about) => chai.expect(...about), chai.expect)
 Object.assign(expect, globalThis[ASYMMETRIC_MATCHERS_OBJECT], { getState: () => ({ testPath: file }) })
 
+/** No tag is filtered out. */
+export const TestRunner = { matchesTags: () => true }
+
 /** All tests by their id: `{ id, name, fileName, startPosition, body }`. */
 export const tests = new Map()
 const groups = []

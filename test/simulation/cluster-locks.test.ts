@@ -82,7 +82,9 @@ const faults: FaultPlan = {
 }
 
 describe('a cluster lock', () => {
-  it('a cluster lock has one holder at a time and increasing fencing tokens, despite faults', async () => {
+  it('a cluster lock has one holder at a time and increasing fencing tokens, despite faults', {
+    tags: 'slow',
+  }, async () => {
     let granted = 0
     // In some runs over 30 calls overlap during the failover, which is more than the checker can order.
     for (const seed of [1, 2, 4]) {

@@ -7,12 +7,15 @@ import { runSeed } from '../tools/src/sim/run-seed.js'
 const text = readFileSync(new URL('corpus.txt', import.meta.url), 'utf8')
 
 describe('the corpus', () => {
-  it('the first three saved simulation seeds run without an invariant violation', async () => {
+  it('the first three saved simulation seeds run without an invariant violation', {
+    tags: 'slow',
+    timeout: 360_000,
+  }, async () => {
     for (const seed of [...parseCorpus(text).keys()].slice(0, 3)) {
       const { violation } = await runSeed(seed)
       expect(violation, `npm run sim -- --seed ${seed} --seeds 1`).toBeNull()
     }
-  }, 360_000)
+  })
 
   it('the file of saved simulation seeds is unchanged by parsing and reformatting, and its parser rejects a malformed line', () => {
     const corpus = parseCorpus(text)

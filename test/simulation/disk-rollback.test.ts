@@ -29,7 +29,9 @@ describe('a rolled-back disk', () => {
     },
   )
 
-  it('a follower restored from an old disk backup still gets the correct result for a proposal that it forwards to the leader', async () => {
+  it('a follower restored from an old disk backup still gets the correct result for a proposal that it forwards to the leader', {
+    tags: 'slow',
+  }, async () => {
     const cluster = { voters: 3, options: { snapshot: { everyEntries: 2, trailingEntries: 0 } } }
     await using simulated = new SimulatedCluster<number, number>({
       stateMachine: () => new Counter(),
@@ -68,7 +70,9 @@ describe('disk rollbacks that the simulator skips', () => {
     return cluster.processes.filter(({ disk }) => disk.lastIndex < cluster.invariants.committed.lastIndex).length
   }
 
-  it('the simulator does not inject a disk rollback fault while another node is still catching up after its own disk rollback', async () => {
+  it('the simulator does not inject a disk rollback fault while another node is still catching up after its own disk rollback', {
+    tags: 'slow',
+  }, async () => {
     expect(await putBack(5, ['n2', 'n3'])).toBe(1)
   })
 

@@ -38,6 +38,7 @@ describe('the five invariants', () => {
     ['stateMachineSafety', 'commit-follows-leader', /^n\d and n\d applied different entries at \d+$/],
   ] as const)(
     'the exported check for the Raft safety property %s detects the injected bug %s',
+    { tags: 'slow' },
     async (name, bug, problem) => {
       const internals = BUGS[bug]?.internals
       expect(internals).toBeDefined()

@@ -38,6 +38,7 @@ describe('a cluster of five whose leader is repeatedly partitioned', () => {
 describe('a cluster of five without faults', () => {
   it.each(SEEDS.slice(0, 2))(
     'a cluster without faults holds one election and applies every command on every node (seed %i)',
+    { tags: 'slow' },
     async (seed) => {
       const sim = new ScriptedCluster(5, seed)
       sim.cluster.startAll()

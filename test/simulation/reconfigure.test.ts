@@ -43,7 +43,10 @@ describe('changing timings at runtime', () => {
     }
   }, 180_000)
 
-  it('changing election timeouts and heartbeat intervals at runtime, in any order, loses no write despite crashes and partitions', async () => {
+  it('changing election timeouts and heartbeat intervals at runtime, in any order, loses no write despite crashes and partitions', {
+    tags: 'slow',
+    timeout: 360_000,
+  }, async () => {
     const seedCount = sized({ quick: 2, long: 12 })
     let elections = 0
     for (let seed = 1n; seed <= seedCount; seed++) {
@@ -69,9 +72,12 @@ describe('changing timings at runtime', () => {
       elections += sim.senders.size
     }
     expect(elections).toBeGreaterThan(2 * seedCount)
-  }, 360_000)
+  })
 
-  it("runtime changes to a node's timeouts are recorded in the simulation trace, and are applied again when the trace is replayed", async () => {
+  it("runtime changes to a node's timeouts are recorded in the simulation trace, and are applied again when the trace is replayed", {
+    tags: 'slow',
+    timeout: 180_000,
+  }, async () => {
     const lines: string[] = []
     const header = traceHeader({ source: 'sim', seed: '7', bug: null, cluster: null, epochMs: 0 })
     const sim = new ScriptedCluster(3, 7n, new TraceWriter((line) => lines.push(line), header))
@@ -89,5 +95,5 @@ describe('changing timings at runtime', () => {
       lines[changed]?.replace('"electionTimeoutMs":1000', '"electionTimeoutMs":150') ?? '',
     )
     expect((await replay(kept.join('\n'))).divergedAt).toBeGreaterThanOrEqual(changed + 1)
-  }, 180_000)
+  })
 })

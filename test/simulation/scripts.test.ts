@@ -9,13 +9,17 @@ const folder = new URL('scripts/', import.meta.url)
 const names = readdirSync(folder).filter((name) => name.endsWith('.txt'))
 
 describe('simulator scripts', () => {
-  it.each(names)("the simulator's regression script %s runs without an invariant violation", async (name) => {
-    const text = readFileSync(new URL(name, folder), 'utf8')
-    expect(text.startsWith('# '), 'it begins with what it is about').toBe(true)
-    const { violation, events } = await runPlan(parseScript(text), undefined)
-    expect(violation).toBeNull()
-    expect(events).toBeGreaterThan(0)
-  })
+  it.each(names)(
+    "the simulator's regression script %s runs without an invariant violation",
+    { tags: 'slow' },
+    async (name) => {
+      const text = readFileSync(new URL(name, folder), 'utf8')
+      expect(text.startsWith('# '), 'it begins with what it is about').toBe(true)
+      const { violation, events } = await runPlan(parseScript(text), undefined)
+      expect(violation).toBeNull()
+      expect(events).toBeGreaterThan(0)
+    },
+  )
 
   it('the folder of simulator regression scripts is not empty', () => {
     expect(names.length).toBeGreaterThan(0)

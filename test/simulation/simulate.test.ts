@@ -41,7 +41,9 @@ const adds = (count: number): WorkloadStep<Command, 'sum'>[] => {
 const query = (counter: Counter, _query: 'sum'): number => counter.sum
 
 describe('simulate', () => {
-  it("when simulate() runs a user's state machine with no faults injected, every call succeeds and all replicas end in the same state", async () => {
+  it("when simulate() runs a user's state machine with no faults injected, every call succeeds and all replicas end in the same state", {
+    tags: 'slow',
+  }, async () => {
     const reads: WorkloadStep<Command, 'sum'>[] = [
       { atMs: 4_000, client: 9, on: 'leader', action: { type: 'read', query: 'sum' } },
       { atMs: 4_000, client: 9, on: 'n1', action: { type: 'read', query: 'sum', consistency: 'local' } },
@@ -64,7 +66,9 @@ describe('simulate', () => {
     expect(report.seed).toBe(1n)
   })
 
-  it('in a simulated cluster, each command sent in a client session is applied and answered exactly once, despite a crash and lost messages', async () => {
+  it('in a simulated cluster, each command sent in a client session is applied and answered exactly once, despite a crash and lost messages', {
+    tags: 'slow',
+  }, async () => {
     const workload = adds(60).map((step, at): WorkloadStep<Command, 'sum'> => {
       const on = at % 2 === 0 ? 'n2' : 'n3'
       return { ...step, on, action: { type: 'propose', command: { add: 1 }, session: true } }
@@ -91,7 +95,9 @@ describe('simulate', () => {
     expect(report).toMatchObject({ skippedSteps: 2, history: [] })
   })
 
-  it('simulate() produces the same event trace and client operation history for the same seed, even with many injected faults', async () => {
+  it('simulate() produces the same event trace and client operation history for the same seed, even with many injected faults', {
+    tags: 'slow',
+  }, async () => {
     const run = () => {
       return simulate({
         stateMachine: () => new Counter(),
@@ -131,7 +137,9 @@ describe('simulate', () => {
     expect([...sums][0]).toBeGreaterThanOrEqual(acknowledged)
   })
 
-  it("simulate() fails if the user's state machine returns different results on different nodes", async () => {
+  it("simulate() fails if the user's state machine returns different results on different nodes", {
+    tags: 'slow',
+  }, async () => {
     let instances = 0
     class Forgetful extends Counter {
       readonly #number = instances++
@@ -148,7 +156,9 @@ describe('simulate', () => {
     expect(await replay(trace)).toEqual({ steps: expect.any(Number), divergedAt: null })
   })
 
-  it("simulate() fails if the replicas' snapshots differ, even though their state machines returned the same results", async () => {
+  it("simulate() fails if the replicas' snapshots differ, even though their state machines returned the same results", {
+    tags: 'slow',
+  }, async () => {
     let instances = 0
     class Secretive extends Counter {
       readonly #number = instances++
@@ -161,7 +171,9 @@ describe('simulate', () => {
     )
   })
 
-  it('when a user-supplied invariant fails, simulate() reports the error and the log entry after which it failed', async () => {
+  it('when a user-supplied invariant fails, simulate() reports the error and the log entry after which it failed', {
+    tags: 'slow',
+  }, async () => {
     const invariant = ({ sum }: Counter): void => {
       if (sum > 2) throw new Error(`the sum is ${sum}`)
     }
@@ -171,7 +183,9 @@ describe('simulate', () => {
     )
   })
 
-  it('a simulation failure includes a runnable script that reproduces it, minimized unless the shrink option is false', async () => {
+  it('a simulation failure includes a runnable script that reproduces it, minimized unless the shrink option is false', {
+    tags: 'slow',
+  }, async () => {
     const invariant = ({ sum }: Counter): void => {
       if (sum > 100) throw new Error(`the sum is ${sum}`)
     }
@@ -196,7 +210,9 @@ describe('simulate', () => {
     expect((await failureOf(false)).script.match(/command: \{ add:/g)).toHaveLength(20)
   })
 
-  it('simulate() checks client operations against a user-supplied sequential model, and fails if they are not linearizable', async () => {
+  it('simulate() checks client operations against a user-supplied sequential model, and fails if they are not linearizable', {
+    tags: 'slow',
+  }, async () => {
     const reads: WorkloadStep<Command, 'sum'>[] = Array.from({ length: 10 }, (_, at) => {
       return { atMs: 2_000 + at * 70, client: 5, on: 'any', action: { type: 'read', query: 'sum' } }
     })
@@ -249,7 +265,9 @@ describe('simulate', () => {
     expect(report.stateMachines.size).toBe(2)
   })
 
-  it('simulate() does not report diverging replicas when a node is behind only because no leader is left to bring it up to date', async () => {
+  it('simulate() does not report diverging replicas when a node is behind only because no leader is left to bring it up to date', {
+    tags: 'slow',
+  }, async () => {
     // n4 loses its disk just after confirming the leader's removal. Its vote is then needed, so there is no leader
     // when the learner restarts.
     const faults = [

@@ -34,7 +34,9 @@ describe('openCluster', () => {
     expect(await cluster.state<number, number>('sum').propose(3)).toBe(3)
   })
 
-  it("a fatal node error aborts held locks, and exits the process if there is no 'fatal' listener", async () => {
+  it("a fatal node error aborts held locks, and exits the process if there is no 'fatal' listener", {
+    tags: 'slow',
+  }, async () => {
     const { start } = clusterOpener()
     const storage = memoryStorage()
     const write = storage.logStore.write.bind(storage.logStore)
@@ -63,7 +65,7 @@ describe('openCluster', () => {
     expect(printed).toMatch(/^RaftError: the store failed: ENOSPC/m)
   })
 
-  it('openCluster leaves no port open when it fails to start', async () => {
+  it('openCluster leaves no port open when it fails to start', { tags: 'slow' }, async () => {
     const { start } = clusterOpener()
     const [address = ''] = await freeAddresses(1)
     const broken = { id: 'a', members: { a: address }, node: { electionTimeoutMs: -1 } }

@@ -34,7 +34,7 @@ async function opened(aliveMs = 10_000) {
 const resultOf = async (queue: Queue<object, unknown>, data: object, options = {}): Promise<unknown> =>
   (await queue.add(data, { attempts: 1, ...options })).result()
 
-it('a job runs in a worker thread, and its result or error is returned', async () => {
+it('a job runs in a worker thread, and its result or error is returned', { tags: 'slow' }, async () => {
   const { queue } = await opened()
   queue.work(JOBS, { concurrency: 1 })
   expect(await resultOf(queue, { echo: Uint8Array.of(1) }, { id: 'x' })).toEqual({
@@ -50,7 +50,9 @@ it('a job runs in a worker thread, and its result or error is returned', async (
   expect(await resultOf(queue, { echo: 'in a new thread' })).toMatchObject({ echo: 'in a new thread' })
 })
 
-it("a threaded job still succeeds if its progress and result can't be copied out of its worker thread, but result() rejects", async () => {
+it("a threaded job still succeeds if its progress and result can't be copied out of its worker thread, but result() rejects", {
+  tags: 'slow',
+}, async () => {
   const { queue } = await opened()
   queue.work(JOBS, { concurrency: 1 })
   await expect(resultOf(queue, { uncloneable: true }, { id: 'x' })).rejects.toThrow(
@@ -59,7 +61,7 @@ it("a threaded job still succeeds if its progress and result can't be copied out
   expect(queue.get('x')).toMatchObject({ state: 'done', failures: 0 })
 })
 
-it('a CPU-bound job in a thread can report progress and see that it was cancelled', async () => {
+it('a CPU-bound job in a thread can report progress and see that it was cancelled', { tags: 'slow' }, async () => {
   const { queue } = await opened()
   queue.work(JOBS, { concurrency: 1 })
   const changes = queue.watch()
@@ -70,7 +72,10 @@ it('a CPU-bound job in a thread can report progress and see that it was cancelle
   expect(await resultOf(queue, { count: true })).toBe(2)
 })
 
-it('the process keeps its locks while a thread computes for longer than aliveMs', async () => {
+it('the process keeps its locks while a thread computes for longer than aliveMs', {
+  tags: 'slow',
+  timeout: 60_000,
+}, async () => {
   const { aliveMs, computeMs } = sized({
     quick: { aliveMs: 2_000, computeMs: 2_500 },
     long: { aliveMs: 10_000, computeMs: 15_000 },
@@ -81,7 +86,7 @@ it('the process keeps its locks while a thread computes for longer than aliveMs'
     expect(await resultOf(queue, { computeMs })).toBe('computed')
     expect([signal.aborted, cluster.lock('stock').holder?.token]).toEqual([false, token])
   })
-}, 60_000)
+})
 
 it.runIf(sized({ quick: false, long: true }))(
   'a worker thread whose job times out and ignores its abort signal is terminated, so the next job can run',

@@ -94,7 +94,9 @@ describe.each([
   ['wal', walStorage],
   ['level', levelStorage],
 ])('a follower whose %s store is rolled back', (_, storage) => {
-  it('the leader repairs a rolled-back follower, and the two keep committing when the other follower stops', async () => {
+  it('the leader repairs a rolled-back follower, and the two keep committing when the other follower stops', {
+    tags: 'slow',
+  }, async () => {
     const machines = await Machines.bootstrap(storage)
     const leader = machines.node('a')
     const { currentTerm } = leader.status()

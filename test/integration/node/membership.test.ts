@@ -143,7 +143,9 @@ describe('membership changes', () => {
     expect(next.status().configuration).toMatchObject({ votersOutgoing: [] })
   })
 
-  it('a membership change fails with a specific error if it is invalid, overlaps another change, adds an unresponsive node, or is aborted', async () => {
+  it('a membership change fails with a specific error if it is invalid, overlaps another change, adds an unresponsive node, or is aborted', {
+    tags: 'slow',
+  }, async () => {
     const cluster = new Cluster()
     const leader = await cluster.bootstrap('a')
     await expect(leader.removeMember('a')).rejects.toMatchObject({ code: 'RAFT_INVALID_CONFIGURATION' })

@@ -6,7 +6,9 @@ import { tempDirectory } from '../../support/temp-directory.js'
 
 afterEach(cleanUp)
 
-it('a node runs on each on-disk store inside a separate vm context, as under Jest, and accepts command objects created outside that context', async () => {
+it('a node runs on each on-disk store inside a separate vm context, as under Jest, and accepts command objects created outside that context', {
+  tags: 'slow',
+}, async () => {
   const directory = tempDirectory('realm-')
   const program = fileURLToPath(new URL('other-realm/main.mjs', import.meta.url))
   const args = ['--experimental-vm-modules', '--no-warnings', program, directory, root]

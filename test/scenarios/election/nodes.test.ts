@@ -89,6 +89,7 @@ describe('delayed vote messages', () => {
 
   test.each(rows)(
     'the cluster elects leaders and loses no write across repeated failovers, despite delayed vote $what',
+    { tags: 'slow' },
     async ({ isSlow }) => {
       cluster = new TestCluster({ ids: ['a', 'b', 'c', 'd', 'e'] })
       const { network, clock, ids } = cluster

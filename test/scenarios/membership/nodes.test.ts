@@ -52,7 +52,9 @@ const idsOf = ({ members }: Configuration): string => members.map(({ id }) => id
 const followsLeader = ({ leader }: { leader: unknown }): boolean => leader !== null
 
 describe('adding and removing members', () => {
-  it('a rolling replacement of all members loses no write, and new members catch up from a snapshot', async () => {
+  it('a rolling replacement of all members loses no write, and new members catch up from a snapshot', {
+    tags: 'slow',
+  }, async () => {
     const start = clusterOn(new MemoryNetwork({ seed: 3 }))
     let running = await Promise.all(['a', 'b', 'c'].map((id) => start(id, ['a', 'b', 'c'])))
     let written = 0
@@ -83,7 +85,7 @@ describe('adding and removing members', () => {
     }
   })
 
-  it('members keep their suffrage and metadata when the whole cluster restarts', async () => {
+  it('members keep their suffrage and metadata when the whole cluster restarts', { tags: 'slow' }, async () => {
     const network = new MemoryNetwork({ seed: 4 })
     const start = clusterOn(network)
     const first = await start('a', ['a'])
@@ -163,7 +165,9 @@ describe('a joining node', () => {
     return { node, storage }
   }
 
-  it('a joining node persists the cluster id of the first leader that adds it, and cannot be added to another cluster afterwards', async () => {
+  it('a joining node persists the cluster id of the first leader that adds it, and cannot be added to another cluster afterwards', {
+    tags: 'slow',
+  }, async () => {
     const network = new MemoryNetwork({ seed: 7 })
     const blue = await start(network, 'a', 'blue')
     const green = await start(network, 'b', 'green')

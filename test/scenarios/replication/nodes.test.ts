@@ -60,7 +60,9 @@ describe('a lagging follower', () => {
     expect(cluster.leader.status().currentTerm).toBe(currentTerm)
   })
 
-  it('a leader sends at most one AppendEntries to a disconnected follower, and resumes normal replication when the follower reconnects', async () => {
+  it('a leader sends at most one AppendEntries to a disconnected follower, and resumes normal replication when the follower reconnects', {
+    tags: 'slow',
+  }, async () => {
     await begin()
     const [behind] = cluster.followers
     cluster.network.isolate(behind!.id)
@@ -100,7 +102,7 @@ describe('a lagging follower', () => {
 })
 
 describe('a leader under load', () => {
-  it('a leader under load keeps sending heartbeats and stays leader', async () => {
+  it('a leader under load keeps sending heartbeats and stays leader', { tags: 'slow' }, async () => {
     await begin({ options: { limits: { inflightMessages: 4, appendEntries: 8 } } })
     const { leader, clock, network } = cluster
     const { currentTerm } = leader.status()

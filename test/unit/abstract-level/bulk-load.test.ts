@@ -14,7 +14,9 @@ async function prefixesIn(table: string): Promise<string[]> {
   return [...prefixes]
 }
 
-it('a LevelState restore writes every entry into tables that do not overlap, so none needs compaction', async () => {
+it('a LevelState restore writes every entry into tables that do not overlap, so none needs compaction', {
+  tags: 'slow',
+}, async () => {
   const [leader, follower] = [await Driver.open(), await Driver.open()]
   leader.commandBytes = Number.POSITIVE_INFINITY
   // Long keys make the restore write its collected checksum records twice.

@@ -129,6 +129,7 @@ describe('the LevelDB of a LevelState', () => {
 
   it.runIf(has('openFileChanges'))(
     "a LevelState that only overwrites keys, and so requests no compaction, frees the space of LevelDB's info log",
+    { tags: 'slow' },
     async () => {
       const database = await openGuarded()
       const path = join(database.location, 'LOG')

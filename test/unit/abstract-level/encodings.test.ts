@@ -58,7 +58,7 @@ it('a command can name an encoding that an earlier command of its state has used
   await expect(async () => await other.apply({ work: byName })).rejects.toThrow("Encoding 'money' is not found")
 })
 
-it('encoding objects that commands create in place are garbage-collected', async () => {
+it('encoding objects that commands create in place are garbage-collected', { tags: 'slow' }, async () => {
   const driver = await Driver.open(new Runner())
   const encodings: WeakRef<object>[] = []
   const work: Work = (transaction) => {

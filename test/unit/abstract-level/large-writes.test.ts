@@ -13,7 +13,9 @@ const rows = (count: number, value = text(100)) =>
   Array.from({ length: count }, (_, at) => ({ type: 'put' as const, key: `row/${String(at).padStart(2, '0')}`, value }))
 
 describe('large writes', () => {
-  it('a large batch becomes visible all at once, also across restarts and Raft snapshots at every step', async () => {
+  it('a large batch becomes visible all at once, also across restarts and Raft snapshots at every step', {
+    tags: 'slow',
+  }, async () => {
     const driver = await smallDriver()
     const counts = new Set<number>()
     const look = async () => {

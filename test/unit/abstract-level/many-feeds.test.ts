@@ -48,7 +48,9 @@ describe('many change feeds', () => {
     for (const { value } of await changes) expect(value?.operations).toEqual([{ type: 'put', key: 'a', value: 1_000 }])
   })
 
-  it('a feed that resumes from the history unpacks only a few changes ahead of its consumer', async () => {
+  it('a feed that resumes from the history unpacks only a few changes ahead of its consumer', {
+    tags: 'slow',
+  }, async () => {
     const { db, after } = await watchedDatabase(new LevelState({ feedBytes: 0 }))
     const batch = Array.from({ length: 200 }, (_, at) => ({ type: 'put', key: `${at}`, value: '' }) as const)
     for (let left = 30; left > 0; left--) await db.batch(batch)
@@ -81,7 +83,7 @@ describe('many change feeds', () => {
     expect(Math.max(...openViews)).toBe(1)
   })
 
-  it('a batch that many feeds wait for is passed to them over several event loop turns', async () => {
+  it('a batch that many feeds wait for is passed to them over several event loop turns', { tags: 'slow' }, async () => {
     const { db } = await watchedDatabase()
     const changes = Promise.all(Array.from({ length: 128 }, () => db.changes().next()))
     await turn()

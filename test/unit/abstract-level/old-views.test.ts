@@ -67,6 +67,7 @@ describe('an old view of a LevelState', () => {
     ['a snapshot of the state', (_, state) => state.snapshot()[Symbol.asyncIterator]().next()],
   ])(
     'a get returns the newest value even if %s was open while LevelDB compacted two versions of the key',
+    { tags: 'slow' },
     async (_, openView) => {
       const { driver, db, commit, compact } = await openExposed()
       for (const how of [flush, compactAll]) await commit('b', tableFiller()).then(() => compact(how))
@@ -112,7 +113,9 @@ describe('an old view of a LevelState', () => {
     expect(events).toEqual(['read 1', 'slow read', 'write'])
   })
 
-  it('read snapshots and iterators opened at different times each return the data as of their opening, even during a commit (seed 1)', async () => {
+  it('read snapshots and iterators opened at different times each return the data as of their opening, even during a commit (seed 1)', {
+    tags: 'slow',
+  }, async () => {
     let seed = 1
     const random = (bound: number) => (seed = (seed * 48271) % 2147483647) % bound
     const driver = await Driver.open()
@@ -194,7 +197,9 @@ describe('an old view of a LevelState', () => {
     expect(levels).toHaveLength(1)
   })
 
-  it('the old values kept for read snapshots stay bounded, even if some read snapshot is always open while keys are added and deleted', async () => {
+  it('the old values kept for read snapshots stay bounded, even if some read snapshot is always open while keys are added and deleted', {
+    tags: 'slow',
+  }, async () => {
     const { db, levels, commit } = await openExposed()
     const snapshots = []
     for (let round = 0; round < 60; round++) {

@@ -40,6 +40,7 @@ describe('a restore of a LevelState', () => {
 
   it.each([1, 2, 3])(
     'a LevelState restore fails with a storage error if batch %i of 3 is not written',
+    { tags: 'slow' },
     async (failing) => {
       const [leader, follower] = [await largeState(), await Driver.open()]
       const write = spyOnWrites()
@@ -51,7 +52,9 @@ describe('a restore of a LevelState', () => {
     },
   )
 
-  it('a LevelState restore keeps reading during a write, and reports a broken stream only after that write', async () => {
+  it('a LevelState restore keeps reading during a write, and reports a broken stream only after that write', {
+    tags: 'slow',
+  }, async () => {
     const [leader, follower] = [await largeState(), await Driver.open()]
     const [written, broken] = [gate(), gate()]
     const write = spyOnWrites().mockImplementation(() => written.opened)

@@ -65,7 +65,9 @@ describe('full queues', () => {
     })
   })
 
-  it("a BullMQ child job's result is rejected once the stored queue data reaches twice the normal size limit", () => {
+  it("a BullMQ child job's result is rejected once the stored queue data reaches twice the normal size limit", {
+    tags: 'slow',
+  }, () => {
     replica.add({ id: 'p', hasChildren: true })
     let answer: unknown = 0
     for (let child = 0; answer === 0; child++) {
@@ -86,7 +88,7 @@ describe('full queues', () => {
 })
 
 describe('count limits', () => {
-  it('new queues are rejected at the queue limit until one is obliterated', () => {
+  it('new queues are rejected at the queue limit until one is obliterated', { tags: 'slow' }, () => {
     for (let at = 0; at < BULL_LIMITS.queues; at++) replica.ask({ type: 'pause', isPaused: true }, `q${at}`)
     const more = () => [
       replica.add(),
@@ -98,7 +100,9 @@ describe('count limits', () => {
     expect(more()).toEqual([['1'], 1, 0])
   })
 
-  it('a new BullMQ job scheduler or client is rejected once the maximum number of schedulers or clients is reached', () => {
+  it('a new BullMQ job scheduler or client is rejected once the maximum number of schedulers or clients is reached', {
+    tags: 'slow',
+  }, () => {
     for (let at = 0; at < BULL_LIMITS.schedulers; at++) replica.ask({ ...SCHEDULE, id: `s${at}`, everyMs: 5 })
     expect(replica.ask({ ...SCHEDULE, id: 'more', everyMs: 5 })).toEqual({ refused: 'schedulers' })
     expect(replica.ask({ ...SCHEDULE, id: 's9999', everyMs: 6 })).toHaveLength(2)
@@ -161,7 +165,9 @@ it('BullMQ queue metadata above the size limit is rejected, but a queue at that 
   expect(replica.store.tables.get('q')?.isPaused).toBe(true)
 })
 
-it('removing a BullMQ job with its descendants does not overflow the call stack, even if they are nested 15,000 deep', () => {
+it('removing a BullMQ job with its descendants does not overflow the call stack, even if they are nested 15,000 deep', {
+  tags: 'slow',
+}, () => {
   const parentOf = (at: number) =>
     at === 0 ? undefined : ({ queue: 'q', id: `j${at - 1}`, onFailure: 'waits' } as const)
   const jobs = Array.from({ length: 15_000 }, (_, at) =>

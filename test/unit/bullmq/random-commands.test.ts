@@ -6,8 +6,9 @@ import { RECORD_SIZE } from '../../../src/cluster/state/bullmq/limits.js'
 import { SeededRandom } from '../../support/seeded-random.js'
 import { sized } from '../../support/sized.js'
 import { jobOf, OPEN_CLIENT, Replica } from './replica.js'
+import { sampleSize } from '../../support/sample-size.js'
 
-const SEEDS = sized({ quick: 12, long: 300 })
+const SEEDS = sized({ quick: sampleSize(12), long: 300 })
 const STEPS = 400
 const LIMITS = [{}, { jobs: 12, jobBytes: 1_500, doneJobBytes: 900 }, { memoryBytes: 30_000 }]
 

@@ -65,7 +65,9 @@ async function write(store: Store, commands: readonly Uint8Array[] = secrets(6),
 }
 
 describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
-  it('inspect finds the folder node-ID, and shows the identity, members, term, log range and snapshot', async () => {
+  it('inspect finds the folder node-ID, and shows the identity, members, term, log range and snapshot', {
+    tags: 'slow',
+  }, async () => {
     await write(store, secrets(6), 4)
     expect((await helios('inspect', data)).stdout.split('\n')).toEqual([
       `${folder}: store ${store}`,
@@ -261,13 +263,17 @@ it('dump prints commands only on request, without control characters or invalid 
 it.each([
   ['EPIPE', 0, ''],
   ['ENOSPC', 1, 'helios-raft dump: ENOSPC\n'],
-])('dump stops reading when a write fails with %s, and exits with %i', async (code, exitCode, message) => {
-  await write('level', secrets(4, 'x'.repeat(600_000)))
-  const stdout = new Writable({ write: (_chunk, _encoding, done) => done(Object.assign(new Error(code), { code })) })
-  const stderr = new Collector()
-  expect(await runCommand('dump', [data], { stdout, stderr })).toBe(exitCode)
-  expect(stderr.text).toBe(message)
-})
+])(
+  'dump stops reading when a write fails with %s, and exits with %i',
+  { tags: 'slow' },
+  async (code, exitCode, message) => {
+    await write('level', secrets(4, 'x'.repeat(600_000)))
+    const stdout = new Writable({ write: (_chunk, _encoding, done) => done(Object.assign(new Error(code), { code })) })
+    const stderr = new Collector()
+    expect(await runCommand('dump', [data], { stdout, stderr })).toBe(exitCode)
+    expect(stderr.text).toBe(message)
+  },
+)
 
 it('an interrupted command releases the directory, and exits with 130', async () => {
   await write('wal')
@@ -286,7 +292,7 @@ it('a signal interrupts dump while its reader is stalled', async () => {
   expect(await runCommand('dump', [data], { stdout, stderr: new Collector(), signal: abort.signal })).toBe(130)
 })
 
-it('a signal during the last checks of recover --yes leaves the node as it was', async () => {
+it('a signal during the last checks of recover --yes leaves the node as it was', { tags: 'slow' }, async () => {
   await write('wal')
   const before = (await helios('inspect', data)).stdout
   const abort = new AbortController()

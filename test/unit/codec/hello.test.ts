@@ -109,7 +109,9 @@ describe('hello', () => {
     expect(() => decodeHello(longer)).toThrow(/auth has 97 bytes, more than 96/)
   })
 
-  it('a connection handshake message with any one bit flipped either decodes to a valid message or fails with a corruption or version error', () => {
+  it('a connection handshake message with any one bit flipped either decodes to a valid message or fails with a corruption or version error', {
+    tags: 'slow',
+  }, () => {
     const encoded = encodeHello({ ...sample, auth: Uint8Array.from([1, 2, 3]) })
     for (let bit = 0; bit < encoded.byteLength * 8; bit += 1) {
       const flipped = encoded.slice()

@@ -145,7 +145,9 @@ describe('message codec', () => {
     }
   })
 
-  it('a message with any bit flipped is rejected as corrupt or decodes to another valid message', () => {
+  it('a message with any bit flipped is rejected as corrupt or decodes to another valid message', {
+    tags: 'slow',
+  }, () => {
     for (const message of all) {
       const encoded = encodeMessage(message)
       for (let bit = 0; bit < encoded.byteLength * 8; bit += 1) {
@@ -332,7 +334,7 @@ describe('message codec, limits', () => {
     expect(() => decodeMessage(longer)).toThrow(/commands has 65537 items/)
   })
 
-  it('an AppendEntries can hold MAX_ENTRIES_PER_MESSAGE entries, but not one more', () => {
+  it('an AppendEntries can hold MAX_ENTRIES_PER_MESSAGE entries, but not one more', { tags: 'slow' }, () => {
     const entries = Array.from({ length: MAX_ENTRIES_PER_MESSAGE + 1 }, (_, place) => {
       return { index: place + 1, term: 1, type: 'noop', timestamp: 0, data: none } as const
     })

@@ -2,7 +2,9 @@ import { describe, expect, test } from 'vitest'
 import { CHUNK_BYTES, SharedChunks } from '../../../src/codec/shared-chunks.js'
 
 describe('SharedChunks', () => {
-  test('a copy made by the pooled buffer allocator (SharedChunks) is unaffected by later copies and by changes to the source buffer', () => {
+  test('a copy made by the pooled buffer allocator (SharedChunks) is unaffected by later copies and by changes to the source buffer', {
+    tags: 'slow',
+  }, () => {
     const chunks = new SharedChunks()
     // Sizes around both limits for sharing a chunk, and more copies than fit in one chunk.
     const sizes = [0, 1, 64, 65, 66, 1_000, CHUNK_BYTES / 16, CHUNK_BYTES / 16 + 1]

@@ -234,7 +234,9 @@ describe('a cluster', () => {
     expect(cluster.leader?.id).toBe('e')
   })
 
-  it('the leader does not change if applying a log entry stalls the state machine on every node', () => {
+  it('the leader does not change if applying a log entry stalls the state machine on every node', {
+    tags: 'slow',
+  }, () => {
     const cluster = new CoreCluster()
     const everybody = ['a', 'b', 'c']
     cluster.elect('a')

@@ -170,7 +170,7 @@ describe('during bootstrap', () => {
     expect([bootstrapper.voters, bootstrapper.state.founding]).toEqual(['abc/', null])
   })
 
-  it('bootstrap completes if the bootstrap node crashes and restarts at any step', () => {
+  it('bootstrap completes if the bootstrap node crashes and restarts at any step', { tags: 'slow' }, () => {
     for (let delivered = 0; delivered < 40; delivered++) {
       const cluster = empty()
       cluster.node('a').persistence = 'later'

@@ -10,6 +10,7 @@ import {
 import { describe, expect, it } from 'vitest'
 import { readConfiguration } from '../../../src/core/configuration-codec.js'
 import { arbConfiguration } from '../codec/message-samples.js'
+import { sampleSize } from '../../support/sample-size.js'
 
 const member = (id: string, more: Partial<Member> = {}): Member => ({
   id,
@@ -28,7 +29,7 @@ describe('the configuration codec', () => {
           expect(decodeConfiguration(bytes.slice(0, length))).toBeNull()
         expect(decodeConfiguration(Uint8Array.from([...bytes, 0]))).toBeNull()
       }),
-      { numRuns: 60 },
+      { numRuns: sampleSize(60) },
     )
   })
 
@@ -43,7 +44,9 @@ describe('the configuration codec', () => {
     )
   })
 
-  it('the largest valid configuration round-trips, and a larger encoding is rejected before parsing (H91)', () => {
+  it('the largest valid configuration round-trips, and a larger encoding is rejected before parsing (H91)', {
+    tags: 'slow',
+  }, () => {
     const facts = Array.from({ length: 1_024 }, (_, at) => [String.fromCharCode(at), ''])
     const largest = Array.from({ length: 64 }, (_, at) => ({
       ...{ id: `${at}`.padStart(64, 'n'), address: 'a'.repeat(255), suffrage: 'voter' as const },

@@ -59,7 +59,9 @@ describe('one rolled-back disk', () => {
     expect(problemsOf(RUNS)).toEqual([])
   })
 
-  it('with the election safeguard against disk rollbacks disabled as a control, most random rollback runs violate leader completeness', () => {
+  it('with the election safeguard against disk rollbacks disabled as a control, most random rollback runs violate leader completeness', {
+    tags: 'slow',
+  }, () => {
     const problems = problemsOf(CONTROLS, { ...RULES, holdsKnownCommit: () => true })
     expect(problems.filter((text) => text.includes('leader completeness')).length).toBeGreaterThan(CONTROLS / 2)
   })

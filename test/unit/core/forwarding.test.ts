@@ -135,7 +135,9 @@ describe('a forwarded proposal', () => {
     }
   })
 
-  it("the leader caches at most FORWARD_WINDOW responses to each follower's forwarded proposals, even if the sequence numbers skip ahead", () => {
+  it("the leader caches at most FORWARD_WINDOW responses to each follower's forwarded proposals, even if the sequence numbers skip ahead", {
+    tags: 'slow',
+  }, () => {
     const leader = leaderOf()
     for (let number = 1; number <= FORWARD_WINDOW + 50; number++) ask(leader, { number, commands: [new Uint8Array(1)] })
     const answers = () => leader.state.forwardOrigins.get('b')?.answers.size

@@ -89,7 +89,7 @@ describe('a leader whose large messages are lost', () => {
     expect(cutOff(cluster)).toEqual([])
   })
 
-  it('if all links lose large messages, leadership transfers back off to once a minute', () => {
+  it('if all links lose large messages, leadership transfers back off to once a minute', { tags: 'slow' }, () => {
     const cluster = ledByA()
     const terms = [0, 1, 2, 3, 4, 5].map(() => {
       const before = termOf(cluster) ?? 0

@@ -102,7 +102,9 @@ describe('a membership change requested on a follower', () => {
     expect(leader.state.log.lastIndex).toBe(lastIndex + 1)
   })
 
-  it('a leader accepts join requests from 300 short-lived nodes in a row, while remembering the requests of at most 256 nodes', () => {
+  it('a leader accepts join requests from 300 short-lived nodes in a row, while remembering the requests of at most 256 nodes', {
+    tags: 'slow',
+  }, () => {
     const cluster = new CoreCluster({ voters: ['a'] })
     const leader = cluster.elect('a')
     const { currentTerm: term } = leader.state

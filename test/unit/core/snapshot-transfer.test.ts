@@ -132,7 +132,7 @@ describe('a peer that needs a snapshot', () => {
     }
   })
 
-  it('the pause between failed snapshot transfers doubles each time, up to a minute (H57)', () => {
+  it('the pause between failed snapshot transfers doubles each time, up to a minute (H57)', { tags: 'slow' }, () => {
     const node = leader()
     node.receive('b', BEHIND)
     const pauses = Array.from({ length: 12 }, () => failAndWait(node))

@@ -258,24 +258,28 @@ describe('a cluster', () => {
     expect(cluster.node('a').state.lastApplied).toBe(commitIndex + 1)
   })
 
-  it.each([1, 2, 3, 4, 5])('the cluster keeps a stable leader when every disk is slow, seed %d (H125)', (seed) => {
-    const cluster = new CoreCluster({ seed })
-    const random = { prng: seed }
-    const nextMs = (): number => LIMIT_MS * (0.5 + 3 * nextRandom(random))
-    const everybody = { slow: ['a', 'b', 'c'], nextMs }
-    let commands = 0
-    const write = (seconds: number): void => {
-      for (let second = 0; second < seconds; second++) {
-        run(cluster, 1_000, everybody)
-        cluster.leader?.propose(`${commands++}`)
+  it.each([1, 2, 3, 4, 5])(
+    'the cluster keeps a stable leader when every disk is slow, seed %d (H125)',
+    { tags: 'slow' },
+    (seed) => {
+      const cluster = new CoreCluster({ seed })
+      const random = { prng: seed }
+      const nextMs = (): number => LIMIT_MS * (0.5 + 3 * nextRandom(random))
+      const everybody = { slow: ['a', 'b', 'c'], nextMs }
+      let commands = 0
+      const write = (seconds: number): void => {
+        for (let second = 0; second < seconds; second++) {
+          run(cluster, 1_000, everybody)
+          cluster.leader?.propose(`${commands++}`)
+        }
       }
-    }
-    write(60)
-    const [leader, committed] = [cluster.leader, cluster.leader?.state.commitIndex ?? 0]
-    const term = leader?.state.currentTerm
-    write(60)
-    expect(cluster.leader?.id).toBe(leader?.id)
-    expect(cluster.leader?.state.currentTerm).toBe(term)
-    expect(cluster.leader?.state.commitIndex).toBeGreaterThan(committed + 40)
-  })
+      write(60)
+      const [leader, committed] = [cluster.leader, cluster.leader?.state.commitIndex ?? 0]
+      const term = leader?.state.currentTerm
+      write(60)
+      expect(cluster.leader?.id).toBe(leader?.id)
+      expect(cluster.leader?.state.currentTerm).toBe(term)
+      expect(cluster.leader?.state.commitIndex).toBeGreaterThan(committed + 40)
+    },
+  )
 })

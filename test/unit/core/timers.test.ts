@@ -13,7 +13,7 @@ describe('nextRandom', () => {
     expect(draw(7)).not.toEqual(draw(8))
   })
 
-  it('nextRandom is uniformly distributed over [0, 1)', () => {
+  it('nextRandom is uniformly distributed over [0, 1)', { tags: 'slow' }, () => {
     const holder = { prng: 1 }
     const buckets = new Array<number>(16).fill(0)
     for (let count = 0; count < 16_000; count++) {

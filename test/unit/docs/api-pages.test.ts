@@ -26,7 +26,7 @@ function hasText(section: string): boolean {
   return lines.some((line) => line !== '' && !/^(?:\||- |#|\[Errors\]|More: |As in )/.test(line))
 }
 
-it('the API reference is up to date with the types and their doc comments', () => {
+it('the API reference is up to date with the types and their doc comments', { tags: 'slow' }, () => {
   const pages = pagesOf(root)
   const shown = new Map(readdirSync(FOLDER).map((name) => [name, readFileSync(join(FOLDER, name), 'utf8')]))
   const different = [...new Set([...pages.keys(), ...shown.keys()])].filter(
@@ -39,7 +39,9 @@ it('the API reference is up to date with the types and their doc comments', () =
   expectNoFaults('reference equals the types', parts.length, faults)
 })
 
-it('the API index lists only names that exist at run time, and only those names have a constructor', async () => {
+it('the API index lists only names that exist at run time, and only those names have a constructor', {
+  tags: 'slow',
+}, async () => {
   const pages = pagesOf(root)
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   const rows = [...pages.get('README.md')!.matchAll(/^\| \[`helios-raft(.*?)`\].* \| (.*) \|$/gm)]

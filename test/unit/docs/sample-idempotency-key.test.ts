@@ -22,7 +22,9 @@ async function payments() {
 }
 
 describe('the idempotency key sample', () => {
-  it('proposeWithKey returns the original result for a repeated key on any node and after a restart, and refuses that key for a different command', async () => {
+  it('proposeWithKey returns the original result for a repeated key on any node and after a restart, and refuses that key for a different command', {
+    tags: 'slow',
+  }, async () => {
     const { cluster, pay } = await payments()
     expect([await pay('n1', 'k', 5), await pay('n2', 'other', 1)]).toEqual([{ total: 5 }, { total: 6 }])
     for (const type of ['snapshot', 'crash', 'restart'] as const) {
@@ -33,7 +35,7 @@ describe('the idempotency key sample', () => {
     expect([await pay('n3', 'k', 5), await pay('n3', 'third', 1)]).toEqual([{ total: 5 }, { total: 7 }])
   })
 
-  it('proposeWithKey applies only one of several concurrent requests with one key', async () => {
+  it('proposeWithKey applies only one of several concurrent requests with one key', { tags: 'slow' }, async () => {
     const { cluster, send, pay } = await payments()
     const requests = [send('n1', 'k', 5), send('n1', 'k', 5), send('n1', 'k', 9), send('n2', 'k', 5)]
     const settled = await cluster.settle(Promise.allSettled(requests))
@@ -42,7 +44,9 @@ describe('the idempotency key sample', () => {
     expect(await pay('n3', 'other', 1)).toEqual({ total: 6 })
   })
 
-  it('proposeWithKey reports an unknown outcome for a retry without a quorum, because an earlier attempt may have run', async () => {
+  it('proposeWithKey reports an unknown outcome for a retry without a quorum, because an earlier attempt may have run', {
+    tags: 'slow',
+  }, async () => {
     const { cluster, pay } = await payments()
     await pay('n1', 'k', 5)
     for (const node of ['n2', 'n3']) await cluster.inject({ type: 'crash', node })
@@ -53,7 +57,7 @@ describe('the idempotency key sample', () => {
     expect(await pay('n1', 'k', 5)).toEqual({ total: 5 })
   })
 
-  it('proposeWithKey refuses a key that is missing or longer than 124 bytes', async () => {
+  it('proposeWithKey refuses a key that is missing or longer than 124 bytes', { tags: 'slow' }, async () => {
     const { pay } = await payments()
     for (const key of [undefined, '']) await expect(pay('n1', key as string, 5)).rejects.toThrow('key is missing')
     await expect(pay('n1', 'k'.repeat(125), 5)).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' })

@@ -38,7 +38,7 @@ describe('a traced node', () => {
     await cluster.stop()
   })
 
-  test('tracing records spans for taking, sending and installing a snapshot', async () => {
+  test('tracing records spans for taking, sending and installing a snapshot', { tags: 'slow' }, async () => {
     const { cluster, tree } = traced({ snapshot: { trailingEntries: 0 } })
     await cluster.start()
     cluster.network.isolate('c')

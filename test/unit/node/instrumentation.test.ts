@@ -68,7 +68,9 @@ describe('instrumentation', () => {
 })
 
 describe('a flight recorder in a node', () => {
-  test("replaying each node's recorded inputs (its flight recording) after a leader failure reproduces that node's final status", async () => {
+  test("replaying each node's recorded inputs (its flight recording) after a leader failure reproduces that node's final status", {
+    tags: 'slow',
+  }, async () => {
     const recorders = new Map(['a', 'b', 'c'].map((id) => [id, flightRecorder()]))
     const perNode = Object.fromEntries([...recorders].map(([id, recorder]) => [id, { instrumentation: [recorder] }]))
     const cluster = await new TestCluster({ perNode }).start()

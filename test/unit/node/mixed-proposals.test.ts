@@ -27,7 +27,7 @@ describe('mixed concurrent proposals', () => {
     },
   )
 
-  it('proposals succeed when interleaved with many that are rejected by ifTerm', async () => {
+  it('proposals succeed when interleaved with many that are rejected by ifTerm', { tags: 'slow' }, async () => {
     cluster = await new TestCluster().start()
     const calls = Array.from({ length: 4_000 }, (_, at) => {
       const call = cluster.leader.propose(bytes(1), at % 2 === 0 ? {} : { ifTerm: 99 })

@@ -42,7 +42,9 @@ describe('a member whose address has changed', () => {
     expect(lines).toContain('Node b started on b:2, and the members know it at b:1')
   })
 
-  it("the leader updates a member's address once it responds at the new address and not at the old one", async () => {
+  it("the leader updates a member's address once it responds at the new address and not at the old one", {
+    tags: 'slow',
+  }, async () => {
     const { leader, asked } = await start(['b:2'])
     await cluster.runUntil(() => [...cluster.nodes.values()].every((node) => addressOf(node, 'b') === 'b:2'))
     expect(asked).toEqual(['b b:2', 'b b:1'])
@@ -54,7 +56,7 @@ describe('a member whose address has changed', () => {
   it.each([
     ['still responds at the old address', ['b:1', 'b:2']],
     ['does not respond at the new address', []],
-  ])("the leader does not record a member's new address while the member %s", async (_, places) => {
+  ])("the leader does not record a member's new address while the member %s", { tags: 'slow' }, async (_, places) => {
     const { leader, asked } = await start(places)
     await cluster.clock.run(60_000)
     expect(addressOf(leader, 'b')).toBe('b:1')

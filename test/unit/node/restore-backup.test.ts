@@ -103,7 +103,9 @@ describe('a corrupt backup', () => {
     expect((await restoreBackup({ ...held, member, backup: stream(backup) })).lastIncludedIndex).toBe(4)
   })
 
-  it('restoreBackup rejects a backup that is truncated at any point or has trailing bytes', async () => {
+  it('restoreBackup rejects a backup that is truncated at any point or has trailing bytes', {
+    tags: 'slow',
+  }, async () => {
     const held = stores()
     for (let length = 0; length < backup.length; length++) {
       const error = await errorOf(restoreBackup({ ...held, member, backup: stream(backup.subarray(0, length), 64) }))

@@ -72,7 +72,9 @@ describe('state machine versions', () => {
     }
   })
 
-  it("the cluster does not raise the state machine version while a member is down, or above any member's maxVersion", async () => {
+  it("the cluster does not raise the state machine version while a member is down, or above any member's maxVersion", {
+    tags: 'slow',
+  }, async () => {
     const make = makeCluster()
     const [a, b, old] = [make('a', 3), make('b', 3, 2), make('c')]
     await Promise.all([a, b, old].map((each) => each.start()))
@@ -113,7 +115,9 @@ describe('state machine versions', () => {
     expect(leader.status().configuration.stateVersion).toBe(2)
   })
 
-  it("the cluster's state machine version is preserved across a membership change and a restart from snapshots", async () => {
+  it("the cluster's state machine version is preserved across a membership change and a restart from snapshots", {
+    tags: 'slow',
+  }, async () => {
     const make = makeCluster()
     const nodes = [make('a', 2), make('b', 2), make('c', 2)]
     const [a, b, c] = nodes as [(typeof nodes)[0], (typeof nodes)[0], (typeof nodes)[0]]

@@ -158,7 +158,9 @@ describe('proposals during a transfer', () => {
     expect(valuesOf(leader.id)).toEqual([2])
   })
 
-  test('proposals made on a follower during a leadership transfer are retried in order after the transfer fails', async () => {
+  test('proposals made on a follower during a leadership transfer are retried in order after the transfer fails', {
+    tags: 'slow',
+  }, async () => {
     const { leader } = await begin()
     const [follower] = cluster.followers
     loseTimeoutNow()

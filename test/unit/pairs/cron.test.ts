@@ -20,6 +20,7 @@ async function countRuns(app: Application, key: string): Promise<number> {
 
 it.each([HOUR_MS, -HOUR_MS])(
   'a schedule runs on time if the clock of the process that computes its dates is off by %i ms',
+  { tags: 'slow' },
   async (skewMs) => {
     const app = await Application.start()
     app.skewMs.b = skewMs
@@ -32,7 +33,9 @@ it.each([HOUR_MS, -HOUR_MS])(
   },
 )
 
-it('a node-cron run is not repeated by a process whose clock is late by more than the lease', async () => {
+it('a node-cron run is not repeated by a process whose clock is late by more than the lease', {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start()
   app.skewMs.b = -40_000
   const key = keyOf('report', app.clock.wallTime())
@@ -41,13 +44,13 @@ it('a node-cron run is not repeated by a process whose clock is late by more tha
   expect(await app.settled(fire(app.of('b'), key))).toBe(false)
 })
 
-it('200 node-cron tasks that are due together in every process run once each', async () => {
+it('200 node-cron tasks that are due together in every process run once each', { tags: 'slow' }, async () => {
   const app = await Application.start()
   const counts = range(200).map((at) => countRuns(app, keyOf(`tenant ${at}`, app.clock.wallTime())))
   expect(await app.settled(Promise.all(counts))).toEqual(Array(200).fill(1))
 })
 
-it('after a restore, each schedule catches up with one run, and then continues', async () => {
+it('after a restore, each schedule catches up with one run, and then continues', { tags: 'slow' }, async () => {
   const app = await Application.start()
   const runs: string[] = []
   // Begin just after a due time, so that no regular run is mistaken for a catch-up.
@@ -79,7 +82,9 @@ it('after a restore, a finished once job is not repeated, and an unfinished node
   expect(lost).toEqual([{ name: 'report', date: new Date(dueAt), reason: 'broken' }])
 })
 
-it('once, node-cron and a schedule all run while the memory budget and the disks are full', async () => {
+it('once, node-cron and a schedule all run while the memory budget and the disks are full', {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start({ memoryBytes: 400_000 })
   await app.fillMemory()
   app.fillDisks()

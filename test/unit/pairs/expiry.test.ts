@@ -16,7 +16,7 @@ async function readBoth(app: Application, key: string, id = 'a'): Promise<unknow
   return [app.of(id).map('codes').get(key), await app.settled((await app.level(id)).get(key))]
 }
 
-it('a deployment neither shortens nor extends the ttlMs of a key', async () => {
+it('a deployment neither shortens nor extends the ttlMs of a key', { tags: 'slow' }, async () => {
   const app = await Application.start()
   const endsAt = app.clock.now() + 20_000
   await putInBoth(app, 'ada', 20_000)
@@ -27,7 +27,7 @@ it('a deployment neither shortens nor extends the ttlMs of a key', async () => {
   for (const id of IDS) expect(await readBoth(app, 'ada', id)).toEqual(EXPIRED)
 })
 
-it('an update whose function throws leaves a key its value and its expiry', async () => {
+it('an update whose function throws leaves a key its value and its expiry', { tags: 'slow' }, async () => {
   const app = await Application.start()
   await putInBoth(app, 'ada', 3_000)
   await app.run(2_000)
@@ -56,7 +56,7 @@ it('after a restore, the first read omits a key that has expired since the backu
   expect(await readBoth(app, 'long')).toEqual(EXPIRED)
 })
 
-it('keys expire on time while the memory budget and the disks are full', async () => {
+it('keys expire on time while the memory budget and the disks are full', { tags: 'slow' }, async () => {
   const app = await Application.start({ memoryBytes: 200_000 })
   const endsAt = app.clock.now() + 10_000
   await putInBoth(app, 'ada', 10_000)

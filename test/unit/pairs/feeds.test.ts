@@ -16,7 +16,9 @@ async function cursorOf(db: ReplicatedLevel): Promise<string> {
   return snapshot.cursor().finally(() => snapshot.close())
 }
 
-it('a feed continues while other processes are redeployed, and resumes from its cursor after its own restart', async () => {
+it('a feed continues while other processes are redeployed, and resumes from its cursor after its own restart', {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start()
   const db = await app.level('c')
   const live = take(db.changes(), 2)
@@ -48,6 +50,7 @@ it('a feed whose consumer throws disturbs no other feed, and repeats the failed 
 
 it.each([HOUR_MS, -HOUR_MS])(
   'a feed in a process whose clock is off by %i ms outlasts a quiet period, and reports an expiry on time',
+  { tags: 'slow' },
   async (skewMs) => {
     const app = await Application.start()
     const db = await app.level('b', { timeoutMs: 2_000 })

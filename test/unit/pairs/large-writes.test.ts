@@ -23,7 +23,7 @@ async function fillDisksDuringMerge(app: Application): Promise<void> {
   await app.run(3_000)
 }
 
-it('a large write succeeds although the leader is redeployed between its parts', async () => {
+it('a large write succeeds although the leader is redeployed between its parts', { tags: 'slow' }, async () => {
   const app = await Application.start()
   const db = await app.level('b')
   await app.settled(Promise.all([atStage(app, 'open', () => app.of('a').close()), db.batch(largeBatch())]))
@@ -31,7 +31,9 @@ it('a large write succeeds although the leader is redeployed between its parts',
   for (const id of IDS) expect(await valuesIn(app, id)).toEqual(whole())
 })
 
-it('a large write whose own process closes between its parts is applied whole or rejected, and leaves no parts', async () => {
+it('a large write whose own process closes between its parts is applied whole or rejected, and leaves no parts', {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start()
   const db = await app.level('b')
   const closed = atStage(app, 'open', () => app.of('b').close())
@@ -50,7 +52,9 @@ it('a large write whose own process closes between its parts is applied whole or
   expect(app.state('a').stats().uploads).toBe(0)
 })
 
-it('a large batch whose prewrite hook throws at the last operation writes nothing, and can be repeated', async () => {
+it('a large batch whose prewrite hook throws at the last operation writes nothing, and can be repeated', {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start()
   const [db, batch] = [await app.level('b'), largeBatch()]
   const hook = ({ key }: { key: string }): void => {
@@ -64,7 +68,9 @@ it('a large batch whose prewrite hook throws at the last operation writes nothin
   expect(await valuesIn(app, 'a')).toEqual(whole())
 })
 
-it("a large write succeeds although its writer's clock is an hour slow, and a leader with a fast clock takes over", async () => {
+it("a large write succeeds although its writer's clock is an hour slow, and a leader with a fast clock takes over", {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start()
   Object.assign(app.skewMs, { b: -HOUR_MS, c: HOUR_MS })
   const db = await app.level('b')
@@ -76,7 +82,9 @@ it("a large write succeeds although its writer's clock is an hour slow, and a le
   expect(await valuesIn(app, 'b')).toEqual([])
 })
 
-it('a burst of large writes to the same keys from every process succeeds, and no read sees a mixture', async () => {
+it('a burst of large writes to the same keys from every process succeeds, and no read sees a mixture', {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start()
   const dbs = [await app.level('a'), await app.level('b'), await app.level('c')]
   const reads = dbs.flatMap((db, writer) =>
@@ -87,7 +95,9 @@ it('a burst of large writes to the same keys from every process succeeds, and no
   expect([whole('0/2'), whole('1/2'), whole('2/2')]).toContainEqual(await valuesIn(app, 'a'))
 })
 
-it('a backup that was taken between the parts of a large write restores none of it, and the parts are deleted', async () => {
+it('a backup that was taken between the parts of a large write restores none of it, and the parts are deleted', {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start()
   const db = await app.level('b')
   const cut = atStage(app, 'open', () => app.cutOff('b'))
@@ -99,7 +109,9 @@ it('a backup that was taken between the parts of a large write restores none of 
   expect([await valuesIn(app, 'a'), app.state('a').stats().uploads]).toEqual([[], 0])
 })
 
-it('a large write that fills the disks stays readable, and is merged once there is space', async () => {
+it('a large write that fills the disks stays readable, and is merged once there is space', {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start()
   await fillDisksDuringMerge(app)
   expect([await valuesIn(app, 'c'), app.state('c').stats().uploads]).toEqual([whole(), 1])
@@ -108,7 +120,9 @@ it('a large write that fills the disks stays readable, and is merged once there 
   expect([await valuesIn(app, 'c'), app.state('c').stats().uploads]).toEqual([whole(), 0])
 })
 
-it("clear frees the space of a large write that can't be merged because the disks are full", async () => {
+it("clear frees the space of a large write that can't be merged because the disks are full", {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start()
   await fillDisksDuringMerge(app)
   const before = await app.backUp()
@@ -117,7 +131,7 @@ it("clear frees the space of a large write that can't be merged because the disk
   expect((await app.backUp()).length).toBeLessThan(before.length / 10)
 })
 
-it('consecutive large batches of deletions succeed while the disks are full', async () => {
+it('consecutive large batches of deletions succeed while the disks are full', { tags: 'slow' }, async () => {
   const app = await Application.start()
   const db = await app.level('b')
   await app.settled(db.batch(largeBatch()))

@@ -2,7 +2,9 @@
 import { expect, it } from 'vitest'
 import { ALIVE_MS, Application, IDS, range } from './application.js'
 
-it('a burst of 300 calls for one lock runs each task alone, with rising tokens, and costs no other holder its lock', async () => {
+it('a burst of 300 calls for one lock runs each task alone, with rising tokens, and costs no other holder its lock', {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start()
   const other = await app.settled(app.of('b').lock('other').tryAcquire())
   const steps: number[] = []
@@ -28,7 +30,7 @@ it('a lock that was held in a backup becomes free after the restore, with a toke
   expect(await app.settled(restored.lock('door').run(({ token }) => token))).toBeGreaterThan(lost!.token)
 })
 
-it('a lock is acquired and passed on while the memory budget and the disks are full', async () => {
+it('a lock is acquired and passed on while the memory budget and the disks are full', { tags: 'slow' }, async () => {
   const app = await Application.start({ memoryBytes: 200_000 })
   await app.fillMemory()
   app.fillDisks()

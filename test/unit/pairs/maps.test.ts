@@ -2,7 +2,9 @@
 import { expect, it } from 'vitest'
 import { Application, HOUR_MS, IDS, range } from './application.js'
 
-it('map updates that are in flight while the leader is redeployed apply once each, and a watcher sees them all', async () => {
+it('map updates that are in flight while the leader is redeployed apply once each, and a watcher sees them all', {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start()
   const map = app.of('c').map<number>('counters')
   const seen: unknown[] = []

@@ -30,7 +30,9 @@ it('during a deployment, a role moves without waiting for aliveMs, and never run
   expect(runs.filter(({ isAlone }) => !isAlone)).toEqual([])
 })
 
-it('a role stays with its holder under a leader with a fast clock, and moves to a slow clock with a higher token', async () => {
+it('a role stays with its holder under a leader with a fast clock, and moves to a slow clock with a higher token', {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start()
   const runs = await leadEverywhere(app)
   app.skewMs.b = HOUR_MS
@@ -43,7 +45,9 @@ it('a role stays with its holder under a leader with a fast clock, and moves to 
   expect(runs[1]!.token).toBeGreaterThan(runs[0]!.token)
 })
 
-it('a role whose holder and candidates were lost runs again after a restore, with a token above those that were lost', async () => {
+it('a role whose holder and candidates were lost runs again after a restore, with a token above those that were lost', {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start()
   const runs = await leadEverywhere(app)
   await app.deploy(['a'])
@@ -56,7 +60,9 @@ it('a role whose holder and candidates were lost runs again after a restore, wit
   expect(runs.at(-1)!.token).toBeGreaterThan(lost.token)
 })
 
-it('a role starts, and survives a deployment, while the memory budget and the disks are full', async () => {
+it('a role starts, and survives a deployment, while the memory budget and the disks are full', {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start({ memoryBytes: 200_000 })
   await app.fillMemory()
   app.fillDisks()

@@ -51,7 +51,9 @@ describe('Player', () => {
     expect([player.atMs, down()]).toEqual([0, 0])
   })
 
-  it("the playground's player shows the same node states at a given time, whether reached by single steps or by continuous playback", () => {
+  it("the playground's player shows the same node states at a given time, whether reached by single steps or by continuous playback", {
+    tags: 'slow',
+  }, () => {
     const [stepped, played] = [playerOf('replication'), playerOf('replication')]
     stepTo(stepped, /^Entry 2 is committed/)
     played.play(true)
@@ -97,7 +99,9 @@ describe('Player', () => {
 })
 
 describe('LiveRun.upTo', () => {
-  it('a playground simulation can be copied up to an earlier moment, and killing the leader in the copy does not affect the original', () => {
+  it('a playground simulation can be copied up to an earlier moment, and killing the leader in the copy does not affect the original', {
+    tags: 'slow',
+  }, () => {
     const player = playerOf('replication')
     stepTo(player, /leads term 1/)
     const run = player.run as LiveRun
@@ -117,7 +121,9 @@ describe('LiveRun.upTo', () => {
     expect(leaders[1]).toHaveLength(1)
   })
 
-  it('a playground simulation copied up to an earlier moment includes only the user actions from before that moment', () => {
+  it('a playground simulation copied up to an earlier moment includes only the user actions from before that moment', {
+    tags: 'slow',
+  }, () => {
     const player = playerOf('election')
     const run = player.run as LiveRun
     run.extendTo(50)

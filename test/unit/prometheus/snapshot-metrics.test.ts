@@ -17,7 +17,9 @@ async function watched(labels: Readonly<Record<string, string>> = {}) {
 const PROGRESS = /^raft_(snapshot_progress|peer_snapshot)_/
 
 describe('metrics of states on disk and snapshots', () => {
-  test("while a state's commit to disk hangs, the commit duration metric rises and the committed index metric doesn't", async () => {
+  test("while a state's commit to disk hangs, the commit duration metric rises and the committed index metric doesn't", {
+    tags: 'slow',
+  }, async () => {
     const { cluster, read } = await watched()
     const committedIndex = cluster.node('a').status().lastApplied
     cluster.state('a').takesMs.commit = 3_000
@@ -32,7 +34,9 @@ describe('metrics of states on disk and snapshots', () => {
     })
   })
 
-  test('the metrics show progress but no total size while a snapshot is written, and no samples afterwards', async () => {
+  test('the metrics show progress but no total size while a snapshot is written, and no samples afterwards', {
+    tags: 'slow',
+  }, async () => {
     const { cluster, read } = await watched()
     await cluster.prepareHalfway()
     expect(await read(PROGRESS)).toEqual({

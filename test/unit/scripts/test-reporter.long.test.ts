@@ -7,10 +7,17 @@ import { describe, expect, it } from 'vitest'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const PROGRAM = fileURLToPath(new URL('../../../scripts/test/test.mjs', import.meta.url))
-const CONFIG = "export default { test: { name: 'quick', globals: true, isolate: false } }"
+const CONFIG = "export default { test: { name: 'quick', globals: true, isolate: false, tags: [{ name: 'slow' }] } }"
 const PASSING = "test('passes', () => {})"
+const SAMPLE_SIZE = fileURLToPath(new URL('../../support/sample-size.ts', import.meta.url))
+const WITH_SLOW = {
+  'test/paper/a.test.js': `${PASSING}; test('is slow', { tags: 'slow' }, () => expect.fail('the slow test ran'))`,
+}
 
-function npmTest(files: Readonly<Record<string, string>>): { status: number | null; printed: string } {
+function npmTest(
+  files: Readonly<Record<string, string>>,
+  ...args: string[]
+): { status: number | null; printed: string } {
   const tree = realpathSync(tempDirectory('reporter-test-'))
   for (const [name, text] of Object.entries({ ...files, 'vitest.config.mjs': CONFIG })) {
     mkdirSync(dirname(join(tree, name)), { recursive: true })
@@ -18,7 +25,7 @@ function npmTest(files: Readonly<Record<string, string>>): { status: number | nu
   }
   const env = { ...process.env, NO_COLOR: '1', FORCE_COLOR: undefined, GITHUB_ACTIONS: undefined }
   const options = { cwd: tree, env, encoding: 'utf8' } as const
-  const { status, stdout, stderr } = spawnSync(process.execPath, [PROGRAM, '--maxWorkers=1'], options)
+  const { status, stdout, stderr } = spawnSync(process.execPath, [PROGRAM, '--maxWorkers=1', ...args], options)
   return { status, printed: stdout + stderr }
 }
 
@@ -42,6 +49,34 @@ describe('npm test', () => {
       '✓ unit/core 2 files 2 tests',
     ])
     expect(status).toBe(0)
+  })
+
+  it('npm test leaves out slow tests, counts them, and ends with the commands that run them', () => {
+    const { status, printed } = npmTest(WITH_SLOW)
+    expect(printed).toMatch(/✓ paper .* 2 tests .* 1 slow\n/)
+    expect(printed).toMatch(/Skipped as slow: 1\. .*\n +npm test -- --tagsFilter=slow .*\n.*\n +npm run test:all .*\n$/)
+    expect(status).toBe(0)
+  })
+
+  it.each(['test/paper', '-t=slow', '--project=!long*', '--tagsFilter=slow'])(
+    'npm test -- %s runs slow tests',
+    (argument) => {
+      const { status, printed } = npmTest(WITH_SLOW, argument)
+      expect(printed).toContain('AssertionError: the slow test ran')
+      expect(printed).not.toContain('Skipped as slow')
+      expect(status).toBe(1)
+    },
+  )
+
+  it.each([
+    [[], 20],
+    [['test/paper'], 100],
+    [['--project=!long*'], 100],
+  ])('with the arguments %j, a randomized test tries %i of its 100 inputs', (args, count) => {
+    const text = `import { sampleSize } from ${JSON.stringify(SAMPLE_SIZE)}
+      test('samples', () => expect(sampleSize(100)).toBe(${count}))`
+    const { status, printed } = npmTest({ 'test/paper/a.test.js': text }, ...args)
+    expect(status, printed).toBe(0)
   })
 
   it.each([

@@ -114,7 +114,9 @@ describe('a combined state machine in a cluster', () => {
     expect(parts.total.versions).toEqual([1])
   })
 
-  it('with combine(), one sub-state-machine switches to its new version at the same log index on all nodes once every member supports that version', async () => {
+  it('with combine(), one sub-state-machine switches to its new version at the same log index on all nodes once every member supports that version', {
+    tags: 'slow',
+  }, async () => {
     const make = makeCluster()
     const parts = () => ({ total: new Total(), other: new Total() })
     const [a, b, old] = [await make('a', parts()), await make('b', parts()), await make('c', parts())]

@@ -76,7 +76,9 @@ describe('createStateMachine', () => {
     expect(await restored(holding(value))).toEqual({ value: new Map([[1, [{ a: 2 }]]]) })
   })
 
-  it('createStateMachine preserves shared references across a restore, even in a long cycle', async () => {
+  it('createStateMachine preserves shared references across a restore, even in a long cycle', {
+    tags: 'slow',
+  }, async () => {
     const last: State = {}
     let first = last
     for (let link = 0; link < 20_000; link++) first = { next: first }

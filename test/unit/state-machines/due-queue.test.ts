@@ -3,6 +3,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { DueQueue } from '../../../src/index.js'
+import { sampleSize } from '../../support/sample-size.js'
 
 type Item = { readonly due: number }
 type Named = readonly [name: string, item: Item]
@@ -46,7 +47,7 @@ describe('DueQueue', () => {
           expect(grown.size).toBe(left.length - due.length)
         },
       ),
-      { numRuns: 30 },
+      { numRuns: sampleSize(30) },
     )
   })
 
@@ -68,7 +69,9 @@ describe('DueQueue', () => {
     expect([queue.next(), queue.size]).toEqual([30, 1])
   })
 
-  it('DueQueue, a priority queue of deadlines, inspects under a tenth of its 200,000 items to add an item and take the earliest few', () => {
+  it('DueQueue, a priority queue of deadlines, inspects under a tenth of its 200,000 items to add an item and take the earliest few', {
+    tags: 'slow',
+  }, () => {
     let visits = 0
     const queue = new DueQueue<Item>(({ due }) => {
       visits += 1

@@ -34,7 +34,9 @@ function timeOf({ body }: PageResult, text: string): number {
 }
 
 describe('event times on the status page', () => {
-  test("the leader's status page shows when a follower's outage began and ended, even if the page was not viewed during the outage", async () => {
+  test("the leader's status page shows when a follower's outage began and ended, even if the page was not viewed during the outage", {
+    tags: 'slow',
+  }, async () => {
     const cluster = await startCluster()
     const page = pageOf(cluster, 'a')
     await cluster.clock.run(2_000)

@@ -76,7 +76,9 @@ describe('status page content', () => {
     expect(words).toMatch(/ c c:1 State No answer voter /)
   })
 
-  test('the status page shows how many entries and bytes a lagging follower is behind, and for how long', async () => {
+  test('the status page shows how many entries and bytes a lagging follower is behind, and for how long', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await startCluster()
     cluster.network.isLost = ({ to, message }) => to === 'b' && message.type === 'appendEntries'
     for (let i = 0; i < 3; i += 1) await cluster.settled(cluster.leader.propose(bytes(i)))
@@ -132,7 +134,9 @@ describe('polling the other members', () => {
     expect(words).toMatch(/ c c:1 State Follower voter Follows a Term – /)
   })
 
-  test("the status page still renders, without 'undefined' or 'NaN', when any field of a member's status response has the wrong type", async () => {
+  test("the status page still renders, without 'undefined' or 'NaN', when any field of a member's status response has the wrong type", {
+    tags: 'slow',
+  }, async () => {
     const cluster = await startCluster()
     await cluster.settled(cluster.leader.propose(bytes(1)))
     const node = cluster.node('b')

@@ -44,7 +44,7 @@ describe('DirectoryLock', () => {
     },
   )
 
-  test('exactly one of several concurrent DirectoryLock.take() calls succeeds', async () => {
+  test('exactly one of several concurrent DirectoryLock.take() calls succeeds', { tags: 'slow' }, async () => {
     for (let round = 0; round < 10; round++) {
       const locks = Array.from({ length: 4 }, () => new DirectoryLock(root))
       const outcomes = await Promise.allSettled(locks.map((lock) => lock.take()))

@@ -226,7 +226,10 @@ describe('FileSnapshotStore directory', () => {
 })
 
 describe('FileSnapshotStore corruption', () => {
-  test('FileSnapshotStore detects any bit flip in the newest snapshot file, and leaves the damaged file in place (H60)', async () => {
+  test('FileSnapshotStore detects any bit flip in the newest snapshot file, and leaves the damaged file in place (H60)', {
+    tags: 'slow',
+    timeout: 360_000,
+  }, async () => {
     await commit(make(), 5, contentOf(40, 1))
     const path = join(directory, nameAt(5, 1))
     const intact = readFileSync(path)
@@ -247,7 +250,7 @@ describe('FileSnapshotStore corruption', () => {
       expect(readFileSync(path).equals(bytes), `bit ${bit}`).toBe(true)
       await store.close()
     }
-  }, 360_000)
+  })
 
   test('FileSnapshotStore fails with RAFT_CORRUPTION if the newest snapshot file has the wrong length, instead of falling back to an older snapshot', async () => {
     await commit(make(), 5, contentOf(3000, 1))

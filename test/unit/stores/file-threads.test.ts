@@ -31,7 +31,9 @@ const started = () => expect.poll(() => call('exists', directory), { timeout: 30
 const transfer = (method: 'read' | 'write', ...args: [number, Uint8Array, number]) =>
   threads.run<number>((thread, done) => (thread as FileThread)[method](...args, done))
 
-test("no thread starts if libuv's pool answers every other probe in time, and the rest after a blocked event loop", async () => {
+test("no thread starts if libuv's pool answers every other probe in time, and the rest after a blocked event loop", {
+  tags: 'slow',
+}, async () => {
   const probe = vi.spyOn(fs, 'fstat').mockImplementation(((_: number, done: () => void) => {
     if (probe.mock.calls.length % 2 === 0) return done()
     // The answer comes only after the timers that are due when the event loop resumes.
@@ -44,7 +46,7 @@ test("no thread starts if libuv's pool answers every other probe in time, and th
   await expect.poll(probes, { timeout: 30_000 }).toEqual(['libuv', true])
 })
 
-test('a thread writes and reads at a position, and a transfer above its limit is short', async () => {
+test('a thread writes and reads at a position, and a transfer above its limit is short', { tags: 'slow' }, async () => {
   await started()
   const fd = (await call('open', join(directory, 'ä b'), 'w+')) as number
   const bytes = randomBytes(MAX_TRANSFER_BYTES + 12).subarray(7)
@@ -59,7 +61,9 @@ test('a thread writes and reads at a position, and a transfer above its limit is
   fs.closeSync(fd)
 })
 
-test("a call that fails on a thread rejects with the system's code and path, and the thread stays usable", async () => {
+test("a call that fails on a thread rejects with the system's code and path, and the thread stays usable", {
+  tags: 'slow',
+}, async () => {
   await started()
   const path = join(directory, 'missing')
   await expect(call('open', path, 'r')).rejects.toMatchObject({ code: 'ENOENT', path, syscall: 'open' })
@@ -68,7 +72,9 @@ test("a call that fails on a thread rejects with the system's code and path, and
   expect(await call('readdir', directory)).toEqual([])
 })
 
-test('a chain of calls on a thread lets the event loop run, even if each reply is there at once', async () => {
+test('a chain of calls on a thread lets the event loop run, even if each reply is there at once', {
+  tags: 'slow',
+}, async () => {
   await started()
   await new Promise(setImmediate)
   const order: string[] = []
@@ -85,6 +91,7 @@ test('a chain of calls on a thread lets the event loop run, even if each reply i
 
 test.runIf(has('mkfifo'))(
   "hung calls delay no other call: the pool grows, and at its limit calls go to libuv's pool",
+  { tags: 'slow' },
   async () => {
     await started()
     const fifo = join(directory, 'fifo')
@@ -101,13 +108,17 @@ test.runIf(has('mkfifo'))(
   },
 )
 
-test("calls stay in libuv's pool, with the reason, if a descriptor means another file in the thread", async () => {
+test("calls stay in libuv's pool, with the reason, if a descriptor means another file in the thread", {
+  tags: 'slow',
+}, async () => {
   vi.spyOn(fs, 'fstatSync').mockReturnValue(fs.statSync(directory))
   const problem = async () => [await call('readdir', directory), threads.problem]
   await expect.poll(problem, { timeout: 30_000 }).toEqual(['libuv', "threads don't share file descriptors"])
 })
 
-test('a call in progress or waiting for a thread still completes when the last store closes', async () => {
+test('a call in progress or waiting for a thread still completes when the last store closes', {
+  tags: 'slow',
+}, async () => {
   await started()
   const end = vi.spyOn(FileThread.prototype, 'end')
   const calls = [call('readdir', directory), call('readdir', directory)]
@@ -118,7 +129,7 @@ test('a call in progress or waiting for a thread still completes when the last s
   threads.hold()
 })
 
-test('on Deno, where the start of a thread can abort the process, none is attempted', async () => {
+test('on Deno, where the start of a thread can abort the process, none is attempted', { tags: 'slow' }, async () => {
   vi.stubGlobal('process', Object.create(process, { versions: { value: { deno: '2.9.6' } } }))
   const onDeno = new FileThreads(0)
   onDeno.hold()
@@ -131,7 +142,7 @@ test('on Deno, where the start of a thread can abort the process, none is attemp
   expect(probe).not.toHaveBeenCalled()
 })
 
-test("a thread adds no listener to the application's stdout or stderr", async () => {
+test("a thread adds no listener to the application's stdout or stderr", { tags: 'slow' }, async () => {
   const listeners = () => [process.stdout, process.stderr].map((stream) => stream.listenerCount('error'))
   const before = listeners()
   await started()

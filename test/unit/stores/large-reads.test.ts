@@ -45,7 +45,9 @@ test('the WAL reads 6 MB of entries in two slices', async () => {
   expect(sizes).toHaveLength(2)
 })
 
-test('the WAL keeps a segment open between large reads, and closes it after a small read and at `close`', async () => {
+test('the WAL keeps a segment open between large reads, and closes it after a small read and at `close`', {
+  tags: 'slow',
+}, async () => {
   const directory = await temporaryDirectory()
   const files = new DirectoryFiles(directory)
   const store = new WalLogStore({ directory, files })
@@ -68,7 +70,7 @@ test('the WAL keeps a segment open between large reads, and closes it after a sm
   expect(calls).toEqual(['open', 'close', 'open', 'close'])
 })
 
-test('the LevelDB log store reads 6 MB of entries in two slices', async () => {
+test('the LevelDB log store reads 6 MB of entries in two slices', { tags: 'slow' }, async () => {
   const { logStore } = levelStorage({ directory: await temporaryDirectory() })
   await fill(logStore)
   const iterator = vi.spyOn(Level.prototype, 'iterator')

@@ -97,7 +97,9 @@ describe('a cleanly closed LevelDB log', () => {
     }
   })
 
-  test('in a long LevelDB log, metadata records are verified at every startup, but entries only when they are read', async () => {
+  test('in a long LevelDB log, metadata records are verified at every startup, but entries only when they are read', {
+    tags: 'slow',
+  }, async () => {
     const directory = join(root, 'node')
     const { logStore } = levelStorage({ directory })
     await logStore.open()

@@ -21,14 +21,18 @@ beforeEach(async () => {
   journal = join(root, 'log', names.at(-1) ?? '')
 })
 
-test('scanJournal accepts an intact multi-block LevelDB journal, and does not treat a truncated tail as corruption', async () => {
+test('scanJournal accepts an intact multi-block LevelDB journal, and does not treat a truncated tail as corruption', {
+  tags: 'slow',
+}, async () => {
   const bytes = await readFile(journal)
   expect(bytes.length).toBeGreaterThan(2 * 32_768)
   expect(scanJournal(bytes)).toMatchObject({ damagedAt: null, behind: [] })
   for (let cut = 0; cut < 5_000; cut += 7) expect(scanJournal(bytes.subarray(0, bytes.length - cut)).behind).toEqual([])
 })
 
-test('a bit flip in a LevelDB journal, with intact records after it, makes every attempt to open the log fail with RAFT_CORRUPTION and the file name', async () => {
+test('a bit flip in a LevelDB journal, with intact records after it, makes every attempt to open the log fail with RAFT_CORRUPTION and the file name', {
+  tags: 'slow',
+}, async () => {
   const bytes = await readFile(journal)
   for (const place of [0, 4, 6, 300, 20_000, 32_768, 40_000]) {
     const damaged = Uint8Array.from(bytes)
@@ -58,7 +62,9 @@ test('opening a LevelDB log after a crash discards a partly written last record 
   await logStore.close()
 })
 
-test('a LevelDB journal that is scanned block by block gives the same records and damage as a whole one', async () => {
+test('a LevelDB journal that is scanned block by block gives the same records and damage as a whole one', {
+  tags: 'slow',
+}, async () => {
   const bytes = await readFile(journal)
   for (const place of [bytes.length, 300, BLOCK_BYTES - 1, BLOCK_BYTES, 2 * BLOCK_BYTES + 5, bytes.length - 1]) {
     const damaged = Uint8Array.from(bytes, (byte, at) => (at === place ? byte ^ 0x10 : byte))

@@ -46,6 +46,7 @@ test.runIf(has('linux')).each([
   ['read', makeUnreadable],
 ])(
   "a LevelDB log keeps its last vote and entries when LevelDB can't %s the journal during recovery",
+  { tags: 'slow' },
   async (_, fault) => {
     const { store, journal } = await closedLog()
     beforeLevelOpens(() => fault(journal))
@@ -78,6 +79,7 @@ test.runIf(has('linux')).each([
   ['without', () => vi.mocked(link).mockRejectedValueOnce(Object.assign(new Error('link'), { code: 'EPERM' }))],
 ])(
   'a LevelDB log recovers the writes of a journal that LevelDB skipped, even after two interrupted starts, %s hard links',
+  { tags: 'slow' },
   async (_, prepare) => {
     const { store, folder } = await interruptedLog(prepare)
     failNextChainedBatch()

@@ -54,6 +54,7 @@ const READER = `
 
 test.runIf(has('linux'))(
   'when a memory-mapped LevelDB table file becomes unreadable, the process dies with SIGBUS, and the next start reports that file as corrupt',
+  { tags: 'slow' },
   async () => {
     const folder = await closedLog()
     const table = join(folder, (await readdir(folder)).find((name) => name.endsWith('.ldb')) ?? '')

@@ -26,6 +26,7 @@ describe('LogStore.sizeBytes', () => {
     ['levelStorage', 'later', () => levelStorage({ directory })],
   ])(
     'sizeBytes of %s grows with writes, survives a restart, and shrinks %s after compaction',
+    { tags: 'slow' },
     async (_, shrinks, open) => {
       const { logStore } = open()
       expect(logStore.sizeBytes).toBeUndefined()

@@ -30,7 +30,9 @@ const owners = (directory: SharedDirectory): Owner[] =>
   directory.owners.filter(({ isDead, outcome }) => !isDead && outcome === 'owner')
 
 describe('Claim', () => {
-  test('under random faults, a shared directory never has two owners, and a new process can lock it once it has no owner', async () => {
+  test('under random faults, a shared directory never has two owners, and a new process can lock it once it has no owner', {
+    tags: 'slow',
+  }, async () => {
     let acknowledged = 0
     for (let seed = SEED; seed < SEED + RUNS; seed++) {
       const directory = new SharedDirectory(seed)
@@ -57,7 +59,9 @@ describe('Claim', () => {
     expect(owner.acknowledged).toBeGreaterThan(10)
   })
 
-  test('a live owner keeps its directory lock while other processes compete for it and the shared file system stalls', async () => {
+  test('a live owner keeps its directory lock while other processes compete for it and the shared file system stalls', {
+    tags: 'slow',
+  }, async () => {
     for (let seed = SEED; seed < SEED + RUNS / 3; seed++) {
       const directory = new SharedDirectory(seed)
       const { random } = directory

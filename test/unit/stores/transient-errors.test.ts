@@ -38,7 +38,9 @@ async function levelLog(): Promise<{ readonly store: LogStore; readonly folder: 
   return { store, folder: join(directory, 'log') }
 }
 
-test("a read of a LevelDB log fails with RAFT_STORAGE while a table file can't be opened, and succeeds afterwards", async () => {
+test("a read of a LevelDB log fails with RAFT_STORAGE while a table file can't be opened, and succeeds afterwards", {
+  tags: 'slow',
+}, async () => {
   const directory = tempDirectory()
   const folder = join(directory, 'log')
   const store = levelStorage({ directory }).logStore
@@ -93,7 +95,9 @@ test.each([
   },
 )
 
-test('a failed allocation while any block of a LevelDB log is verified gives RAFT_STORAGE, and discards nothing', async () => {
+test('a failed allocation while any block of a LevelDB log is verified gives RAFT_STORAGE, and discards nothing', {
+  tags: 'slow',
+}, async () => {
   const { store, folder } = await levelLog()
   vi.mocked(hasCrc32c).mockClear()
   await verifyDatabase(folder)
@@ -110,7 +114,9 @@ test('a failed allocation while any block of a LevelDB log is verified gives RAF
   expect((await store.open()).lastIndex).toBe(9)
 })
 
-test('a failed allocation while a WAL decodes entries gives RAFT_STORAGE, at startup and in a read', async () => {
+test('a failed allocation while a WAL decodes entries gives RAFT_STORAGE, at startup and in a read', {
+  tags: 'slow',
+}, async () => {
   const store = walStorage({ directory: tempDirectory() }).logStore
   onTestFinished(() => store.close())
   await store.open()

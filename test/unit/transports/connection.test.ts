@@ -64,7 +64,7 @@ describe('Connection', () => {
     expect([disposable.length, shared.length, each.queuedBytes]).toEqual([0, 65_536, 0])
   })
 
-  it('Connection bounds its queued pongs for a peer that pings and never reads (H93)', async () => {
+  it('Connection bounds its queued pongs for a peer that pings and never reads (H93)', { tags: 'slow' }, async () => {
     const { socket, connection: each } = connection()
     socket.push(makeFrame('controlHello', new Uint8Array(5)))
     const pings = Buffer.concat(Array.from({ length: 1000 }, () => makeFrame('ping')))

@@ -10,7 +10,9 @@ import { TcpTransport } from '../../../src/transports/tcp/transport.js'
 const [FIRST, SECOND] = ['the first secret of these tests', 'the second secret of these tests']
 
 describe('a shared secret', () => {
-  it('sharedKeysOf derives the same keys from a list of secrets and from the lines of a file', async () => {
+  it('sharedKeysOf derives the same keys from a list of secrets and from the lines of a file', {
+    tags: 'slow',
+  }, async () => {
     const keys = await sharedKeysOf([FIRST, SECOND])
     expect(await sharedKeysOf([`${FIRST}\r\n\n  ${SECOND}\n`])).toEqual(keys)
     expect(await sharedKeysOf([FIRST, SECOND, FIRST])).toEqual(keys)

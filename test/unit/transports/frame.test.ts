@@ -56,7 +56,7 @@ describe('TCP frames', () => {
     expect(copiedCount).toBeGreaterThan(0)
   })
 
-  it('FrameParser finds all frames wherever the stream is split (H92)', () => {
+  it('FrameParser finds all frames wherever the stream is split (H92)', { tags: 'slow' }, () => {
     const frames = [makeFrame('controlHello', new Uint8Array(20).fill(7)), makeFrame('ping'), makeFrame('message')]
     const stream = Buffer.concat(frames)
     for (let first = 0; first <= stream.length; first += 1) {

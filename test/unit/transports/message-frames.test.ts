@@ -38,7 +38,7 @@ test('a frame refers to large payloads instead of copying them, and copies small
   expect(frames.of(append([256, 256]))!.rest).toEqual([])
 })
 
-test('a second follower gets the same frames as the first, until the commit index moves', () => {
+test('a second follower gets the same frames as the first, until the commit index moves', { tags: 'slow' }, () => {
   const { frames } = framesOf()
   const messages = [append([16_384]), append([16_384], 1), append([10], 2)]
   const first = messages.map((message) => frames.of(message))

@@ -102,7 +102,9 @@ describe('passwords', () => {
     expect(lines.join('')).not.toMatch(/\b(new|old)\b/)
   })
 
-  it('nodes derive the same request-signing key from the same password, and different keys from different passwords', async () => {
+  it('nodes derive the same request-signing key from the same password, and different keys from different passwords', {
+    tags: 'slow',
+  }, async () => {
     const [one, two] = [await accessOf({ password: 'a' }), await accessOf({ passwordFile: file('b\na\n') })]
     const own = await one.ownKey()
     const keys = await two.keysOf('default')

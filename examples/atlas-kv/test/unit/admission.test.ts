@@ -66,7 +66,9 @@ describe('Admission', () => {
     return sums
   }
 
-  it('admission control keeps throughput steady and latency bounded under a tenfold overload', async () => {
+  it('admission control keeps throughput steady and latency bounded under a tenfold overload', {
+    tags: 'slow',
+  }, async () => {
     const usual = await load(50, 20)
     const tenfold = await load(50, 1_000)
     expect(usual.refused).toBe(0)

@@ -61,7 +61,9 @@ describe('CLUSTER', () => {
     expect(runner.send('CLUSTER', 'SHARDS').match(/failed/g)).toHaveLength(2)
   })
 
-  it('to answer CLUSTER SLOTS, a follower asks the leader which members are up, and lists every member if the leader does not reply', async () => {
+  it('to answer CLUSTER SLOTS, a follower asks the leader which members are up, and lists every member if the leader does not reply', {
+    tags: 'slow',
+  }, async () => {
     const status = { ...STATUS, configuration: { members: MEMBERS, votersOutgoing: [] }, ...FOLLOWER }
     const asked = { ...STATUS, id: 'node-2', configuration: status.configuration, leader: MEMBERS[1] }
     const view = clusterView({ ...asked, peers: [peer('node-1', 60_000), peer('node-3', 5)] } as never)

@@ -5,6 +5,7 @@ import { ExpiryTree, type ExpiryBranch } from '../../src/state-machine/expiry-tr
 import type { KvEntry } from '../../src/state-machine/stored-value.js'
 import { Totals } from '../../src/state-machine/totals.js'
 import { sized } from '../../../../test/support/sized.js'
+import { sampleSize } from '../../../../test/support/sample-size.js'
 
 /** The keys of a branch and all below it. */
 function keysIn(branch: ExpiryBranch): string[] {
@@ -48,11 +49,13 @@ describe('ExpiryTree', () => {
         const times = [...held.values()].map(({ expireAt }) => expireAt)
         expect(tree.next()).toBe(times.length === 0 ? null : Math.min(...times))
       }),
-      { numRuns: sized({ quick: 25, long: 100 }) },
+      { numRuns: sized({ quick: sampleSize(25), long: 100 }) },
     )
   })
 
-  it('the index of key expiry times (ExpiryTree) removes 100,000 expired keys in bulk, as whole subtrees rather than key by key', () => {
+  it('the index of key expiry times (ExpiryTree) removes 100,000 expired keys in bulk, as whole subtrees rather than key by key', {
+    tags: 'slow',
+  }, () => {
     for (const spread of [0, 1]) {
       const tree = new ExpiryTree()
       const start = 1_800_000_000_000

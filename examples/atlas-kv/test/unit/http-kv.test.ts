@@ -226,7 +226,7 @@ describe('GET /kv', () => {
     expect(await pages('/kv')).toEqual([['a']])
   })
 
-  it('GET /kv returns each key exactly once for any page size', async () => {
+  it('GET /kv returns each key exactly once for any page size', { tags: 'slow' }, async () => {
     const keys = Array.from({ length: 300 }, (_, i) => `k${(i * 7919) % 1000}`)
     for (const key of [...keys, 'j', 'l']) await put(`/kv/${key}`, '1')
     const sorted = [...keys].sort()
@@ -246,7 +246,7 @@ describe('GET /kv', () => {
     expect((await send('GET', '/kv?prefix=a%FF&limit=1')).json.keys[0]).toMatchObject({ keyEncoding: 'base64' })
   })
 
-  it('GET /kv ends a page early when its values are large', async () => {
+  it('GET /kv ends a page early when its values are large', { tags: 'slow' }, async () => {
     const value = new Uint8Array(600 * 1024)
     for (const key of ['a', 'b', 'c']) await node.propose({ type: 'setMany', pairs: [[key, value]] })
     expect(await pages('/kv')).toEqual([['a', 'b'], ['c']])

@@ -287,7 +287,9 @@ describe('snapshot and restore', () => {
     expect(chunks.length).toBeGreaterThan(5)
   })
 
-  it('restoring a snapshot that is corrupt, truncated or followed by extra bytes fails, and leaves the previous state intact (H60)', async () => {
+  it('restoring a snapshot that is corrupt, truncated or followed by extra bytes fails, and leaves the previous state intact (H60)', {
+    tags: 'slow',
+  }, async () => {
     const source = machineAt()
     for (let i = 0; i < 20; i++) source.run(set(`key-${i}`, `value-${i}`), 1_000)
     const content = await snapshotBytes(source.machine)

@@ -26,7 +26,7 @@ async function createStandalone(dataDir: string = tempDirectory('raft-atlas-')):
 }
 
 describe('RaftAtlas', () => {
-  it('a single RaftAtlas node keeps its data across a restart', async () => {
+  it('a single RaftAtlas node keeps its data across a restart', { tags: 'slow' }, async () => {
     const dataDir = tempDirectory('raft-atlas-')
     const first = await createStandalone(dataDir)
     await first.set('größe', 'XL')
@@ -41,7 +41,9 @@ describe('RaftAtlas', () => {
     expect(await second.get('größe')).toBeNull()
   })
 
-  it('each of three RaftAtlas nodes can write and read, including one that first ran standalone', async () => {
+  it('each of three RaftAtlas nodes can write and read, including one that first ran standalone', {
+    tags: 'slow',
+  }, async () => {
     const ports = await freePorts(3)
     const dataDir = tempDirectory('raft-atlas-')
     const before = await create({ dataDir }, { nodeId: 'n0', bindAddr: `127.0.0.1:${ports[0]}` })
@@ -67,7 +69,7 @@ describe('RaftAtlas', () => {
     expect(new Set(nodes.map((node) => node.stats().raft_leader)).size).toBe(1)
   })
 
-  it('RaftAtlas expires a key after its ttlMs', async () => {
+  it('RaftAtlas expires a key after its ttlMs', { tags: 'slow' }, async () => {
     const atlas = await createStandalone()
     await atlas.set('k', 'v', { ttlMs: 1 })
     // Log time comes from the entries: a later one is past the expiry.
@@ -96,7 +98,7 @@ describe('RaftAtlas', () => {
     await expect(atlas.set('k', 'v', { ttlMs: 0.5 })).rejects.toThrow('ttlMs is 0.5: use whole milliseconds above 0')
   })
 
-  it('the README example that embeds Atlas KV in a program runs successfully', async () => {
+  it('the README example that embeds Atlas KV in a program runs successfully', { tags: 'slow' }, async () => {
     const samples = samplesOf('examples/atlas-kv/README.md')
     const [port = 0] = await freePorts(1)
     const sample = join(samples, 'embedded.mjs')
@@ -106,7 +108,7 @@ describe('RaftAtlas', () => {
     expect(code).toBe(0)
   })
 
-  it('RaftAtlas.create releases its resources when it fails to start', async () => {
+  it('RaftAtlas.create releases its resources when it fails to start', { tags: 'slow' }, async () => {
     const dataDir = tempDirectory('raft-atlas-')
     writeFileSync(join(dataDir, 'raft'), 'a file in the place of the log')
     const [port = 0] = await freePorts(1)

@@ -7,6 +7,7 @@ import { Comparison } from '../clients/src/differences/compare.js'
 import { hasRedis, type RedisConnection, RedisServer } from '../clients/src/differences/redis-server.js'
 import { sized } from '../../../../test/support/sized.js'
 import { CommandRunner } from './resp-commands.js'
+import { sampleSize } from '../../../../test/support/sample-size.js'
 
 describe.skipIf(!hasRedis)('comparison with redis-server', () => {
   let server: RedisServer
@@ -47,7 +48,7 @@ describe.skipIf(!hasRedis)('comparison with redis-server', () => {
             count += 1
           }
         }),
-        { numRuns: 300 },
+        { numRuns: sampleSize(300) },
       )
       expect(count).toBeGreaterThan(1_000)
     },

@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { accessOf, accessOfUsers } from './access.js'
 import { hasRedis, asRedis70Reply, RedisServer } from '../clients/src/differences/redis-server.js'
 import { CommandRunner } from './resp-commands.js'
+import { sampleSize } from '../../../../test/support/sample-size.js'
 
 const READER = ['--user', 'ann', 'on', '>a', '~*', '+@read', '+@connection', '-@dangerous']
 
@@ -63,7 +64,7 @@ describe.skipIf(!hasRedis).each([
         }
         redis.socket.destroy()
       }),
-      { numRuns: 200 },
+      { numRuns: sampleSize(200) },
     )
   })
 })

@@ -37,7 +37,9 @@ describe('the RESP server', () => {
     await server.close()
   })
 
-  it('the server processes a long pipeline of Redis commands in batches, and yields to the event loop between batches', async () => {
+  it('the server processes a long pipeline of Redis commands in batches, and yields to the event loop between batches', {
+    tags: 'slow',
+  }, async () => {
     let clock = 0
     await listen({ now: () => clock++ })
     const client = await connect()
@@ -54,7 +56,7 @@ describe('the RESP server', () => {
     expect(most).toBeLessThanOrEqual(2 * BATCH_COMMANDS)
   })
 
-  it('KEYS scans over many event loop turns and returns a point-in-time view', async () => {
+  it('KEYS scans over many event loop turns and returns a point-in-time view', { tags: 'slow' }, async () => {
     let clock = 0
     await listen({ now: () => clock++ })
     const pairs = Array.from({ length: 20_000 }, (_, i) => [`key:${i}`, Buffer.from('v')] as const)

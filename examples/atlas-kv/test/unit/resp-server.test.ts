@@ -175,7 +175,9 @@ describe('RespServer', () => {
     expect(reply).toMatch(/^:1\r\n-ERR argument of 5242880 bytes is larger than the limit of 1048576; .*\r\n:2\r\n\$-1/)
   })
 
-  it('the server accepts a Redis command with 100,000 arguments as long as the command is within the size limit', async () => {
+  it('the server accepts a Redis command with 100,000 arguments as long as the command is within the size limit', {
+    tags: 'slow',
+  }, async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -266,7 +268,9 @@ describe('RespServer', () => {
     expect(await client.until(() => false)).toBe(Array.from({ length: count }, (_, at) => `:${at + 1}\r\n`).join(''))
   })
 
-  it('the server stops processing commands from a client that is not reading its replies, and resumes once the client reads again (H93)', async () => {
+  it('the server stops processing commands from a client that is not reading its replies, and resumes once the client reads again (H93)', {
+    tags: 'slow',
+  }, async () => {
     await listen()
     server.serve()
     const client = await connect()

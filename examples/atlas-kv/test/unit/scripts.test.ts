@@ -55,7 +55,7 @@ const SHAPES = [
 ]
 
 describe('the Lua interpreter', () => {
-  it("a script's result and step count do not depend on what earlier scripts left in memory", () => {
+  it("a script's result and step count do not depend on what earlier scripts left in memory", { tags: 'slow' }, () => {
     const { machine, memory } = machineWithMemory()
     const expected = SHAPES.map((shape) => outcome(machine, shape))
     // Fill with lengths, table addresses and garbage, except for the region that is always fully restored.
@@ -172,7 +172,7 @@ describe('script limits', () => {
     },
   )
 
-  it('a script that loops over expensive commands reaches the step limit quickly', async () => {
+  it('a script that loops over expensive commands reaches the step limit quickly', { tags: 'slow' }, async () => {
     const machine = new KvStateMachine()
     const calls = {
       keys: "redis.call('keys', '*')",
@@ -189,7 +189,9 @@ describe('script limits', () => {
       expect(await rounds[i], what).toEqual({ error: expect.stringMatching(/more than 5000000 steps/) })
   })
 
-  it('Lua scripts in one transaction share one execution limit, so many endless scripts cannot stall the cluster', async () => {
+  it('Lua scripts in one transaction share one execution limit, so many endless scripts cannot stall the cluster', {
+    tags: 'slow',
+  }, async () => {
     const machine = new KvStateMachine()
     const commands = Array.from({ length: 20 }, () => script('while true do end'))
     const context = { index: 1, term: 1, timestamp: 5_000, version: 4 }

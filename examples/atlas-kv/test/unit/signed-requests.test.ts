@@ -61,7 +61,9 @@ const joinerOf = (own: Access) => ({
 })
 
 describe('a signed request', () => {
-  it("a signed request between nodes runs with the signing user's permissions, and gets a signed response", async () => {
+  it("a signed request between nodes runs with the signing user's permissions, and gets a signed response", {
+    tags: 'slow',
+  }, async () => {
     const port = await httpNode()
     expect(await clientOf(access).ask(at(port), SNAPSHOT)).toEqual({ status: 200, text: '{"index":7,"term":3}' })
     const add = { ...SNAPSHOT, path: '/admin/nodes', body: { id: 'node-4', address: 'h:4' } }

@@ -44,7 +44,9 @@ it('atlasctl status queries a member a second time if its commit index is behind
   expect(polls).toBe(2)
 })
 
-it("atlasctl status does not claim that the members' commit indexes match while one member keeps lagging", async () => {
+it("atlasctl status does not claim that the members' commit indexes match while one member keeps lagging", {
+  tags: 'slow',
+}, async () => {
   commits = [9]
   const text = await status()
   expect(text).toContain('healthy: all 1 members answer')

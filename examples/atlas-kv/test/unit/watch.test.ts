@@ -113,7 +113,9 @@ describe('GET /watch', () => {
     expect((await next)?.id).toBe('4')
   })
 
-  it('GET /watch sends a single write of thousands of keys as one event that lists every matching key', async () => {
+  it('GET /watch sends a single write of thousands of keys as one event that lists every matching key', {
+    tags: 'slow',
+  }, async () => {
     const keys = Array.from({ length: 5_000 }, (_, i) => `key:${i}`)
     const events = await watch('/watch?prefix=key:')
     await node.propose({ type: 'setMany', pairs: [...keys, 'other'].map((key) => [key, Buffer.from('1')] as const) })

@@ -100,7 +100,9 @@ describe('node-cron runs', () => {
     expect([all[2].cluster.runOf(keyOf(1))?.outcome, all[2].state.parts.locks.save()]).toEqual(['done', []])
   })
 
-  it("a cron run that already ran is not repeated by a process that asks for it late, after the run's lease has expired", async () => {
+  it("a cron run that already ran is not repeated by a process that asks for it late, after the run's lease has expired", {
+    tags: 'slow',
+  }, async () => {
     const [one, late] = servers()
     await one.run(1)
     await evictOnceJobs()
@@ -215,6 +217,7 @@ describe('noOverlap', () => {
     ['a file', { file: fileURLToPath(import.meta.url) }],
   ])(
     "noOverlap prevents overlapping runs of a cron task given as %s across all processes, even after the run's lease expires",
+    { tags: 'slow' },
     async (_, options) => {
       const [one, other] = servers({ noOverlap: true, ...options })
       await one.begin(1)

@@ -25,6 +25,7 @@ async function hitsOf(count: number, storeAt: (at: number) => RateLimitStore, is
 
 it.each([() => 5, 100])(
   'a rate limiter with the limit %s reports a count of 1 for each request if every request is refunded',
+  { tags: 'slow' },
   async (limit) => {
     for (const store of stores) store.init({ windowMs: HOUR, limit })
     const hits = await sim.settled(hitsOf(120, (at) => stores[at % 3]!, true))
@@ -32,7 +33,9 @@ it.each([() => 5, 100])(
   },
 )
 
-it("a rate limiter whose limit is a function counts exactly when a client's requests move between processes", async () => {
+it("a rate limiter whose limit is a function counts exactly when a client's requests move between processes", {
+  tags: 'slow',
+}, async () => {
   for (const store of stores) store.init({ windowMs: HOUR, limit: () => 200 })
   const hits = await sim.settled(hitsOf(300, (at) => stores[Math.floor(at / 101)]!, false))
   expect(hits).toEqual(hits.map((_, at) => at + 1))
@@ -59,6 +62,7 @@ it.each([
   { windowMs: HOUR, blockMs: 10_000 },
 ])(
   "exceeding a rate limit blocks the key on every process for blockMs, and later requests don't extend that time (windowMs: $windowMs)",
+  { tags: 'slow' },
   async (times) => {
     const take = (at: number) => sim.settled(stores[at % 3]!.take('ada', { limit: 2, ...times }))
     expect([await take(0), await take(1)]).toMatchObject([1, 2].map((hits) => ({ allowed: true, hits })))

@@ -14,7 +14,7 @@ function shrinkHeap(): void {
   vi.stubEnv('NODE_OPTIONS', '--max-old-space-size=64')
 }
 
-it("a session store's all fails only if the decoded sessions exceed the spare memory", async () => {
+it("a session store's all fails only if the decoded sessions exceed the spare memory", { tags: 'slow' }, async () => {
   const store = sessionStore(a.cluster)
   for (let at = 0; at < 5; at++) await sim.settled(new Promise((done) => store.set(`${at}`, { BULKY }, done)))
   const all = () => sim.settled(new Promise((done) => store.all((error, sessions) => done(error ?? sessions?.length))))
@@ -23,7 +23,9 @@ it("a session store's all fails only if the decoded sessions exceed the spare me
   expect(await all()).toMatchObject(TOO_LARGE)
 })
 
-it("BullMQ's getJobs fails if the decoded jobs exceed the spare memory, and smaller ranges succeed", async () => {
+it("BullMQ's getJobs fails if the decoded jobs exceed the spare memory, and smaller ranges succeed", {
+  tags: 'slow',
+}, async () => {
   produceIn(a)
   for (let at = 0; at < 5; at++) await add(BULKY)
   shrinkHeap()

@@ -7,6 +7,7 @@ import { decodeHello, encodeHello } from '../../../../src/codec/hello.js'
 import type { ChannelBatch } from '../../../../src/core/channel-messages.js'
 import { CHANNEL_LIMITS, weightOf } from '../../../../src/node/channels/limits.js'
 import { type Process, EngineCluster } from '../engine-cluster.js'
+import { sampleSize } from '../../../support/sample-size.js'
 
 const { windowBytes, waitingBytes, batchBytes, messageBytes, names } = CHANNEL_LIMITS
 
@@ -50,7 +51,9 @@ function loseBatches(sim: EngineCluster): void {
 const ofSize = (bytes: number, fill = 0): Uint8Array => new Uint8Array(bytes - 5).fill(fill)
 
 describe('channels', () => {
-  it('send delivers to all processes or to one, and only to listeners of the same channel', async () => {
+  it('send delivers to all processes or to one, and only to listeners of the same channel', {
+    tags: 'slow',
+  }, async () => {
     const { stage: sim, a, b, c, news } = await three()
     const [heard, other] = [[a, b, c].map((each) => receivedBy(each)), receivedBy(b, 'other')]
     news.send({ stale: '/prices' })
@@ -63,7 +66,9 @@ describe('channels', () => {
     expect(other).toEqual([])
   })
 
-  it('each listener gets its own copy of the message as it was when send was called (H96)', async () => {
+  it('each listener gets its own copy of the message as it was when send was called (H96)', {
+    tags: 'slow',
+  }, async () => {
     const { stage: sim, a, news } = await three()
     const [one, other] = [receivedBy(a), receivedBy(a)]
     const message = { list: [1] }
@@ -84,7 +89,9 @@ describe('channels', () => {
     expect(heard).toEqual([fromA(1)])
   })
 
-  it('a pub/sub channel batches the messages of one event loop turn, and causes no network traffic while idle', async () => {
+  it('a pub/sub channel batches the messages of one event loop turn, and causes no network traffic while idle', {
+    tags: 'slow',
+  }, async () => {
     const { stage: sim, news } = await three()
     await sim.run(1_000)
     expect(batchesTo(sim, 'b')).toEqual([])
@@ -134,7 +141,9 @@ describe('channels', () => {
     expect(() => news.send(new Uint8Array(4_000))).toThrow(/carries up to 3992/)
   })
 
-  it('a process can send on ten times as many channels as a link counts, and return to the first', async () => {
+  it('a process can send on ten times as many channels as a link counts, and return to the first', {
+    tags: 'slow',
+  }, async () => {
     const { stage: sim, a, b, news } = await three()
     const [heard, last] = [receivedBy(b), receivedBy(b, `${10 * names}`)]
     news.send(1)
@@ -144,7 +153,9 @@ describe('channels', () => {
     expect([heard, last]).toEqual([[fromA(1), fromA(2)], [fromA(10 * names)]])
   })
 
-  it("a message lost just before a link's counters restart is reported as missed, and its late copy is ignored", async () => {
+  it("a message lost just before a link's counters restart is reported as missed, and its late copy is ignored", {
+    tags: 'slow',
+  }, async () => {
     const { stage: sim, a, b, news } = await three()
     const [heard, last] = [receivedBy(b), receivedBy(b, `${names}`)]
     loseBatches(sim)
@@ -202,7 +213,7 @@ describe('lost messages', () => {
       }
       expect(count).toBe(20)
     })
-    await fc.assert(property, { numRuns: 25 })
+    await fc.assert(property, { numRuns: sampleSize(25) })
   })
 
   it("a sender's restart is not reported as message loss", async () => {
@@ -232,7 +243,9 @@ describe('lost messages', () => {
 })
 
 describe('flow control per peer', () => {
-  it('a channel sends only empty probes to a peer that has not acknowledged a full flow-control window, and keeps delivering to other peers', async () => {
+  it('a channel sends only empty probes to a peer that has not acknowledged a full flow-control window, and keeps delivering to other peers', {
+    tags: 'slow',
+  }, async () => {
     const { stage: sim, a, b, c, news } = await three()
     const [atB, atC] = [receivedBy(b), receivedBy(c)]
     sim.network.isLost = ({ to, message }) => to === 'b' && message.type === 'channelBatch'
@@ -253,6 +266,7 @@ describe('flow control per peer', () => {
     [1, 1],
   ])(
     'a channel buffers a burst up to its limit without loss, and %d messages beyond the limit drop the %d oldest',
+    { tags: 'slow' },
     async (beyond, missed) => {
       const { stage: sim, b, news } = await three()
       const heard = receivedBy(b)
@@ -264,7 +278,9 @@ describe('flow control per peer', () => {
     },
   )
 
-  it('a channel drops the oldest message for a disconnected peer once the backlog exceeds waitingBytes', async () => {
+  it('a channel drops the oldest message for a disconnected peer once the backlog exceeds waitingBytes', {
+    tags: 'slow',
+  }, async () => {
     const { stage: sim, b, news } = await three()
     const heard = receivedBy(b)
     setPeerStatus(sim, ['a', 'b'], 'closed')
@@ -275,7 +291,9 @@ describe('flow control per peer', () => {
     expect([heard.length, heard[0]?.missed]).toEqual([count, 1])
   })
 
-  it('a disconnected peer is dialled, and then receives the messages queued for less than three seconds', async () => {
+  it('a disconnected peer is dialled, and then receives the messages queued for less than three seconds', {
+    tags: 'slow',
+  }, async () => {
     const { stage: sim, b, news } = await three()
     const heard = receivedBy(b)
     setPeerStatus(sim, ['a', 'b'], 'closed')

@@ -173,7 +173,9 @@ describe('calls that wait', () => {
     expect(own.engine.turns.isIdle).toBe(true)
   })
 
-  it("map.set waits for an earlier update of its key, even if that update's retries take longer than the call timeout", async () => {
+  it("map.set waits for an earlier update of its key, even if that update's retries take longer than the call timeout", {
+    tags: 'slow',
+  }, async () => {
     const map = own.cluster.map('status')
     const until = sim.clock.now() + 6_000
     sim.delay(own, 100)

@@ -63,7 +63,7 @@ describe('Engine', () => {
     await expect(all[0]!.cluster.map('pages').update('home', fails)).rejects.toBe(own)
   })
 
-  it('writes keep working after a timed-out call, however many follow it', async () => {
+  it('writes keep working after a timed-out call, however many follow it', { tags: 'slow' }, async () => {
     const [process] = sim.followers
     const map = process!.cluster.map('settings')
     sim.cutOff(process!)

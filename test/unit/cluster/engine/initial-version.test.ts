@@ -59,6 +59,7 @@ describe('a new cluster of openCluster', () => {
     ['a', 4],
   ])(
     'a new cluster in which only %s has version %i of a state never activates that version',
+    { tags: 'slow' },
     async (newer, version) => {
       expect(await firstVersion(IDS, (id) => withOrders(id === newer ? version : 1))).toBe(3)
       await sim.run(2 * ALIVE_MS)

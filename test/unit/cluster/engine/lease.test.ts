@@ -61,15 +61,21 @@ async function worstOf(tried: Scenario, isEnough: (overlapMs: number) => boolean
 const isLate = async (tried: Scenario): Promise<boolean> => (await worstOf(tried, (overlapMs) => overlapMs > 0)) > 0
 
 describe('a lock holder whose messages are dropped', () => {
-  it('a partitioned lock holder stops before the next holder starts, even if acknowledgements of its heartbeats were delayed', async () => {
+  it('a partitioned lock holder stops before the next holder starts, even if acknowledgements of its heartbeats were delayed', {
+    tags: 'slow',
+  }, async () => {
     expect(await worstOf({ delayMs: 450 })).toBeLessThan(0)
   })
 
-  it('two processes would hold a lock at once if the lease started when a heartbeat is acked instead of when it is sent', async () => {
+  it('two processes would hold a lock at once if the lease started when a heartbeat is acked instead of when it is sent', {
+    tags: 'slow',
+  }, async () => {
     expect(await isLate({ delayMs: 450, rules: { leaseBegins: ({ answeredAt }) => answeredAt } })).toBe(true)
   })
 
-  it('a partitioned lock holder stops before the next holder starts, even with the slowest permitted clock', async () => {
+  it('a partitioned lock holder stops before the next holder starts, even with the slowest permitted clock', {
+    tags: 'slow',
+  }, async () => {
     expect(await worstOf({ speeds: [0.81, 1, 1] })).toBeLessThan(0)
   })
 

@@ -58,6 +58,7 @@ describe('during close()', () => {
 
   it.each([1, 1_025])(
     'during close, %i lock waiters have left the wait queue by the time they reject',
+    { tags: 'slow' },
     async (count) => {
       const { cluster } = closing!
       const held = await sim.settled(other!.cluster.lock('door').tryAcquire())

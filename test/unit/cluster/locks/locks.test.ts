@@ -110,7 +110,7 @@ describe('locks', () => {
     expect(await sim.settled(next)).toBeGreaterThan(held.token)
   })
 
-  it('a paused process loses its lock, and can acquire it again after resuming', async () => {
+  it('a paused process loses its lock, and can acquire it again after resuming', { tags: 'slow' }, async () => {
     const { held, ended } = await hold(a!)
     const other = hold(b!)
     await sim.run(100)
@@ -145,6 +145,7 @@ describe('failing to acquire a lock', () => {
     [0, /^the lock 'door' is not free: 'a' has had it for 9(\.1)? s$/],
   ])(
     'lock.run with waitMs %i rejects with RAFT_TIMEOUT/RAFT_BUSY, naming the holder and the hold time',
+    { tags: 'slow' },
     async (waitMs, text) => {
       await hold(a!)
       await sim.run(9_000)
@@ -174,7 +175,9 @@ describe('failing to acquire a lock', () => {
     },
   )
 
-  it('calling lock.run while already holding the same lock times out with an error that explains the self-deadlock, and logs one warning', async () => {
+  it('calling lock.run while already holding the same lock times out with an error that explains the self-deadlock, and logs one warning', {
+    tags: 'slow',
+  }, async () => {
     const warn = vi.spyOn(a!.engine.logger, 'warn')
     const lock = a!.cluster.lock('door')
     const nested = (): Promise<RaftError> => failureOf(lock.run(() => lock.run({ waitMs: 6_000 }, () => {})))

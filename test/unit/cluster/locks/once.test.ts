@@ -11,7 +11,7 @@ beforeEach(async () => {
 afterEach(() => sim.stop())
 
 describe('once', () => {
-  it('once runs a job in exactly one process, and again only after forMs has elapsed', async () => {
+  it('once runs a job in exactly one process, and again only after forMs has elapsed', { tags: 'slow' }, async () => {
     const ran: string[] = []
     const everywhere = (): Promise<boolean[]> =>
       sim.settled(
@@ -93,7 +93,9 @@ describe('once', () => {
     expect(ran).toEqual(['other'])
   })
 
-  it("a running cluster.once() job stays exclusive even if a new leader's clock is a year ahead", async () => {
+  it("a running cluster.once() job stays exclusive even if a new leader's clock is a year ahead", {
+    tags: 'slow',
+  }, async () => {
     const [one, other] = sim.followers
     const signals: AbortSignal[] = []
     const run = one!.cluster.once('report', { forMs: 20_000 }, ({ signal }) => {
@@ -133,7 +135,9 @@ describe('once, when log time jumps', () => {
     return [await sim.start(leader.id), survivor]
   }
 
-  it('cluster.once() does not rerun a job early when a node restarts with its clock ahead', async () => {
+  it('cluster.once() does not rerun a job early when a node restarts with its clock ahead', {
+    tags: 'slow',
+  }, async () => {
     await asked(all[0]!)
     const [restarted, survivor] = await restartBesideSurvivor(500, HOUR_MS)
     expect(await asked(restarted)).toBe(false)

@@ -20,7 +20,9 @@ function lead({ cluster }: Process, count: number, options?: LeadOptions): void 
 const counts = (): number[] =>
   all.map(({ state, engine }) => state.parts.roles.countHeldBy(engine.liveness.registration!.process))
 
-it('300 roles that processes request 100 ms apart start within a second, once each and evenly spread', async () => {
+it('300 roles that processes request 100 ms apart start within a second, once each and evenly spread', {
+  tags: 'slow',
+}, async () => {
   for (const process of all) {
     lead(process, 300)
     await sim.run(100)
@@ -29,7 +31,9 @@ it('300 roles that processes request 100 ms apart start within a second, once ea
   expect([counts(), grants.length]).toEqual([[100, 100, 100], 300])
 })
 
-it('300 roles are spread over a process that requests them two seconds late, and start once each', async () => {
+it('300 roles are spread over a process that requests them two seconds late, and start once each', {
+  tags: 'slow',
+}, async () => {
   for (const process of all.slice(0, 2)) lead(process, 300)
   await sim.run(2_000)
   lead(all[2]!, 300)
@@ -56,6 +60,7 @@ it.each([
   { rebalance: true, expected: [10, 10, 10], moves: 10 },
 ])(
   'with rebalance $rebalance, a late process leaves 30 running roles spread as $expected',
+  { tags: 'slow' },
   async ({ rebalance, expected, moves }) => {
     for (const process of all.slice(0, 2)) lead(process, 30, { rebalance })
     await sim.run(4_000)
@@ -92,7 +97,9 @@ it.each([
   expect(() => lead(all[0]!, 1, options as never)).toThrow(text)
 })
 
-it('rebalance backs off from a process whose tasks fail, and gives it roles again once they work', async () => {
+it('rebalance backs off from a process whose tasks fail, and gives it roles again once they work', {
+  tags: 'slow',
+}, async () => {
   let isBroken = true
   for (const process of all.slice(0, 2)) lead(process, 12, { rebalance: true })
   await sim.run(4_000)
@@ -109,7 +116,7 @@ it('rebalance backs off from a process whose tasks fail, and gives it roles agai
   expect(counts()).toEqual([4, 4, 4])
 })
 
-it('new roles are spread over processes whose rebalanced roles were stopped', async () => {
+it('new roles are spread over processes whose rebalanced roles were stopped', { tags: 'slow' }, async () => {
   const start = ({ cluster }: Process) =>
     Array.from({ length: 12 }, (_, at) => cluster.lead(`old ${at}`, () => {}, { rebalance: true }))
   const roles = start(all[0]!)

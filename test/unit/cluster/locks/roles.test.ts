@@ -15,7 +15,9 @@ const ROLES = ['mailer', 'cleaner', 'reporter']
 const holders = (process: Process): (string | null)[] => ROLES.map((role) => process.cluster.leaderOf(role))
 
 describe('lead', () => {
-  it("a killed process's roles are spread over the survivors, and a leader change moves no role", async () => {
+  it("a killed process's roles are spread over the survivors, and a leader change moves no role", {
+    tags: 'slow',
+  }, async () => {
     const began: string[] = []
     const [first] = all
     for (const { id, cluster } of all) {
@@ -41,7 +43,9 @@ describe('lead', () => {
     expect(new Set(holders(all[0]!))).toEqual(new Set(['a', 'b', 'c']))
   })
 
-  it('a process keeps its cluster.lead() role when the task returns, and releases the role when the task throws', async () => {
+  it('a process keeps its cluster.lead() role when the task returns, and releases the role when the task throws', {
+    tags: 'slow',
+  }, async () => {
     const began: string[] = []
     const fails = ({ token }: Grant): void => {
       began.push('fails')

@@ -22,7 +22,9 @@ it('a map caches only the bulky values that were read last, even within one turn
   expect([map.get('5') === values[5], map.get('0') === values[0]]).toEqual([true, false])
 })
 
-it("a watcher's reset delivers every bulky value, but holds only the first ones decoded", async () => {
+it("a watcher's reset delivers every bulky value, but holds only the first ones decoded", {
+  tags: 'slow',
+}, async () => {
   const map = cluster.map<unknown[]>('series')
   await sim.settled(Promise.all(KEYS.map((key) => map.set(key, BULKY))))
   const { value } = await sim.settled(map.watch({ from: 1e15 })[Symbol.asyncIterator]().next())
@@ -32,7 +34,9 @@ it("a watcher's reset delivers every bulky value, but holds only the first ones 
   expect(KEYS.map((key) => Array.isArray(Map.prototype.get.call(entries, key))).lastIndexOf(true)).toBe(4)
 })
 
-it('queue.list without a limit delivers all bulky jobs, but holds only the first ones decoded', async () => {
+it('queue.list without a limit delivers all bulky jobs, but holds only the first ones decoded', {
+  tags: 'slow',
+}, async () => {
   const queue = cluster.queue<unknown[]>('imports')
   await sim.settled(queue.addMany(KEYS.map(() => ({ data: BULKY }))))
   const jobs = queue.list('waiting')

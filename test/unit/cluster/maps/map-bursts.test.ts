@@ -18,6 +18,7 @@ afterEach(() => sim.stop())
 
 it.each(['map', 'cache'])(
   'a long burst of writes to a %s succeeds in order, and a login overtakes it',
+  { tags: 'slow' },
   async (kind) => {
     const [map, sessions] = [own.cluster.map('data'), sessionStore(own.cluster)]
     const target = kind === 'map' ? map : keyvStore(map)
@@ -43,7 +44,9 @@ it("an update, a job and a newly opened cache don't overtake an earlier burst of
   expect([map.get('18'), map.get('19')]).toEqual(['newer', true])
 })
 
-it('during a long burst of map writes, once runs at its time and tryAcquire waits instead of timing out', async () => {
+it('during a long burst of map writes, once runs at its time and tryAcquire waits instead of timing out', {
+  tags: 'slow',
+}, async () => {
   const map = own.cluster.map('data')
   const burst = Promise.all(Array.from({ length: COUNT }, (_, at) => map.set(`${at}`, LARGE)))
   const held = own.cluster.lock('report').tryAcquire()
@@ -54,7 +57,7 @@ it('during a long burst of map writes, once runs at its time and tryAcquire wait
   expect(sizeAtRun).toBeLessThan(COUNT / 4)
 })
 
-it("cluster.write on a cache's map follows an earlier burst of the cache", async () => {
+it("cluster.write on a cache's map follows an earlier burst of the cache", { tags: 'slow' }, async () => {
   const map = own.cluster.map('data')
   const cache = keyvStore(map)
   await sim.settled(own.cluster.queue('mails').add(null))
@@ -63,7 +66,7 @@ it("cluster.write on a cache's map follows an earlier burst of the cache", async
   expect([map.size, map.has('19')]).toEqual([19, false])
 })
 
-it("a cache's set doesn't overtake a cluster.write of its key that waits for a burst", async () => {
+it("a cache's set doesn't overtake a cluster.write of its key that waits for a burst", { tags: 'slow' }, async () => {
   const [map, other] = [own.cluster.map('data'), own.cluster.map('other')]
   const cache = keyvStore(map)
   const sets = Array.from({ length: 20 }, (_, at) => other.set(`${at}`, LARGE))
@@ -72,25 +75,30 @@ it("a cache's set doesn't overtake a cluster.write of its key that waits for a b
   expect(map.get('key')).toBe('newer')
 })
 
-it.each(['cache', 'session store'])('clear of a %s also removes an earlier burst of writes', async (kind) => {
-  const text = 'x'.repeat(LARGE.length)
-  const map = own.cluster.map('data')
-  const ids = Array.from({ length: 40 }, (_, at) => `${at}`)
-  const calls: Promise<unknown>[] = []
-  if (kind === 'cache') {
-    const cache = keyvStore(map)
-    calls.push(...ids.map((id) => cache.set(id, text)), cache.clear())
-  } else {
-    const sessions = sessionStore(own.cluster, { map: 'data' })
-    calls.push(...ids.map((id) => new Promise((done) => sessions.set(id, { text }, done))))
-    calls.push(new Promise((done) => sessions.clear(done)))
-  }
-  expect(await sim.settled(Promise.all(calls))).not.toContainEqual(expect.any(Error))
-  expect(map.size).toBe(0)
-})
+it.each(['cache', 'session store'])(
+  'clear of a %s also removes an earlier burst of writes',
+  { tags: 'slow' },
+  async (kind) => {
+    const text = 'x'.repeat(LARGE.length)
+    const map = own.cluster.map('data')
+    const ids = Array.from({ length: 40 }, (_, at) => `${at}`)
+    const calls: Promise<unknown>[] = []
+    if (kind === 'cache') {
+      const cache = keyvStore(map)
+      calls.push(...ids.map((id) => cache.set(id, text)), cache.clear())
+    } else {
+      const sessions = sessionStore(own.cluster, { map: 'data' })
+      calls.push(...ids.map((id) => new Promise((done) => sessions.set(id, { text }, done))))
+      calls.push(new Promise((done) => sessions.clear(done)))
+    }
+    expect(await sim.settled(Promise.all(calls))).not.toContainEqual(expect.any(Error))
+    expect(map.size).toBe(0)
+  },
+)
 
 it.each(['data', 'cache'])(
   "a write and a cache's change of the same key keep their order during a burst to the map '%s'",
+  { tags: 'slow' },
   async (name) => {
     const map = own.cluster.map('cache')
     const cache = keyvStore(map)

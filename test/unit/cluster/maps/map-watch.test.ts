@@ -88,7 +88,9 @@ describe('watch', () => {
     expect(await closed).toEqual(['end'])
   })
 
-  it("a map watcher that falls too far behind gets a 'reset' event with the whole map, followed by later changes", async () => {
+  it("a map watcher that falls too far behind gets a 'reset' event with the whole map, followed by later changes", {
+    tags: 'slow',
+  }, async () => {
     const { map } = await one()
     const slow = [map.watch(), map.watch()]
     const large = 'x'.repeat(900_000)
@@ -115,7 +117,9 @@ describe('watch', () => {
     }
   })
 
-  it("a map watcher with a key prefix gets no 'reset' event even when changes to other keys overflow the map's change history", async () => {
+  it("a map watcher with a key prefix gets no 'reset' event even when changes to other keys overflow the map's change history", {
+    tags: 'slow',
+  }, async () => {
     const { map } = await one()
     const waiting = next(map.watch({ prefix: 'small' }), 1)
     const large = 'x'.repeat(900_000)
@@ -125,7 +129,9 @@ describe('watch', () => {
     expect(await waiting).toEqual([['set', 'small', undefined, 1]])
   })
 
-  it('a watcher stays consistent, with one reset, when its node installs a snapshot from the leader', async () => {
+  it('a watcher stays consistent, with one reset, when its node installs a snapshot from the leader', {
+    tags: 'slow',
+  }, async () => {
     const processes = new MapProcesses(['a', 'b', 'c'])
     const all = await processes.startAll({ snapshot: { everyEntries: 20, trailingEntries: 5 } })
     const [away, ...others] = [...all].sort((one, other) => Number(one.node.isLeader) - Number(other.node.isLeader))
@@ -205,7 +211,9 @@ describe('watch', () => {
     expect(await next(map.watch({ from: 1_000 }), 1)).toEqual([['reset', ['key', 1]]])
   })
 
-  it('map.watch on a partitioned node waits for a quorum instead of resetting when `from` is newer than its local version', async () => {
+  it('map.watch on a partitioned node waits for a quorum instead of resetting when `from` is newer than its local version', {
+    tags: 'slow',
+  }, async () => {
     const sim = new EngineCluster()
     onTestFinished(() => sim.stop())
     const all = await sim.startAll()

@@ -20,7 +20,9 @@ const findings = (): readonly Finding[] => diagnose(statuses())
 const page = (): Promise<PageResult> => renderPage(sim.leader.node, { others: statuses })
 
 describe('a healthy cluster', () => {
-  it('the status page lists voters first and explains why each member does or does not vote', async () => {
+  it('the status page lists voters first and explains why each member does or does not vote', {
+    tags: 'slow',
+  }, async () => {
     await sim.bootstrap(['x'], () => ({ voters: 3, leadership: 'prefer' }))
     for (const id of ['y', 'z', 'spare']) await sim.add(id, { voters: 3, leadership: 'avoid' })
     await sim.add('pod', DISKLESS)
@@ -44,7 +46,7 @@ describe('a healthy cluster', () => {
     expect(words).not.toContain('helios.')
   })
 
-  it('diagnose reports no problem for a non-voter that closed or was killed', async () => {
+  it('diagnose reports no problem for a non-voter that closed or was killed', { tags: 'slow' }, async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     const gone = [await sim.add('spare'), await sim.add('pod', DISKLESS)]
     await sim.close('spare')
@@ -96,7 +98,9 @@ describe('a voter that is down', () => {
     return ids
   }
 
-  it('diagnose names the spare non-voter that will replace a failed voter, and reports no problem after the replacement', async () => {
+  it('diagnose names the spare non-voter that will replace a failed voter, and reports no problem after the replacement', {
+    tags: 'slow',
+  }, async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     await sim.add('d')
     const [id] = await kill(1)
@@ -122,7 +126,9 @@ describe('a voter that is down', () => {
     ])
   })
 
-  it('when two voters have failed and there is one spare non-voter, diagnose() reports that the spare cannot replace both', async () => {
+  it('when two voters have failed and there is one spare non-voter, diagnose() reports that the spare cannot replace both', {
+    tags: 'slow',
+  }, async () => {
     await sim.bootstrap(['a', 'b', 'c', 'd', 'e'])
     await sim.add('f')
     await kill(2)

@@ -283,15 +283,19 @@ describe('schedules', () => {
   it.each([
     { cause: "the previous one hasn't started", hasWorker: false, added: 1 },
     { cause: 'earlier runs wait for a retry', hasWorker: true, added: 100 },
-  ])('every run that is skipped because $cause is counted and logged', async ({ cause, hasWorker, added }) => {
-    if (hasWorker) queue.work(() => Promise.reject(new Error('503')))
-    await sim.settled(queue.schedule('digest', { everyMs: 100 }, null, { retryMs: 3_600_000 }))
-    await sim.run(12_050)
-    await sim.settled(queue.unschedule('digest'))
-    expect(own.cluster.queues()).toMatchObject([{ skippedRuns: 120 - added }])
-    await sim.run(61_000)
-    expect(linesWith(cause).map((line) => Number(/"count":(\d+)/.exec(line)![1]))).toEqual([1, 119 - added])
-  })
+  ])(
+    'every run that is skipped because $cause is counted and logged',
+    { tags: 'slow' },
+    async ({ cause, hasWorker, added }) => {
+      if (hasWorker) queue.work(() => Promise.reject(new Error('503')))
+      await sim.settled(queue.schedule('digest', { everyMs: 100 }, null, { retryMs: 3_600_000 }))
+      await sim.run(12_050)
+      await sim.settled(queue.unschedule('digest'))
+      expect(own.cluster.queues()).toMatchObject([{ skippedRuns: 120 - added }])
+      await sim.run(61_000)
+      expect(linesWith(cause).map((line) => Number(/"count":(\d+)/.exec(line)![1]))).toEqual([1, 119 - added])
+    },
+  )
 
   it('a warning is logged when a scheduled run is skipped because its queue is full', async () => {
     await failJobs(1)

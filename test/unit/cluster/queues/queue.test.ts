@@ -44,7 +44,9 @@ describe('jobs', () => {
     ])
   })
 
-  it('a cluster.queue job writes exactly two Raft log entries, regardless of the number of idle workers', async () => {
+  it('a cluster.queue job writes exactly two Raft log entries, regardless of the number of idle workers', {
+    tags: 'slow',
+  }, async () => {
     for (const queue of [a, b, c, a, b, c]) queue.work(() => {})
     await sim.run(1_000)
     const commands: string[] = []
@@ -96,7 +98,9 @@ describe('jobs', () => {
     expect(await sim.settled(c.retry(job.id))).toBe(false)
   })
 
-  it('a job that exceeds timeoutMs fails, even if it ignores its signal or returns later', async () => {
+  it('a job that exceeds timeoutMs fails, even if it ignores its signal or returns later', {
+    tags: 'slow',
+  }, async () => {
     const { runs, run } = manualHandler()
     b.work(run)
     const job = await sim.settled(a.add(1, { timeoutMs: 1_000, attempts: 2, retryMs: 0 }))
@@ -247,7 +251,9 @@ describe('when a worker process stops', () => {
     expect(a.get(job.id)).toMatchObject({ state: 'running', by: 'c', stalls: 1 })
   })
 
-  it('a job that crashes its process three times is marked failed, but jobs that ran alongside it are not', async () => {
+  it('a job that crashes its process three times is marked failed, but jobs that ran alongside it are not', {
+    tags: 'slow',
+  }, async () => {
     await sim.settled(Promise.all(['good', 'poison', 'fine'].map((id) => a.add(id, { id }))))
     let [process, kills] = [all[1]!, 0]
     while (a.counts.waiting + a.counts.running > 0) {
@@ -274,7 +280,9 @@ describe('when a worker process stops', () => {
 })
 
 describe('schedules', () => {
-  it('a queue schedule that every process sets adds one job per interval, and setting the schedule again does not delay the next job', async () => {
+  it('a queue schedule that every process sets adds one job per interval, and setting the schedule again does not delay the next job', {
+    tags: 'slow',
+  }, async () => {
     const ran: string[] = []
     a.work(({ id }) => void ran.push(id))
     const everywhere = () =>
@@ -296,7 +304,9 @@ describe('schedules', () => {
     expect(a.counts.waiting).toBe(1)
   })
 
-  it("a queue schedule's custom next-date function runs in the process that set the schedule last, and in another process if that process dies", async () => {
+  it("a queue schedule's custom next-date function runs in the process that set the schedule last, and in another process if that process dies", {
+    tags: 'slow',
+  }, async () => {
     const asked: string[] = []
     const ruleOf = (id: string) => ({ next: (after: Date) => (asked.push(id), new Date(after.getTime() + 1_000)) })
     a.work(() => {})
@@ -319,7 +329,9 @@ describe('schedules', () => {
   })
 })
 
-it("queues use state version 2 while a member doesn't support version 4, and switch to the newest version automatically once that member is upgraded", async () => {
+it("queues use state version 2 while a member doesn't support version 4, and switch to the newest version automatically once that member is upgraded", {
+  tags: 'slow',
+}, async () => {
   const versions = (): unknown[] => all.map(({ state }) => state.versionInForce)
   await sim.stop()
   const older = poseAsOlderRelease(['c'], 3)
@@ -333,7 +345,9 @@ it("queues use state version 2 while a member doesn't support version 4, and swi
   expect(versions()).toEqual([6, 6, 6])
 })
 
-it("adding a cluster's first job fails with an error naming the member that blocks the state version upgrade by never announcing its supported versions", async () => {
+it("adding a cluster's first job fails with an error naming the member that blocks the state version upgrade by never announcing its supported versions", {
+  tags: 'slow',
+}, async () => {
   await sim.stop()
   poseAsOlderRelease(['c'])
   await start()

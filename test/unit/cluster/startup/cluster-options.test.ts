@@ -61,7 +61,7 @@ describe('openCluster', () => {
     await expect(openCluster(options as ClusterOptions)).rejects.toThrow(says)
   })
 
-  it('openCluster joins through the reachable member of the join list', async () => {
+  it('openCluster joins through the reachable member of the join list', { tags: 'slow' }, async () => {
     const network = new MemoryNetwork()
     const clock = new PacedClock()
     const node = { clock, logger: consoleLogger('silent'), electionTimeoutMs: 200, heartbeatIntervalMs: 40 }

@@ -19,7 +19,7 @@ function slowStorage({ clock }: ProcessCluster, writeMs: () => number): RaftStor
 }
 
 describe('a slow first start', () => {
-  it('a slow bootstrap is not misreported as a lost disk or a removed member', async () => {
+  it('a slow bootstrap is not misreported as a lost disk or a removed member', { tags: 'slow' }, async () => {
     const sim = new ProcessCluster()
     let writeMs = 1_500
     const said = new Set<string | null>()

@@ -48,7 +48,9 @@ it('a released cluster.lead() role goes to the waiting process that holds the fe
   expect(replica.state.parts.roles.holderOf('w')?.process).toBe(2)
 })
 
-it('a lock request is rejected once 100,000 requests are already holding or waiting for locks', () => {
+it('a lock request is rejected once 100,000 requests are already holding or waiting for locks', {
+  tags: 'slow',
+}, () => {
   const locks = new Locks(() => {}, 'first')
   const context = {
     index: 1,

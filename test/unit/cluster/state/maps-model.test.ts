@@ -10,6 +10,7 @@ import { type MapAnswer, type MapCommand, Maps } from '../../../../src/cluster/s
 import { DEFAULT_LIMITS } from '../../../../src/cluster/state/budgets.js'
 import type { PartContext } from '../../../../src/cluster/state/part.js'
 import { contractState, withNewerCommand } from './contract-state.js'
+import { sampleSize } from '../../../support/sample-size.js'
 
 const MAPS = ['settings', 'presence']
 const PROCESSES = [1, 2]
@@ -195,7 +196,7 @@ test('replicated maps behave like a simple reference model under random commands
         }
       },
     ),
-    { numRuns: 200 },
+    { numRuns: sampleSize(200) },
   )
 })
 
@@ -204,9 +205,11 @@ const ofMaps: fc.Arbitrary<ClusterCommand> = fc.oneof(
   { arbitrary: fc.constant<ClusterCommand>(['tick']), weight: 1 },
   { arbitrary: fc.constant<ClusterCommand>(['processes', { type: 'bye', process: 1 }]), weight: 1 },
 )
-void testStateMachine(contractState, { command: withNewerCommand(ofMaps), numRuns: 50 }, test)
+void testStateMachine(contractState, { command: withNewerCommand(ofMaps), numRuns: sampleSize(50) }, test)
 
-test('keys that expire simultaneously are removed in batches, in the same order on every node', () => {
+test('keys that expire simultaneously are removed in batches, in the same order on every node', {
+  tags: 'slow',
+}, () => {
   const maps = new Maps(() => {})
   const count = 2 * MAX_EXPIRIES_PER_ENTRY + 1
   for (let at = 0; at < count; at++) {

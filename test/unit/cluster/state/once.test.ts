@@ -62,7 +62,9 @@ it('each cluster.once() claim evicts up to two expired keys', () => {
   expect(left).toEqual([1, 0])
 })
 
-it('at the limit of 100,000 once() keys, a claim scans more keys for an expired one to evict before it is rejected', () => {
+it('at the limit of 100,000 once() keys, a claim scans more keys for an expired one to evict before it is rejected', {
+  tags: 'slow',
+}, () => {
   const orders = new OnceJobs(() => {})
   const order = { process: 1, ticket: 1, by: 'a', token: 1, claimedAt: 0, outcome: 'done' }
   for (let at = 0; at < 100_000; at++) orders.load({ ...order, key: `${at}`, until: at === 50 ? 1 : 9 })

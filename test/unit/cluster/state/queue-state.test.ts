@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { type ClusterCommand, ClusterState } from '../../../../src/cluster/state/cluster-state.js'
 import type { QueueCommand } from '../../../../src/cluster/state/queues/commands.js'
 import { SortedBlocks } from '../../../../src/cluster/state/queues/sorted-blocks.js'
+import { sampleSize } from '../../../support/sample-size.js'
 
 const data = Uint8Array.of(1)
 const MEGABYTE = new Uint8Array(1_000_000)
@@ -42,7 +43,9 @@ class Log {
 }
 
 describe('queue limits', () => {
-  it('beyond 256 MiB of queued jobs, a new job and any write containing it are rejected, but re-adding an existing id is not', () => {
+  it('beyond 256 MiB of queued jobs, a new job and any write containing it are rejected, but re-adding an existing id is not', {
+    tags: 'slow',
+  }, () => {
     const log = new Log()
     const answers = Array.from({ length: 269 }, (_, at) => log.ask({ type: 'add', id: `${at}`, data: MEGABYTE }))
     expect(answers.slice(267)).toMatchObject([{ isNew: true }, { type: 'full', limit: 'openBytes' }])
@@ -54,7 +57,9 @@ describe('queue limits', () => {
     expect(log.apply(['writes', 1, { type: 'write', changes, jobs: [job] }])).toMatchObject({ type: 'written' })
   })
 
-  it('a new queue is rejected at 1,000 queues until one becomes empty, and a new schedule is rejected at 10,000 schedules', () => {
+  it('a new queue is rejected at 1,000 queues until one becomes empty, and a new schedule is rejected at 10,000 schedules', {
+    tags: 'slow',
+  }, () => {
     const log = new Log()
     const answers = Array.from({ length: 1_001 }, (_, at) => log.ask({ type: 'add', queue: `q${at}`, id: 'x', data }))
     expect(answers.slice(999)).toMatchObject([{ isNew: true }, { type: 'full', limit: 'queues' }])
@@ -167,7 +172,7 @@ it('queue state restored from a snapshot behaves identically to the original', a
     expect(after.map(([given, by]) => [step(restored, given, by), restored.state.digest()])).toEqual(answers)
     expect(jobsOf(restored)).toEqual(jobsOf(original))
   })
-  await fc.assert(property, { seed: 44, numRuns: 100 })
+  await fc.assert(property, { seed: 44, numRuns: sampleSize(100) })
 })
 
 it('SortedBlocks returns the smallest item after thousands of insertions and deletions', () => {

@@ -66,7 +66,9 @@ describe('rate limit counters', () => {
     expect(replica.state.parts.rates.digest).toBe('')
   })
 
-  it('at the maximum number of rate limit counters, a new counter evicts a counter of the rate limiter that has the most keys', () => {
+  it('at the maximum number of rate limit counters, a new counter evicts a counter of the rate limiter that has the most keys', {
+    tags: 'slow',
+  }, () => {
     const replica = new Replica()
     replica.draw('logins', 'ada', 10)
     for (let key = 2; key < RATE_LIMITS.counters; key++) replica.draw('api', `${key}`)

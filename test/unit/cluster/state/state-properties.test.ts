@@ -8,6 +8,7 @@ import { sized } from '../../../support/sized.js'
 import { contractState, withNewerCommand } from './contract-state.js'
 import { LockModel } from './lock-model.js'
 import { clusterCommand } from './state-commands.js'
+import { sampleSize } from '../../../support/sample-size.js'
 
 const PLACES = [
   ['locks', 'x'],
@@ -53,7 +54,7 @@ function alive(command: ClusterCommand, { processes }: ClusterState): ClusterCom
 const ofModel = clusterCommand.filter(([part]) => part !== 'orders')
 
 describe('ClusterState', () => {
-  void testStateMachine(contractState, { command: withNewerCommand(clusterCommand), numRuns: 50 }, test)
+  void testStateMachine(contractState, { command: withNewerCommand(clusterCommand), numRuns: sampleSize(50) }, test)
 
   it('ClusterState agrees with the reference model of locks on random commands', () => {
     fc.assert(

@@ -60,7 +60,9 @@ describe('the only initial member, with an empty store', () => {
     expect(node.isLeader).toBe(true)
   })
 
-  it('with the real clock, start() of a lone initial member includes the bootstrap delay, so that a first call with a short timeout succeeds', async () => {
+  it('with the real clock, start() of a lone initial member includes the bootstrap delay, so that a first call with a short timeout succeeds', {
+    tags: 'slow',
+  }, async () => {
     const { node } = createAlone(ROUTED, undefined)
     await node.start()
     await expect(node.propose(null, { timeoutMs: LISTEN_MS / 2 })).resolves.toMatchObject({ result: null })

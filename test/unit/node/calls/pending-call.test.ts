@@ -51,7 +51,7 @@ describe('PendingCall', () => {
     expect((await stopped).message).toBe('stopped')
   })
 
-  test('100,000 settled calls on one AbortSignal leak no listener or timer (H108)', async () => {
+  test('100,000 settled calls on one AbortSignal leak no listener or timer (H108)', { tags: 'slow' }, async () => {
     const clock = new TestClock()
     const calls = new PendingCalls(clock, NODE_RULES)
     const controller = new AbortController()

@@ -63,7 +63,9 @@ describe('Readiness', () => {
     expect(result).toBe(7)
   })
 
-  test('a follower stays ready under steady writes, although it always lacks the newest entries', async () => {
+  test('a follower stays ready under steady writes, although it always lacks the newest entries', {
+    tags: 'slow',
+  }, async () => {
     cluster = await new TestCluster().start()
     const { leader, network, clock } = cluster
     const follower = cluster.followers[0]!

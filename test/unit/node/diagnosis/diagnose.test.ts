@@ -59,7 +59,7 @@ test('given the statuses of only two nodes, diagnose() reports their clock skew 
   expect(diagnose([one, cluster.node('c').status()])).toEqual([])
 })
 
-test('diagnose reports a slow disk until a minute after its last slow write', async () => {
+test('diagnose reports a slow disk until a minute after its last slow write', { tags: 'slow' }, async () => {
   const cluster = await startCluster()
   const store = cluster.store('b')
   const isSlow = () => findingsOf(...nodesOf(cluster)).some(({ kind }) => kind === 'slowDisk')

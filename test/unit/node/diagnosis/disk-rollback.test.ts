@@ -76,7 +76,9 @@ describe('a member with a rolled-back disk', () => {
     return setup
   }
 
-  test('a member whose disk was rolled back is reported as having lost entries, not as slow, while the leader repairs it', async () => {
+  test('a member whose disk was rolled back is reported as having lost entries, not as slow, while the leader repairs it', {
+    tags: 'slow',
+  }, async () => {
     const { cluster, said, metric } = await underRepair()
     expect(said('a', /forgotten|repaired/)).toEqual([`warn ${LOSS}. It is being repaired`])
     expect(lossOf(cluster, 'b')).toEqual({ firstIndex: 4, lastIndex: 8, isRepaired: false })

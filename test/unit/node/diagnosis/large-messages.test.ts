@@ -38,7 +38,9 @@ describe('loss of large messages', () => {
     expect(findingsOf(...nodesOf(cluster))).toEqual([])
   })
 
-  it('a leader whose large messages are dropped by the network gives up leadership, and diagnose() reports the cause for one minute', async () => {
+  it('a leader whose large messages are dropped by the network gives up leadership, and diagnose() reports the cause for one minute', {
+    tags: 'slow',
+  }, async () => {
     const { cluster, warnings } = await startWithLargeMessageLoss('a')
     expect(cluster.node('a').isLeader).toBe(false)
     expect(warnings).toContainEqual(expect.stringContaining(lostBetween("'a' and 'b', 'c'")))

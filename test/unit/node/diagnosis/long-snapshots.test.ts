@@ -16,7 +16,9 @@ function aMinuteLater(leader: RaftStatus, changes: object = {}): RaftStatus {
 }
 
 describe('a long snapshot', () => {
-  test("while the leader writes a full snapshot for a peer, the peer's lag and the diagnosis report the bytes written so far", async () => {
+  test("while the leader writes a full snapshot for a peer, the peer's lag and the diagnosis report the bytes written so far", {
+    tags: 'slow',
+  }, async () => {
     const cluster = await startSlowCluster()
     await cluster.prepareHalfway()
 

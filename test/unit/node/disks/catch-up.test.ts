@@ -36,7 +36,9 @@ async function leaderOf(cluster: DiskCluster): Promise<Run> {
 const keptEntries = ({ node }: Run): number => node.status().lastIndex - node.status().firstIndex + 1
 
 describe('the log of a node with a state on disk', () => {
-  it('the log keeps more than 10,000 entries for a large state, also after a restart, and shrinks with the state without further writes', async () => {
+  it('the log keeps more than 10,000 entries for a large state, also after a restart, and shrinks with the state without further writes', {
+    tags: 'slow',
+  }, async () => {
     const cluster = new DiskCluster(['a'], { maxVersion: 1 })
     const figures = measured(cluster, ['a'])
     figures.stateBytes = 50 * MIB
@@ -76,7 +78,9 @@ describe('the log of a node with a state on disk', () => {
     expect(a.node.status().firstIndex).toBe(1)
   })
 
-  it('while disk space is short, the log is compacted at most twice per MiB written, not after every entry', async () => {
+  it('while disk space is short, the log is compacted at most twice per MiB written, not after every entry', {
+    tags: 'slow',
+  }, async () => {
     const cluster = new DiskCluster()
     measured(cluster, ['a']).freeBytes = 300 * MIB
     const a = await cluster.start()
@@ -122,7 +126,9 @@ async function interruptedTransfer() {
 }
 
 describe('an interrupted snapshot transfer', () => {
-  it('after a link failure of three minutes with writes, a snapshot transfer resumes from its offset, and no second snapshot is needed', async () => {
+  it('after a link failure of three minutes with writes, a snapshot transfer resumes from its offset, and no second snapshot is needed', {
+    tags: 'slow',
+  }, async () => {
     const { cluster, leader, c, sentBytes } = await interruptedTransfer()
     for (let count = 0; count < 30; count++) {
       await cluster.add(leader, 'x', 1)

@@ -85,7 +85,9 @@ describe('a full snapshot', () => {
     expect([holdsFull(leader), snapshotsOf(leader), snapshotsOf(c)]).toEqual([false, 1, 0])
   })
 
-  it('a leader under load writes only one full snapshot for a transfer, even with a low snapshot threshold', async () => {
+  it('a leader under load writes only one full snapshot for a transfer, even with a low snapshot threshold', {
+    tags: 'slow',
+  }, async () => {
     const { cluster, leader } = await leaderWithCheckpoint({ snapshot: { trailingEntries: 0, everyEntries: 5 } })
     const c = cluster.make('c')
     const slow = gate()

@@ -95,7 +95,9 @@ describe('a node with a large state', () => {
     return server.propose(...Array.from({ length: count }, () => 1))
   }
 
-  it('by default, a node takes its next snapshot only when the log has grown as large as the previous snapshot, even across a restart', async () => {
+  it('by default, a node takes its next snapshot only when the log has grown as large as the previous snapshot, even across a restart', {
+    tags: 'slow',
+  }, async () => {
     const server = await large()
     await propose(server, 9_999)
     expect(server.node.status().snapshotIndex).toBe(10_000)

@@ -23,7 +23,9 @@ describe('unlessAborted', () => {
     await expect(unlessAborted(Promise.reject(new Error('too late')), stop.signal)).rejects.toBe('stopped')
   })
 
-  it('unlessAborted lets the result of a finished wait be garbage collected while the signal lives on', async () => {
+  it('unlessAborted lets the result of a finished wait be garbage collected while the signal lives on', {
+    tags: 'slow',
+  }, async () => {
     const stop = new AbortController()
     const live = new LiveBuffers()
     const wait = async () => void (await unlessAborted(Promise.resolve(live.track(new Uint8Array(100))), stop.signal))

@@ -86,7 +86,9 @@ describe('the window of forwarded proposals', () => {
     expect(forwards()).toHaveLength(8)
   })
 
-  it('a proposal that times out after being forwarded still occupies the forwarding window, and a proposal that times out before being forwarded is rejected', async () => {
+  it('a proposal that times out after being forwarded still occupies the forwarding window, and a proposal that times out before being forwarded is rejected', {
+    tags: 'slow',
+  }, async () => {
     const { cluster, forwards, stall, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
     const deliver = stall()
     const errors = await cluster.settled(Promise.all(burst([1_000, 1_000], { timeoutMs: 20 }).map(errorOf)))
@@ -133,7 +135,7 @@ describe('the window of forwarded proposals', () => {
     },
   )
 
-  it('a follower writes again after losing as many forwards as the leader tracks', async () => {
+  it('a follower writes again after losing as many forwards as the leader tracks', { tags: 'slow' }, async () => {
     const { cluster, forwards, stall, burst, applied } = await started({ appendBytes: 1 })
     stall()
     void burst(Array.from({ length: FORWARD_WINDOW }, () => 1))

@@ -60,7 +60,9 @@ describe('ProposalTraces', () => {
     expect(open).toEqual(['raft.replicate 2', 'raft.replicate 3'])
   })
 
-  it('tracing a proposal costs no more when 1,000 traces are waiting for a member that is down', () => {
+  it('tracing a proposal costs no more when 1,000 traces are waiting for a member that is down', {
+    tags: 'slow',
+  }, () => {
     const { propose, looksAt } = createTracedLeader()
     const first = looksAt(propose)
     for (let count = 0; count < 1_000; count++) propose()

@@ -48,6 +48,7 @@ const record = (id: string, fields: Partial<SessionRecord> = {}): SessionRecord 
 describe('sessions in a snapshot', () => {
   it.each([1, 7, 1_000_000])(
     'session records round-trip through a snapshot that is read in chunks of %i bytes',
+    { tags: 'slow' },
     async (pieceBytes) => {
       const records = [
         record('é'),

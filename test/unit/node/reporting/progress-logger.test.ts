@@ -22,7 +22,9 @@ afterEach(async () => {
   said.length = 0
 })
 
-test('the leader logs at info level when a peer catches up, at first or after an outage, and routine replication at debug', async () => {
+test('the leader logs at info level when a peer catches up, at first or after an outage, and routine replication at debug', {
+  tags: 'slow',
+}, async () => {
   const { leader, followers, clock, network } = await begin()
   const caughtUp = () => linesOf('Log replication successful').filter(({ level }) => level === 'info')
   const [other] = followers
@@ -50,7 +52,9 @@ test('the leader logs at info level when a peer catches up, at first or after an
   expect(caughtUp().map(({ fields }) => fields)).toEqual([{ peer: other!.id, matchIndex: lastIndex + 2 }])
 })
 
-test("a burst of writes produces only a few logger messages, and the last 'Entries applied' message has the final index", async () => {
+test("a burst of writes produces only a few logger messages, and the last 'Entries applied' message has the final index", {
+  tags: 'slow',
+}, async () => {
   const { leader, clock } = await begin()
   said.length = 0
   for (let write = 0; write < 200; write++) {

@@ -42,7 +42,9 @@ describe('snapshots and the disk reserve', () => {
     expect(cluster.volume('a').peakSinkBytes).toBe(0)
   })
 
-  it('a backup that outgrows its estimate stops above the reserve, and is retried only with more space', async () => {
+  it('a backup that outgrows its estimate stops above the reserve, and is retried only with more space', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await SpaceCluster.start(['a'])
     const volume = Object.assign(cluster.volume('a'), { stateBytes: MIB, freeBytes: RESERVE + 8 * MIB })
     await cluster.propose('a', 'x', ADD)
@@ -58,7 +60,9 @@ describe('snapshots and the disk reserve', () => {
     expect(await backUp(cluster)).toBeGreaterThan(6 * MIB)
   })
 
-  it('backups in quick succession succeed on a disk with space for only one copy of the state', async () => {
+  it('backups in quick succession succeed on a disk with space for only one copy of the state', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await SpaceCluster.start(['a'])
     const { snapshotStore } = cluster.disk('a').storage
     snapshotStore.space = async () => {
@@ -92,6 +96,7 @@ describe('snapshots and the disk reserve', () => {
     [14, false],
   ])(
     'inside the reserve, a snapshot of %i MiB in memory follows a deletion unasked if it fits: %s',
+    { tags: 'slow' },
     async (mebibytes, fits) => {
       const cluster = await SpaceCluster.start(['a'])
       const { node, memory } = cluster.run('a')
@@ -112,7 +117,9 @@ describe('snapshots and the disk reserve', () => {
     expect(cluster.run('a').node.status().snapshotIndex).toBe(index)
   })
 
-  it('a state in memory gets a snapshot while one still fits, although the log is smaller than the state', async () => {
+  it('a state in memory gets a snapshot while one still fits, although the log is smaller than the state', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await SpaceCluster.start(['a'])
     const { node, memory } = cluster.run('a')
     memory.snapshotBytes = 8 * MIB
@@ -124,7 +131,9 @@ describe('snapshots and the disk reserve', () => {
     expect(node.status().snapshotIndex).toBe(node.status().lastApplied)
   })
 
-  it('a leader without space for a snapshot keeps serving, backs off, and sends it once there is space', async () => {
+  it('a leader without space for a snapshot keeps serving, backs off, and sends it once there is space', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await withLaggingNode()
     cluster.volume('a').freeBytes = RESERVE + 6 * MIB
     await cluster.boot('c')
@@ -135,7 +144,9 @@ describe('snapshots and the disk reserve', () => {
     await cluster.until(() => cluster.run('c').x.total === 1)
   })
 
-  it('a follower refuses a snapshot that fits only without its restored state, and accepts it inside its reserve once both fit', async () => {
+  it('a follower refuses a snapshot that fits only without its restored state, and accepts it inside its reserve once both fit', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await withLaggingNode()
     cluster.volume('c').freeBytes = RESERVE - 3 * MIB
     await cluster.boot('c')
@@ -149,7 +160,9 @@ describe('snapshots and the disk reserve', () => {
     await cluster.until(() => cluster.run('c').x.total === 1)
   })
 
-  it('a follower whose retained log leaves no space for a received snapshot compacts that log, and catches up', async () => {
+  it('a follower whose retained log leaves no space for a received snapshot compacts that log, and catches up', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await SpaceCluster.start(IDS)
     for (let count = 0; count < 40; count++) await cluster.propose('a', 'x', new Uint8Array(MIB / 2))
     const { node } = cluster.run('c')
@@ -188,7 +201,9 @@ describe('snapshots and the disk reserve', () => {
     },
   )
 
-  it('after a backup of a compressed state did not fit, the level is low until a backup succeeds', async () => {
+  it('after a backup of a compressed state did not fit, the level is low until a backup succeeds', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await SpaceCluster.start(['a'])
     const level = (): unknown => cluster.run('a').node.status().diskSpace?.level
     await cluster.propose('a', 'x', ADD)
@@ -230,7 +245,9 @@ describe('a log repair and the disk reserve', () => {
   const countOf = (cluster: SpaceCluster, start: string): number =>
     cluster.lines.filter((line) => line.startsWith(start)).length
 
-  it('a leader without space for a copy of its state on disk repairs its log with a checkpoint', async () => {
+  it('a leader without space for a copy of its state on disk repairs its log with a checkpoint', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await withDamagedEntry('x')
     Object.assign(cluster.volume('a'), { stateBytes: 40 * MIB, freeBytes: 2 * RESERVE })
     await cluster.boot('c')
@@ -241,7 +258,9 @@ describe('a log repair and the disk reserve', () => {
     await cluster.until(() => cluster.run('c').x.total === 2)
   })
 
-  it('a leader without space for any snapshot keeps serving, backs off, and repairs its log once there is space', async () => {
+  it('a leader without space for any snapshot keeps serving, backs off, and repairs its log once there is space', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await withDamagedEntry('memory')
     const { memory, fatal } = cluster.run('a')
     memory.onSnapshot = () => Promise.reject(new RaftError('RAFT_NO_SPACE', 'the snapshot does not fit'))

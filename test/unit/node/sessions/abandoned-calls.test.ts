@@ -5,6 +5,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { MAX_ANSWERS } from '../../../../src/node/replicated/session-table.js'
 import { bytes, errorOf, type Sent, type TestNode } from '../../../support/test-cluster.js'
 import { SessionCluster } from './session-cluster.js'
+import { sampleSize } from '../../../support/sample-size.js'
 
 const FORGETTING = { forgetAbandonedCalls: true }
 
@@ -156,7 +157,7 @@ describe('a session with forgetAbandonedCalls', () => {
         }
         await cluster.stop()
       }),
-      { numRuns: 25 },
+      { numRuns: sampleSize(25) },
     )
     expect([...seen].sort()).toEqual(['answered, ran', 'rejected, never ran', 'unknown, never ran', 'unknown, ran'])
   })

@@ -5,6 +5,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import type { BatchingSession } from '../../../../src/node/sessions/session.js'
 import { bytes, errorOf, type TestClusterOptions, type TestNode } from '../../../support/test-cluster.js'
 import { SessionCluster } from './session-cluster.js'
+import { sampleSize } from '../../../support/sample-size.js'
 
 let cluster: SessionCluster
 let follower: TestNode
@@ -108,7 +109,9 @@ describe('a batch', () => {
     ])
   })
 
-  it("a session adapts its batches to a leader's much lower size limit in few attempts, and returns to full batches under the next leader", async () => {
+  it("a session adapts its batches to a leader's much lower size limit in few attempts, and returns to full batches under the next leader", {
+    tags: 'slow',
+  }, async () => {
     await openOnFollower()
     const { leader } = cluster
     leader.reconfigure({ limits: { commandBytes: 4_000, snapshotChunkBytes: 4_000 } })
@@ -128,7 +131,9 @@ describe('a batch', () => {
     expect(batchSizes()).toEqual([1, 1, 1])
   })
 
-  it("each batched call counts toward a session's limit of waiting calls, and stops counting when it is aborted", async () => {
+  it("each batched call counts toward a session's limit of waiting calls, and stops counting when it is aborted", {
+    tags: 'slow',
+  }, async () => {
     await openOnFollower()
     const controller = new AbortController()
     const waiting = Array.from({ length: 65_536 }, () => call(1, { signal: controller.signal }))
@@ -238,7 +243,7 @@ describe('a call of a batch that ends early', () => {
         }
         await cluster.stop()
       }),
-      { numRuns: 15 },
+      { numRuns: sampleSize(15) },
     )
     expect([...seen].sort()).toEqual(['answered, ran', 'rejected, never ran', 'unknown, never ran', 'unknown, ran'])
   })

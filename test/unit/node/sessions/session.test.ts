@@ -319,7 +319,9 @@ describe('openSession', () => {
 })
 
 describe('cached session responses', () => {
-  it('a client session frees each cached response once the client has received it, so thousands of commands do not fill the cache', async () => {
+  it('a client session frees each cached response once the client has received it, so thousands of commands do not fill the cache', {
+    tags: 'slow',
+  }, async () => {
     const { node, clock } = createSingleVoter()
     await node.start()
     await clock.run(2_000)

@@ -68,7 +68,9 @@ describe('a snapshot that hangs', () => {
     },
   )
 
-  it('a slow state machine snapshot eventually succeeds, because the timeout applies to each chunk and doubles after every timed-out attempt', async () => {
+  it('a slow state machine snapshot eventually succeeds, because the timeout applies to each chunk and doubles after every timed-out attempt', {
+    tags: 'slow',
+  }, async () => {
     const server = await new SingleNodeServer({ snapshot: POLICY }).start()
     const { clock, machine } = server
     let chunkMs = CHUNK_TIMEOUT_MS - 500

@@ -48,7 +48,9 @@ const takenBy = (node: { readonly id: string }): Taken[] => taken.filter(({ id }
 const gapsOf = (values: readonly number[]): number[] => values.slice(1).map((value, at) => value - values[at]!)
 
 describe('staggered thresholds', () => {
-  test("a member's snapshots are 0.5 to 1 times everyEntries apart, and those of different members at least a sixth of everyEntries apart", async () => {
+  test("a member's snapshots are 0.5 to 1 times everyEntries apart, and those of different members at least a sixth of everyEntries apart", {
+    tags: 'slow',
+  }, async () => {
     const { leader, nodes } = await begin({ everyEntries: 120 })
     await write(leader, 1_200)
     for (const node of nodes.values()) {
@@ -185,7 +187,9 @@ describe('snapshots that block the event loop', () => {
     expect(takenBy(leader).map(({ wasLeader }) => wasLeader)).toEqual([true, false])
   })
 
-  test('with the default policy, voters whose snapshots block the event loop start them at least four seconds apart', async () => {
+  test('with the default policy, voters whose snapshots block the event loop start them at least four seconds apart', {
+    tags: 'slow',
+  }, async () => {
     const { leader, nodes, clock } = await begin({}, 0.8 * TIMEOUT_MS)
     for (const node of nodes.values()) await cluster.settled(node.takeSnapshot())
     await clock.run(10_000)
@@ -196,7 +200,9 @@ describe('snapshots that block the event loop', () => {
     expect(Math.min(...gapsOf(taken.map(({ at }) => at)))).toBeGreaterThanOrEqual(4_000)
   })
 
-  test('a voter that was suspended for an hour during a snapshot takes its next one within minutes', async () => {
+  test('a voter that was suspended for an hour during a snapshot takes its next one within minutes', {
+    tags: 'slow',
+  }, async () => {
     const { followers, clock } = await begin({})
     const { id } = followers[0]!
     const machine = cluster.machine(id)

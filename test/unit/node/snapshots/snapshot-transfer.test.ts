@@ -88,7 +88,7 @@ describe('a snapshot transfer', () => {
     expect(new Set(cluster.chunksTo(id).map(({ transfer }) => transfer)).size).toBe(1)
   })
 
-  it('a snapshot transfer continues at its offset when snapshotChunkBytes is changed', async () => {
+  it('a snapshot transfer continues at its offset when snapshotChunkBytes is changed', { tags: 'slow' }, async () => {
     const cluster = await new SnapshotTransferCluster({ everyEntries: 25 }).start()
     const id = await cluster.compactPastFollower(500)
     const { machine, installed } = await cluster.startNode(id)
@@ -143,7 +143,9 @@ describe('a snapshot transfer', () => {
     expect(installed).toHaveLength(1)
   })
 
-  it('the leader sends no chunk twice to a follower with a slow disk, however often it probes', async () => {
+  it('the leader sends no chunk twice to a follower with a slow disk, however often it probes', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await new SnapshotTransferCluster({ everyEntries: 25 }).start()
     const id = await cluster.compactPastFollower()
     const store = cluster.snapshotStores.get(id)!

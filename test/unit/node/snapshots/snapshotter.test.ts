@@ -243,7 +243,9 @@ describe('the snapshot policy', () => {
     await server.node.stop()
   })
 
-  it('with snapshot.everyEntries disabled, the default byte threshold triggers a snapshot, which is retried after a failure even without new writes', async () => {
+  it('with snapshot.everyEntries disabled, the default byte threshold triggers a snapshot, which is retried after a failure even without new writes', {
+    tags: 'slow',
+  }, async () => {
     const server = await new SingleNodeServer({ snapshot: { everyEntries: Number.POSITIVE_INFINITY } }).start()
     server.machine.onSnapshot = () => raise('broken')
     const megabytes = Array.from({ length: 5 }, () => new Uint8Array(1024 * 1024))
@@ -256,7 +258,9 @@ describe('the snapshot policy', () => {
     await server.node.stop()
   })
 
-  it('snapshot.everyMs triggers snapshots 0.75 to 1.25 intervals apart, but only if entries were applied', async () => {
+  it('snapshot.everyMs triggers snapshots 0.75 to 1.25 intervals apart, but only if entries were applied', {
+    tags: 'slow',
+  }, async () => {
     const server = await new SingleNodeServer({ snapshot: { ...NEVER, everyMs: 1_000 } }).start()
     const takenAt: number[] = []
     server.node.on('snapshot', () => takenAt.push(server.clock.now()))
@@ -328,7 +332,9 @@ describe('a snapshot that fails', () => {
     },
   )
 
-  it('a failed automatic snapshot is retried with exponential backoff, up to MAX_SNAPSHOT_RETRY_MS', async () => {
+  it('a failed automatic snapshot is retried with exponential backoff, up to MAX_SNAPSHOT_RETRY_MS', {
+    tags: 'slow',
+  }, async () => {
     const server = await new SingleNodeServer({ snapshot: { ...NEVER, everyEntries: 2 } }).start()
     server.machine.onSnapshot = () => raise('broken')
     await server.propose(1)

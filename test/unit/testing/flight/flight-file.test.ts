@@ -57,7 +57,9 @@ describe('flightRecorder with a file', () => {
     if (has('unixModes')) expect(statSync(file).mode & 0o777).toBe(0o600)
   })
 
-  it('the flight recorder rotates between two files that total at most maxBytes, and the files can be replayed separately or together', async () => {
+  it('the flight recorder rotates between two files that total at most maxBytes, and the files can be replayed separately or together', {
+    tags: 'slow',
+  }, async () => {
     const recorder = flightRecorder({ file, maxBytes })
     const watched = new WatchedCore(recorder, soloStart())
     for (let now = 1_001; now < 9_000; now++) {
@@ -101,7 +103,7 @@ describe('flightRecorder with a file', () => {
     expect(await beginningsOf(readFileSync(file))).toEqual(['init'])
   })
 
-  it('flightRecorder writes to its file in the background, without an explicit flush', async () => {
+  it('flightRecorder writes to its file in the background, without an explicit flush', { tags: 'slow' }, async () => {
     const watched = recordSolo(flightRecorder({ file }), 2_000)
     await written(64 * 1024)
     expect((await replay(readFileSync(file))).divergedAt).toBeNull()

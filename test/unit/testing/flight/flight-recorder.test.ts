@@ -37,13 +37,15 @@ async function* inChunks(bytes: Uint8Array, size: number): AsyncGenerator<Uint8A
 }
 
 describe('flightRecorder', () => {
-  it('the recording of every node in a simulated run replays without diverging', async () => {
+  it('the recording of every node in a simulated run replays without diverging', { tags: 'slow' }, async () => {
     for (const [node, { recorder, steps }] of await recordSeed(22n)) {
       expect(await replay(recorder.dump()), node).toEqual({ steps, divergedAt: null })
     }
   })
 
-  it("a flight recorder that overflowed still holds at least 75 % of maxBytes, and its replay starts with a 'resume' event", async () => {
+  it("a flight recorder that overflowed still holds at least 75 % of maxBytes, and its replay starts with a 'resume' event", {
+    tags: 'slow',
+  }, async () => {
     const maxBytes = 64 * 1024
     const recorder = flightRecorder({ maxBytes })
     const { core } = recordSolo(recorder, 5_000)
@@ -58,7 +60,9 @@ describe('flightRecorder', () => {
     expect(steps.at(-1)?.status).toMatchObject({ role: 'leader', commitIndex, lastApplied, lastIndex: log.lastIndex })
   })
 
-  it('replaying a flight recording uses timeouts that were changed at runtime, even if the event that changed them was dropped on overflow', async () => {
+  it('replaying a flight recording uses timeouts that were changed at runtime, even if the event that changed them was dropped on overflow', {
+    tags: 'slow',
+  }, async () => {
     const recorder = flightRecorder({ maxBytes: 64 * 1024 })
     const watched = recordSolo(recorder, 10)
     const timings = { electionTimeoutMs: 3_000, heartbeatIntervalMs: 1_000 }

@@ -55,7 +55,9 @@ describe('PlainWriter and PlainReader', () => {
     expect(sizes).toEqual([36, 6, 6])
   })
 
-  it("the flight recorder's serializer still round-trips values after its tables for deduplicating strings and object keys are full", () => {
+  it("the flight recorder's serializer still round-trips values after its tables for deduplicating strings and object keys are full", {
+    tags: 'slow',
+  }, () => {
     const values = Array.from({ length: 4_100 }, (_, at) => ({ [`name ${at}`]: `text ${at}` }))
     expect(roundTrip([...values, ...values])).toEqual([...values, ...values])
   })

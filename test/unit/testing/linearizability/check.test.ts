@@ -3,6 +3,7 @@ import { checkLinearizability, type KvInput, type KvOutput, models, type Operati
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { arbHistory } from './histories.js'
 import { objects } from './objects.js'
+import { sampleSize } from '../../../support/sample-size.js'
 
 type KvOperation = Operation<KvInput, KvOutput>
 
@@ -130,7 +131,7 @@ describe('pruning of unknown writes', () => {
       expect(checkLinearizability(withoutShortcut, all, { timeoutMs: Infinity }).verdict).toBe(verdict)
       counts[verdict] += 1
     })
-    fc.assert(property, { numRuns: 600 })
+    fc.assert(property, { numRuns: sampleSize(600) })
     expect(counts.ok).toBeGreaterThan(50)
     expect(counts.illegal).toBeGreaterThan(50)
   })

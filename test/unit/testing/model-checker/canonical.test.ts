@@ -189,7 +189,9 @@ describe('symmetriesOf', () => {
     expect(symmetries({ oldDisks: [1] })).toEqual(['012', '210'])
   })
 
-  it('the model checker treats two membership changes as equivalent only if they differ just by a renaming of nodes', () => {
+  it('the model checker treats two membership changes as equivalent only if they differ just by a renaming of nodes', {
+    tags: 'slow',
+  }, () => {
     const model = { ...SMALL, start: { type: 'led' }, changes: [[0], [1]], maxChanges: 1 } as const
     const { states } = new Search(model).run()
     // Node 0 is the leader, so a change that involves it differs from one that involves only the followers.
@@ -206,7 +208,7 @@ describe('permutationsOf', () => {
 })
 
 describe('VisitedSet and PairMap', () => {
-  it('VisitedSet and PairMap keep their entries when they grow', () => {
+  it('VisitedSet and PairMap keep their entries when they grow', { tags: 'slow' }, () => {
     const visited = new VisitedSet(16)
     const pairs = new PairMap(16)
     for (let number = 0; number < 5_000; number++) {

@@ -26,7 +26,7 @@ describe('stuck states', () => {
     ['a crash interrupts the bootstrap', findModel('founding')!],
     ['voters have promised a lease', { ...LED, leases: 1, heartbeats: 'any' }],
     ['a follower installs a snapshot', { ...findModel('snapshot')!, maxEntries: 0 }],
-  ])('every quorum can elect a leader in all states of a model in which %s', (_name, model) => {
+  ])('every quorum can elect a leader in all states of a model in which %s', { tags: 'slow' }, (_name, model) => {
     const { complete, violation } = searchModel(model)
     expect(violation?.script).toBeUndefined()
     expect(complete).toBe(true)

@@ -68,7 +68,10 @@ describe('shrinkPlan', () => {
 })
 
 describe('PlanRecorder', () => {
-  it('rerunning the faults and client calls recorded from a simulation reproduces that simulation exactly', async () => {
+  it('rerunning the faults and client calls recorded from a simulation reproduces that simulation exactly', {
+    tags: 'slow',
+    timeout: 360_000,
+  }, async () => {
     for (const [seed, bug] of [
       [2n, undefined],
       [3n, undefined],
@@ -82,5 +85,5 @@ describe('PlanRecorder', () => {
       const again = await runPlan(parseScript(printScript(plan)), bug)
       expect([again.violation, again.check, again.traceHash]).toEqual([run.violation, run.check, run.traceHash])
     }
-  }, 360_000)
+  })
 })

@@ -97,7 +97,7 @@ describe('arbFaultPlan', () => {
     for (const fault of faults) if (fault.type === 'pause') expect(Number.isInteger(fault.forMs)).toBe(true)
   })
 
-  it("arbFaultPlan uses only the cluster's nodes, and each exactly once in a partition", () => {
+  it("arbFaultPlan uses only the cluster's nodes, and each exactly once in a partition", { tags: 'slow' }, () => {
     const known = ['n1', 'n2', 'n3']
     for (const fault of plans.flatMap((plan) => plan.faults)) {
       if ('node' in fault) expect([...known, 'leader']).toContain(fault.node)

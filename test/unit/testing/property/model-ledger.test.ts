@@ -93,7 +93,9 @@ describe('ModelLedger', () => {
     expect(model.items).toEqual(['b', 'c'])
   })
 
-  it('a model-based test throws if commands with unknown outcomes leave more than 1000 possible model states', () => {
+  it('a model-based test throws if commands with unknown outcomes leave more than 1000 possible model states', {
+    tags: 'slow',
+  }, () => {
     // The model is a string, because the ledger compares states pairwise and half a million list comparisons take
     // seconds.
     const apply = (model: { text: string }, letter: string): string => {

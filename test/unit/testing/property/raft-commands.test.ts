@@ -6,7 +6,9 @@ import { Counter } from './machines.js'
 import { apply, arbitraries, check, command, run } from './sums.js'
 
 describe('raftCommands', { timeout: 360_000 }, () => {
-  it('a correct state machine passes the model-based test (raftCommands) under crashes, partitions, pauses and lossy links', async () => {
+  it('a correct state machine passes the model-based test (raftCommands) under crashes, partitions, pauses and lossy links', {
+    tags: 'slow',
+  }, async () => {
     const { failed, errorInstance } = await run(() => new Counter(), { numRuns: 8 })
     expect(errorInstance).toBeNull()
     expect(failed).toBe(false)

@@ -49,13 +49,15 @@ describe('the message of a failed simulation', () => {
   const proposals = (...items: number[]) =>
     items.map((command, at) => ({ atMs: 10 * at, client: 0, on: 'any', action: { type: 'propose', command } }) as const)
 
-  it('simulate names the command and the version at which the last step throws, and shows only that step', async () => {
+  it('simulate names the command and the version at which the last step throws, and shows only that step', {
+    tags: 'slow',
+  }, async () => {
     await expect(simulate({ stateMachine, workload: proposals(1, 2, 3, -4), seed: 1 })).rejects.toThrow(
       /the last command was -4 at version 2[^]+voters: 1[^]+workload: \[\n.+command: -4 .+\n {2}\]/,
     )
   })
 
-  it('simulate names a query that changes the state', async () => {
+  it('simulate names a query that changes the state', { tags: 'slow' }, async () => {
     const workload = [
       ...proposals(2, 1),
       { atMs: 200, client: 0, on: 'any', action: { type: 'read', query: 'min' } } as const,

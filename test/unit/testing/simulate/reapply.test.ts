@@ -24,7 +24,9 @@ class Hidden extends Counter {
 }
 
 describe('simulate', () => {
-  it('by default, simulate() restarts one node from its snapshot, installs a snapshot on another node, and counts both in its report', async () => {
+  it('by default, simulate() restarts one node from its snapshot, installs a snapshot on another node, and counts both in its report', {
+    tags: 'slow',
+  }, async () => {
     const { restored, warnings } = await simulate({ stateMachine: () => new Counter(), workload, seed: 1 })
     expect({ restored, warnings }).toEqual({ restored: { restarts: 1, installs: 1 }, warnings: [] })
   })
@@ -37,13 +39,16 @@ describe('simulate', () => {
     ],
   ])(
     'simulate() fails and names the field that restore() loses in the state machine %o',
+    { tags: 'slow' },
     async (Machine, violation) => {
       const run = simulate({ stateMachine: () => new Machine(), workload, seed: 1, shrink: false })
       await expect(run).rejects.toMatchObject({ violation: expect.stringMatching(violation) })
     },
   )
 
-  it("simulate() passes a state machine that keeps the last command's timestamp in a field which its snapshot omits", async () => {
+  it("simulate() passes a state machine that keeps the last command's timestamp in a field which its snapshot omits", {
+    tags: 'slow',
+  }, async () => {
     class Timed extends Counter {
       now = 0
       override readonly apply = ({ add }: Add, { timestamp }: ApplyContext): number => {
@@ -56,7 +61,9 @@ describe('simulate', () => {
     expect(restored).toEqual({ restarts: 1, installs: 1 })
   })
 
-  it('simulate reports a state machine whose apply returns an object that later commands mutate', async () => {
+  it('simulate reports a state machine whose apply returns an object that later commands mutate', {
+    tags: 'slow',
+  }, async () => {
     class Live extends Counter {
       readonly #total = { sum: 0 }
       override readonly apply = ({ add }: Add): number => {
@@ -117,7 +124,7 @@ describe('SimulatedCluster', () => {
     return cluster
   }
 
-  it('SimulatedCluster also tests snapshot and restore when it is disposed', async () => {
+  it('SimulatedCluster also tests snapshot and restore when it is disposed', { tags: 'slow' }, async () => {
     await (await used(() => new Counter()))[Symbol.asyncDispose]()
     const end = (await used(() => new Forgetful()))[Symbol.asyncDispose]()
     await expect(end).rejects.toThrow(

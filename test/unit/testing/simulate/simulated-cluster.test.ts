@@ -15,7 +15,9 @@ async function elected(cluster: SimulatedCluster<Add, number, Counter>) {
 }
 
 describe('SimulatedCluster', () => {
-  it('simulated time in a SimulatedCluster passes only during calls to advance() and settle()', async () => {
+  it('simulated time in a SimulatedCluster passes only during calls to advance() and settle()', {
+    tags: 'slow',
+  }, async () => {
     await using cluster = start()
     expect([...cluster.nodes.keys()]).toEqual(['n1', 'n2', 'n3'])
     expect(cluster.leader).toBeNull()
@@ -37,7 +39,9 @@ describe('SimulatedCluster', () => {
     expect((await cluster.settle(read ?? Promise.reject()))?.value).toBe(2)
   })
 
-  it('SimulatedCluster is deterministic for the same seed and calls, and differs for another seed', async () => {
+  it('SimulatedCluster is deterministic for the same seed and calls, and differs for another seed', {
+    tags: 'slow',
+  }, async () => {
     const play = async (seed: number) => {
       await using cluster = start(seed)
       await elected(cluster)
@@ -51,7 +55,9 @@ describe('SimulatedCluster', () => {
     expect(await play(6)).not.toBe(first)
   })
 
-  it('SimulatedCluster.settle() rejects with the error of the promise that it waits for', async () => {
+  it('SimulatedCluster.settle() rejects with the error of the promise that it waits for', {
+    tags: 'slow',
+  }, async () => {
     await using cluster = start()
     await elected(cluster)
     await cluster.inject({ type: 'partition', groups: [['n1'], ['n2'], ['n3']] })
@@ -60,7 +66,9 @@ describe('SimulatedCluster', () => {
     expect(isRaftError(error)).toBe(true)
   })
 
-  it('a crashed node is absent from SimulatedCluster.nodes until it restarts, and its pending proposals never settle', async () => {
+  it('a crashed node is absent from SimulatedCluster.nodes until it restarts, and its pending proposals never settle', {
+    tags: 'slow',
+  }, async () => {
     await using cluster = start()
     const leader = await elected(cluster)
     const lost = leader.propose({ add: 1 })
@@ -76,7 +84,9 @@ describe('SimulatedCluster', () => {
     expect(cluster.nodes.get(leader.id)).not.toBe(leader)
   })
 
-  it("concurrent calls to SimulatedCluster's advance() and settle() run one after another", async () => {
+  it("concurrent calls to SimulatedCluster's advance() and settle() run one after another", {
+    tags: 'slow',
+  }, async () => {
     await using cluster = start()
     const leader = await elected(cluster)
     const [one, two] = [leader.propose({ add: 1 }), leader.propose({ add: 2 })]
@@ -84,7 +94,9 @@ describe('SimulatedCluster', () => {
     expect([results[0].result, results[2].result]).toEqual([3, 1])
   })
 
-  it('SimulatedCluster.advance() rejects with a SimulationFailure when replicas diverge, and disposing the cluster does not throw it again', async () => {
+  it('SimulatedCluster.advance() rejects with a SimulationFailure when replicas diverge, and disposing the cluster does not throw it again', {
+    tags: 'slow',
+  }, async () => {
     let instances = 0
     class Forgetful extends Counter {
       readonly #number = instances++
@@ -119,6 +131,7 @@ describe('SimulatedCluster', () => {
 
   it.each(['pause', 'hangDisk', 'failWrite', 'crash', 'stop'] as const)(
     'disposing a SimulatedCluster stops all nodes, even after a %s fault',
+    { tags: 'slow' },
     async (type) => {
       const cluster = start()
       const leader = await elected(cluster)

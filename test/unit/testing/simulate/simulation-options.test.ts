@@ -127,7 +127,7 @@ describe('simulate', () => {
     await expect(simulated({ faults: { faults } })).resolves.toMatchObject({ seed: 1n })
   })
 
-  it("simulate reports which node's snapshot() threw, and the error", async () => {
+  it("simulate reports which node's snapshot() threw, and the error", { tags: 'slow' }, async () => {
     class Broken extends Sum {
       override snapshot(): AsyncGenerator<Uint8Array> {
         throw new Error('no snapshot today')

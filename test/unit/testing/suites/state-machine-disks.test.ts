@@ -26,12 +26,16 @@ const mixedCommand = fc.oneof(
 )
 
 describe('testStateMachine on correct state machines with a disk', { timeout: 360_000 }, () => {
-  it('testStateMachine accepts a state machine with its state on disk, whether it compares instances by their snapshots or by the digest option', async () => {
+  it('testStateMachine accepts a state machine with its state on disk, whether it compares instances by their snapshots or by the digest option', {
+    tags: 'slow',
+  }, async () => {
     await testStateMachine(() => new Bank(), { command: payment, numRuns })
     await testStateMachine(async () => new Bank(), { command: payment, digest: (bank) => bank.balances(), numRuns })
   })
 
-  it('testStateMachine accepts nested combined state machines, on disk and in memory, inside a wrapper that exposes their `disk` property', async () => {
+  it('testStateMachine accepts nested combined state machines, on disk and in memory, inside a wrapper that exposes their `disk` property', {
+    tags: 'slow',
+  }, async () => {
     const wrapped = () => {
       const inner = mixed()
       const [snapshot, restore] = [inner.snapshot.bind(inner), inner.restore.bind(inner)]
@@ -103,7 +107,9 @@ describe('testStateMachine on faulty state machines with a disk', { timeout: 360
     },
   )
 
-  it('testStateMachine names which of several combined state machines has a faulty `disk` property', async () => {
+  it('testStateMachine names which of several combined state machines has a faulty `disk` property', {
+    tags: 'slow',
+  }, async () => {
     const text = await outcomeOf(REOPEN, () => mixed('stores no receipt'), { command: mixedCommand })
     expect(text).toMatch(/^disk\.open of the part 'nested\/last' did not return the receipt/)
   })
@@ -138,6 +144,7 @@ describe('testStateMachine on databases without a disk', { timeout: 360_000 }, (
 
   it.each([DirectBank, SkippingBank])(
     'testStateMachine catches a state machine in combine() that writes to a database but has no `disk` property (%o), even if another one has that property',
+    { tags: 'slow' },
     async (Wrong) => {
       const command = fc.oneof(partOf('good', payment), partOf('bad', payment))
       const text = await outcomeOf(REPLAY, ({ folder }) => combine({ good: new Bank(), bad: new Wrong(folder) }), {

@@ -65,7 +65,7 @@ describe('testStateMachine after a failure', () => {
     await expect(named(cases, 'the invariant holds').body()).rejects.toHaveProperty('cause', thrown)
   })
 
-  it('concurrent cases report only the first failure in the order of the suite', async () => {
+  it('concurrent cases report only the first failure in the order of the suite', { tags: 'slow' }, async () => {
     const outcomes = await Promise.all((await casesOf(readsClock)).map(outcomeOf))
     expect(outcomes.filter((each) => each.startsWith('failed'))).toEqual([expect.stringMatching(CLOCK_ADVICE)])
   })

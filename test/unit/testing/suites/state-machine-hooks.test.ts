@@ -163,7 +163,7 @@ describe('beforePropose in testStateMachine', () => {
     await expect(testStateMachine(create, { command, numRuns: 5, seed: 1 })).resolves.toBeUndefined()
   })
 
-  it('testStateMachine warns once about a part that refuses nearly every command', async () => {
+  it('testStateMachine warns once about a part that refuses nearly every command', { tags: 'slow' }, async () => {
     const warnings = recordWarnings()
     const create = () => combine({ open: sum()(), closed: sum({ beforePropose: refuse })() })
     const command = fc.record({ part: fc.constantFrom('open' as const, 'closed' as const), command: amount })
@@ -201,7 +201,9 @@ describe('beforePropose in testStateMachine', () => {
     expect(await outcome(NO_CLOCK, sum({ addsData: refuse }))).toMatch(/^addsData threw 'refused' for 1/)
   })
 
-  it("testStateMachine passes commands through the node's default codec, and warns about one that it refuses", async () => {
+  it("testStateMachine passes commands through the node's default codec, and warns about one that it refuses", {
+    tags: 'slow',
+  }, async () => {
     const warnings = recordWarnings()
     const needsKey = sum<object>({ apply: (_, command) => 'note' in command || refuse() })
     expect(await outcome(NO_CLOCK, needsKey, { command: fc.constant({ note: undefined }) })).toMatch(/^apply threw/)

@@ -97,7 +97,9 @@ describe('the factory of testStateMachine', () => {
 })
 
 describe('cleanup in testStateMachine', () => {
-  it('testStateMachine keeps at most four disks open, closes them all, and removes their folders', async () => {
+  it('testStateMachine keeps at most four disks open, closes them all, and removes their folders', {
+    tags: 'slow',
+  }, async () => {
     const tally = new Tally()
     await testStateMachine(() => tally.bank(), { command: payment, numRuns: 1 })
     tally.expectReleased()

@@ -57,12 +57,16 @@ describe('the invariant of testStateMachine', () => {
     expect(await outcome(officeOf(15 * MINUTE_MS, true), keepsSeats, { seed })).toContain('after command 2:')
   })
 
-  it('a new bug that breaks the invariant is not reported as a rule that needs a version', async () => {
+  it('a new bug that breaks the invariant is not reported as a rule that needs a version', {
+    tags: 'slow',
+  }, async () => {
     const options = { command: customer, invariant: keepsSeats, previous: correct, seed: 1, numRuns: 10 }
     await expect(testStateMachine(officeOf(MINUTE_MS, true), options)).rejects.toThrow('seats were lost')
   })
 
-  it('one invariant serves testStateMachine and simulate, and passes on a correct state machine', async () => {
+  it('one invariant serves testStateMachine and simulate, and passes on a correct state machine', {
+    tags: 'slow',
+  }, async () => {
     await testStateMachine(correct, { command: customer, invariant: keepsSeats, seed: 1, numRuns: 5 })
     const workload = [{ atMs: 3_000, client: 0, on: 'any', action: { type: 'propose', command: 'ann' } }] as const
     await simulate({ stateMachine: correct, workload, invariant: keepsSeats, seed: 1 })
@@ -100,7 +104,9 @@ describe('the invariant of testStateMachine', () => {
     expect(await outcome(create, keepsSeats)).toMatch(/^the invariant .+ `snapshot` and `restore`.*: seats were lost/)
   })
 
-  it('an asynchronous invariant is awaited, and reads a state on disk among combined parts', async () => {
+  it('an asynchronous invariant is awaited, and reads a state on disk among combined parts', {
+    tags: 'slow',
+  }, async () => {
     const create = () => combine({ bank: new Bank(), office: correct() })
     const command = fc.record({ part: fc.constant('bank'), command: payment })
     const below =

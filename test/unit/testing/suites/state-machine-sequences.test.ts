@@ -25,7 +25,9 @@ describe('long logs', () => {
     expect(await outcome(name, late(rule))).toContain(message)
   })
 
-  it('testStateMachine finds and shrinks a new rule that fails on a large state of the old version', async () => {
+  it('testStateMachine finds and shrinks a new rule that fails on a large state of the old version', {
+    tags: 'slow',
+  }, async () => {
     const create = () =>
       createStateMachine({
         version: 2,
@@ -112,7 +114,9 @@ describe('differences between nodes', () => {
 })
 
 describe('combined state machines', () => {
-  it('testStateMachine blames the part in memory, not `commit`, if that part reads one with a custom disk', async () => {
+  it('testStateMachine blames the part in memory, not `commit`, if that part reads one with a custom disk', {
+    tags: 'slow',
+  }, async () => {
     const create = () => {
       const bank = new Bank()
       const audit = createStateMachine({

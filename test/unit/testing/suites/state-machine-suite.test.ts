@@ -34,7 +34,7 @@ async function failures(
 describe('testStateMachine on correct state machines', { timeout: 360_000 }, () => {
   void testStateMachine(() => new machines.Notes(), { command: note, numRuns }, test)
 
-  it('testStateMachine supports binary commands, a digest, a codec and an async apply', async () => {
+  it('testStateMachine supports binary commands, a digest, a codec and an async apply', { tags: 'slow' }, async () => {
     await testStateMachine(() => new machines.Blobs(), { command: bytes, numRuns })
     await testStateMachine(() => new machines.Blobs(), { command: bytes, digest: ({ blobs }) => blobs, numRuns })
     const codec = {
@@ -59,7 +59,9 @@ describe('testStateMachine on correct state machines', { timeout: 360_000 }, () 
     expect(Object.hasOwn(performance, 'now')).toBe(false)
   })
 
-  it("testStateMachine's determinism check ignores Date.now() and Math.random() calls from unrelated code running during an async apply", async () => {
+  it("testStateMachine's determinism check ignores Date.now() and Math.random() calls from unrelated code running during an async apply", {
+    tags: 'slow',
+  }, async () => {
     class Idle extends machines.Notes {
       override async apply(one: machines.Note) {
         await new Promise((resolve) => setImmediate(resolve))
@@ -137,19 +139,23 @@ describe('testStateMachine on faulty state machines', { timeout: 360_000 }, () =
     },
   )
 
-  it("testStateMachine catches a state machine that retains its command's buffer", async () => {
+  it("testStateMachine catches a state machine that retains its command's buffer", { tags: 'slow' }, async () => {
     const failed = await failures(() => new machines.KeepsBytes() as never, { command: bytes })
     expect([...failed.keys()]).toEqual(['apply does not retain the buffers of its command'])
     expect([...failed.values()][0]).toMatch(/"log":\[Uint8Array\.from\(\[0\]\)\],"next":\[\]/)
   })
 
-  it('a state machine with a single snapshot bug fails the testStateMachine case for that bug, and not unrelated cases', async () => {
+  it('a state machine with a single snapshot bug fails the testStateMachine case for that bug, and not unrelated cases', {
+    tags: 'slow',
+  }, async () => {
     expect([...(await failures(() => new machines.ForgetsField() as never)).keys()]).not.toContain(SAME)
     expect([...(await failures(() => new machines.Lazy() as never)).keys()]).toEqual([AS_OF_CALL])
     expect([...(await failures(() => new machines.Appends() as never)).keys()]).toContain(REPLACES)
   })
 
-  it('without a test runner, testStateMachine rejects with the name of the failed test case and a seed that reproduces the failure', async () => {
+  it('without a test runner, testStateMachine rejects with the name of the failed test case and a seed that reproduces the failure', {
+    tags: 'slow',
+  }, async () => {
     const attempt = (seed?: number) => {
       const tested = testStateMachine(() => new machines.Lazy(), { command: note, seed })
       return tested.then(

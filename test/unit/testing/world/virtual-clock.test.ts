@@ -45,7 +45,9 @@ describe('Timeline', () => {
     expect(() => timeline.schedule(Number.NaN, () => {})).toThrow(/NaN/)
   })
 
-  it("the simulator's event scheduler holds up to 1,000,000 pending events, and throws if another is scheduled", () => {
+  it("the simulator's event scheduler holds up to 1,000,000 pending events, and throws if another is scheduled", {
+    tags: 'slow',
+  }, () => {
     const timeline = new Timeline()
     for (let at = 0; at < MAX_SCHEDULED; at++) timeline.schedule(at, () => {})
     expect(() => timeline.schedule(1, () => {})).toThrow(/1000000 events/)
@@ -177,7 +179,9 @@ describe('ProcessGate', () => {
     expect(gate.isDead).toBe(true)
   })
 
-  it('ProcessGate buffers up to MAX_HELD events for a paused simulated process, and throws on one more', () => {
+  it('ProcessGate buffers up to MAX_HELD events for a paused simulated process, and throws on one more', {
+    tags: 'slow',
+  }, () => {
     const gate = new ProcessGate(new Timeline())
     gate.pause()
     for (let at = 0; at < MAX_HELD; at++) gate.enter('message', () => {})

@@ -15,8 +15,9 @@ import { sized } from '../../../../support/sized.js'
 import { DataCheckers } from '../../../../tools/src/data-profile/data-checkers.js'
 import { nextCommand } from './commands.js'
 import { Draw } from './draw.js'
+import { sampleSize } from '../../../../support/sample-size.js'
 
-const SEEDS = sized({ quick: 6, long: 100 })
+const SEEDS = sized({ quick: sampleSize(6), long: 100 })
 const ENTRIES = sized({ quick: 600, long: 1_500 })
 
 /**
