@@ -100,7 +100,11 @@ export async function expectSnapshot(
 ): Promise<void> {
   const { index, content, what } = expected
   // Losing the term history only warns, because a store may have been written before that field existed.
-  expectEqual({ ...snapshot.meta, termHistory: TERM_HISTORY }, metaAt(index), `${what}: meta`)
+  expectEqual(
+    { ...withStateVersion(snapshot.meta, 'snapshot store'), termHistory: TERM_HISTORY },
+    metaAt(index),
+    `${what}: meta`,
+  )
   if (canonical(snapshot.meta.termHistory) !== canonical(TERM_HISTORY)) {
     warnOnce([
       "the snapshot store loses meta.termHistory, so after a disk is rolled back, a snapshot can overwrite a member's committed entries unnoticed: store the whole meta, for example as JSON",
@@ -148,6 +152,16 @@ export function contentOf(sizeBytes: number, salt: number): Uint8Array {
   const content = new Uint8Array(sizeBytes)
   for (let at = 0; at < sizeBytes; at++) content[at] = (at ^ (at >>> 8) ^ (at >>> 16) ^ salt) & 0xff
   return content
+}
+
+/** Warns of a lost state version, and puts it back, because a part may have been written before that field existed. */
+export function withStateVersion(meta: SnapshotMeta, part: string): SnapshotMeta {
+  const { stateVersion } = CONFIGURATION
+  if (meta.configuration.stateVersion === stateVersion) return meta
+  warnOnce([
+    `the ${part} loses meta.configuration.stateVersion, so a node that restores a snapshot applies commands by the rules of version 1, and replicas differ: keep the whole meta, for example as JSON`,
+  ])
+  return { ...meta, configuration: { ...meta.configuration, stateVersion } }
 }
 
 /** Returns snapshot metadata with every possible field set, in joint consensus. */

@@ -5,7 +5,7 @@ import type { Message, ProposeRequest } from '../../core/messages.js'
 import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'
 import { bulk, control, type TransportFixture } from './transport-fixture.js'
 import { withArticle } from '../../values.js'
-import { CONFIGURATION } from './snapshot-fixture.js'
+import { CONFIGURATION, withStateVersion } from './snapshot-fixture.js'
 
 const MiB = 1024 * 1024
 /** Largest message size tested on a transport that has no size limit of its own. */
@@ -226,7 +226,9 @@ async function expectArrival(
     `${withArticle(message.type)} arrives`,
     () => a.sendTo(b, message),
   )
-  expectEqual(arrived(), message, `the ${message.type}`)
+  let found = arrived()
+  if (found?.type === 'installSnapshot') found = { ...found, meta: withStateVersion(found.meta, 'transport') }
+  expectEqual(found, message, `the ${message.type}`)
 }
 
 /**

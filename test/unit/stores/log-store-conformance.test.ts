@@ -15,6 +15,9 @@ import { walStorage } from '../../../src/stores/wal/index.js'
 import { testLogStore } from '../../../src/testing/suites/log-store-suite.js'
 import { WITHOUT_LOCKS } from '../../support/directory-locks.js'
 import { sized } from '../../support/sized.js'
+import { forbidWarnings } from '../../support/process-warnings.js'
+
+forbidWarnings()
 
 describe('MemoryLogStore', () => {
   void testLogStore(() => {

@@ -7,6 +7,9 @@ import { describe, test } from 'vitest'
 import { FileSnapshotStore } from '../../../src/stores/files/index.js'
 import { MemorySnapshotStore } from '../../../src/stores/memory/index.js'
 import { testSnapshotStore } from '../../../src/testing/suites/snapshot-store-suite.js'
+import { forbidWarnings } from '../../support/process-warnings.js'
+
+forbidWarnings()
 
 describe('MemorySnapshotStore', () => {
   void testSnapshotStore(() => {

@@ -3,6 +3,9 @@ import { describe, test } from 'vitest'
 import { testTransport } from '../../../src/testing/suites/transport-suite.js'
 import { MemoryNetwork } from '../../../src/transports/memory/index.js'
 import { TcpTransport } from '../../../src/transports/tcp/index.js'
+import { forbidWarnings } from '../../support/process-warnings.js'
+
+forbidWarnings()
 
 describe('MemoryNetwork', () => {
   void testTransport(async () => {

@@ -30,8 +30,14 @@ describe('testSnapshotStore', () => {
     return runCase(testSnapshotStore, factoryOf(store), 'an empty snapshot')
   }
 
-  it.each(['stateVersion', 'storeId', 'addedAt'])('testSnapshotStore fails a store that loses %s', async (field) => {
+  it.each(['storeId', 'addedAt'])('testSnapshotStore fails a store that loses %s', async (field) => {
     await expect(testLosing(field)).rejects.toThrow('meta: expected')
+  })
+
+  it('testSnapshotStore warns of a store that loses stateVersion', async () => {
+    const warnings = recordWarnings()
+    await testLosing('stateVersion')
+    expect(warnings).toEqual([expect.stringMatching(/snapshot store loses .*stateVersion.*replicas differ/)])
   })
 
   it('testSnapshotStore warns once of a store that loses termHistory, and not of a correct one', async () => {
@@ -64,10 +70,12 @@ describe('testLogStore', () => {
     ['are never stored', () => async () => undefined],
     ['are never deleted', (write) => (name, text) => write(name, text ?? '')],
     ['share one name', (write) => (_, text) => write('known-commit', text)],
-  ])('testLogStore fails a store whose markers %s', async (_, change) => {
+  ])('testLogStore warns of a store whose markers %s', async (_, change) => {
+    const warnings = recordWarnings()
     const store = new MemoryLogStore()
     store.markers.write = change(store.markers.write.bind(store.markers))
-    await expect(runCase(testLogStore, factoryOf(store), 'markers')).rejects.toThrow(/marker.*: expected/)
+    await runCase(testLogStore, factoryOf(store), 'markers')
+    expect(warnings).toEqual([expect.stringMatching(/loses markers .*: expected.*rolled back/)])
   })
 
   it('testLogStore fails a store that reads session entries as commands', async () => {
@@ -93,10 +101,12 @@ describe('testTransport', () => {
     return runCase(testTransport, async () => ({ transport: transportOf }), words)
   }
 
-  it("testTransport fails a transport that loses a snapshot's stateVersion", async () => {
+  it("testTransport warns of a transport that loses a snapshot's stateVersion", async () => {
+    const warnings = recordWarnings()
     const lose = (...[to, message]: Sent): Sent =>
       'meta' in message ? [to, { ...message, meta: without('stateVersion', message.meta) }] : [to, message]
-    await expect(testSending(lose, 'every type')).rejects.toThrow('stateVersion')
+    await testSending(lose, 'every type')
+    expect(warnings).toEqual([expect.stringMatching(/transport loses .*stateVersion.*replicas differ/)])
   })
 
   it('testTransport warns of a transport that ignores the dialled id, and not of a correct one', async () => {
