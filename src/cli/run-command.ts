@@ -1,6 +1,7 @@
 // Runs an operator command, and turns its failure into a message and an exit code. Each command is loaded on demand, so
 // that `try` and `vote` start without them.
 import { isRaftError, textOf } from '../errors.js'
+import { exhaustionAdvice } from '../stores/files/exhaustion.js'
 import { causesOf, hasCode } from '../values.js'
 import { type Command, CommandError, EXIT } from './command.js'
 import { type Streams, Terminal } from './terminal.js'
@@ -36,6 +37,8 @@ export async function runCommand(name: CommandName, args: readonly string[], str
     const error = causesOf(thrown).find((cause) => cause instanceof CommandError) ?? thrown
     const isInterrupted = streams.signal?.aborted === true
     terminal.warn(isInterrupted ? 'interrupted' : textOf(error))
+    const advice = hasCode(error, 'EBUSY', 'EPERM') ? exhaustionAdvice(error) : null
+    if (advice !== null) terminal.warn(advice)
     return isInterrupted ? EXIT.interrupted : exitCodeOf(error)
   } finally {
     terminal.endStep()

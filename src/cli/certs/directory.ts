@@ -16,6 +16,7 @@ import {
 } from 'node:fs'
 import { basename, join } from 'node:path'
 import { textOf } from '../../errors.js'
+import { retryWhileInUse } from '../../stores/files/exhaustion.js'
 import { attempt, UsageError } from '../command.js'
 import {
   clusterOf,
@@ -76,7 +77,7 @@ export async function fillDirectory(
   if (former === null) {
     mkdirSync(directory, { recursive: true, mode: 0o700 })
     create(fileOf(directory, AUTHORITY, 'key'), authority.key)
-    replace(fileOf(directory, AUTHORITY, 'crt'), authority.cert, warn)
+    await replace(fileOf(directory, AUTHORITY, 'crt'), authority.cert, warn)
   }
   const made: CertificateResult[] = [
     { name: AUTHORITY, what: former === null ? 'made' : 'kept', until: expiryOf(authority.cert) },
@@ -143,8 +144,8 @@ async function makeNode(
     key: hasKey && !newKeys ? readKey(keyFile) : undefined,
   })
   if (!hasKey) create(keyFile, key)
-  else if (newKeys) replaceKey(keyFile, key, warn)
-  replace(fileOf(directory, node, 'crt'), cert, warn)
+  else if (newKeys) await replaceKey(keyFile, key, warn)
+  await replace(fileOf(directory, node, 'crt'), cert, warn)
   return expiryOf(cert)
 }
 
@@ -208,15 +209,15 @@ function create(file: string, text: string): void {
   writeFileSync(file, text, { mode: 0o600, flag: 'wx', flush: true })
 }
 
-function replaceKey(file: string, key: string, warn: Warn): void {
+async function replaceKey(file: string, key: string, warn: Warn): Promise<void> {
   let number = 1
   while (existsSync(`${file}.old-${number}`)) number += 1
   create(`${file}.old-${number}`, readFileSync(file, 'utf8'))
-  replace(file, key, warn)
+  await replace(file, key, warn)
 }
 
 /** Replaces a file, or the target of a link. It keeps its owner and mode, so that its node can still read it. */
-function replace(path: string, text: string, warn: Warn): void {
+async function replace(path: string, text: string, warn: Warn): Promise<void> {
   const former = statSync(path, { throwIfNoEntry: false })
   const file = former === undefined ? path : realpathSync(path)
   const next = `${file}.new`
@@ -230,5 +231,5 @@ function replace(path: string, text: string, warn: Warn): void {
     // Failing here could leave a new key with the old certificate.
     warn(`only you can read the new ${file}, because its owner can't be kept (${textOf(error)}): let its node read it`)
   }
-  renameSync(next, file)
+  await retryWhileInUse(async () => renameSync(next, file))
 }

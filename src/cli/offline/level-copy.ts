@@ -1,5 +1,5 @@
 // A LevelState in a temporary folder, because LevelDB has no read-only mode. It links to the original's tables.
-import { copyFile, mkdir, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { LevelState, storeOfState } from '../../abstract-level/state/level-state.js'
@@ -7,7 +7,8 @@ import type { LevelStore } from '../../abstract-level/state/level-store.js'
 import { isRaftError, textOf } from '../../errors.js'
 import type { StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
 import { isCorruption } from '../../node/disks/disk-errors.js'
-import { copyDatabase, TMPDIR_ADVICE } from '../../stores/level/scratch-copy.js'
+import { exhaustionAdvice, retryWhileInUse } from '../../stores/files/exhaustion.js'
+import { copyDatabase, removeScratchCopy, TMPDIR_ADVICE } from '../../stores/level/scratch-copy.js'
 import { CommandError } from '../command.js'
 import { causesOf } from '../../values.js'
 
@@ -34,7 +35,7 @@ export class LevelCopy implements StateDisk {
     } catch (error) {
       const folder = this.#folder
       if (folder === null || !(isCorruption(error) || isRaftError(error, 'RAFT_VERSION'))) {
-        const reason = `${textOf(causesOf(error).at(-1) ?? error)}. ${TMPDIR_ADVICE}`
+        const reason = `${textOf(causesOf(error).at(-1) ?? error)}. ${exhaustionAdvice(error) ?? TMPDIR_ADVICE}`
         throw new CommandError(`a state can't be copied to '${tmpdir()}' (TMPDIR) for reading: ${reason}`)
       }
       // Name the damaged file, not its copy.
@@ -51,7 +52,7 @@ export class LevelCopy implements StateDisk {
     try {
       await this.state.disk.close()
     } finally {
-      if (this.#folder !== null) await rm(this.#folder, { recursive: true, force: true })
+      await removeScratchCopy(this.#folder)
       this.#folder = null
     }
   }
@@ -59,9 +60,11 @@ export class LevelCopy implements StateDisk {
 
 async function copyState(original: string, copy: string): Promise<void> {
   const names = await readdir(original)
-  const current = names.includes(CURRENT) ? await readFile(join(original, CURRENT), 'latin1') : 'db-0'
+  const current = names.includes(CURRENT)
+    ? await retryWhileInUse(() => readFile(join(original, CURRENT), 'latin1'))
+    : 'db-0'
   for (const name of names) {
-    if (name === CURRENT) await copyFile(join(original, name), join(copy, name))
+    if (name === CURRENT) await writeFile(join(copy, name), current, 'latin1')
     if (!name.startsWith('db-')) continue
     // The other databases stay empty. Their names reveal a state that has lost its current one.
     await mkdir(join(copy, name))

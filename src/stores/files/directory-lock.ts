@@ -15,6 +15,7 @@ import type { LogOpenOptions, StorePlace } from '../../interfaces/log-store.js'
 import type { VolumeSpace } from '../../interfaces/volume-space.js'
 import { hasCode } from '../../values.js'
 import { DESCRIPTOR_RESERVE } from './descriptor-reserve.js'
+import { retryWhileInUse } from './exhaustion.js'
 import { warningsAbout } from './file-system.js'
 import { FILE_THREADS } from './file-threads.js'
 import { type Machine, MachineMarker, THIS_MACHINE } from './machine.js'
@@ -206,7 +207,8 @@ export class Claim {
     await files.create(HEARTBEAT_PREFIX + this.#id, text)
     const hasSocketFile = await socket.listen(SOCKET_PREFIX + this.#id)
     await this.#yieldToOlderReleases()
-    await this.#confirm()
+    // If a dead process's file can't be removed, start over: only a recent observation allows its removal.
+    await retryWhileInUse(() => this.#confirm())
     this.#isOwner = true
     // Rewrite the heartbeat file to mark this process as the owner, so that processes starting now see that the
     // directory is taken.

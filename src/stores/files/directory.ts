@@ -5,7 +5,7 @@ import { dirname, resolve } from 'node:path'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { hasCode } from '../../values.js'
 import { openDescriptor } from './open-file.js'
-import { exhaustionAdvice } from './exhaustion.js'
+import { exhaustionAdvice, retryWhileInUse } from './exhaustion.js'
 
 const OWNER_ONLY = 0o700
 /** Error codes from systems that don't support syncing a directory. A failing disk gives EIO instead. */
@@ -16,6 +16,11 @@ export interface DirectoryGuard {
   guard<T>(write: () => Promise<T>): Promise<T>
   /** Whether the directory is open only for reading, so that nothing may be created or cleaned up. */
   readonly isReadOnly?: boolean | undefined
+}
+
+/** Creates, renames or deletes a file under the lock. While the file is in use, checks the lock again and retries. */
+export function changeFile(lock: DirectoryGuard, change: () => Promise<void>): Promise<void> {
+  return retryWhileInUse(() => lock.guard(change))
 }
 
 /** Validates the `directory` option and returns its absolute path, without I/O. Throws RAFT_INVALID_OPTION. */

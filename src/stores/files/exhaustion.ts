@@ -1,17 +1,18 @@
 // Handles temporary resource exhaustion: file descriptors, memory, disk space and inodes. A server may run out of
 // descriptors during a burst of clients and recover when they disconnect. Opening a file has no side effects, so it is
-// retried; a write or a sync never is (H78).
+// retried; a write or a sync never is (H78). The same goes for a file that another program holds on Windows, where a
+// refused rename or deletion is retried too.
 import { statfsSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { hasCode, isRangeError } from '../../values.js'
+import { causesOf, hasCode, isRangeError } from '../../values.js'
 import { DESCRIPTOR_RESERVE, lacksDescriptors } from './descriptor-reserve.js'
 import { blockBytesOf } from './block-size.js'
 
 const RETRY_MS = 20
 /**
- * Maximum time that an open waits for a descriptor. A leader that is blocked this long transfers leadership in the
- * meantime.
+ * Maximum time that a call waits for a descriptor, or for a file that is in use. A leader that is blocked this long
+ * transfers leadership in the meantime.
  */
 const RETRY_TIMEOUT_MS = 10_000
 /**
@@ -20,6 +21,11 @@ const RETRY_TIMEOUT_MS = 10_000
  */
 const FEW_INODES = 16
 const SOME_BYTES = 1024 * 1024
+/**
+ * LevelDB passes on only the text of a Windows error, in the system's language. A refused rename is recognized in any
+ * language, a refused open only in English.
+ */
+const LEVEL_FILE_IN_USE = /^IO error: RenameFile |used by another process/
 
 /** Advice for a process that has too many open files. */
 export const RAISE_LIMIT = 'Raise the limit of open files (ulimit -n) or find out what holds them'
@@ -39,10 +45,24 @@ export function lacksMemory(error: unknown): boolean {
 }
 
 /**
+ * Returns whether Windows may have refused a call because another program has the file open. EPERM can also mean a
+ * missing permission.
+ */
+export function isFileInUse(error: unknown): boolean {
+  const cause: NodeJS.ErrnoException | undefined = causesOf(error).at(-1)
+  if (process.platform !== 'win32' || cause === undefined) return false
+  if (hasCode(cause, 'LEVEL_IO_ERROR')) return LEVEL_FILE_IN_USE.test(cause.message)
+  // A write or a sync can fail with the same codes, and must not be retried.
+  return hasCode(cause, 'EBUSY', 'EPERM') && !/write|sync/.test(cause.syscall ?? '')
+}
+
+/**
  * Returns advice that names the exhausted resource, or null if the system's error doesn't identify one or is already
  * clear.
  */
 export function exhaustionAdvice(error: unknown): string | null {
+  if (isFileInUse(error))
+    return 'Another program may hold the file open: exclude its directory from virus scanners, indexers and backups, and check its permissions'
   if (hasCode(error, 'EMFILE')) return RAISE_LIMIT
   if (hasCode(error, 'ENFILE'))
     return 'The whole machine has too many open files: raise its limit (sysctl fs.file-max) or find out what holds them'
@@ -72,10 +92,13 @@ export function inodeAdvice(directory: string): string | null {
   }
 }
 
-/** Runs `work` and retries while no file descriptor is available. Rejects with the last error after ten seconds. */
+/**
+ * Runs `work` and retries while no file descriptor is available, or the file is in use. Rejects with the last error
+ * after ten seconds.
+ */
 export async function retryOnExhaustion<T>(
   work: () => Promise<T>,
-  isLacking: (error: unknown) => boolean = lacksDescriptors,
+  isLacking: (error: unknown) => boolean = (error) => lacksDescriptors(error) || isFileInUse(error),
 ): Promise<T> {
   const endsAt = performance.now() + RETRY_TIMEOUT_MS
   for (;;) {
@@ -87,6 +110,14 @@ export async function retryOnExhaustion<T>(
     DESCRIPTOR_RESERVE.freeAll()
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
   }
+}
+
+/**
+ * Like `retryOnExhaustion`, but only for a file that is in use. Check the directory lock inside `work`, because it can
+ * be lost between two attempts.
+ */
+export function retryWhileInUse<T>(work: () => Promise<T>): Promise<T> {
+  return retryOnExhaustion(work, isFileInUse)
 }
 
 /**

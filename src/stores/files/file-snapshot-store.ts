@@ -11,7 +11,7 @@ import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { VolumeSpace } from '../../interfaces/volume-space.js'
 import { hasCode } from '../../values.js'
 import { checkMeta, checkSource, hex, sinkOpenError, type SnapshotSource } from '../snapshot-rules.js'
-import { type DirectoryGuard, directoryOption, ensureDirectory, fileFailure } from './directory.js'
+import { changeFile, type DirectoryGuard, directoryOption, ensureDirectory, fileFailure } from './directory.js'
 import {
   parseSnapshotFileName,
   readHeader,
@@ -208,7 +208,7 @@ export class FileSnapshotStore implements SnapshotStore {
     try {
       const names = await namesIn(this.#directory)
       for (const name of names.filter(matches)) {
-        await this.#guard.guard(() => removeFile(join(this.#directory, name)))
+        await changeFile(this.#guard, () => removeFile(join(this.#directory, name)))
       }
       return names.filter((name) => !matches(name))
     } catch (error) {

@@ -30,15 +30,16 @@ export class MarkerFiles implements LogMarkers {
 
   async write(name: string, text: string | null): Promise<void> {
     const path = join(this.#folder, name)
+    const replace = async (): Promise<void> => {
+      if (text === null) await rm(path, { force: true })
+      else {
+        await writeFile(`${path}.new`, text, { mode: OWNER_ONLY, flush: true })
+        await rename(`${path}.new`, path)
+      }
+      await syncDirectory(this.#folder)
+    }
     try {
-      await this.#guard.guard(async () => {
-        if (text === null) await rm(path, { force: true })
-        else {
-          await retryOnExhaustion(() => writeFile(`${path}.new`, text, { mode: OWNER_ONLY, flush: true }))
-          await rename(`${path}.new`, path)
-        }
-        await syncDirectory(this.#folder)
-      })
+      await retryOnExhaustion(() => this.#guard.guard(replace))
     } catch (error) {
       throw fileFailure(`The file '${path}' can't be written`, error)
     }

@@ -4,7 +4,7 @@ import { closeSync, openSync, readdirSync } from 'node:fs'
 import { open as openHandle } from 'node:fs/promises'
 import { hasCode } from '../../values.js'
 import { DESCRIPTOR_RESERVE, lacksDescriptors } from './descriptor-reserve.js'
-import { retryOnExhaustion } from './exhaustion.js'
+import { retryOnExhaustion, retryWhileInUse } from './exhaustion.js'
 import { EXACT, fileCall, readSome, writeSome } from './file-calls.js'
 
 const DEFAULT_MODE = 0o666
@@ -32,9 +32,10 @@ export interface Descriptor {
 }
 
 export async function openFile(path: string, flags: string, mode?: number): Promise<OpenFile> {
-  return new DescriptorFile(await openDescriptor(path, flags, mode))
+  return new DescriptorFile(await retryWhileInUse(() => openDescriptor(path, flags, mode)))
 }
 
+/** Doesn't wait for a file that is in use, because a caller that truncates must check its lock for each attempt. */
 export function openDescriptor(path: string, flags: number | string, mode: number = DEFAULT_MODE): Promise<Descriptor> {
   return orFromReserve(
     () => openWithoutReserve(path, flags, mode),
@@ -105,7 +106,7 @@ function orFromReserve<T>(usual: () => Promise<T>, atOnce: () => T): Promise<T> 
       if (opened === null) throw error
       return opened
     }
-  })
+  }, lacksDescriptors)
 }
 
 function lent(fd: number): Descriptor {

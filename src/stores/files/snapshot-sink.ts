@@ -13,7 +13,7 @@ import {
   type SnapshotSource,
   sinkEndedError,
 } from '../snapshot-rules.js'
-import { type DirectoryGuard, fileFailure, syncDirectory } from './directory.js'
+import { changeFile, type DirectoryGuard, fileFailure, syncDirectory } from './directory.js'
 import { fileCall } from './file-calls.js'
 import { type OpenFile, openFile, removeFile } from './open-file.js'
 import { READ_CHUNK_BYTES, readExactly } from './snapshot-file.js'
@@ -140,7 +140,7 @@ export class FileSink implements SnapshotSink {
       await this.#handle.sync()
       await this.#handle.close()
       const finalName = this.#plan.finalName()
-      await guard.guard(async () => {
+      await changeFile(guard, async () => {
         await fileCall('rename', this.#path, join(directory, finalName))
         await syncDirectory(directory)
       })

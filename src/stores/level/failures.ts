@@ -4,7 +4,7 @@ import { dirname } from 'node:path'
 import { isRaftError, RaftError } from '../../errors.js'
 import { CORRUPTION_ADVICE } from '../files/failures.js'
 import { lacksDescriptors } from '../files/descriptor-reserve.js'
-import { inodeAdvice, RAISE_LIMIT, exhaustionAdvice } from '../files/exhaustion.js'
+import { inodeAdvice, isFileInUse, RAISE_LIMIT, exhaustionAdvice } from '../files/exhaustion.js'
 import { causesOf, hasCode } from '../../values.js'
 
 /** Maximum number of files that LevelDB and its guard have open concurrently while opening a database. */
@@ -37,10 +37,11 @@ function exhaustionAdviceOf(error: unknown): string | null {
 }
 
 /**
- * Returns whether LevelDB or this store ran out of file descriptors. LevelDB passes on only the C library's message
- * text, which differs on Alpine Linux.
+ * Returns whether LevelDB or this store ran out of file descriptors, or found a file in use. LevelDB passes on only
+ * the C library's message text, which differs on Alpine Linux.
  */
 export function lacksFiles(error: unknown): boolean {
+  if (isFileInUse(error)) return true
   return causesOf(error).some((cause) => {
     const isReported = hasCode(cause, 'LEVEL_IO_ERROR') && LACKING.test(cause.message)
     return isReported || lacksDescriptors(cause)

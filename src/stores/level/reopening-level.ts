@@ -1,8 +1,9 @@
 // A LevelDB wrapper that survives file descriptor exhaustion. LevelDB creates files during writes and in the
 // background, and once that fails it rejects every write until it is reopened. No part of such a write has reached the
-// disk, so it is safe to retry after reopening (H78). Reads wait in the meantime.
+// disk, so it is safe to retry after reopening (H78). Reads wait in the meantime. A file that another program holds on
+// Windows has the same effect and the same remedy.
 import type { Level } from 'level'
-import { needDescriptors, retryOnExhaustion } from '../files/exhaustion.js'
+import { needDescriptors, retryOnExhaustion, retryWhileInUse } from '../files/exhaustion.js'
 import type { BytesOptions, LevelDatabase, LevelIterator, LevelRange } from './database.js'
 import { lacksFiles, OPENING_FILES } from './failures.js'
 import type { JournalWriter } from './journal-writer.js'
@@ -48,7 +49,7 @@ export class ReopeningLevel {
 
   /** Opens the database with `open`, which is called again for every reopen. */
   static async open(folder: string, open: () => Promise<OpenedLevel>): Promise<ReopeningLevel> {
-    return new ReopeningLevel(folder, open, await open())
+    return new ReopeningLevel(folder, open, await retryWhileInUse(open))
   }
 
   /**

@@ -5,6 +5,7 @@ import { copyFile, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/prom
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
+import { exhaustionAdvice, retryWhileInUse } from '../files/exhaustion.js'
 import { checkedManifest, DamagedFile, FIRST_MANIFEST, ROOT } from './directory-guard.js'
 import { tableNames } from './file-names.js'
 
@@ -23,25 +24,26 @@ export async function makeScratchCopy(folder: string): Promise<string> {
     await removeScratchCopy(copy)
     if (isRaftError(error)) throw error
     const text = `The log in '${folder}' can't be copied to '${tmpdir()}' (TMPDIR) for reading: ${textOf(error)}`
-    throw new RaftError('RAFT_STORAGE', `${text}. ${TMPDIR_ADVICE}.`, { cause: error })
+    throw new RaftError('RAFT_STORAGE', `${text}. ${exhaustionAdvice(error) ?? TMPDIR_ADVICE}.`, { cause: error })
   }
 }
 
 export async function removeScratchCopy(copy: string | null): Promise<void> {
-  if (copy !== null) await rm(copy, { recursive: true, force: true })
+  if (copy !== null) await retryWhileInUse(() => rm(copy, { recursive: true, force: true }))
 }
 
 /** Fills the empty folder `copy`. Its links are symbolic, because it may be on another file system. */
 export async function copyDatabase(original: string, copy: string): Promise<void> {
   const names = new Set(await readdir(original))
-  const linked = await immutableFiles(original, names)
+  const linked = await retryWhileInUse(() => immutableFiles(original, names))
   for (const name of names) {
     const [source, target] = [resolve(original, name), join(copy, name)]
+    const copyWhole = (): Promise<void> => retryWhileInUse(() => copyFile(source, target))
     // Windows allows symbolic links only with a privilege.
-    if (linked.has(name)) await symlink(source, target).catch(() => copyFile(source, target))
+    if (linked.has(name)) await symlink(source, target).catch(copyWhole)
     // LevelDB may reuse the number of any other table. Only its name matters: it shows that there was a database.
     else if (TABLE_FILE.test(name)) await writeFile(target, '')
-    else if (OTHER_FILE.test(name)) await copyFile(source, target)
+    else if (OTHER_FILE.test(name)) await copyWhole()
   }
 }
 

@@ -5,7 +5,8 @@ import { join } from 'node:path'
 import type { LogMarkers, LogOpenOptions } from '../../interfaces/log-store.js'
 import { inBackground } from '../../timers.js'
 import { DirectoryLock } from '../files/directory-lock.js'
-import { ensureDirectory, syncDirectory } from '../files/directory.js'
+import { changeFile, ensureDirectory, syncDirectory } from '../files/directory.js'
+import { retryWhileInUse } from '../files/exhaustion.js'
 import { EXACT, fileCall, readSome, writeSome } from '../files/file-calls.js'
 import { syncsWrites } from '../files/file-system.js'
 import { refuseMissingLog } from '../files/log-kind.js'
@@ -53,14 +54,16 @@ export class DirectoryFiles implements LogFiles {
   }
 
   async create(name: string, sizeBytes: number): Promise<void> {
-    await this.#lock.guard(async () => {
+    await changeFile(this.#lock, async () => {
       const file = await openDescriptor(join(this.#directory, name), 'w', OWNER_ONLY)
       await fill(file, sizeBytes).finally(() => file.close())
     })
   }
 
   async open(name: string): Promise<LogFile> {
-    const descriptor = await openDescriptor(join(this.#directory, name), constants.O_RDWR | DSYNC)
+    const descriptor = await retryWhileInUse(() =>
+      openDescriptor(join(this.#directory, name), constants.O_RDWR | DSYNC),
+    )
     try {
       const sizeBytes = Number((await fileCall('fstat', descriptor.fd, EXACT)).size)
       this.#syncsWrites ??= DSYNC !== 0 && (await syncsWrites(this.#directory))
@@ -72,14 +75,14 @@ export class DirectoryFiles implements LogFiles {
   }
 
   async rename(from: string, to: string): Promise<void> {
-    await this.#lock.guard(async () => {
+    await changeFile(this.#lock, async () => {
       await fileCall('rename', join(this.#directory, from), join(this.#directory, to))
       await syncDirectory(this.#directory)
     })
   }
 
   async remove(name: string): Promise<void> {
-    await this.#lock.guard(() => fileCall('unlink', join(this.#directory, name)))
+    await changeFile(this.#lock, () => fileCall('unlink', join(this.#directory, name)))
   }
 
   newSeed(): number {
