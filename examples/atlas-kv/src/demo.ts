@@ -8,6 +8,7 @@ import { booleanFlag, parseFlags, wantsHelp } from './config/flags.js'
 import { STORE_FLAG, storeOf } from './config/store.js'
 import { errorText } from './log/error-text.js'
 import { oneLine } from './log/one-line.js'
+import { retryWhileInUse } from './node/files.js'
 import { exitWith } from './server/program.js'
 import { DemoApps } from './tools/demo-apps.js'
 import { DemoCluster } from './tools/demo-cluster.js'
@@ -154,7 +155,7 @@ async function main(): Promise<void> {
     process.stderr.write(`${NAME}: ${oneLine(errorText(error))}\n`)
   }
   await Promise.all([apps?.end(), cluster.end()])
-  await rm(directory, { recursive: true, force: true })
+  await retryWhileInUse(() => rm(directory, { recursive: true, force: true }))
   process.exit(status)
 }
 

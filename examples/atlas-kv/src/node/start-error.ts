@@ -4,7 +4,10 @@ import { StartError } from '../config/usage-error.js'
 import type { Address } from '../config/values.js'
 import { formatAddress } from '../config/values.js'
 import { errorText } from '../log/error-text.js'
+import { isFileInUse } from './files.js'
 
+const FILE_IN_USE =
+  'another program may hold the file open; exclude its directory from virus scanners, indexers and backups, and check its permissions'
 const REASONS: ReadonlyMap<string, string> = new Map([
   ['EADDRINUSE', 'the port is taken; stop the other process or choose another port'],
   ['EADDRNOTAVAIL', 'this machine has no such address; choose one that it has'],
@@ -60,6 +63,7 @@ export function reasonOf(error: unknown): string {
   for (let at: unknown = error; at instanceof Error; at = at.cause) {
     // A DOMException's code is a number.
     const code = String((at as NodeJS.ErrnoException).code ?? '')
+    if (isFileInUse(at)) return `${FILE_IN_USE} (${code})`
     const reason = code.startsWith('HPE_')
       ? 'what answers there is not HTTP; name the HTTP port of a node (its --http)'
       : REASONS.get(code)

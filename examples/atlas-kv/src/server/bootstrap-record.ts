@@ -5,6 +5,8 @@ import { open, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StartError } from '../config/usage-error.js'
 import type { Peer } from '../config/values.js'
+import { isFileInUse, retryWhileInUse, syncDirectory } from '../node/files.js'
+import { reasonOf } from '../node/start-error.js'
 
 /** Name of the bootstrap record in the data directory. */
 export const BOOTSTRAP_FILE = 'founding.json'
@@ -42,29 +44,15 @@ export function readBootstrapRecord(dataDirectory: string): BootstrapRecord | un
 /** Atomically and durably replaces the bootstrap record. */
 export async function writeBootstrapRecord(dataDirectory: string, founders: BootstrapRecord): Promise<void> {
   const path = join(dataDirectory, BOOTSTRAP_FILE)
-  const file = await open(`${path}.tmp`, 'w', OWNER_ONLY)
+  const file = await retryWhileInUse(() => open(`${path}.tmp`, 'w', OWNER_ONLY))
   try {
     await file.writeFile(`${JSON.stringify({ founders })}\n`)
     await file.sync()
   } finally {
     await file.close()
   }
-  await rename(`${path}.tmp`, path)
+  await retryWhileInUse(() => rename(`${path}.tmp`, path))
   await syncDirectory(dataDirectory)
-}
-
-/**
- * Fsyncs a directory to make renames in it durable. A no-op on Windows, which can't open directories and persists
- * renames itself.
- */
-export async function syncDirectory(directory: string): Promise<void> {
-  if (process.platform === 'win32') return
-  const names = await open(directory, 'r')
-  try {
-    await names.sync()
-  } finally {
-    await names.close()
-  }
 }
 
 function isPeer(value: unknown): value is Peer {
@@ -74,6 +62,7 @@ function isPeer(value: unknown): value is Peer {
 }
 
 function unreadable(path: string, cause: unknown): StartError {
+  if (isFileInUse(cause)) return new StartError(`cannot read ${JSON.stringify(path)}: ${reasonOf(cause)}`, { cause })
   return new StartError(
     `cannot read ${JSON.stringify(path)}, which records how this node entered its cluster: remove it, and start with the flags of the first start`,
     { cause },

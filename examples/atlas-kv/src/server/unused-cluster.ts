@@ -12,7 +12,8 @@ import { isLoopback } from '../config/values.js'
 import { errorText } from '../log/error-text.js'
 import { existingStorage } from '../node/storage.js'
 import { kvCommandCodec } from '../state-machine/command-codec.js'
-import { BOOTSTRAP_FILE, readBootstrapRecord, syncDirectory } from './bootstrap-record.js'
+import { retryWhileInUse, syncDirectory } from '../node/files.js'
+import { BOOTSTRAP_FILE, readBootstrapRecord } from './bootstrap-record.js'
 
 const PAGE_BYTES = 1024 * 1024
 /** The only entries that a node creates in its log directory. */
@@ -48,7 +49,7 @@ export async function leaveCluster(settings: NodeSettings, logger: Logger): Prom
   // If the directories are the same, the record was moved along with the log.
   if (initialMembers === undefined || resolve(dataDirectory) === resolve(raftDirectory)) return true
   // Remove the record last. Left without a log, it would make the node bootstrap a single-node cluster again.
-  await rm(pathOf(dataDirectory, BOOTSTRAP_FILE), { force: true })
+  await retryWhileInUse(() => rm(pathOf(dataDirectory, BOOTSTRAP_FILE), { force: true }))
   await syncDirectory(dataDirectory)
   return true
 }
@@ -89,14 +90,14 @@ async function moveAside(given: string, nodeId: string, logger: Logger): Promise
   }
   const aside = `${directory}.unused-${Date.now()}`
   try {
-    await rename(directory, aside)
+    await retryWhileInUse(() => rename(directory, aside))
   } catch (error) {
     logger.warn({ directory, reason: errorText(error) }, "The unused log can't be moved aside, so the node stays alone")
     return false
   }
   // Check again, because another process may have used the log since it was read.
   if ((await useOf(aside, nodeId)) !== 'unused') {
-    await rename(aside, directory)
+    await retryWhileInUse(() => rename(aside, directory))
     return false
   }
   await syncDirectory(dirname(directory))

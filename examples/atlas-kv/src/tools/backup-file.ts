@@ -12,6 +12,7 @@ import type { BackupCommand, RestoreCommand } from '../config/backup-options.js'
 import { StartError } from '../config/usage-error.js'
 import { tlsReason } from '../net/outbound.js'
 import { errorText } from '../log/error-text.js'
+import { retryWhileInUse, syncDirectory } from '../node/files.js'
 import { storageFor } from '../node/storage.js'
 import { reasonOf } from '../node/start-error.js'
 import { AdminClient } from './admin-client.js'
@@ -98,12 +99,14 @@ async function saveAs(
   })
   try {
     const summary = await save(body, handle).finally(() => handle.close())
-    await refuseExisting(file, force)
-    await rename(temporary, file)
+    await retryWhileInUse(async () => {
+      await refuseExisting(file, force)
+      await rename(temporary, file)
+    })
     await syncDirectory(dirname(file))
     return summary
   } catch (error) {
-    await rm(temporary, { force: true })
+    await retryWhileInUse(() => rm(temporary, { force: true }))
     throw error
   }
 }
@@ -126,7 +129,7 @@ export async function restoreFile({ file, raftDirectory, store, nodeId, raft }: 
 }
 
 async function openToRead(file: string): Promise<FileHandle> {
-  return await open(file, 'r').catch((error: unknown) => {
+  return await retryWhileInUse(() => open(file, 'r')).catch((error: unknown) => {
     throw new StartError(`cannot read ${JSON.stringify(file)}: ${reasonOf(error)}`, { cause: error })
   })
 }
@@ -191,9 +194,4 @@ async function refuseExisting(file: string, force: boolean): Promise<void> {
   const found = await stat(file).catch(() => null)
   if (found !== null)
     throw new StartError(`${JSON.stringify(file)} exists already: choose another name, or add --force`)
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  const handle = await open(path, 'r')
-  await handle.sync().finally(() => handle.close())
 }

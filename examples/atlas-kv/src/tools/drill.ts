@@ -17,6 +17,7 @@ import type { KvCommand, KvResult } from '../state-machine/command.js'
 import { KvStateMachine } from '../state-machine/kv-state-machine.js'
 import { kvResultCodec } from '../state-machine/result-codec.js'
 import { AdminClient } from './admin-client.js'
+import { retryWhileInUse } from '../node/files.js'
 import { fetchBackup, restoreFile, verifyBackup } from './backup-file.js'
 import { compareStates } from './compare-states.js'
 import { freeNodes } from './local-cluster.js'
@@ -56,7 +57,7 @@ export async function drill(command: DrillCommand, signal: AbortSignal): Promise
     ]
     return { text: text.map(oneLine).join('\n'), isSame: differing.length === 0 }
   } finally {
-    await rm(directory, { recursive: true, force: true })
+    await retryWhileInUse(() => rm(directory, { recursive: true, force: true }))
   }
 }
 
@@ -121,6 +122,6 @@ async function stateIn(file: string, parent: string): Promise<KvStateMachine> {
   })
   await node.start()
   await node.stop()
-  await rm(directory, { recursive: true })
+  await retryWhileInUse(() => rm(directory, { recursive: true }))
   return machine
 }

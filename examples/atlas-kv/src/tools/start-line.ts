@@ -1,5 +1,5 @@
 // Builds the command that starts a node from a directory that atlasctl has restored or recovered. As in the guides, it
-// runs from the repository clone and enables HTTP, so that other nodes can join. Pure.
+// runs from the repository clone and enables HTTP, so that other nodes can join.
 import type { RestoreCommand } from '../config/backup-options.js'
 import { raftDirectoryIn } from '../config/store.js'
 import { addressOf, isLoopback } from '../config/values.js'
@@ -22,5 +22,8 @@ export function startLine({
 }
 
 function quoted(path: string): string {
-  return /^[\w@%+=:,./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`
+  if (/^[\w@%+=:,./-]+$/.test(path)) return path
+  // cmd.exe takes single quotes for a part of the path. A final backslash would escape the closing quote.
+  if (process.platform === 'win32') return `"${path.replace(/\\+$/, '$&$&')}"`
+  return `'${path.replaceAll("'", "'\\''")}'`
 }

@@ -11,6 +11,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { fetchBackup, restoreFile, verifyBackup } from '../../src/tools/backup-file.js'
 import { recoverDirectory } from '../../src/tools/recover-directory.js'
 import { startLine } from '../../src/tools/start-line.js'
+import { imitatePlatform } from '../../../../test/support/imitated-windows.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 const MISSING = /there is no such file or directory; check the path \(ENOENT\)/
@@ -115,6 +116,7 @@ describe('startLine', () => {
   })
 
   it('the server start command that atlasctl suggests is shell-quoted, and includes --raft-data-dir and --insecure when they are needed', () => {
+    imitatePlatform('linux')
     const place = { ...placeOf("it's here"), raftDirectory: '/log', raft: '10.0.0.1:7000' }
     expect(startLine(place)).toBe(
       "npx helios-atlasd --data-dir 'it'\\''s here' --raft-data-dir /log --raft-node-id node-1 --raft-addr 10.0.0.1:7000 --insecure --http 127.0.0.1:8080",
