@@ -13,8 +13,8 @@ const property = fc.asyncProperty(fc.scheduler(), async (scheduler) => {
   }
   const [clock, network] = [new ManualClock(), new MemoryNetwork()]
   const bootstrap = ['a', 'b', 'c'].map((id) => ({ id, address: id }))
-  const stateMachine = { apply: (n) => n, async *snapshot() {}, async restore() {} }
   const nodes = bootstrap.map(({ id }, seed) => {
+    const stateMachine = { apply: (n) => n, async *snapshot() {}, async restore() {} }
     const storage = { ...memoryStorage(), logStore: new ScheduledStore() }
     return new RaftNode({ id, bootstrap, stateMachine, clock, seed, transport: network.transport(id), ...storage })
   })

@@ -22,7 +22,7 @@ const founders = [
 ]
 const start = async ({ id, address }, options) => {
   const transport = new TcpTransport({ listen: address })
-  const started = new RaftNode({ id, stateMachine, transport, logger, ...memoryStorage(), ...options })
+  const started = new RaftNode({ id, stateMachine: { ...stateMachine }, transport, logger, ...memoryStorage(), ...options })
   await started.start()
   return started
 }

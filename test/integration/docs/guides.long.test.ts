@@ -289,8 +289,8 @@ import { servePage } from './page.mjs'
 
 const pages = Object.fromEntries(process.argv.slice(2).map((port, at) => ['abc'[at], 'http://127.0.0.1:' + port + '/']))
 const [bootstrap, network] = [Object.keys(pages).map((id) => ({ id, address: id })), new MemoryNetwork()]
-const stateMachine = { apply: (n) => n, async *snapshot() {}, async restore() {} }
 const nodes = bootstrap.map(({ id }) => {
+  const stateMachine = { apply: (n) => n, async *snapshot() {}, async restore() {} }
   return new RaftNode({ id, bootstrap, stateMachine, transport: network.transport(id), ...memoryStorage() })
 })
 const servers = nodes.map((node) => servePage(node, pages))
