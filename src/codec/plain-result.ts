@@ -4,11 +4,16 @@
 import { isBytes, isError, isMap, isSet } from '../values.js'
 import { MAX_DEPTH, type PlainValueRules, toWellFormed } from './plain-value.js'
 
+export interface ResultRules extends PlainValueRules {
+  /** Called for each bigint that becomes a string. */
+  readonly onBigint?: (() => void) | undefined
+}
+
 /**
  * Converts any value to a plain value. Dates become strings; maps, sets and typed arrays become arrays; errors become
  * objects.
  */
-export function plainResult(value: unknown, rules: PlainValueRules): unknown {
+export function plainResult(value: unknown, rules: ResultRules): unknown {
   return converted(value, rules, []) ?? null
 }
 
@@ -16,13 +21,14 @@ export function plainResult(value: unknown, rules: PlainValueRules): unknown {
  * Recursively converts `value` to a plain value.
  * @param parents - the ancestors of `value`, used to detect cycles.
  */
-function converted(value: unknown, rules: PlainValueRules, parents: readonly unknown[]): unknown {
+function converted(value: unknown, rules: ResultRules, parents: readonly unknown[]): unknown {
   switch (typeof value) {
     case 'string':
       return toWellFormed(value)
     case 'number':
       return rules.nonFinite || Number.isFinite(value) ? value : null
     case 'bigint':
+      rules.onBigint?.()
       return String(value)
     case 'object':
       if (value === null || parents.length >= MAX_DEPTH || parents.includes(value)) return null
@@ -32,7 +38,7 @@ function converted(value: unknown, rules: PlainValueRules, parents: readonly unk
   }
 }
 
-function convertedObject(value: object, rules: PlainValueRules, parents: readonly unknown[]): unknown {
+function convertedObject(value: object, rules: ResultRules, parents: readonly unknown[]): unknown {
   if (isBytes(value) && rules.bytes) return new Uint8Array(value)
   if (Array.isArray(value) || isMap(value) || isSet(value) || ArrayBuffer.isView(value)) {
     const items = Symbol.iterator in value ? [...(value as Iterable<unknown>)] : []

@@ -3,7 +3,7 @@
 import type { Codec } from '../interfaces/codec.js'
 import { JSON_RULES, jsonCodec, jsonResultCodec } from './json.js'
 import { MSGPACK_RULES, msgpackCodec, msgpackResultCodec } from './msgpack.js'
-import { plainResult } from './plain-result.js'
+import { plainResult, type ResultRules } from './plain-result.js'
 
 /**
  * Wraps a built-in codec so that it accepts any command result by converting it to a plain value. Returns a custom
@@ -13,13 +13,13 @@ import { plainResult } from './plain-result.js'
  * results to decide whether the session's next command runs. So here the built-in codecs don't use the longer encodings
  * that preserve -0 and a leading U+FEFF.
  */
-export function resultCodecOf<Result>(codec: Codec<Result>): Codec<Result> {
+export function resultCodecOf<Result>(codec: Codec<Result>, onBigint?: () => void): Codec<Result> {
   const given: Codec<unknown> = codec as Codec<unknown>
-  if (given === msgpackCodec) return lenientCodec(msgpackResultCodec, MSGPACK_RULES) as Codec<Result>
-  return given === jsonCodec ? (lenientCodec(jsonResultCodec, JSON_RULES) as Codec<Result>) : codec
+  if (given === msgpackCodec) return lenientCodec(msgpackResultCodec, { ...MSGPACK_RULES, onBigint }) as Codec<Result>
+  return given === jsonCodec ? (lenientCodec(jsonResultCodec, { ...JSON_RULES, onBigint }) as Codec<Result>) : codec
 }
 
-function lenientCodec(codec: Codec<unknown>, rules: typeof MSGPACK_RULES | typeof JSON_RULES): Codec<unknown> {
+function lenientCodec(codec: Codec<unknown>, rules: ResultRules): Codec<unknown> {
   return {
     encode(result) {
       try {

@@ -1,6 +1,6 @@
 // The node warns of mistakes in a state machine, once and without a logger.
 import { json } from 'node:stream/consumers'
-import { combine } from 'helios-raft'
+import { combine, createStateMachine, jsonCodec, msgpackCodec } from 'helios-raft'
 import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
 import { levelStorage } from 'helios-raft/level'
 import { expect, it } from 'vitest'
@@ -58,6 +58,24 @@ it("the guide's steps start a cluster whose version has followed a count of edit
   await repaired.stop()
   expect(await run(new RepairedPage(), 'edit')).toBe(6)
   expect(warnings).toEqual([])
+})
+
+it.each([
+  ['msgpackCodec', msgpackCodec],
+  ['jsonCodec', jsonCodec],
+])('a session with %s warns once when it converts a bigint', async (_, resultCodec) => {
+  const { start, warnings } = createRestarts()
+  const results = [new Set([5]), { sum: [5n] }, 5n]
+  const machine = createStateMachine({ initialState: {}, apply: (_state, at: number) => results[at] })
+  const node = await start(machine, { resultCodec })
+  const session = await node.openSession()
+  expect((await node.propose(2)).result).toBe(5n)
+  await session.propose(0)
+  expect(warnings).toEqual([])
+  expect((await session.propose(1)).result).toEqual({ sum: ['5'] })
+  expect(warnings).toEqual([expect.stringMatching(/bigint.*resultCodec/)])
+  expect((await session.propose(2)).result).toBe('5')
+  expect(warnings).toHaveLength(1)
 })
 
 const cents = { name: 'cents', format: 'utf8' as const, encode: String, decode: Number }
