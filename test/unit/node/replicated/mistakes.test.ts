@@ -78,6 +78,25 @@ it.each([
   expect(warnings).toHaveLength(1)
 })
 
+it.each([
+  ['one chunk causes a warning', true, [expect.stringMatching(/unread.*all chunks/)]],
+  ['every chunk causes no warning', false, []],
+])('a restore that reads %s', async (_, stopsEarly, expected) => {
+  const { start, warnings } = createRestarts()
+  const machine = {
+    apply() {},
+    snapshot: () => new Uint8Array(2 * 1024 * 1024),
+    async restore(chunks: AsyncIterable<Uint8Array>) {
+      for await (const chunk of chunks) if (stopsEarly && chunk.length > 0) return
+    },
+  }
+  const node = await start(machine)
+  await node.takeSnapshot()
+  await node.stop()
+  await start(machine)
+  expect(warnings).toEqual(expected)
+})
+
 const cents = { name: 'cents', format: 'utf8' as const, encode: String, decode: Number }
 
 class Prices extends LevelState<string[], void> {
