@@ -1,5 +1,5 @@
-// Counts clients that use the wrong protocol for a port, and logs how to fix it. Logging is rate-limited, so that a
-// frequent health check or many misconfigured clients cannot flood the log.
+// Counts clients that use the wrong protocol for a port or exceed a limit, and logs how to fix it. Logging is
+// rate-limited, so that a frequent health check or many misconfigured clients cannot flood the log.
 import type { Logger } from 'helios-raft'
 
 /** Log message for each fault, with advice on how to fix it. */
@@ -17,6 +17,10 @@ const FAULTS = {
   plainToTls:
     'Refused a client that connected without TLS to a TLS-only port: redis-cli needs --tls --cacert FILE, and HTTP https://',
   badTls: 'A client failed the TLS handshake',
+  clientMemory:
+    'A client was disconnected, because the buffers of all Redis clients exceeded 512 MiB. Some of its commands may have run: send shorter pipelines, or read replies while sending',
+  unreadReplies:
+    'A client was disconnected, because it left its replies unread for a minute. Some of its commands may have run: send shorter pipelines, or read replies while sending',
 } as const
 
 export type ClientFault = keyof typeof FAULTS
@@ -52,7 +56,7 @@ export class ClientFaults {
   /**
    * Counts a fault and logs it, subject to the rate limit.
    * @param address - the client's address without its ephemeral port
-   * @param reason - the parser or TLS error, if it adds information
+   * @param reason - a detail, such as the parser's or TLS error
    */
   add(fault: ClientFault, address: string | undefined, reason?: string): void {
     const { logger, now } = this.#options

@@ -4,7 +4,7 @@
 //
 //   RespServer → RespConnection → Batch → Inbox (bytes to steps), Writer and Reader (the node), Outbox (replies to bytes)
 import type { Socket } from 'node:net'
-import type { ClientFaults } from '../net/client-faults.js'
+import type { ClientFault, ClientFaults } from '../net/client-faults.js'
 import { parseEndpoint } from '../node/addresses.js'
 import { Backlog, type OverloadDetector } from './backlog.js'
 import { type Backend, Batch, type Client } from './batch.js'
@@ -51,7 +51,14 @@ export class RespConnection implements MemoryHolder {
       socket,
       now,
       onWaiting: account,
-      onStalled: () => void (counters.clientsStalled += 1),
+      onBlocked: () => {
+        if (session.identity !== null && !this.#stopping) inbox.readAhead()
+      },
+      onProgress: () => inbox.stopReadingAhead(),
+      onStalled: () => {
+        counters.clientsStalled += 1
+        this.#logFault('unreadReplies')
+      },
       onError: (text, count) => countError(counters, text, count),
     })
     this.session = session
@@ -80,7 +87,9 @@ export class RespConnection implements MemoryHolder {
     this.#client.socket.destroy()
   }
 
+  /** Closes the connection to free its memory. */
   evict(): void {
+    this.#logFault('clientMemory', `it held ${this.session.heldBytes} bytes`)
     this.session.host.counters.clientsEvicted += 1
     this.destroy()
   }
@@ -158,6 +167,10 @@ export class RespConnection implements MemoryHolder {
     this.#client.socket.setTimeout(ms)
   }
 
+  #logFault(fault: ClientFault, reason?: string): void {
+    this.#shared.faults?.add(fault, parseEndpoint(this.session.address).host, reason)
+  }
+
   /** Handles a fatal error on the connection: reports it to the client if possible, then closes. */
   #fail(error: unknown): void {
     const { session, outbox } = this.#client
@@ -166,7 +179,7 @@ export class RespConnection implements MemoryHolder {
       const { fault, message } = error
       if (fault !== null) {
         session.host.counters.protocolErrors += 1
-        this.#shared.faults?.add(fault, parseEndpoint(session.address).host, fault === 'badResp' ? message : undefined)
+        this.#logFault(fault, fault === 'badResp' ? message : undefined)
       }
       outbox.writer.error(`ERR Protocol error: ${message}`)
     } else session.host.report(error)

@@ -1,10 +1,12 @@
 // The input side of one client: it buffers incoming bytes and turns them into steps, a batch at a time. It doesn't run them.
-// The socket is paused when the client sends faster than it is served (H93).
+// The socket is paused when the client sends faster than it is served (H93), unless the client doesn't read until it has
+// sent everything.
 import type { Socket } from 'node:net'
 import type { TurnBudget } from '../node/turn-budget.js'
 import type { Arguments } from './arguments.js'
 import type { Backlog } from './backlog.js'
 import { commandStep, flagsOf, NOT_LOGGED_IN } from './command-table.js'
+import { InputQueue } from './input-queue.js'
 import { ARGUMENT_COST, BATCH_BYTES, BATCH_COMMANDS, INPUT_BYTES } from './limits.js'
 import { parserLimits, RefusedCommand, RespParser, UNAUTHENTICATED_LIMITS } from './parser.js'
 import { BUSY, NO_MEMORY } from './raft-errors.js'
@@ -35,6 +37,9 @@ export interface ParsedBatch {
 export class Inbox {
   readonly #options: InboxOptions
   readonly #parser: RespParser
+  /** The input that follows the parser's, once the parser holds INPUT_BYTES. */
+  readonly #overflow = new InputQueue()
+  #isReadingAhead = false
   #hasInput = false
   #again: Arguments | null = null
   /** Whether the batch being parsed contains a write. */
@@ -52,7 +57,7 @@ export class Inbox {
 
   /** Whether `takeBatch` may find a command. */
   get hasInput(): boolean {
-    return this.#hasInput
+    return this.#hasInput || this.#overflow.sizeBytes > 0
   }
 
   get isWithinCommand(): boolean {
@@ -61,7 +66,15 @@ export class Inbox {
 
   /** Approximate memory used by input that hasn't been parsed yet. */
   get heldBytes(): number {
-    return this.#parser.heldBytes
+    return this.#parser.heldBytes + this.#overflow.sizeBytes
+  }
+
+  get #waitingBytes(): number {
+    return this.#parser.waitingBytes + this.#overflow.sizeBytes
+  }
+
+  get #isFull(): boolean {
+    return this.#waitingBytes > INPUT_BYTES && !this.#isReadingAhead
   }
 
   /**
@@ -70,16 +83,30 @@ export class Inbox {
    */
   receive(chunk: Buffer, now: number): void {
     const { socket, backlog } = this.#options
+    // These bytes are the rest of a pipeline that this server held up, so they don't make its start count as late.
+    if (this.#isReadingAhead) backlog.resume()
     backlog.add(chunk.length, now)
-    this.#parser.push(chunk)
+    if (this.#overflow.sizeBytes > 0 || this.#waitingBytes > INPUT_BYTES) this.#overflow.push(chunk)
+    else this.#parser.push(chunk)
     this.#hasInput = true
-    if (this.#parser.waitingBytes > INPUT_BYTES) socket.pause()
+    if (this.#isFull) socket.pause()
+  }
+
+  /** Lifts the limit on unparsed input until `stopReadingAhead`. The memory limit of all clients still applies. */
+  readAhead(): void {
+    this.#isReadingAhead = true
+    this.resume()
+  }
+
+  stopReadingAhead(): void {
+    this.#isReadingAhead = false
+    if (this.#isFull) this.#options.socket.pause()
   }
 
   /** Resumes a paused socket if the unparsed input is within the limit. */
   resume(): void {
     const { socket, backlog } = this.#options
-    if (this.#parser.waitingBytes > INPUT_BYTES || !socket.isPaused()) return
+    if (this.#isFull || !socket.isPaused()) return
     backlog.resume()
     socket.resume()
   }
@@ -99,8 +126,9 @@ export class Inbox {
     const { session, backlog, turns } = this.#options
     const steps: Step[] = []
     let [bytes, writesLeft] = [0, writeShare]
+    this.#refillParser()
     this.#hasWrites = false
-    this.#isLate = backlog.beginBatch(this.#parser.waitingBytes)
+    this.#isLate = backlog.beginBatch(this.#waitingBytes)
     try {
       for (let taken = 0; taken < BATCH_COMMANDS && bytes < BATCH_BYTES; ) {
         const command = this.#again ?? this.#parser.next()
@@ -121,13 +149,21 @@ export class Inbox {
         if (step.kind === 'call' || (step.kind === 'answer' && step.isLast === true)) break
         if (step.kind === 'write' && (step.isLastOfBatch === true || --writesLeft <= 0)) break
         // End the batch here: commands that arrived later may be on time even if this batch is late.
-        if (backlog.isLater(this.#parser.waitingBytes)) break
+        if (backlog.isLater(this.#waitingBytes)) break
       }
       return { steps, bytes, error: null }
     } catch (error) {
       return { steps, bytes, error }
     } finally {
-      this.#hasInput = this.#parser.hasRest || (steps.length > 0 && this.#parser.waitingBytes > 0)
+      this.#hasInput = this.#parser.hasRest || (steps.length > 0 && this.#waitingBytes > 0)
+    }
+  }
+
+  #refillParser(): void {
+    while (this.#parser.waitingBytes < BATCH_BYTES) {
+      const block = this.#overflow.shift()
+      if (block === undefined) return
+      this.#parser.push(block)
     }
   }
 
@@ -135,12 +171,12 @@ export class Inbox {
   #refuse({ line }: RefusedCommand, steps: Step[]): number {
     const { session, backlog } = this.#options
     session.transaction.markFailed()
-    const lateBytes = this.#isLate && line === BUSY ? backlog.lateBytes(this.#parser.waitingBytes) : 0
+    const lateBytes = this.#isLate && line === BUSY ? backlog.lateBytes(this.#waitingBytes) : 0
     const more = lateBytes > 0 ? this.#parser.skipSimilar(Math.min(lateBytes, REFUSED_BYTES)) : 0
     session.host.counters.commandsProcessed += more
     addRefusals(steps, session.identity === null ? NOT_LOGGED_IN : line, 1 + more)
     // Check again, because commands that arrived later may still be on time.
-    if (this.#isLate) this.#isLate = backlog.beginBatch(this.#parser.waitingBytes)
+    if (this.#isLate) this.#isLate = backlog.beginBatch(this.#waitingBytes)
     return 1 + more
   }
 

@@ -30,6 +30,11 @@ export const BATCH_COMMANDS = 1024
 export const BATCH_BYTES: number = 512 * 1024
 /** A connection's socket is paused once its unparsed input exceeds this many bytes. */
 export const INPUT_BYTES: number = 2 * 1024 * 1024
+/**
+ * Input is read beyond INPUT_BYTES once a connection's replies have made no progress for this long, because its client
+ * may not read until it has sent its whole pipeline.
+ */
+export const READ_AHEAD_MS = 1_000
 /** Bytes of encoded replies that are buffered before they are flushed to the socket. */
 export const FLUSH_BYTES: number = 256 * 1024
 /** Maximum bytes of values read for one connection before its replies are sent. A single reply may be larger. */

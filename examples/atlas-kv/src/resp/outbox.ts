@@ -1,11 +1,13 @@
 // The output side of one client. Buffers replies, sends them one chunk at a time, and waits until the client has read a
 // chunk before accepting more. A client that takes too long to read a chunk is disconnected.
 import type { Socket } from 'node:net'
-import { FLUSH_BYTES, STALLED_MS } from './limits.js'
+import { FLUSH_BYTES, READ_AHEAD_MS, STALLED_MS } from './limits.js'
 import { ReplyWriter } from './reply-writer.js'
 
 /** Maximum time that replies stay buffered while more commands are pending. */
 const GATHER_MS = 50
+/** A larger chunk is written in slices, because a socket reports no progress within one write. */
+const SLICE_BYTES: number = 2 * FLUSH_BYTES
 
 interface OutboxOptions {
   readonly socket: Socket
@@ -13,6 +15,10 @@ interface OutboxOptions {
   readonly now: () => number
   /** Called when the outbox starts waiting for the client to read. */
   readonly onWaiting: () => void
+  /** Called when the replies have made no progress for READ_AHEAD_MS. */
+  readonly onBlocked: () => void
+  /** Called when the socket has taken the replies that the outbox waited for, or has closed. */
+  readonly onProgress: () => void
   /** Called when the client hasn't read its replies in time and is disconnected. */
   readonly onStalled: () => void
   /** Called when error replies are written. */
@@ -25,6 +31,8 @@ export class Outbox {
   readonly #options: OutboxOptions
   /** Time at which the outbox began waiting for the client, or null if it isn't waiting. */
   #waitingSince: number | null = null
+  /** Size of the chunk being sent, less its first slice. The chunk stays in memory until its last slice is sent. */
+  #restBytes = 0
 
   constructor(options: OutboxOptions) {
     this.#options = options
@@ -33,7 +41,7 @@ export class Outbox {
 
   /** Bytes of replies that the client hasn't read yet. */
   get heldBytes(): number {
-    return this.writer.length + this.#options.socket.writableLength
+    return this.writer.length + this.#restBytes + this.#options.socket.writableLength
   }
 
   get isFull(): boolean {
@@ -58,14 +66,31 @@ export class Outbox {
     if (this.writer.length === 0) return undefined
     const replies = this.writer.take()
     this.#sentAt = now()
-    return socket.destroyed || socket.write(replies, 'latin1') ? undefined : this.#drained()
+    if (socket.destroyed) return undefined
+    const isFlushed = socket.write(replies.slice(0, SLICE_BYTES), 'latin1')
+    return isFlushed && replies.length <= SLICE_BYTES ? undefined : this.#sendRest(replies.slice(SLICE_BYTES))
+  }
+
+  async #sendRest(rest: string): Promise<void> {
+    const { socket, now, onWaiting } = this.#options
+    this.#waitingSince = now()
+    this.#restBytes = rest.length
+    onWaiting()
+    const timer = this.#startStallTimer()
+    await this.#drained()
+    for (let at = 0; at < rest.length && !socket.destroyed; at += SLICE_BYTES) {
+      socket.write(rest.slice(at, at + SLICE_BYTES), 'latin1')
+      await this.#drained()
+    }
+    clearTimeout(timer)
+    this.#restBytes = 0
+    this.#waitingSince = null
   }
 
   async #drained(): Promise<void> {
-    const { socket, now, onWaiting } = this.#options
-    this.#waitingSince = now()
-    onWaiting()
-    const timer = this.#startStallTimer()
+    const { socket, onBlocked, onProgress } = this.#options
+    if (!socket.writableNeedDrain) return
+    const timer = setTimeout(onBlocked, READ_AHEAD_MS)
     await new Promise<void>((resolve) => {
       const done = (): void => {
         socket.off('drain', done)
@@ -76,7 +101,7 @@ export class Outbox {
       socket.on('close', done)
     })
     clearTimeout(timer)
-    this.#waitingSince = null
+    onProgress()
   }
 
   /** Sends the buffered replies, and closes the connection once they are flushed. */

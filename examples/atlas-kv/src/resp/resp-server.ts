@@ -168,7 +168,8 @@ export class RespServer {
       if (this.#host.now() - connectedAt < SILENT_MS) return false
       if (lastCommand !== '' && identity !== null) continue
       this.#connections.delete(connection)
-      connection.evict()
+      this.#host.counters.clientsEvicted += 1
+      connection.destroy()
       return true
     }
     return false
