@@ -14,7 +14,8 @@ import { ConnectionSlots } from './connection-slots.js'
 
 const HEADERS_TIMEOUT_MS = 10_000
 const REQUEST_TIMEOUT_MS = 30_000
-const KEEP_ALIVE_MS = 5_000
+/** Longer than a load balancer's usual 60 s, or it would send requests on connections that this server is closing. */
+const KEEP_ALIVE_MS = 75_000
 /** Socket timeout for a client that stalls mid-request or stops reading its response. */
 const STALLED_MS = 10_000
 /** Interval between checks for timed-out requests. Node's default of 30 s would double the timeouts. */
@@ -83,6 +84,8 @@ export class HttpServer {
     // overflow.
     this.#server.maxHeadersCount = MAX_HEADERS + 1
     this.#server.timeout = STALLED_MS
+    // Otherwise Node drops the response to a client that half-closes after its request. It has no option for this.
+    Object.assign(this.#server, { httpAllowHalfOpen: true })
     slots.watch(this.#server)
     if (options.faults !== undefined) watchClientErrors(this.#server, options.faults)
     tlsTerminator?.guard(this.#server)

@@ -7,6 +7,7 @@ import type { ByteString } from '../state-machine/byte-string.js'
 import { commandSize } from '../state-machine/command-codec.js'
 import { type DeleteCommand, isFailure, type SetCommand, type SetCondition } from '../state-machine/command.js'
 import { valueBytes } from '../state-machine/stored-value.js'
+import { prefersRaw } from './accept.js'
 import type { HttpAppOptions } from './app-options.js'
 import { etagOf, names } from './etag.js'
 import { allowOnly } from './allow-only.js'
@@ -24,6 +25,9 @@ import {
 } from './kv-request.js'
 import { BodyBudget, bodyOf } from './request-body.js'
 
+/** A key is the whole rest of the path. Unlike a dot, `[^]` also matches a line break. */
+const KEY_PATH = '/kv/:key{[^]+}'
+
 /** Worst-case JSON expansion: an escaped byte takes six characters. */
 const JSON_GROWTH = 6
 
@@ -37,15 +41,15 @@ export function addKvRoutes(app: Hono, options: HttpAppOptions): void {
   const ofDelete = allowOnly({ conditions: ['If-Match', 'Idempotency-Key'] })
   const bodies = new BodyBudget()
   app.get('/kv', ofList, (c) => listKeys(c, options))
-  app.get('/kv/:key', ofGet, (c) => getKey(c, options))
-  app.put('/kv/:key', ofPut, (c) => bodies.during((take) => putKey(c, options, take)))
-  app.delete('/kv/:key', ofDelete, (c) => deleteKey(c, options))
+  app.get(KEY_PATH, ofGet, (c) => getKey(c, options))
+  app.put(KEY_PATH, ofPut, (c) => bodies.during((take) => putKey(c, options, take)))
+  app.delete(KEY_PATH, ofDelete, (c) => deleteKey(c, options))
 }
 
 /** Allowed methods by path, for the `Allow` header of a 405 response. */
 export const KV_METHODS: readonly (readonly [path: string, methods: string])[] = [
   ['/kv', 'GET, HEAD'],
-  ['/kv/:key', 'GET, HEAD, PUT, DELETE'],
+  [KEY_PATH, 'GET, HEAD, PUT, DELETE'],
 ]
 
 async function putKey(c: Context, options: HttpAppOptions, take: (bytes: number) => void): Promise<Response> {
@@ -83,7 +87,7 @@ async function getKey(c: Context, options: HttpAppOptions): Promise<Response> {
   const entry = read.value
   c.header('X-Raft-Index', String(read.index))
   if (entry === null) throw new HttpError(404, 'NOT_FOUND', 'there is no such key')
-  const isRaw = c.req.header('Accept') === 'application/octet-stream'
+  const isRaw = prefersRaw(c.req.header('Accept'))
   const etag = etagOf(entry.index, isRaw)
   c.header('ETag', etag)
   c.header('Vary', 'Accept')

@@ -2,13 +2,14 @@
 import type { Context, Next } from 'hono'
 import type { statusPage } from 'helios-raft/status-page'
 import type { ContentfulStatusCode } from 'hono/utils/http-status'
+import { asksForHtml } from './accept.js'
 
 export type Page = ReturnType<typeof statusPage>
 
 /** Returns whether the request is for the status page. Browsers list `text/html` in Accept; API clients don't. */
 export function wantsPage({ req }: Context): boolean {
   const isRead = req.method === 'GET' || req.method === 'HEAD'
-  return isRead && req.path === '/' && /\btext\/html\b/i.test(req.header('Accept') ?? '')
+  return isRead && req.path === '/' && asksForHtml(req.header('Accept'))
 }
 
 /** Returns middleware that serves the status page. */

@@ -1,5 +1,6 @@
 // GET /watch: streams data changes as server-sent events, on any node, from any index still in that node's history. The
 // only per-client state is a cursor into the history and the chunk being sent.
+import type { HttpBindings } from '@hono/node-server'
 import type { LogIndex } from 'helios-raft'
 import type { Context } from 'hono'
 import type { Identity } from '../access/rights.js'
@@ -50,6 +51,7 @@ export class WatchRoute {
       throw new HttpError(503, 'CROWDED', `this node has ${MAX_WATCHERS} watchers already: ask another one`)
     const watcher: Watcher = { identity: clientOf(c), ended: new AbortController() }
     this.#watchers.add(watcher)
+    endWithClient(c, watcher)
     try {
       const cursor = await this.#begin(asked)
       const body = this.#bodyOf(this.#text(cursor, prefix, watcher.ended.signal), watcher)
@@ -148,6 +150,17 @@ export class WatchRoute {
   #end(isMeant: (watcher: Watcher) => boolean): void {
     for (const watcher of this.#watchers) if (isMeant(watcher)) watcher.ended.abort()
   }
+}
+
+/** Ends the watch when the client closes its side. A client that has left looks the same, and must not keep its slot. */
+function endWithClient(c: Context, { ended }: Watcher): void {
+  const { incoming, outgoing } = (c.env ?? {}) as Partial<HttpBindings>
+  if (incoming === undefined || outgoing === undefined) return
+  const { socket } = incoming
+  const end = (): void => ended.abort()
+  if (socket.readableEnded) return end()
+  socket.once('end', end)
+  outgoing.once('close', () => socket.off('end', end))
 }
 
 /** Returns the index to resume after, or null for new changes only. A reconnecting browser sends Last-Event-ID. */

@@ -29,7 +29,7 @@ async function operations() {
 
 it('GET /openapi.json lists exactly the existing routes', async () => {
   const routes = app.routes.filter(({ method, path }) => method !== 'ALL' && path !== '/*')
-  const existing = new Set(routes.map(({ method, path }) => `${method} ${path.replace(/:(\w+)/g, '{$1}')}`))
+  const existing = new Set(routes.map(({ method, path }) => `${method} ${path.replace(/:(\w+)(?:\{.*\})?/g, '{$1}')}`))
   expect((await operations()).map(({ method, path }) => `${method} ${path}`).sort()).toEqual([...existing].sort())
 })
 
