@@ -24,6 +24,8 @@ export interface PageResponse {
 
 /** How long a rendered page is cached and reused, in ms. */
 const FRESH_MS = 500
+/** Matches JSON or HTML in an Accept header. Captures the type if it is JSON, and its quality if it has one. */
+const OFFERED_TYPES = /(?:^|,)\s*(?:(application\/json)|text\/html)(?:[^,]*;\s*q=(\d(?:\.\d*)?))?/gi
 
 const HEADERS: Readonly<Record<string, string>> = {
   'Cache-Control': 'no-store',
@@ -93,23 +95,30 @@ export class PageHandler {
   }
 
   async #make(): Promise<string> {
-    const { node, recorder, inquiry, clock, queues, application } = this.#options
+    const { node, recorder, inquiry, clock, queues } = this.#options
     const { configuration } = node.status()
     const others = configuration.members.filter(({ id }) => id !== node.id)
     const askedAt = clock.wallTime()
     const answers = inquiry === null ? null : await inquiry.ask(others)
-    const overview = overviewOf(node.status(), answers)
+    const application = this.#options.application?.()
+    const overview = overviewOf(node.status(), answers, application)
     const { leader, self } = overview
     // Timestamp a remote leader's status with the start of the poll, because an unresponsive member may have delayed
     // the end of the poll.
     if (leader !== null) recorder.observe(leader, leader === self ? clock.wallTime() : askedAt)
-    const moment = { now: clock.now(), wallTime: clock.wallTime(), queues: queues(), application: application?.() }
+    const moment = { now: clock.now(), wallTime: clock.wallTime(), queues: queues(), application }
     return documentOf(overview, recorder, moment)
   }
 }
 
-/** True if the header lists JSON, and lists it before HTML. */
+/** True if the header lists JSON, and ranks it above HTML: by quality, then by position. */
 function prefersJson(accept: string): boolean {
-  const [json, html] = [accept.indexOf('application/json'), accept.indexOf('text/html')]
-  return json >= 0 && (html < 0 || json < html)
+  let isJson = false
+  let bestQuality = 0
+  for (const [, json, quality = 1] of accept.matchAll(OFFERED_TYPES)) {
+    if (Number(quality) <= bestQuality) continue
+    bestQuality = Number(quality)
+    isJson = json !== undefined
+  }
+  return isJson
 }

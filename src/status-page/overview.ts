@@ -2,13 +2,14 @@
 import type { Member, NodeId } from '../core/types.js'
 import { findingsOf } from '../node/diagnosis/diagnose.js'
 import { type Evidence, evidenceOf, isRunning } from '../node/diagnosis/evidence.js'
-import type { CurrentFinding } from '../node/diagnosis/finding.js'
 import { isAbsenceHarmless } from '../node/diagnosis/votes.js'
+import type { ApplicationStatus } from '../node/reporting/application-status.js'
 import type { PeerStatus } from '../node/reporting/peer-status.js'
 import type { RaftStatus } from '../node/reporting/status.js'
 import { tagsOf } from '../node/options/member-tags.js'
 import type { PollResult } from './status-poller.js'
 import { type MemberState, memberStateOf } from './member-state.js'
+import { type PageFinding, writeRefusalsOf } from './write-refusals.js'
 
 /** One member, as it reports itself and as the leader sees it. */
 export interface MemberView {
@@ -31,7 +32,7 @@ export interface Overview {
   readonly term: number
   /** Whether the cluster has a known leader, and so can accept writes. */
   readonly isWorking: boolean
-  readonly findings: readonly CurrentFinding[]
+  readonly findings: readonly PageFinding[]
   /** The members, sorted by group and then by id: the leader, other voters, spares, other learners, absent members. */
   readonly members: readonly MemberView[]
   /** Whether the page has no `others` callback for polling the other members, and so knows only this node's status. */
@@ -41,7 +42,7 @@ export interface Overview {
 }
 
 /** @param answers - the other members' responses; null if the page doesn't poll them */
-export function overviewOf(self: RaftStatus, answers: PollResult | null): Overview {
+export function overviewOf(self: RaftStatus, answers: PollResult | null, application?: ApplicationStatus): Overview {
   // This node's own status is fresher than any copy among the answers.
   const statuses = [self, ...(answers?.statuses ?? []).filter(({ id }) => id !== self.id)]
   const evidence = evidenceAround(self, statuses)
@@ -62,7 +63,7 @@ export function overviewOf(self: RaftStatus, answers: PollResult | null): Overvi
     leaderId,
     term: leader?.currentTerm ?? Math.max(0, ...nodes.map(({ currentTerm }) => currentTerm)),
     isWorking: leaderId !== null,
-    findings,
+    findings: [...writeRefusalsOf(self, application), ...findings],
     members,
     isAlone: answers === null,
     problem: answers?.problem ?? null,

@@ -1,7 +1,7 @@
 // Turns successive statuses of the leader into timeline events about its peers. Each event is dated when it happened.
 // If a status doesn't reveal that time, the event is marked as approximate rather than given the time of the
 // observation.
-import type { NodeId } from '../core/types.js'
+import type { Member, NodeId } from '../core/types.js'
 import { evidenceOf } from '../node/diagnosis/evidence.js'
 import { isAbsenceHarmless } from '../node/diagnosis/votes.js'
 import type { PeerStatus } from '../node/reporting/peer-status.js'
@@ -22,14 +22,22 @@ export class PeerWatch {
   #contacts: ReadonlyMap<NodeId, Contact> = new Map()
   #observedAtMs: number | null = null
   #election: { readonly term: number; readonly atMs: number } | null = null
+  /** The nodes that have been members ever since that election. Only their silence can date from it. */
+  #membersSinceElection: readonly Member[] = []
 
   constructor(timeline: Timeline) {
     this.#timeline = timeline
   }
 
   /** Records when this node learned the leader of `term`. */
-  onElection(term: number, atMs: number): void {
-    if (this.#election?.term !== term) this.#election = { term, atMs }
+  onElection(term: number, atMs: number, members: readonly Member[]): void {
+    if (this.#election?.term === term) return
+    this.#election = { term, atMs }
+    this.#membersSinceElection = members
+  }
+
+  onMembers(members: readonly Member[]): void {
+    this.#membersSinceElection = members.filter(({ id }) => this.#isMemberSinceElection(id))
   }
 
   /** @param atMs - when the leader reported this status, ms since 1970 */
@@ -56,8 +64,13 @@ export class PeerWatch {
 
   #onSilence({ currentTerm }: RaftStatus, { id, lastContactMs }: PeerStatus, atMs: number): void {
     if (lastContactMs !== null) return this.#add('trouble', `'${id}' stopped answering`, { atMs: atMs - lastContactMs })
-    const when = this.#election?.term === currentTerm ? { atMs: this.#election.atMs } : this.#by(atMs)
-    this.#add('trouble', `'${id}' did not answer the new leader`, when)
+    if (this.#election?.term === currentTerm && this.#isMemberSinceElection(id))
+      this.#add('trouble', `'${id}' did not answer the new leader`, { atMs: this.#election.atMs })
+    else this.#add('trouble', `'${id}' did not answer the leader`, this.#by(atMs))
+  }
+
+  #isMemberSinceElection(id: NodeId): boolean {
+    return this.#membersSinceElection.some((member) => member.id === id)
   }
 
   /**

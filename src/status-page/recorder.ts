@@ -112,7 +112,7 @@ export class Recorder {
     }
     this.#hadLeader = true
     this.#record('leader', `'${leader.id}' became the leader in term ${count(term)}`)
-    this.#peers.onElection(term, this.#clock.wallTime())
+    this.#peers.onElection(term, this.#clock.wallTime(), this.#node.status().configuration.members)
     this.#sampleSoon()
   }
 
@@ -120,6 +120,7 @@ export class Recorder {
     const text = changesBetween(this.#members, configuration)
     if (text !== '') this.#record('members', text)
     this.#members = configuration
+    this.#peers.onMembers(configuration.members)
   }
 
   #record(kind: EventKind, text: string, topic: string | null = null): void {

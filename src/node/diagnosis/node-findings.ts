@@ -68,7 +68,8 @@ export function failedNodeFindings({ nodes }: Evidence): readonly CurrentFinding
 }
 
 export function lowDiskFindings({ nodes }: Evidence): readonly CurrentFinding[] {
-  return [...nodes.values()].flatMap(({ id, diskSpace }) => {
+  const statuses = [...nodes.values()]
+  const findings = statuses.flatMap(({ id, diskSpace }) => {
     // The status may come from another process, so it is checked before its figures are formatted.
     if (!diskSpace || !['low', 'reserve', 'full'].includes(diskSpace.level)) return []
     return finding('lowDisk', diskSpace.refusesAdditions ? 'error' : 'warning', {
@@ -77,6 +78,11 @@ export function lowDiskFindings({ nodes }: Evidence): readonly CurrentFinding[] 
       members: [id],
     })
   })
+  if (findings.length > 0 || !statuses.some(({ diskSpace }) => diskSpace?.refusesAdditions)) return findings
+  // The full disks belong to voters whose statuses are missing.
+  const cause = 'Commands that add data are refused, because the disks of other voters have reached their reserve.'
+  const fix = `Delete data that you no longer need. Or, on those voters, ${SPACE_ADVICE}.`
+  return [finding('lowDisk', 'error', { cause, fix, members: [] })]
 }
 
 export function slowDiskFindings({ nodes }: Evidence): readonly CurrentFinding[] {

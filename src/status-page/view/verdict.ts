@@ -1,6 +1,6 @@
 // The top of the page: whether the cluster works, and what is wrong with it.
-import type { CurrentFinding } from '../../node/diagnosis/finding.js'
 import type { Overview } from '../overview.js'
+import type { PageFinding } from '../write-refusals.js'
 import { html, type Markup } from './markup.js'
 import { shape } from './shapes.js'
 import { counted } from './format.js'
@@ -57,6 +57,6 @@ function known({ self, isAlone, problem }: Overview): Markup | null {
   return html`<p class="note">This is only what '${self.id}' knows: the other members were not asked.${more}</p>`
 }
 
-function finding({ severity, cause, fix }: CurrentFinding): Markup {
+function finding({ severity, cause, fix }: PageFinding): Markup {
   return html`<li>${shape(SIGNS[severity])}<div><p><strong>${NAMES[severity]}:</strong> ${cause}</p><p class="fix">${fix}</p></div></li>`
 }

@@ -64,4 +64,16 @@ describe('the status page of a cluster', () => {
     expect((await pageOf()).words).toMatch(/The budget maps is 90% full.* maps Full 90% Used/)
     expect((await requestPage(statusPage(node))).words).not.toContain('udget')
   })
+
+  it("the status page doesn't call a cluster healthy while a budget refuses writes", async () => {
+    for (const { state } of [sim.leader, ...sim.followers])
+      Object.defineProperty(state, 'limits', { value: { ...state.limits, mapBytes: 10_000 } })
+    const map = sim.leader.cluster.map('settings')
+    await sim.settled(map.set('key', 'x'.repeat(9_000)))
+    expect((await pageOf()).words).toContain('The cluster is healthy')
+    await sim.settled(expect(map.set('more', 'x'.repeat(2_000))).rejects.toThrow('mapBytes'))
+    expect((await pageOf()).words).toMatch(/needs attention.* Error: The budget maps has refused writes/)
+    await sim.settled(map.delete('key'))
+    expect((await pageOf()).words).toContain('The cluster is healthy')
+  })
 })
