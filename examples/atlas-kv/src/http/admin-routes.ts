@@ -7,6 +7,7 @@ import { FORWARDED_BY } from '../admin/forward-to-leader.js'
 import { addressesOf } from '../node/addresses.js'
 import type { HttpAppOptions } from './app-options.js'
 import { badRequest, HttpError } from '../admin/http-error.js'
+import { writeRefusalsOf } from '../node/write-refusals.js'
 import { allowOnly } from './allow-only.js'
 import { bodyOf } from './request-body.js'
 
@@ -15,7 +16,7 @@ const ADMIN_BODY_BYTES = 4_096
 
 /** Registers the /admin routes. */
 export function addAdminRoutes(app: Hono, options: HttpAppOptions): void {
-  const { admin, node, version, diskRoom, descriptors } = options
+  const { admin, node, writer, version, diskRoom, descriptors } = options
   app.get('/admin/status', allowOnly(), async (c) => {
     const disk = (await diskRoom?.()) ?? null
     const status = node.status()
@@ -25,6 +26,7 @@ export function addAdminRoutes(app: Hono, options: HttpAppOptions): void {
       version,
       disk,
       refusals: descriptors?.refusals ?? null,
+      writeRefusals: writeRefusalsOf(writer.room, status),
       addresses: Object.assign(Object.create(null) as object, Object.fromEntries(addresses)),
       ...status,
     })

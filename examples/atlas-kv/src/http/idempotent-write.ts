@@ -2,7 +2,7 @@
 // the write has sequence number 1. The session caches the first result, so no separate table is needed and the result
 // survives a full cluster restart.
 import { createHash } from 'node:crypto'
-import type { LogIndex } from 'helios-raft'
+import { isRaftError, type LogIndex } from 'helios-raft'
 import { kvCommandCodec } from '../state-machine/command-codec.js'
 import { isOnceResult, type DeleteCommand, type KvResult, type SetCommand } from '../state-machine/command.js'
 import type { HttpAppOptions } from './app-options.js'
@@ -39,7 +39,10 @@ export async function write(
   // request.
   const digest = createHash('sha256').update(kvCommandCodec.encode(command)).digest()
   const { index, result } = await writer.admit([command], async () => {
-    const session = await node.openSession({ id: SESSION_PREFIX + key, ttlMs: KEY_TTL_MS })
+    const session = await node.openSession({ id: SESSION_PREFIX + key, ttlMs: KEY_TTL_MS }).catch((error: unknown) => {
+      if (isRaftError(error, 'RAFT_OVERLOADED')) writer.room.recordSessionRefusal()
+      throw error
+    })
     return session.propose({ type: 'once', digest, command }, { sequence: 1 })
   })
   if (isOnceResult(result) && digest.equals(result.digest)) return { index, result: result.result }

@@ -26,6 +26,8 @@ const DATA_SHARE = 0.4
 /** The share of the machine's memory used for data by default. */
 const MACHINE_SHARE = 0.5
 const MIN_BYTES: number = MIB
+/** How long a refused session is reported. A node's status doesn't show how full the session table is. */
+const SESSION_REFUSAL_MS = 60_000
 
 /**
  * Computes the memory limits of this process.
@@ -58,7 +60,7 @@ export function limitsText({ allBytes, heapBytes }: DataLimits): string {
 /**
  * Returns the limits that a member has published. A member on an older release publishes none and counts as unlimited.
  */
-function limitsOf({ metadata }: Member): DataLimits {
+export function limitsOf({ metadata }: Member): DataLimits {
   const [allBytes = Number.NaN, heapBytes = Number.NaN] = (metadata?.maxmemory ?? '').split(' ').map(Number)
   return { allBytes: orInfinity(allBytes), heapBytes: orInfinity(heapBytes) }
 }
@@ -74,6 +76,7 @@ export class DataCapacity {
   #limits: DataLimits
   /** Bytes reserved for in-flight writes. */
   #reservedBytes = 0
+  #sessionRefusedAt = Number.NEGATIVE_INFINITY
 
   constructor(own: DataLimits, state: () => Pick<KvState, 'bytes' | 'heapBytes'>) {
     this.#own = own
@@ -116,6 +119,15 @@ export class DataCapacity {
     const { bytes, heapBytes } = this.#state()
     const { allBytes, heapBytes: mostInHeap } = this.#limits
     return bytes + this.#reservedBytes >= allBytes || heapBytes + this.#reservedBytes >= mostInHeap
+  }
+
+  /** Whether the cluster recently had no capacity for the session of a new Idempotency-Key. */
+  get refusesSessions(): boolean {
+    return performance.now() - this.#sessionRefusedAt < SESSION_REFUSAL_MS
+  }
+
+  recordSessionRefusal(): void {
+    this.#sessionRefusedAt = performance.now()
   }
 
   /** Reserves the bytes that a write may add, until `call` settles. */

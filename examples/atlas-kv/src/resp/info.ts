@@ -5,6 +5,7 @@ import { countMembers } from '../admin/node-view.js'
 import { oneField, oneLine } from '../log/one-line.js'
 import { endpointOf } from '../node/addresses.js'
 import { raftState } from '../node/raft-state.js'
+import { writeRefusalsOf } from '../node/write-refusals.js'
 import type { RespHost } from './session.js'
 
 /** The Redis version whose commands and messages this server matches. Reported because clients check it. */
@@ -36,11 +37,13 @@ export function renderInfo(host: RespHost, sections: readonly string[]): string 
 
 /** Renders the RAFT STATUS reply: the `# Raft` lines, plus an explanation of what the node is waiting for. */
 export function raftStatusText(host: RespHost): string {
-  const { ready, divergence, suffrage, votedFor, explanation, configuration, logBytes, snapshotBytes } = host.status()
+  const status = host.status()
+  const { ready, divergence, suffrage, votedFor, explanation, configuration, logBytes, snapshotBytes } = status
   const lines: readonly Line[] = [
     ...raftLines(host),
     ['raft_ready', ready ? 1 : 0],
     ['raft_diverged', divergence ? 1 : 0],
+    ['raft_write_refusals', writeRefusalsOf(host.room, status).join()],
     ['raft_suffrage', suffrage],
     ['raft_voted_for', votedFor ?? ''],
     ['raft_configuration', configuration.votersOutgoing.length > 0 ? 'joint' : 'simple'],

@@ -5,6 +5,7 @@ import { isReadConsistency, READ_CONSISTENCY_NAMES } from '../config/read-consis
 import { isRaftError } from 'helios-raft'
 import { oneField } from '../log/one-line.js'
 import { HttpError } from '../admin/http-error.js'
+import { type DataLimits, limitsOf, NO_LIMITS } from '../node/data-capacity.js'
 import type { Arguments } from './arguments.js'
 import { argument, CommandError, SYNTAX_ERROR, unknownSubcommand, wordAt, wrongArity } from './arguments.js'
 import type { CommandSpec, Needs } from './command-spec.js'
@@ -306,11 +307,14 @@ function signedText({ parts }: RaftRequest, textOf: (host: RespHost) => string |
   })
 }
 
-async function nodesText({ admin }: RespHost): Promise<string> {
-  return (await admin.members()).nodes.map(nodeLine).join('')
+async function nodesText(host: RespHost): Promise<string> {
+  const { nodes } = await host.admin.members()
+  const { members, votersOutgoing } = host.status().configuration
+  const limits = new Map([...votersOutgoing, ...members].map((member) => [member.id, limitsOf(member)]))
+  return nodes.map((node) => nodeLine(node, limits.get(node.id) ?? NO_LIMITS)).join('')
 }
 
-function nodeLine(node: NodeView): string {
+function nodeLine(node: NodeView, { allBytes, heapBytes }: DataLimits): string {
   const { id, address, suffrage, change, isLeader, http, resp, matchIndex, replication, lag, lastContactMs } = node
   const fields = {
     id,
@@ -324,6 +328,9 @@ function nodeLine(node: NodeView): string {
     last_contact_ms: lastContactMs ?? '',
     resp: resp ?? '',
     http: http ?? '',
+    // 0 means no limit, as in INFO.
+    maxmemory: Number.isFinite(allBytes) ? allBytes : 0,
+    maxmemory_heap: Number.isFinite(heapBytes) ? heapBytes : 0,
   }
   const text = Object.entries(fields).map(([name, value]) => `${name}=${oneField(String(value))}`)
   return `${text.join(' ')}\n`

@@ -30,6 +30,7 @@ import { listenError } from '../node/start-error.js'
 import { RaftAtlas } from './raft-atlas.js'
 import { type LoginMode, memberMismatchWarner } from './member-mismatch.js'
 import type { Tracing } from '../tracing/otlp-tracing.js'
+import { withRefusals } from './refusal-reports.js'
 import { VERSION } from './version.js'
 
 /** How long accepted commands may wait for a quorum during shutdown. */
@@ -116,7 +117,7 @@ export class AtlasServer {
     const counted = { resp: this.#resp.host, machine, access, faults }
     addAtlasMetrics(register, { ...counted, doors: this.#clientTls, version: VERSION })
     const diskRoom = diskSpaceOf(options.raftDirectory)
-    const page = statusPage(node, { others: peerStatuses(client) })
+    const page = statusPage(withRefusals(node, writer.room), { others: peerStatuses(client) })
     const http = { ...shared, tracing, page, diskRoom, commandBytes: options.maxValueBytes, metrics: register }
     const serverAt = (address: Address | null, hasOnlyMetrics: boolean): HttpServer | null =>
       address === null ? null : new HttpServer({ ...http, address, hasOnlyMetrics }, this.#clientTls.http)

@@ -25,6 +25,7 @@ import { type AtlasConfig, embeddedOptions, type RaftConfig } from './embedded-o
 import { evenVoters } from './even-voters.js'
 import { expiryTicker } from './expiry-ticker.js'
 import { ObservedTransport, type TransportObserver } from './observed-transport.js'
+import { logRefusals } from './refusal-reports.js'
 import { leaveUnusedCluster } from './unused-cluster.js'
 
 /** Time allowed at shutdown for transferring leadership and finishing pending calls. */
@@ -87,6 +88,7 @@ export class RaftAtlas {
   readonly #ticker: DueTicker
   #limitsText: string
   #announcer: Announcer | null = null
+  #refusalTimer: NodeJS.Timeout | undefined
 
   /**
    * Starts a node. Resolves once it is running, possibly before there is a leader; calls wait up to 5 seconds for one.
@@ -191,6 +193,7 @@ export class RaftAtlas {
       throw nodeError(error, raftDirectory)
     })
     this.#capacity.observe(this.node.status().configuration)
+    this.#refusalTimer = logRefusals(this.#capacity, this.#logger)
     this.#discovery.start()
   }
 
@@ -264,6 +267,7 @@ export class RaftAtlas {
   /** Stops the node, after transferring leadership if it is the leader. Takes about 1.5 s at most. Idempotent. */
   async close(): Promise<void> {
     this.#announcer?.stop()
+    clearInterval(this.#refusalTimer)
     this.#ticker.stop()
     const searched = this.#discovery.stop()
     await this.node.stop({ transferMs: TRANSFER_MS })

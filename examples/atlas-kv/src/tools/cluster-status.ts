@@ -3,6 +3,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { RaftStatus } from 'helios-raft'
 import { type Address, addressOf } from '../config/values.js'
+import { reportedRefusals, type WriteRefusal } from '../node/write-refusals.js'
 import { type FaultToleranceFields, faultToleranceOf } from './deprecated.js'
 import type { AdminClient, MemberRow, NodesResponse } from './admin-client.js'
 import { askForNodes } from './node-response.js'
@@ -23,6 +24,7 @@ type ReportedStatus = Pick<
     readonly role: string
     /** Whether the member has detected state divergence. */
     readonly isDiverged: boolean
+    readonly writeRefusals?: readonly WriteRefusal[]
     /** The member's full status; available only over HTTP. */
     readonly status?: unknown
   }
@@ -118,7 +120,8 @@ async function statusOf(client: AdminClient, member: MemberRow): Promise<Answer>
   if ('problem' in result) return result.problem
   const answer = result.answer as RaftStatus
   // An older release doesn't report divergence.
-  return { ...answer, isDiverged: (answer.divergence ?? null) !== null, status: answer }
+  const isDiverged = (answer.divergence ?? null) !== null
+  return { ...answer, isDiverged, writeRefusals: reportedRefusals(answer), status: answer }
 }
 
 /** Parses an address reported by another node, which is untrusted. Returns null if it is invalid. */
@@ -146,6 +149,7 @@ async function overResp(
     // Older releases don't report `raft_ready`.
     ready: (lines.get('raft_ready') ?? lines.get('raft_quorum_ok')) === '1',
     isDiverged: lines.get('raft_diverged') === '1',
+    writeRefusals: reportedRefusals({ writeRefusals: lines.get('raft_write_refusals')?.split(',') }),
   }
 }
 

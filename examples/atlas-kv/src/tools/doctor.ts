@@ -6,6 +6,7 @@ import { type Address, formatAddress } from '../config/values.js'
 import type { Refusals } from '../net/client-descriptors.js'
 import { toAtlasTerms } from '../log/raft-log-adapter.js'
 import type { DiskSpace } from '../node/disk-space.js'
+import { describeRefusals, reportedRefusals } from '../node/write-refusals.js'
 import { type AdminClient, NO_RESPONSE } from './admin-client.js'
 import { RESPONSE_TIMEOUT_MS, askMembers, type ClusterResponses } from './cluster-status.js'
 
@@ -19,7 +20,7 @@ const SEVERITIES: readonly Finding['severity'][] = ['error', 'warning', 'advice'
 
 /**
  * A finding, with two extra kinds. `unanswered`: the cluster can reach the node but atlasctl can't. `crowded`: the node
- * has refused clients.
+ * is at a limit, and has refused clients or writes.
  */
 export type DoctorFinding = Pick<Required<Finding>, 'severity' | 'cause' | 'fix' | 'members'> & {
   readonly kind: Finding['kind'] | 'unanswered' | 'crowded'
@@ -67,7 +68,13 @@ export async function examine(client: AdminClient, others: readonly Address[] = 
     const fix = `Check that '${id}' is running and that this machine can reach that address.`
     return [{ kind: 'unanswered', severity: 'warning', cause, fix, members: [id] }]
   })
-  const findings = [...unanswered, ...silent, ...found, ...statuses.flatMap(refusalFindings)]
+  const findings = [
+    ...unanswered,
+    ...silent,
+    ...found,
+    ...statuses.flatMap(refusalFindings),
+    ...writeFindings(statuses),
+  ]
     .map((each) => ({ ...each, cause: toAtlasTerms(each.cause), fix: toAtlasTerms(each.fix) }))
     .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
   return { findings, isHealthy: !findings.some(isProblem) }
@@ -122,6 +129,14 @@ function refusalFindings(status: RaftStatus): readonly DoctorFinding[] {
   const fix =
     'Close idle connections, or spread the clients over the nodes. If maxclients of INFO is below 10000, raise its limit of open files (ulimit -n, or LimitNOFILE of systemd).'
   return [{ kind: 'crowded', severity: 'warning', cause, fix, members: [status.id] }]
+}
+
+/** Reports each reason for refusing writes once, with the nodes that it applies to. */
+function writeFindings(statuses: readonly RaftStatus[]): readonly DoctorFinding[] {
+  return describeRefusals(statuses.flatMap(reportedRefusals)).map(({ reason, ...finding }) => {
+    const members = statuses.filter((status) => reportedRefusals(status).includes(reason)).map(({ id }) => id)
+    return { kind: 'crowded', ...finding, members }
+  })
 }
 
 /** Warns about a nearly full disk in advance, because a node with a full disk stops and can't report it. */

@@ -1,6 +1,7 @@
 // Formats the state of a cluster and its members as a table, as a few lines per node, or as JSON. Pure.
 import type { OutputFormat } from '../config/output-format.js'
 import { oneLine, visibleJson } from '../log/one-line.js'
+import { REFUSAL_CAUSES, type WriteRefusal } from '../node/write-refusals.js'
 import { findingWithDeprecatedNames, statusWithDeprecatedNames } from './deprecated.js'
 import type { NodesResponse } from './admin-client.js'
 import type { ClusterState, MemberState } from './cluster-status.js'
@@ -22,6 +23,7 @@ export function statusText(state: ClusterState, form: OutputFormat): string {
     ...faultToleranceLines(state),
     oneLine(verdictOf(state)),
     ...(isConsistent ? [CONSISTENT] : []),
+    ...refusalsOf(state).map((reason) => `warning: ${REFUSAL_CAUSES[reason]}`),
   ].join('\n')
 }
 
@@ -56,6 +58,11 @@ function faultToleranceLines({ faultTolerance: more }: ClusterState): readonly s
   return [`${['no voter', 'one more voter'][more] ?? `${more} more voters`} may fail`]
 }
 
+/** Refused writes aren't among the problems, because a rolling restart waits for those to end, and may be the fix. */
+function refusalsOf({ members }: ClusterState): readonly WriteRefusal[] {
+  return [...new Set(members.flatMap(({ told }) => told?.writeRefusals ?? []))]
+}
+
 function verdictOf({ problems, members, leader, term }: ClusterState): string {
   if (problems.length > 0) return `unhealthy: ${problems.join('; ')}`
   return `healthy: all ${members.length} members answer, ${leader} leads in term ${term}`
@@ -70,6 +77,7 @@ function statusJson(state: ClusterState): object {
   const status = {
     healthy: problems.length === 0,
     problems,
+    writeRefusals: refusalsOf(state),
     consistent: isConsistent,
     changing: isJoint,
     leader,

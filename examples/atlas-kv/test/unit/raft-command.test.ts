@@ -105,8 +105,8 @@ describe('RAFT', () => {
       expect(status).toContain(`${line}\r\n`)
     }
     expect(await runner.ask('RAFT', 'NODES')).toContain(
-      'id=node-1 addr=127.0.0.1:7000 suffrage=voter change= leader=1 replication= match=9 lag=0 last_contact_ms=0 resp= http=\n' +
-        'id=node-2 addr=127.0.0.1:7001 suffrage=voter change= leader=0 replication=replicate match=6 lag=3 last_contact_ms=12 resp= http=\n',
+      'id=node-1 addr=127.0.0.1:7000 suffrage=voter change= leader=1 replication= match=9 lag=0 last_contact_ms=0 resp= http= maxmemory=0 maxmemory_heap=0\n' +
+        'id=node-2 addr=127.0.0.1:7001 suffrage=voter change= leader=0 replication=replicate match=6 lag=3 last_contact_ms=12 resp= http= maxmemory=0 maxmemory_heap=0\n',
     )
     expect(status).toContain('raft_configuration:simple\r\n')
     expect(await runner.ask('RAFT', 'HELP')).toContain('+ADD id host:port [LEARNER]\r\n')

@@ -1,0 +1,54 @@
+// The lasting reasons for which a node with a leader refuses writes, and the wording that `atlasctl`, the status page
+// and the log share. They never affect readiness, because a restart doesn't remove them.
+import type { RaftStatus } from 'helios-raft'
+import type { DataCapacity } from './data-capacity.js'
+
+const REASONS = ['memory', 'disk', 'sessions'] as const
+
+export type WriteRefusal = (typeof REASONS)[number]
+
+export const REFUSAL_CAUSES: Readonly<Record<WriteRefusal, string>> = {
+  memory: 'Writes that add data are refused: the data has reached the memory limit of a member (maxmemory).',
+  disk: 'Writes that add data are refused: too little disk space is left.',
+  sessions:
+    'Writes with a new Idempotency-Key were refused within the last minute: the session table is full, or the leader is overloaded.',
+}
+
+const FIXES = {
+  memory:
+    'Delete keys, or raise the lowest limit that RAFT NODES shows: maxmemory with --maxmemory, maxmemory_heap with --max-old-space-size in NODE_OPTIONS.',
+  sessions: 'Send fewer writes with an Idempotency-Key. Each one expires 24 hours after its last use.',
+} as const
+
+export interface RefusalFinding {
+  readonly reason: WriteRefusal
+  readonly severity: 'error'
+  readonly cause: string
+  readonly fix: string
+}
+
+/** Returns the reasons that apply to this node now. */
+export function writeRefusalsOf(capacity: DataCapacity, status?: RaftStatus): readonly WriteRefusal[] {
+  const applies = {
+    memory: capacity.isFull,
+    disk: status?.diskSpace?.refusesAdditions,
+    sessions: capacity.refusesSessions,
+  }
+  return REASONS.filter((reason) => applies[reason] === true)
+}
+
+/** Returns the known reasons in another node's status, which is untrusted. Older releases report only the disk. */
+export function reportedRefusals(
+  status: Partial<RaftStatus> & { readonly writeRefusals?: unknown },
+): readonly WriteRefusal[] {
+  const { writeRefusals, diskSpace } = status
+  if (Array.isArray(writeRefusals)) return REASONS.filter((reason) => writeRefusals.includes(reason))
+  return diskSpace?.refusesAdditions === true ? ['disk'] : []
+}
+
+/** Describes each reason once. Leaves out the disk, which the library diagnoses and logs itself. */
+export function describeRefusals(reasons: readonly WriteRefusal[]): readonly RefusalFinding[] {
+  return [...new Set(reasons)]
+    .filter((reason) => reason !== 'disk')
+    .map((reason) => ({ reason, severity: 'error', cause: REFUSAL_CAUSES[reason], fix: FIXES[reason] }))
+}
