@@ -27,8 +27,9 @@ describe('a restore of a LevelState', () => {
     // Put a file where the restore must create its database folder.
     writeFileSync(join(follower.folder, 'db-1'), '')
     const clock = { now: () => 0, schedule: () => ({ cancel: () => undefined }) }
+    const logger = { debug() {}, info() {}, warn() {}, error() {} }
     const snapshot = { meta: { lastIncludedIndex: 1 }, sizeBytes: 0, read: () => leader.state.snapshot() }
-    const restoring = restore({ stateMachine: follower.state, clock } as never, snapshot as never, {
+    const restoring = restore({ stateMachine: follower.state, clock, logger } as never, snapshot as never, {
       consequence: 'this node stops',
       onProgress: () => undefined,
     })
