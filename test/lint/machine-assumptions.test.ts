@@ -33,6 +33,11 @@ const RULES: readonly Rule[] = [
     example: 'new RegExp(`^${directory}: `)',
   },
   {
+    pattern: /\bcpSync\(.*\s*recursive/,
+    advice: 'use cp of node:fs/promises, because on Windows cpSync can crash on a folder with an accent in its path',
+    example: 'cpSync(from, to, { recursive: true })',
+  },
+  {
     pattern: /\b(?:runIf|skipIf)\(process\.platform/,
     advice: 'skip with has(), which prints the reason',
     example: "it.skipIf(process.platform === 'win32')",

@@ -8,6 +8,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { syncedBatches } from '../../../benchmarks/src/cluster/bare-level.js'
 import { follow, lead, recycledFile, type Save } from '../../../benchmarks/src/cluster/bare-node.js'
 import { answerOk } from '../../../benchmarks/src/peers/bare-answers.js'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 function socketTo(receive: (chunk: Buffer) => void): Duplex {
@@ -92,12 +93,16 @@ describe('bare-node', () => {
     expect(answered).toEqual(['one', 'two', 'three', 'four'])
   })
 
-  it("the benchmark's fixed-size log file (recycledFile) wraps around to its start when full, instead of growing", async () => {
-    const directory = tempDirectory('helios-bare-')
-    const save = recycledFile(join(directory, 'log'), 8)
-    for (const text of ['aaa', 'bbb', 'ccc']) await new Promise<void>((done) => save(Buffer.from(text), done))
-    expect(readFileSync(join(directory, 'log'), 'latin1')).toBe('cccbbb\0\0')
-  })
+  // The file stays open until the process exits.
+  it.runIf(has('openFileChanges'))(
+    "the benchmark's fixed-size log file (recycledFile) wraps around to its start when full, instead of growing",
+    async () => {
+      const directory = tempDirectory('helios-bare-')
+      const save = recycledFile(join(directory, 'log'), 8)
+      for (const text of ['aaa', 'bbb', 'ccc']) await new Promise<void>((done) => save(Buffer.from(text), done))
+      expect(readFileSync(join(directory, 'log'), 'latin1')).toBe('cccbbb\0\0')
+    },
+  )
 })
 
 it("the benchmark's baseline server answers each request once, even if requests are pipelined or split across chunks", async () => {

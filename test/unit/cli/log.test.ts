@@ -1,5 +1,6 @@
 // `helios-raft inspect`, `verify` and `dump` on both stores: their output, and how they locate corruption.
-import { chownSync, cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { chownSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Writable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
@@ -95,7 +96,9 @@ describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
   })
 
   it('the commands read what a killed cluster of an earlier release left, and change no byte of it', async () => {
-    cpSync(fileURLToPath(new URL(`../../golden/releases/dc1e10d/${store}`, import.meta.url)), data, { recursive: true })
+    await cp(fileURLToPath(new URL(`../../golden/releases/dc1e10d/${store}`, import.meta.url)), data, {
+      recursive: true,
+    })
     // A node would delete this at startup.
     writeFileSync(join(data, 'snapshots', 'local-0.tmp'), '')
     const before = hashesOf(data)
@@ -192,7 +195,7 @@ it('verify advises a start instead of a membership change only for a damaged fol
   expect((await helios('verify', data)).stdout).not.toContain('With openCluster')
   flipBit(folder, 'secret 3')
   expect((await helios('verify', data)).stdout).toContain("With openCluster, don't change the members")
-  cpSync(folder, join(data, 'plain'), { recursive: true })
+  await cp(folder, join(data, 'plain'), { recursive: true })
   expect((await helios('verify', join(data, 'plain'))).stdout).not.toContain('With openCluster')
 })
 
@@ -236,10 +239,10 @@ it('the commands create no log where there is none, and ask which node if there 
   }
   expect(readdirSync(data, { recursive: true })).toEqual(['node-a'])
   await write('wal')
-  cpSync(folder, `${folder}.damaged-1`, { recursive: true })
+  await cp(folder, `${folder}.damaged-1`, { recursive: true })
   expect(await helios('inspect', data)).toMatchObject({ code: 0 })
   expect((await helios('recover', `${folder}.damaged-1`, '--yes')).stderr).toContain('rename it to node-a first')
-  cpSync(folder, join(data, 'node-b'), { recursive: true })
+  await cp(folder, join(data, 'node-b'), { recursive: true })
   const stderr = expect.stringContaining(`Give one of: ${folder}, ${join(data, 'node-b')}\n`)
   expect(await helios('inspect', data)).toEqual({ code: 2, stdout: '', stderr })
 })

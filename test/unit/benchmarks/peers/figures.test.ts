@@ -2,6 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { CAN_PAUSE } from '../../../../benchmarks/src/cluster/systems.js'
 import {
   COMPARISONS,
   type Comparison,
@@ -154,7 +155,7 @@ describe('peersReport', () => {
     )
     expect(text).toMatch(/\| redis +\| set-at-64 \| 1,000 +\| 50 +\| 500 +\| 900 +\|/)
     expect(text).toContain('`bytesCodec`')
-    expect(text).toContain('the processes of the others stand still')
+    expect(text).toContain(CAN_PAUSE ? 'the processes of the others stand still' : 'the others are idle')
     expect(text).toMatch(/\| atlas +\| set-at-64 \| 155 +\| 310 +\| 50 +\| 20 +\| 2\.5 +\|/)
     expect(text).toMatch(/\| atlas +\| etcd +\| set-at-64 \| 3\.1 +\| 3 +\| 3\.2 +\| 1 +\|/)
   })

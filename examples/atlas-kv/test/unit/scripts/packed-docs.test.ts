@@ -1,6 +1,7 @@
 // The packed Atlas KV includes its documentation, with no broken links.
 import { spawnSync } from 'node:child_process'
-import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { cp } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
@@ -9,10 +10,10 @@ import { tempDirectory } from '../../../../../test/support/temp-directory.js'
 const root = fileURLToPath(new URL('../../../../..', import.meta.url))
 const source = join(root, 'examples/atlas-kv')
 
-it('the documentation copied into the Atlas KV npm package includes the pages that its README links to, and has no broken links', () => {
+it('the documentation copied into the Atlas KV npm package includes the pages that its README links to, and has no broken links', async () => {
   const stage = tempDirectory('packed-docs-')
   for (const name of ['README.md', 'deploy', 'configs'])
-    cpSync(join(source, name), join(stage, name), { recursive: true })
+    await cp(join(source, name), join(stage, name), { recursive: true })
   const module = JSON.stringify(new URL('../../../scripts/packed-docs.mjs', import.meta.url).href)
   const call = `(await import(${module})).packDocs(${JSON.stringify({ root, source, stage })})`
   const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', call], { encoding: 'utf8' })
