@@ -1,6 +1,6 @@
 // Injects faults between the verification of a database's files and LevelDB's opening of them. Restore the mocks after
 // each test.
-import { mkdirSync, rmSync, symlinkSync } from 'node:fs'
+import { mkdirSync, unlinkSync, symlinkSync } from 'node:fs'
 import { Level } from 'level'
 import { vi } from 'vitest'
 
@@ -21,11 +21,11 @@ export function failNextChainedBatch(): void {
 }
 
 export function makeUnopenable(path: string): void {
-  rmSync(path)
+  unlinkSync(path)
   symlinkSync(`${path}.missing`, path)
 }
 
 export function makeUnreadable(path: string): void {
-  rmSync(path)
+  unlinkSync(path)
   mkdirSync(path)
 }

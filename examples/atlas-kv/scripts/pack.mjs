@@ -1,6 +1,7 @@
 // `npm run pack:atlas [-- DIRECTORY]`: packs Atlas KV into one file that `npm install -g` can install anywhere, without this clone or a
 // registry. The file contains all dependencies, including the library, at the lockfile's versions. Needs a built dist.
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { cp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -27,16 +28,16 @@ function installed(name, from) {
 }
 
 /** Copies the files that users need at run time from one of this repository's packages. */
-function copyWorkspacePackage(from, to, folders) {
+async function copyWorkspacePackage(from, to, folders) {
   const filter = (path) => !EXCLUDED_FILES.test(path)
   for (const name of ['package.json', 'LICENSE', 'README.md', ...folders]) {
     const path = join(from, name)
-    if (existsSync(path)) cpSync(path, join(to, name), { recursive: true, filter })
+    if (existsSync(path)) await cp(path, join(to, name), { recursive: true, filter })
   }
 }
 
 /** Copies a package's transitive dependencies to the same relative paths under `stage`. */
-function copyDependencies(from, stage, done = new Set()) {
+async function copyDependencies(from, stage, done = new Set()) {
   const { dependencies = {}, optionalDependencies = {} } = manifestIn(from)
   for (const name of Object.keys({ ...dependencies, ...optionalDependencies })) {
     const found = name === LIBRARY ? root : installed(name, from)
@@ -44,10 +45,10 @@ function copyDependencies(from, stage, done = new Set()) {
     if (found === null) throw new Error(`${name} is not installed: run npm ci`)
     if (done.has(found)) continue
     done.add(found)
-    if (found === root) copyWorkspacePackage(root, join(stage, 'node_modules', LIBRARY), ['dist'])
+    if (found === root) await copyWorkspacePackage(root, join(stage, 'node_modules', LIBRARY), ['dist'])
     else
-      cpSync(found, join(stage, relative(root, found)), { recursive: true, filter: (path) => !isNested(found, path) })
-    copyDependencies(found, stage, done)
+      await cp(found, join(stage, relative(root, found)), { recursive: true, filter: (path) => !isNested(found, path) })
+    await copyDependencies(found, stage, done)
   }
 }
 
@@ -61,16 +62,16 @@ const target = resolve(process.argv[2] ?? source)
 const stage = mkdtempSync(join(tmpdir(), 'atlas-kv-pack-'))
 try {
   const { devDependencies: _, private: __, scripts: ___, ...manifest } = manifestIn(source)
-  copyWorkspacePackage(source, stage, manifest.files)
+  await copyWorkspacePackage(source, stage, manifest.files)
   await bundlePrograms({ from: join(source, 'dist'), to: join(stage, 'dist') })
   for (const name of PROGRAMS) writeFileSync(join(stage, 'dist', `${name}.js`), `import './${FOLDER}/${name}.js'\n`)
-  packDocs({ root, source, stage })
+  await packDocs({ root, source, stage })
   // Alerts link to their doc pages by repository path, which differs in the package.
   for (const name of ['alerts.yml', 'alerts.test.yml']) {
     const file = join(stage, 'deploy/monitoring', name)
     writeFileSync(file, readFileSync(file, 'utf8').replaceAll('examples/atlas-kv/docs/', 'docs/'))
   }
-  copyDependencies(source, stage)
+  await copyDependencies(source, stage)
   const dependencies = { ...manifest.dependencies, [LIBRARY]: manifestIn(root).version }
   const files = [...manifest.files, 'docs']
   const packed = { ...manifest, files, dependencies, bundleDependencies: Object.keys(dependencies) }
@@ -78,5 +79,5 @@ try {
   mkdirSync(target, { recursive: true })
   console.log(pack(stage, target).tarball)
 } finally {
-  rmSync(stage, { recursive: true, force: true })
+  await rm(stage, { recursive: true, force: true })
 }

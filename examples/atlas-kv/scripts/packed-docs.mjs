@@ -1,6 +1,7 @@
 // The docs that ship with a packed program. Links to pages and files in the package keep working; all other links become plain text,
 // because their targets are missing.
-import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cp } from 'node:fs/promises'
 import { dirname, join, relative, sep } from 'node:path'
 import { LINK } from '../../../scripts/release/packed-library.mjs'
 
@@ -10,8 +11,8 @@ import { LINK } from '../../../scripts/release/packed-library.mjs'
  * @param places - `root`: the repository root; `source`: the package's directory; `stage`: the staging directory, which
  * already contains the package's own files
  */
-export function packDocs({ root, source, stage }) {
-  for (const from of [root, source]) cpSync(join(from, 'docs'), join(stage, 'docs'), { recursive: true })
+export async function packDocs({ root, source, stage }) {
+  for (const from of [root, source]) await cp(join(from, 'docs'), join(stage, 'docs'), { recursive: true })
   /** Maps a repository path to its path in the package, or to null if the file isn't included. */
   const packedPathOf = (path) => {
     const from = [source, root].find((directory) => isWithin(directory, path))

@@ -1,7 +1,7 @@
 // Tests on real directories: startup with damaged old entries, marker files, and tools that must not modify the
 // directory.
 import { createHash, randomBytes } from 'node:crypto'
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, unlinkSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { bytesCodec, type Logger, MemoryNetwork, RaftNode, type RaftStorage, recoverCluster } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
@@ -78,7 +78,7 @@ function flipCommand(directory: string, number: number): void {
 }
 
 const COVERED: readonly (readonly [string, Make, (directory: string) => void])[] = [
-  ['a missing WAL segment', wal, (directory) => rmSync(fileOf(directory, 5))],
+  ['a missing WAL segment', wal, (directory) => unlinkSync(fileOf(directory, 5))],
   ['a WAL segment cut to nothing', wal, (directory) => truncateSync(fileOf(directory, 5), 0)],
   ['a flipped bit in a LevelDB table', level, (directory) => flipCommand(directory, 10)],
 ]
@@ -186,7 +186,7 @@ describe.each([
     await logStore.close()
     const path = join(directory, folder, 'history-conflict')
     await expect(start(make(directory))).rejects.toThrow(`the conflict is recorded in the file '${path}'`)
-    rmSync(path)
+    unlinkSync(path)
     expect((await start(make(directory))).state.count).toBe(COMMANDS.length)
   })
 })

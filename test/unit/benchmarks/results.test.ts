@@ -1,5 +1,5 @@
 // Turning benchmark rounds into tables, charts and the documentation page. The library's performance is not tested.
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { chartOf } from '../../../benchmarks/src/report/chart.js'
@@ -196,7 +196,7 @@ describe('benchmark reports', () => {
         writeJson(fileOf(benchmark), { ...report, benchmark, notes: [`measured ${figure}`], targets })
       }
       renderResults({ directory, page, sections, json: '' })
-      for (const benchmark of Object.keys(figures)) rmSync(fileOf(benchmark))
+      for (const benchmark of Object.keys(figures)) unlinkSync(fileOf(benchmark))
       return readFileSync(page, 'utf8')
     }
   }

@@ -1,6 +1,15 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import { chmodSync, chownSync, readFileSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  chownSync,
+  readFileSync,
+  renameSync,
+  unlinkSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { connect, createServer, type TLSSocket } from 'node:tls'
@@ -195,7 +204,7 @@ describe('helios-raft certs', () => {
   it('helios-raft certs refuses a CA that belongs to another cluster or whose key is missing', async () => {
     await run('--nodes', 'node-1', '--cluster', 'shop')
     await expect(run('--nodes', 'node-2', '--cluster', 'bank')).rejects.toThrow('is for cluster shop')
-    rmSync(join(directory, 'ca.key'))
+    unlinkSync(join(directory, 'ca.key'))
     await expect(run('--nodes', 'node-2')).rejects.toThrow('ca.key is missing')
   })
 

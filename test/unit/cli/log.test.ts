@@ -1,5 +1,5 @@
 // `helios-raft inspect`, `verify` and `dump` on both stores: their output, and how they locate corruption.
-import { chownSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { chownSync, mkdirSync, readdirSync, unlinkSync, writeFileSync } from 'node:fs'
 import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Writable } from 'node:stream'
@@ -153,7 +153,7 @@ describe('damage in an older segment, which a node does not read at startup', ()
 
   it.each([
     ['a damaged entry', 15, () => flipBit(folder, 'secret 12')],
-    ['a missing segment', 27, () => rmSync(join(folder, 'wal', '0000000001.wal'))],
+    ['a missing segment', 27, () => unlinkSync(join(folder, 'wal', '0000000001.wal'))],
   ])('verify advises starting the node if the snapshot covers the damage (%s)', async (_, snapshotIndex, damage) => {
     await write('wal', large, snapshotIndex)
     damage()

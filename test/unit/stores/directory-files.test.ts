@@ -61,7 +61,7 @@ test('a WAL write in several parts stops if the directory lock is lost between t
   vi.spyOn(fs, 'write').mockImplementation(((...call: Parameters<typeof write>) => {
     if (!Object.is(call[1], bytes)) return write(...call)
     // The event loop blocks after the first byte, for long enough that another process takes over.
-    for (const name of fs.readdirSync(directory)) if (name.startsWith('owner-')) fs.rmSync(join(directory, name))
+    for (const name of fs.readdirSync(directory)) if (name.startsWith('owner-')) fs.unlinkSync(join(directory, name))
     vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 5_000)
     write(call[0], bytes, 0, 1, 0, call.at(-1) as () => void)
   }) as typeof write)

@@ -1,6 +1,6 @@
 // A LevelDB log that is opened read-only: what its temporary copy holds, and that nothing reaches the original.
 import { randomBytes } from 'node:crypto'
-import { lstatSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { lstatSync, readdirSync, readFileSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { levelStorage } from '../../../src/stores/level/index.js'
@@ -74,7 +74,7 @@ test('a read-only open repairs two damaged blocks of one table in its copy, and 
 })
 
 test('a read-only open of a log that has lost all but its tables fails with RAFT_CORRUPTION', async () => {
-  for (const name of namesLike(/(?<!\.ldb)$/)) rmSync(join(folder, name))
+  for (const name of namesLike(/(?<!\.ldb)$/)) unlinkSync(join(folder, name))
   const { logStore } = levelStorage({ directory })
   await expect(logStore.open({ readOnly: true })).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
 })
@@ -83,7 +83,7 @@ test("a read-only open of a database whose creation was interrupted doesn't rewr
   const [name = ''] = namesLike(/^MANIFEST/)
   const [journal = ''] = namesLike(/\.log$/)
   const manifest = readFileSync(join(folder, name))
-  for (const each of namesLike(/./)) rmSync(join(folder, each))
+  for (const each of namesLike(/./)) unlinkSync(join(folder, each))
   const files = { CURRENT: 'MANIFEST-000001\n', 'MANIFEST-000001': manifest, [journal]: '' }
   for (const [each, content] of Object.entries(files)) writeFileSync(join(folder, each), content)
   const before = hashesOf(directory)

@@ -1,5 +1,5 @@
 // Tests which of the lock markers left by killed processes are removed.
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmdirSync, statSync, utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import {
@@ -34,7 +34,7 @@ test.each([
     writeFileSync(join(folder, name), text(directory))
     const longAgo = new Date(Date.now() - 2 * UNCHECKED_MARKER_MS)
     if (isOld) utimesSync(join(folder, name), longAgo, longAgo)
-    if (!exists) rmSync(directory, { recursive: true })
+    if (!exists) rmdirSync(directory)
     await removeStaleMarkers(folder, { read: (path) => readFileSync(path, 'utf8'), isRunning: () => isRunning })
     expect(readdirSync(folder)).toEqual(isKept ? [name] : [])
   },
