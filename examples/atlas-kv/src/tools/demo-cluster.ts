@@ -118,7 +118,12 @@ export class DemoCluster {
   async #info(id: string): Promise<Info | null> {
     try {
       const reply = await this.call(id, 'INFO', 'raft')
-      if (typeof reply !== 'string') return null
+      if (typeof reply !== 'string') {
+        // Before the node listens, a socket can get the node's port, connect to itself, and echo every request.
+        this.#clients.get(id)?.close()
+        this.#clients.delete(id)
+        return null
+      }
       const lines = reply.split('\r\n').map((line) => line.split(':', 2) as [string, string])
       return new Map(lines.filter((line) => line.length === 2))
     } catch {
