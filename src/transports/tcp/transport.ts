@@ -28,6 +28,7 @@ import { CREDENTIAL_KEYS, type TcpCredentials } from './security/credential-opti
 import type { Credentials } from './security/credentials.js'
 import { Gate } from './security/gate.js'
 import { Keyring } from './security/keyring.js'
+import { withFiles } from './security/text-sources.js'
 
 /** Carries a node's messages over TCP. A transport serves one run of one node; a restart needs a new one. */
 export class TcpTransport implements Transport {
@@ -297,7 +298,7 @@ function checkOwn(credentials: Credentials, { id, clusterId }: TransportLocal): 
   const advice = `issue a certificate for this node${other}`
   throw new RaftError(
     'RAFT_INVALID_OPTION',
-    `The TcpTransport option tls.cert is not for '${id}': ${problem}; ${advice}.`,
+    withFiles(`The TcpTransport option tls.cert is not for '${id}': ${problem}; ${advice}.`, credentials.options),
   )
 }
 

@@ -8,12 +8,13 @@ import {
   type TLSSocket,
   type TlsOptions,
 } from 'node:tls'
+import { RaftError, textOf } from '../../../errors.js'
 import type { Claim } from './certificate-ids.js'
 import { Certificates } from './certificates.js'
 import type { TcpCredentials } from './credential-options.js'
 import { CERTIFICATE_PROTOCOL, EITHER_PROTOCOL, SECRET_PROTOCOL } from './protocols.js'
 import { type SharedKey, sharedKeysOf } from './shared-secrets.js'
-import type { CredentialTexts } from './text-sources.js'
+import { type CredentialTexts, withFiles } from './text-sources.js'
 
 /** How the two sides of a connection authenticate each other. */
 export type SecurityMode = 'certificate' | 'secret' | 'plain'
@@ -27,26 +28,34 @@ export type Proof =
 export class Credentials {
   /** The security modes used for accepting and dialling, strongest first. */
   readonly modes: readonly SecurityMode[]
+  /** The options that these were loaded from. */
+  readonly options: TcpCredentials
   readonly #certificates: Certificates | null
   readonly #keys: readonly SharedKey[]
   readonly #secretContext: SecureContext | null
 
-  private constructor(certificates: Certificates | null, keys: readonly SharedKey[], mayBePlain: boolean) {
+  private constructor(certificates: Certificates | null, keys: readonly SharedKey[], options: TcpCredentials) {
+    this.options = options
     this.#certificates = certificates
     this.#keys = keys
     this.#secretContext = keys.length === 0 ? null : createSecureContext(SECRET_PROTOCOL)
     const modes: SecurityMode[] = []
     if (certificates !== null) modes.push('certificate')
     if (keys.length > 0) modes.push('secret')
-    if (mayBePlain || modes.length === 0) modes.push('plain')
+    if (options.insecure === true || modes.length === 0) modes.push('plain')
     this.modes = modes
   }
 
   /** @throws RaftError RAFT_INVALID_OPTION when a PEM or secret is invalid, or the key doesn't match the certificate */
-  static async of({ tls, insecure }: TcpCredentials, texts: CredentialTexts): Promise<Credentials> {
-    const certificates = tls === undefined || texts.tls === null ? null : new Certificates(tls, texts.tls)
-    const keys = texts.secrets === null ? [] : await sharedKeysOf(texts.secrets)
-    return new Credentials(certificates, keys, insecure === true)
+  static async of(options: TcpCredentials, texts: CredentialTexts): Promise<Credentials> {
+    const { tls } = options
+    try {
+      const certificates = tls === undefined || texts.tls === null ? null : new Certificates(tls, texts.tls)
+      const keys = texts.secrets === null ? [] : await sharedKeysOf(texts.secrets)
+      return new Credentials(certificates, keys, options)
+    } catch (error) {
+      throw new RaftError('RAFT_INVALID_OPTION', withFiles(textOf(error), options))
+    }
   }
 
   /** Whether only plain connections are used. */

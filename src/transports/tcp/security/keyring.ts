@@ -8,7 +8,8 @@ import type { TcpPlatform } from '../platform.js'
 import type { TcpCredentials } from './credential-options.js'
 import { Credentials } from './credentials.js'
 import { ExpiryWarner, problemOfTime } from './expiry.js'
-import { type CredentialTexts, hasFiles, readCredentials } from './text-sources.js'
+import { secretWarnings } from './shared-secrets.js'
+import { type CredentialTexts, filesOf, readCredentials, withFiles } from './text-sources.js'
 
 interface KeyringContext {
   readonly platform: Pick<TcpPlatform, 'every'>
@@ -43,7 +44,7 @@ export class Keyring {
     return this.#enqueue(async () => {
       const texts = await readCredentials(this.#options)
       const credentials = await Credentials.of(this.#options, texts)
-      this.#use(credentials, JSON.stringify(texts))
+      this.#use(credentials, texts)
       return credentials
     })
   }
@@ -56,7 +57,7 @@ export class Keyring {
       const isOpen = this.#credentials !== null
       if (isOpen) this.#change(credentials)
       this.#options = options
-      if (isOpen) this.#use(credentials, JSON.stringify(texts))
+      if (isOpen) this.#use(credentials, texts)
     })
   }
 
@@ -73,16 +74,22 @@ export class Keyring {
     const [old, certificate] = [this.#credentials?.certificate, credentials.certificate]
     const isNew = certificate !== null && certificate.fingerprint256 !== old?.fingerprint256
     const problem = isNew ? problemOfTime(certificate, Date.now()) : null
-    if (problem !== null) throw new RaftError('RAFT_INVALID_OPTION', `The TcpTransport option tls.cert ${problem}.`)
+    if (problem !== null)
+      throw new RaftError(
+        'RAFT_INVALID_OPTION',
+        withFiles(`The TcpTransport option tls.cert ${problem}.`, credentials.options),
+      )
     this.#context.onChange(credentials)
   }
 
-  #use(credentials: Credentials, texts: string): void {
+  #use(credentials: Credentials, texts: CredentialTexts): void {
     this.#credentials = credentials
-    this.#currentTexts = texts
+    this.#currentTexts = JSON.stringify(texts)
     this.#expiry.reset()
     this.#warnOfExpiry()
     if (credentials.warning !== null) this.#context.onWarning(credentials.warning)
+    for (const warning of secretWarnings(texts.secrets ?? []))
+      this.#context.onWarning(withFiles(warning, this.#options))
     // Plain connections have no credentials that could change or expire.
     if (credentials.isPlainOnly) return
     this.#timer ??= this.#context.platform.every(CREDENTIAL_POLL_MS, () => void this.#poll())
@@ -99,7 +106,7 @@ export class Keyring {
     const options = this.#options
     // Read the credential files outside the update queue, and only one read at a time. A stalled disk then neither
     // blocks explicit credential updates nor piles up reads.
-    if (this.#polling === options || !hasFiles(options)) return
+    if (this.#polling === options || filesOf(options).length === 0) return
     this.#polling = options
     const reading = readCredentials(options)
     await reading.catch(() => undefined)
@@ -116,13 +123,12 @@ export class Keyring {
   async #takeChanges(reading: Promise<CredentialTexts>): Promise<void> {
     try {
       const texts = await reading
-      const found = JSON.stringify(texts)
-      if (found !== this.#currentTexts) {
+      if (JSON.stringify(texts) !== this.#currentTexts) {
         const credentials = await Credentials.of(this.#options, texts)
         // Discard the new credentials if `close` was called while they were being loaded.
         if (this.#credentials === null) return
         this.#change(credentials)
-        this.#use(credentials, found)
+        this.#use(credentials, texts)
       }
       this.#problem = { text: '', looks: 0 }
     } catch (error) {

@@ -18,6 +18,8 @@ const ID_BYTES = 16
 /** A fixed salt, so that all nodes derive the same key and other uses of the same secret derive a different one. */
 const SALT = 'helios-raft tcp secret 1'
 const COST = { N: 16_384, r: 8, p: 1 } as const
+/** Lines that were probably not meant as secrets, by what they look like. */
+const MISTAKES = { comment: /^#/, placeholder: /^\$\{.*\}$/ }
 
 const derive = promisify<string, string, number, typeof COST, Buffer>(scrypt)
 
@@ -31,7 +33,9 @@ export async function sharedKeysOf(texts: readonly string[]): Promise<readonly S
       invalid(
         'looks like UTF-16 that was read as UTF-8: save it as UTF-8, or give { file: path } if it has a byte order mark',
       )
-    invalid(`has a secret of fewer than ${MIN_SECRET_LENGTH} characters, which can be guessed: ${advice}`)
+    invalid(
+      `has a secret of fewer than ${MIN_SECRET_LENGTH} characters, which can be guessed: ${advice}. Every line counts, even a comment`,
+    )
   }
   // Deno has no PSK ciphers. Without this check, its nodes would wait for each other forever.
   if (!getCiphers().includes(SECRET_CIPHER.toLowerCase())) {
@@ -41,6 +45,20 @@ export async function sharedKeysOf(texts: readonly string[]): Promise<readonly S
   // Derive the keys sequentially, because each takes a pool thread that a running node also needs for disk I/O.
   for (const secret of new Set(secrets)) keys.push(await sharedKeyOf(secret))
   return keys
+}
+
+/**
+ * Returns warnings about lines that others can guess, without their text. Such a line is never skipped or moved, because
+ * it may be the only key that a running cluster shares.
+ */
+export function secretWarnings(texts: readonly string[]): readonly string[] {
+  const secrets = texts.flatMap(secretsIn)
+  return Object.entries(MISTAKES)
+    .filter(([, pattern]) => secrets.some((secret) => pattern.test(secret)))
+    .map(
+      ([mistake]) =>
+        `A line of the Raft secret looks like a ${mistake}, but every line is a key, and anyone who guesses it can control the cluster. Finish each step on every node before the next: add one common secret as the last line, move it to the top, delete the ${mistake}.`,
+    )
 }
 
 /** Returns whether every line of the text is long enough for a secret. */

@@ -33,9 +33,15 @@ function secretsIn(secret: TcpCredentials['secret']): readonly TcpTextSource[] {
   return Array.isArray(secret) ? (secret as readonly TcpTextSource[]) : [secret as TcpTextSource]
 }
 
-/** Returns whether any credential comes from a file, which may change. */
-export function hasFiles({ tls, secret }: TcpCredentials): boolean {
-  return [tls?.key, tls?.cert, tls?.ca, ...secretsIn(secret)].some(isFile)
+/** Returns the paths of the credentials that come from files, which may change. */
+export function filesOf({ tls, secret }: TcpCredentials): readonly string[] {
+  return [tls?.key, tls?.cert, tls?.ca, ...secretsIn(secret)].filter(isFile).map(({ file }) => file)
+}
+
+/** Appends the paths of the credential files, if there are any, to a sentence about their content. */
+export function withFiles(sentence: string, options: TcpCredentials): string {
+  const files = filesOf(options)
+  return files.length === 0 ? sentence : `${sentence} Read from '${files.join("', '")}'.`
 }
 
 function isFile(source: unknown): source is { readonly file: string } {
