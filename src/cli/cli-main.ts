@@ -1,8 +1,10 @@
 // The `helios-raft` program. `try` runs several copies of a program as one cluster on this machine, and `vote` the third
 // member of a cluster of two servers. The other commands are for operators.
+import { createRequire } from 'node:module'
 import { createInterface } from 'node:readline'
 import { textOf } from '../errors.js'
 import { EXIT } from './command.js'
+import { commandFirst } from './command-first.js'
 import { isCommand, runCommand } from './run-command.js'
 import { standardOutput } from './terminal.js'
 import { argumentsOf, HELP, type TryArguments } from './try-out/arguments.js'
@@ -25,11 +27,14 @@ For a stopped node or a backup:
   restore BACKUP DIRECTORY  create a new cluster from a backup
   recover DIRECTORY         continue with one survivor after a majority is lost
 
-Each command has --help.`
+Each command has --help. --version prints the version.`
 
-const given = process.argv.slice(2)
+const given = commandFirst(process.argv.slice(2))
 const [name, ...args] = given
-if (isCommand(name)) {
+if (process.argv[2] === '--version') {
+  const { version } = createRequire(import.meta.url)('helios-raft/package.json') as { readonly version: string }
+  console.log(`helios-raft ${version}`)
+} else if (isCommand(name)) {
   process.exitCode = await runCommand(name, args, {
     stdout: standardOutput(),
     stderr: process.stderr,

@@ -26,6 +26,9 @@ export interface VoteArguments {
   readonly options: ClusterOptions
 }
 
+/** The start of `ID:HOST:PORT`, the other spelling of `ID=HOST:PORT`. */
+const ID_AND_COLON = /^([^=:[]+):(?=[^=]+:\d+$)/
+
 const TEXT = { type: 'string' } as const
 const OPTIONS = {
   join: { type: 'string', multiple: true },
@@ -75,7 +78,7 @@ function tlsOf({ key, cert, ca }: Record<'key' | 'cert' | 'ca', string | undefin
 
 function membersOf(list: string | undefined): ClusterOptions['members'] {
   if (list === undefined) return undefined
-  const pairs = list.split(',').map((member) => member.trim().split('='))
+  const pairs = list.split(',').map((member) => member.trim().replace(ID_AND_COLON, '$1=').split('='))
   const members = Object.fromEntries(pairs) as Record<string, string>
   if (pairs.every((pair) => pair.length === 2) && Object.keys(members).length === pairs.length) return members
   throw new Error(`--members is '${list}': name each once, as in a=10.0.0.1:7100,b=10.0.0.2:7100,vote=10.0.0.3:7100`)
