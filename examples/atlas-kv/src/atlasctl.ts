@@ -4,7 +4,7 @@
 // error, or 1 otherwise. Commands import their modules lazily to keep startup fast, since scripts call atlasctl in
 // loops.
 import { setTimeout as wait } from 'node:timers/promises'
-import { atlasctlHelp, resolveAtlasctlOptions } from './config/atlasctl-options.js'
+import { atlasctlHelp, atlasctlWarnings, resolveAtlasctlOptions } from './config/atlasctl-options.js'
 import type { BackupCommand } from './config/backup-options.js'
 import { StartError, UsageError } from './config/usage-error.js'
 import { oneLine } from './log/one-line.js'
@@ -23,6 +23,7 @@ async function main(): Promise<void> {
   const command = resolveAtlasctlOptions(process.argv.slice(2), process.env)
   if (command === 'help') return print(atlasctlHelp())
   if (command === 'version') return print(`${NAME} ${VERSION}\n`)
+  for (const warning of atlasctlWarnings(process.argv.slice(2))) process.stderr.write(`${NAME}: warning: ${warning}\n`)
   switch (command.command) {
     case 'backup':
       return backUp(command)

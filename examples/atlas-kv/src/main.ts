@@ -24,6 +24,8 @@ async function main(): Promise<void> {
   const form = { level: () => logLevel, format: () => logFormat }
   const logger = textLogger({ ...form, source: 'atlas' })
   const raftLogger = raftLogAdapter(textLogger({ ...form, source: 'raft' }))
+  // Warn before any file is opened, because a warning may explain why that fails.
+  for (const warning of options.warnings) logger.warn({}, warning)
   const access = await Access.open({ sources: options.passwords, logger })
   const tracing = await openTracing(process.env, { ...options, version: VERSION, logger })
   await leaveUnusedCluster(options, logger)

@@ -180,14 +180,12 @@ async function main(): Promise<void> {
   if (settings === 'help') return void process.stdout.write(`${USAGE}\n`)
   // The cast is safe: the settings include no informational flag such as --help.
   const options = (await loadAtlasOptions(settings, {})) as AtlasOptions
-  const storage = await serverStorage(options)
   const form = { level: options.logLevel, format: () => options.logFormat }
   const logger = withoutRepeats(raftLogAdapter(textLogger(form)), options.nodeId)
-  await runService(
-    NAME,
-    textLogger({ ...form, source: 'example' }),
-    (fail) => new Example({ options, storage, logger, fail }),
-  )
+  const ownLogger = textLogger({ ...form, source: 'example' })
+  for (const warning of options.warnings) ownLogger.warn({}, warning)
+  const storage = await serverStorage(options)
+  await runService(NAME, ownLogger, (fail) => new Example({ options, storage, logger, fail }))
 }
 
 main().catch((error: unknown) => exitWith(NAME, error))

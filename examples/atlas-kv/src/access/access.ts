@@ -172,6 +172,7 @@ export class Access {
     this.#credentials = { ...next, list }
     const withdrawn = before.filter((known) => !list.includes(known)).length
     this.#logger.info({ accepted: list.length, withdrawn }, 'The passwords have changed')
+    for (const warning of next.warnings) this.#logger.warn({}, warning)
     for (const listener of this.#listeners) listener()
   }
 
@@ -199,7 +200,7 @@ export class Access {
   #find(name: string | null, digest: Buffer): Identity | null {
     let found: Credential | null = null
     for (const credential of this.#credentials.list) {
-      const isRight = credential.hasDigest(digest)
+      const isRight = credential.hasDigest(digest) && !credential.isSignatureOnly
       if (isRight && (name === null || credential.name === name)) found = credential
     }
     return found

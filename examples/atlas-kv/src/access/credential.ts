@@ -3,16 +3,24 @@ import { createHash, timingSafeEqual } from 'node:crypto'
 import type { Identity, Right } from './rights.js'
 import { signingKeyOf } from './signing-key.js'
 
+interface CredentialOptions extends Identity {
+  readonly password: string
+  readonly isSignatureOnly?: boolean
+}
+
 export class Credential implements Identity {
   readonly name: string
   readonly right: Right
+  /** Whether it only verifies signed requests, and is refused as a password. */
+  readonly isSignatureOnly: boolean
   readonly #password: string
   readonly #digest: Buffer
   #signingKey: Promise<Buffer> | null = null
 
-  constructor(name: string, right: Right, password: string) {
+  constructor({ name, right, password, isSignatureOnly = false }: CredentialOptions) {
     this.name = name
     this.right = right
+    this.isSignatureOnly = isSignatureOnly
     this.#password = password
     this.#digest = digestOf(Buffer.from(password))
   }
@@ -22,9 +30,14 @@ export class Credential implements Identity {
     return timingSafeEqual(this.#digest, digest)
   }
 
-  /** Returns whether the user name, permission level and password all match. */
+  /** Returns whether the user name, permission level, use and password all match. */
   equals(other: Credential): boolean {
-    return this.name === other.name && this.right === other.right && this.hasDigest(other.#digest)
+    return (
+      this.name === other.name &&
+      this.right === other.right &&
+      this.isSignatureOnly === other.isSignatureOnly &&
+      this.hasDigest(other.#digest)
+    )
   }
 
   /**

@@ -1,15 +1,12 @@
 // Loads the accepted passwords from flags, the environment and password files. Messages never include a password, or
 // any text that might be one.
-import {
-  PASSWORD_FILE_FLAG,
-  passwordProblem,
-  type PasswordSources,
-  USERS_FILE_FLAG,
-} from '../config/password-options.js'
+import { type PasswordSources, USERS_FILE_FLAG } from '../config/password-options.js'
+import { unexpandedWarnings } from '../config/unfilled-settings.js'
 import { StartError } from '../config/usage-error.js'
 import { Credential } from './credential.js'
+import { checkPassword, readPasswordFile } from './password-file.js'
 import { type Right, RIGHTS } from './rights.js'
-import { readSecretFile, type SecretFile } from './secret-file.js'
+import { readSecretFile, type SecretFile, type SecretLine } from './secret-file.js'
 
 /** Name of the user that --requirepass applies to, as in Redis. */
 export const DEFAULT_USER = 'default'
@@ -19,7 +16,7 @@ const MAX_CREDENTIALS = 1_000
 const NAME = /^(?!#)[!-9;-~]{1,64}$/
 
 export interface Credentials {
-  /** The node uses the first `admin` credential for its own requests. */
+  /** The node uses the first `admin` credential, which is never a comment, for its own requests. */
   readonly list: readonly Credential[]
   readonly warnings: readonly string[]
   /** Whether any credential comes from a file that can change. */
@@ -34,38 +31,38 @@ interface Entry {
   readonly password: string
 }
 
-/** Parses one line of a password file. Returns null for a comment line. */
-type LineParser = (text: string, where: string) => Entry | null
-
 /** Reads and validates the configured passwords. Rejects with StartError. */
 export async function readCredentials({ password, passwordFile, usersFile }: PasswordSources): Promise<Credentials> {
-  const entries: Entry[] = []
-  const files: SecretFile[] = []
-  const read = async (path: string, flag: string, entryOf: LineParser): Promise<void> => {
-    const file = await readSecretFile(path, flag)
-    files.push(file)
-    for (const { number, text } of file.lines) {
-      const entry = entryOf(text, `line ${number} of ${file.where}`)
-      if (entry !== null) entries.push(entry)
-    }
-  }
-  if (password !== null) entries.push(defaultUser(password, '--requirepass'))
-  if (passwordFile !== null) await read(passwordFile, PASSWORD_FILE_FLAG, defaultUser)
-  if (usersFile !== null) await read(usersFile, USERS_FILE_FLAG, userOf)
-  if (password !== null || files.length > 0) validateEntries(entries)
+  const passwords = passwordFile === null ? null : await readPasswordFile(passwordFile)
+  const users = usersFile === null ? null : await readSecretFile(usersFile, USERS_FILE_FLAG)
+  const files = [passwords, users].filter((file) => file !== null)
+  const fileEntries = [
+    ...(passwords?.lines ?? []).map(defaultUser),
+    ...(users?.lines ?? []).filter(({ text }) => !text.startsWith('#')).map(userOf),
+  ]
+  const entries =
+    password === null ? fileEntries : [defaultUser({ text: password, where: '--requirepass' }), ...fileEntries]
+  if (password !== null || files.length > 0) validateEntries(entries, files)
+  const list = entries.map((entry) => new Credential(entry))
+  const comment = passwords?.signingComment ?? null
+  if (comment !== null)
+    list.push(new Credential({ name: DEFAULT_USER, right: 'admin', password: comment, isSignatureOnly: true }))
   return {
-    list: entries.map(({ name, right, password: own }) => new Credential(name, right, own)),
-    warnings: files.filter(({ isPublic }) => isPublic).map(publicWarning),
+    list,
+    warnings: [
+      ...files.filter(({ isPublic }) => isPublic).map(publicWarning),
+      ...(passwords?.warnings ?? []),
+      ...unexpandedWarnings(fileEntries.map(({ password: text, where }) => ({ text, where }))),
+    ],
     canChange: files.some(({ isLasting }) => isLasting),
   }
 }
 
-function defaultUser(password: string, where: string): Entry {
-  return checked({ where, name: DEFAULT_USER, right: 'admin', password })
+function defaultUser({ text, where }: SecretLine): Entry {
+  return { where, name: DEFAULT_USER, right: 'admin', password: text }
 }
 
-function userOf(text: string, where: string): Entry | null {
-  if (text.startsWith('#')) return null
+function userOf({ text, where }: SecretLine): Entry {
   const [, name = '', word = '', password = ''] = /^(\S+)[ \t]+(\S+)[ \t]+(.+)$/.exec(text) ?? []
   const right = RIGHTS.find((candidate) => candidate === word)
   if (right === undefined) {
@@ -73,20 +70,16 @@ function userOf(text: string, where: string): Entry | null {
   }
   if (!NAME.test(name))
     throw new StartError(`${where} has a name that is longer than 64 characters, or not ASCII, or has a colon`)
-  return checked({ where, name, right, password })
+  return { where, name, right, password }
 }
 
-function checked(entry: Entry): Entry {
-  const problem = passwordProblem(entry.password)
-  if (problem === null) return entry
-  throw new StartError(`the password in ${entry.where} ${problem}`)
-}
-
-function validateEntries(entries: readonly Entry[]): void {
+function validateEntries(entries: readonly Entry[], files: readonly SecretFile[]): void {
+  const where = files.map((file) => file.where).join(' and ')
   if (entries.length > MAX_CREDENTIALS)
-    throw new StartError(`there are more than ${MAX_CREDENTIALS} passwords: remove some`)
+    throw new StartError(`there are more than ${MAX_CREDENTIALS} passwords in ${where}: remove some`)
   const [byName, byPassword] = [new Map<string, Entry>(), new Map<string, Entry>()]
   for (const entry of entries) {
+    checkPassword(entry)
     const same = byName.get(entry.name) ?? entry
     if (same.right !== entry.right)
       throw new StartError(
@@ -102,9 +95,7 @@ function validateEntries(entries: readonly Entry[]): void {
     byPassword.set(entry.password, entry)
   }
   if (entries.some(({ right }) => right === 'admin')) return
-  throw new StartError(
-    `${USERS_FILE_FLAG} has no user with the admin right, which the nodes need to call each other: add one`,
-  )
+  throw new StartError(`${where} has no user with the admin right, which the nodes need to call each other: add one`)
 }
 
 function publicWarning({ where }: SecretFile): string {

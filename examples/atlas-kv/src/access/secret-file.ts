@@ -1,5 +1,6 @@
 // Reads a secrets file, tolerating a byte order mark, Windows line endings and empty lines. Error messages never
 // include the file's contents.
+import { isUtf8 } from 'node:buffer'
 import { StartError } from '../config/usage-error.js'
 import { readWhole } from '../config/whole-file.js'
 import { reasonOf } from '../node/start-error.js'
@@ -7,9 +8,9 @@ import { reasonOf } from '../node/start-error.js'
 /** Enough for more than a thousand users. */
 const MAX_BYTES = 256 * 1024
 
-interface SecretLine {
-  /** 1-based, as in editors. */
-  readonly number: number
+export interface SecretLine {
+  /** The line number, flag and file path, for messages. */
+  readonly where: string
   readonly text: string
 }
 
@@ -37,17 +38,16 @@ export async function readSecretFile(path: string, flag: string): Promise<Secret
     throw new StartError(`${where} is larger than ${MAX_BYTES} bytes: is it the right file?`)
   const lines = textOf(bytes, where)
     .split(/\r\n|\n|\r/)
-    .map((text, at) => ({ number: at + 1, text }))
+    .map((text, at) => ({ where: `line ${at + 1} of ${where}`, text }))
     .filter(({ text }) => text.trim() !== '')
   if (lines.length === 0) throw new StartError(`${where} is empty: write a line into it, or drop the flag`)
   return { where, lines, isPublic, isLasting }
 }
 
 function textOf(bytes: Buffer, where: string): string {
-  try {
-    // TextDecoder strips a byte order mark.
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes)
-  } catch {
+  // UTF-16 without a byte order mark can be valid UTF-8, with a zero byte in its first character.
+  if (!isUtf8(bytes) || bytes.subarray(0, 2).includes(0))
     throw new StartError(`${where} is not UTF-8 text: save it as UTF-8`)
-  }
+  // TextDecoder strips a byte order mark.
+  return new TextDecoder().decode(bytes)
 }

@@ -9,13 +9,14 @@ import {
   type VerifyBackupCommand,
 } from './backup-options.js'
 import { type BenchCommand, DATA_COMMANDS, type DataCommand, resolveDataCommand } from './data-options.js'
-import type { CommandUsage, FlagSpec } from './flags.js'
+import type { CommandUsage, Flags, FlagSpec } from './flags.js'
 import { HELP_FLAG, parseFlags, quote, VERSION_FLAG } from './flags.js'
 import { loginOf } from './login-options.js'
 import { type DumpCommand, LOG_COMMAND, resolveLogCommand, type VerifyCommand } from './log-options.js'
 import { OPERATOR_COMMANDS, type OperatorCommand, resolveOperatorCommand } from './operator-options.js'
 import { longName } from './output-format.js'
 import { RECOVER_COMMAND, type RecoverCommand, resolveRecoverCommand } from './recover-options.js'
+import { unexpandedWarnings } from './unfilled-settings.js'
 import { UsageError } from './usage-error.js'
 
 /** A parsed atlasctl command. */
@@ -46,6 +47,8 @@ const COMMANDS: Readonly<Record<Command, CommandUsage>> = {
   ...DATA_COMMANDS,
 }
 
+const ALL_FLAGS: readonly FlagSpec[] = Object.values(COMMANDS).flatMap(({ flags }) => flags)
+
 /** Returns the --help text. */
 export function atlasctlHelp(): string {
   const blocks = Object.values(COMMANDS).map(({ usage, flags }) => `  ${usage}\n${flags.map(line).join('')}`)
@@ -61,11 +64,8 @@ export function resolveAtlasctlOptions(
   argv: readonly string[],
   environment: Readonly<Record<string, string | undefined>> = {},
 ): AtlasctlCommand | 'help' | 'version' {
-  const name = argv.find((word) => !word.startsWith('-'))
-  const own = isCommand(name) ? COMMANDS[name].flags : []
-  const specs = [...own, VERSION_FLAG, HELP_FLAG]
-  const { words, rest } = splitArguments(argv, specs)
-  const flags = parseFlags(rest, specs)
+  const { words, flags } = parseArguments(argv)
+  const [name] = words
   if (flags.get('help') === 'true') return 'help'
   if (flags.get('version') === 'true') return 'version'
   if (name === undefined) throw new UsageError('a command is needed, such as atlasctl status (see --help)')
@@ -82,11 +82,25 @@ export function resolveAtlasctlOptions(
   return login === undefined ? command : { ...command, login }
 }
 
+/** Returns a warning for each flag whose value the shell didn't expand. Throws UsageError. */
+export function atlasctlWarnings(argv: readonly string[]): readonly string[] {
+  const { flags } = parseArguments(argv)
+  return unexpandedWarnings([...flags].map(([name, text]) => ({ text, where: `--${name}` })))
+}
+
+function parseArguments(argv: readonly string[]): { readonly words: readonly string[]; readonly flags: Flags } {
+  const { words, rest } = splitArguments(argv)
+  const [name] = words
+  // A misspelled command must not make a valid flag look unknown.
+  const own = isCommand(name) ? COMMANDS[name].flags : ALL_FLAGS
+  return { words, flags: parseFlags(rest, [...own, VERSION_FLAG, HELP_FLAG]) }
+}
+
 /** Splits the command and its arguments from the flags and their values. Nothing after `--` is a flag. */
-function splitArguments(
-  argv: readonly string[],
-  specs: readonly FlagSpec[],
-): { readonly words: readonly string[]; readonly rest: readonly string[] } {
+function splitArguments(argv: readonly string[]): {
+  readonly words: readonly string[]
+  readonly rest: readonly string[]
+} {
   const words: string[] = []
   const rest: string[] = []
   let takesValue = false
@@ -96,7 +110,7 @@ function splitArguments(
     const flag = isFlag ? longName(word) : word
     if (isFlag || takesValue) rest.push(flag)
     else words.push(word)
-    const spec = isFlag ? specs.find(({ name }) => flag.replace(/^--?/, '') === name) : undefined
+    const spec = isFlag ? ALL_FLAGS.find(({ name }) => flag.replace(/^--?/, '') === name) : undefined
     takesValue = spec?.kind === 'value'
   }
   return { words, rest }

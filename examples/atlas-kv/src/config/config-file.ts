@@ -9,7 +9,7 @@ import { keysOf, type Setting } from './setting.js'
 import { SETTINGS } from './settings.js'
 import { UsageError } from './usage-error.js'
 import type { Peer } from './values.js'
-import { addressOf, formatAddress, nodeIdOf, parseCount, parseWrittenDuration } from './values.js'
+import { addressOf, formatAddress, nodeIdOf, parseCount, parseWrittenDuration, splitMember } from './values.js'
 
 interface FileValue {
   readonly text: string
@@ -191,7 +191,7 @@ class Reader {
 
   /** Returns the text, trimmed unless it is a secret, or null after recording a problem if it looks mangled. */
   #checked(text: string, setting: Setting | undefined, where: string): string | null {
-    const problem = problemIn(text)
+    const problem = problemIn(text, setting)
     if (problem === null) return setting?.isSecret === true ? text : text.trim()
     this.#problems.push(`${where} ${problem}`)
     return null
@@ -218,7 +218,8 @@ class Reader {
   }
 
   #member(node: ConfigNode, name: string): Peer | null {
-    const found = new Map<string, string>()
+    const written = node.kind === 'text' ? splitMember(node.text.trim()) : null
+    const found = new Map<string, string>(Object.entries(written ?? {}))
     for (const { key, at, value } of node.kind === 'map' ? node.entries : []) {
       if (key !== 'id' && key !== 'address')
         this.#addProblem(at, `${name} has ${quote(key)}, but only id and address are allowed`)
@@ -242,14 +243,15 @@ class Reader {
 }
 
 /** Describes why the text looks empty or mangled, or returns null if it looks fine. */
-function problemIn(text: string): string | null {
+function problemIn(text: string, setting: Setting | undefined): string | null {
+  const shown = setting?.isSecret === true ? '' : `, ${quote(text)}`
   if (text.trim() === '') return 'is empty: write a value, or remove the line'
   if (text.includes(REPLACEMENT_CHARACTER))
-    return `contains a character that is not valid UTF-8, ${quote(text)}: save the file as UTF-8, and retype the character`
+    return `contains a character that is not valid UTF-8${shown}: save the file as UTF-8, and retype the character`
   if (/^[\u201c\u201d\u201e\u2018\u2019\u00ab\u00bb]/.test(text))
-    return `begins with a typographic quote, ${quote(text)}: use " or '`
+    return `begins with a typographic quote${shown}: use " or '`
   if (/[\u0000-\u001f\u007f]/.test(text.replace(/\n$/, '')))
-    return `contains a line break, tab or other control character, ${quote(text)}: in double quotes \\n and \\t are escapes, in single quotes they are literal`
+    return `contains a line break, tab or other control character${shown}: in double quotes \\n and \\t are escapes, in single quotes they are literal`
   return null
 }
 

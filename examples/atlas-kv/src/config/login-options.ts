@@ -17,7 +17,7 @@ type Environment = Readonly<Record<string, string | undefined>>
 const [PASSWORD, PASSWORD_FILE, CA, USER] = ['requirepass', 'requirepass-file', 'tls-ca', 'user'] as const
 
 export const LOGIN_FLAGS: readonly FlagSpec[] = [
-  valueFlag(PASSWORD_FILE, 'FILE', `file whose first line is the password (or ${variableOf(PASSWORD)})`),
+  valueFlag(PASSWORD_FILE, 'FILE', `file of passwords; the first is used (or ${variableOf(PASSWORD)})`),
   valueFlag(USER, 'NAME', 'user name from --users-file (default default)'),
   valueFlag(CA, 'FILE', `use TLS; PEM file of the nodes' CA (or ${variableOf(CA)})`),
 ]

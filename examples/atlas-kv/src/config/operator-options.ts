@@ -5,8 +5,8 @@ import { booleanFlag, quote, valueFlag } from './flags.js'
 import { LOGIN_FLAGS, type Login } from './login-options.js'
 import { OUTPUT_FLAG, type OutputFormat, outputFormatOf } from './output-format.js'
 import { UsageError } from './usage-error.js'
-import type { Address } from './values.js'
-import { addressOf } from './values.js'
+import type { Address, Peer } from './values.js'
+import { addressOf, splitMember } from './values.js'
 
 interface Asked {
   /** HTTP address of the node to contact. */
@@ -131,21 +131,11 @@ function membersCommand(given: readonly string[], flags: Flags, node: Address): 
       take(rest, [], 'atlasctl members list')
       return { command: 'members list', node, output: outputFormatOf(flags) }
     case 'add': {
-      const [id, address] = take(rest, ['ID', 'HOST:PORT'], 'atlasctl members add ID HOST:PORT [--learner]')
-      addressOf(address ?? '', 'the address')
-      return {
-        command: 'members add',
-        node,
-        id: id ?? '',
-        address: address ?? '',
-        suffrage: isLearner ? 'learner' : 'voter',
-      }
+      const member = memberIn(rest, 'atlasctl members add ID HOST:PORT [--learner]')
+      return { command: 'members add', node, ...member, suffrage: isLearner ? 'learner' : 'voter' }
     }
-    case 'update': {
-      const [id, address] = take(rest, ['ID', 'HOST:PORT'], 'atlasctl members update ID HOST:PORT')
-      addressOf(address ?? '', 'the address')
-      return { command: 'members update', node, id: id ?? '', address: address ?? '' }
-    }
+    case 'update':
+      return { command: 'members update', node, ...memberIn(rest, 'atlasctl members update ID HOST:PORT') }
     case 'remove': {
       const [id] = take(rest, ['ID'], 'atlasctl members remove ID [--force]')
       return { command: 'members remove', node, id: id ?? '', force }
@@ -160,6 +150,15 @@ function membersCommand(given: readonly string[], flags: Flags, node: Address): 
       throw new UsageError(`${seen}: list, add, update, remove, promote or demote`)
     }
   }
+}
+
+/** Parses `ID HOST:PORT`, or a member in one word, as --raft-peers has it. */
+function memberIn(words: readonly string[], usage: string): Peer {
+  const member = words.length === 1 ? splitMember(words[0] ?? '') : null
+  const parts = member?.address.includes(':') === true ? [member.id, member.address] : words
+  const [id = '', address = ''] = take(parts, ['ID', 'HOST:PORT'], usage)
+  addressOf(address, 'the address')
+  return { id, address }
 }
 
 function take(words: readonly string[], names: readonly string[], usage: string): readonly string[] {

@@ -3,7 +3,6 @@
 import type { ReadConsistency } from 'helios-raft'
 import type { LogKind } from 'helios-raft/files'
 import { LOG_FORMATS, LOG_LEVELS, type LogFormat, type LogLevel } from '../log/line-format.js'
-import { oneLine } from '../log/one-line.js'
 import type { ConfigFile } from './config-file.js'
 import { type DataLimits, maxMemoryOf, maxValueOf } from './data-limits.js'
 import type { FlagSpec } from './flags.js'
@@ -28,6 +27,7 @@ import type { Setting } from './setting.js'
 import { SETTINGS } from './settings.js'
 import { raftDirectoryIn, storeNamed } from './store.js'
 import { resolveRaftSecret, resolveTls, secretWarnings, securedFlags, type TlsOptions } from './tls-options.js'
+import { unfilledWarnings } from './unfilled-settings.js'
 import { UsageError } from './usage-error.js'
 import type { Address, Peer } from './values.js'
 import { addressOf, countOf, durationOf, formatAddress, isWildcard, nodeIdOf } from './values.js'
@@ -113,7 +113,7 @@ const CONFIG_FLAG: FlagSpec = valueFlag('config', 'FILE', 'settings from a file 
 
 /** Flags that print information and exit. */
 const INFO_FLAGS: readonly FlagSpec[] = [
-  booleanFlag('check-config', 'validate the settings and exit; opens nothing'),
+  booleanFlag('check-config', 'validate the settings, read the files that they name, and exit'),
   booleanFlag('print-config', 'print each setting and where it comes from, and exit'),
   VERSION_FLAG,
   HELP_FLAG,
@@ -145,8 +145,8 @@ export function configPathOf(argv: readonly string[], environment: Environment):
 }
 
 /**
- * Returns the resolved settings, or the requested output for an informational flag. Throws UsageError with one line per
- * problem.
+ * Returns the resolved settings, or what --help, --version or --print-config asks for. Throws UsageError with one line
+ * per problem.
  * @param file - the parsed file at `configPathOf`
  */
 export function resolveAtlasOptions(
@@ -165,18 +165,19 @@ export function resolveAtlasOptions(
     )
   const options = optionsFrom(values, [
     ...(file?.warnings ?? []),
+    ...unfilledWarnings(SETTINGS, values),
     ...passwordWarnings(values),
     ...secretWarnings(values),
     ...unknownVariables([CONFIG_FLAG, ...SETTINGS], environment),
   ])
   values.throwProblems()
-  if (flags.get('check-config') === 'true') return { text: checkText(options) }
-  if (flags.get('print-config') !== 'true') return options
+  if (flags.get('check-config') === 'true' || flags.get('print-config') !== 'true') return options
   return { text: configText(SETTINGS, values, { 'raft-data-dir': options.raftDirectory }) }
 }
 
-function checkText({ warnings }: AtlasOptions): string {
-  return [...warnings.map((warning) => `warning: ${oneLine(warning)}`), 'The settings are valid.', ''].join('\n')
+/** Returns whether --check-config is given. Throws UsageError. */
+export function wantsConfigCheck(argv: readonly string[]): boolean {
+  return parseFlags(argv, ALL_FLAGS).get('check-config') === 'true'
 }
 
 function optionsFrom(values: SettingValues, warnings: readonly string[]): AtlasOptions {

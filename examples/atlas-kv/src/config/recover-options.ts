@@ -4,7 +4,7 @@ import type { CommandUsage, Flags } from './flags.js'
 import { booleanFlag, quote, valueFlag } from './flags.js'
 import { raftDirectoryIn } from './store.js'
 import { UsageError } from './usage-error.js'
-import { addressOf, formatAddress, isWildcard, nodeIdOf } from './values.js'
+import { addressOf, formatAddress, isWildcard, nodeIdOf, splitMember } from './values.js'
 
 export interface RecoverCommand {
   readonly command: 'recover'
@@ -55,10 +55,11 @@ function survivorOf(members: string): Pick<RecoverCommand, 'nodeId' | 'raft'> {
     throw new UsageError(
       `--members ${quote(members)} names several: one survivor continues, the others are wiped and added again`,
     )
-  const at = members.indexOf('=')
-  if (at < 0) throw new UsageError(`--members ${quote(members)} is not ID=HOST:PORT, such as node-1=10.0.0.1:7000`)
-  const raft = addressOf(members.slice(at + 1), '--members')
+  const member = splitMember(members)
+  if (member === null || !member.address.includes(':'))
+    throw new UsageError(`--members ${quote(members)} is not ID=HOST:PORT, such as node-1=10.0.0.1:7000`)
+  const raft = addressOf(member.address, '--members')
   if (isWildcard(raft))
     throw new UsageError(`--members ${quote(members)} has no host: other nodes need one to reach the survivor`)
-  return { nodeId: nodeIdOf(members.slice(0, at), '--members'), raft: formatAddress(raft) }
+  return { nodeId: nodeIdOf(member.id, '--members'), raft: formatAddress(raft) }
 }

@@ -75,6 +75,14 @@ export class SettingValues {
     return inFile === undefined ? variables : [...variables, inFile.where]
   }
 
+  /** Returns the sources that mention the setting with an empty value. */
+  emptyMentions(name: string): readonly string[] {
+    const { environment, file } = this.#sources
+    const variables = variablesOf(this.#setting(name)).filter((variable) => environment[variable]?.trim() === '')
+    const inFile = file?.values.get(name)
+    return inFile?.text === '' ? [...variables, inFile.where] : variables
+  }
+
   /** Returns whether the setting was given on the command line, where other users can see it. */
   isFlag(name: string): boolean {
     return this.#sources.flags.has(name)

@@ -144,18 +144,24 @@ export function nodeIdOf(text: string, where: string): string {
 }
 
 /**
- * Parses a peer list such as `node-2:127.0.0.1:7001,node-3:…`. Splits each id off at the first colon, so that IPv6
- * addresses work.
+ * Splits `ID=HOST:PORT` or `ID:HOST:PORT` at the first separator, so that IPv6 addresses work. Validates neither part.
+ * Returns null if there is no id.
  */
+export function splitMember(text: string): Peer | null {
+  const at = text.search(/[=:]/)
+  return at < 1 ? null : { id: text.slice(0, at), address: text.slice(at + 1) }
+}
+
+/** Parses a peer list such as `node-2:127.0.0.1:7001,node-3=127.0.0.1:7002`. */
 export function peersOf(text: string, where: string): readonly Peer[] {
   const peers: Peer[] = []
   for (const part of text.split(',').map((item) => item.trim())) {
-    const colon = part.indexOf(':')
-    if (colon < 1) {
+    const member = splitMember(part)
+    if (member === null) {
       throw new UsageError(`${where} holds ${quote(part)}, but ID:HOST:PORT is needed, e.g. node-2:127.0.0.1:7001`)
     }
-    const id = nodeIdOf(part.slice(0, colon), `the id in ${where}`)
-    const address = addressOf(part.slice(colon + 1), `the address of ${id} in ${where}`)
+    const id = nodeIdOf(member.id, `the id in ${where}`)
+    const address = addressOf(member.address, `the address of ${id} in ${where}`)
     if (address.host === '') throw new UsageError(`${where} gives ${id} no host: other nodes can't dial a bare port`)
     if (address.port === 0) throw new UsageError(`${where} gives ${id} port 0: name the port that it listens on`)
     if (peers.some((peer) => peer.id === id)) throw new UsageError(`${where} lists ${id} twice: keep one of them`)

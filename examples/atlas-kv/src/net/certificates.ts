@@ -41,7 +41,7 @@ export class Certificates {
     const { cert, key, ca } = options.files
     const pems = { cert: readNow(cert, '--tls-cert'), key: readNow(key, '--tls-key') }
     this.#current = ca === null ? pems : { ...pems, ca: readNow(ca, '--tls-ca') }
-    const problem = problemOf(this.#current)
+    const problem = problemOf(this.#current, options.files)
     if (problem !== null) {
       throw new StartError(
         `cannot use --tls-cert ${JSON.stringify(cert)} with --tls-key ${JSON.stringify(key)}: ${problem}`,
@@ -89,7 +89,7 @@ export class Certificates {
     this.#seen = text
     if (!isStill || text === this.#lastValidated) return
     this.#lastValidated = text
-    problem ??= pems === null ? null : problemOf(pems)
+    problem ??= pems === null ? null : problemOf(pems, this.#options.files)
     if (problem !== null || pems === null) {
       this.#options.logger.warn(
         { cert, key, reason: problem },
@@ -109,10 +109,10 @@ export function contextOptions({ cert, key, ca }: Pems): SecureContextOptions {
 }
 
 /** Describes why the PEM files are unusable, or returns null if the certificate and key are valid and match. */
-function problemOf(pems: Pems): string | null {
+function problemOf(pems: Pems, files: CertificateFiles): string | null {
   try {
     if (pems.ca !== undefined && !pems.ca.includes('-----BEGIN CERTIFICATE-----'))
-      return 'the file of --tls-ca holds no certificate'
+      return `the file of --tls-ca holds no certificate: check ${JSON.stringify(files.ca)}`
     if (pems.key.includes('ENCRYPTED'))
       return "the key is encrypted with a passphrase: decrypt it with 'openssl pkey -in KEY -out NEW'"
     createSecureContext(contextOptions(pems))

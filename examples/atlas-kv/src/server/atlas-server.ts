@@ -173,8 +173,7 @@ export class AtlasServer {
   }
 
   async #open(): Promise<void> {
-    const { dataDirectory, raftDirectory, resp, announced, http, metrics, nodeId, warnings } = this.#options
-    for (const warning of warnings) this.#logger.warn({}, warning)
+    const { dataDirectory, raftDirectory, resp, announced, http, metrics, nodeId } = this.#options
     const { store, isFound } = this.#storage
     const paths = { directory: absolute(dataDirectory), log: absolute(raftDirectory), store }
     this.#logger.info(paths, isFound ? 'Data directory' : 'New data directory')

@@ -1,23 +1,26 @@
 // Loads the server settings, including those in the --config file.
 import { type ConfigFile, parseConfigFile } from '../config/config-file.js'
-import { configPathOf, resolveAtlasOptions } from '../config/options.js'
+import { configPathOf, resolveAtlasOptions, wantsConfigCheck } from '../config/options.js'
 import { StartError } from '../config/usage-error.js'
 import { readWhole } from '../config/whole-file.js'
 import { reasonOf } from '../node/start-error.js'
+import { checkConfig } from './check-config.js'
 
 /** Maximum size of a configuration file; enough for thousands of lines. */
 const MAX_BYTES = 64 * 1024
 
 /**
- * Reads the configuration file and calls `resolveAtlasOptions`. Rejects with UsageError for invalid settings, or
- * StartError for an unreadable file.
+ * Reads the configuration file, calls `resolveAtlasOptions`, and runs --check-config. Rejects with UsageError for
+ * invalid settings, or StartError for an unreadable configuration file.
  */
 export async function loadAtlasOptions(
   argv: readonly string[],
   environment: Readonly<Record<string, string | undefined>>,
 ): Promise<ReturnType<typeof resolveAtlasOptions>> {
   const path = configPathOf(argv, environment)
-  return resolveAtlasOptions(argv, environment, path === null ? null : await readConfigFile(path))
+  const options = resolveAtlasOptions(argv, environment, path === null ? null : await readConfigFile(path))
+  if (typeof options === 'string' || 'text' in options) return options
+  return wantsConfigCheck(argv) ? { text: await checkConfig(options) } : options
 }
 
 async function readConfigFile(path: string): Promise<ConfigFile> {

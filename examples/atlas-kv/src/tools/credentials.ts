@@ -1,8 +1,7 @@
 // Loads the credentials that atlasctl presents and the CA that it trusts, from the files given by its flags.
 import { readFile } from 'node:fs/promises'
-import { readSecretFile } from '../access/secret-file.js'
+import { firstPasswordIn } from '../access/password-file.js'
 import type { Login } from '../config/login-options.js'
-import { PASSWORD_FILE_FLAG } from '../config/password-options.js'
 import { StartError } from '../config/usage-error.js'
 import type { Trust } from '../net/outbound.js'
 import { reasonOf } from '../node/start-error.js'
@@ -26,9 +25,7 @@ export async function credentialsOf({ user, password, ca }: Login = NO_LOGIN): P
 const NO_LOGIN: Login = { user: 'default', password: null, ca: null }
 
 async function passwordIn(password: string | { readonly file: string }): Promise<string> {
-  if (typeof password === 'string') return password
-  const { lines } = await readSecretFile(password.file, PASSWORD_FILE_FLAG)
-  return lines[0]?.text ?? ''
+  return typeof password === 'string' ? password : await firstPasswordIn(password.file)
 }
 
 async function authorityIn(file: string): Promise<string> {

@@ -6,6 +6,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
+import { firstPasswordIn } from '../access/password-file.js'
 import { booleanFlag, type FlagSpec } from '../config/flags.js'
 import { StartError } from '../config/usage-error.js'
 import { errorText } from '../log/error-text.js'
@@ -41,7 +42,7 @@ export async function secure(directory: string, nodes: readonly string[]): Promi
   return {
     certificates,
     passwordFile,
-    password: readFileSync(passwordFile, 'utf8').trim(),
+    password: await firstPasswordIn(passwordFile),
     authority: readFileSync(join(certificates, 'ca.crt'), 'utf8'),
   }
 }

@@ -4,7 +4,8 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { parseConfigFile } from '../../src/config/config-file.js'
-import { resolveAtlasOptions } from '../../src/config/options.js'
+import { type AtlasOptions, resolveAtlasOptions } from '../../src/config/options.js'
+import { checkConfig } from '../../src/server/check-config.js'
 
 const CONFIGS = new URL('../../configs/', import.meta.url)
 
@@ -297,10 +298,10 @@ describe('the configs folder', () => {
 
   it.each(commands.map(([, flags = '', name = '']) => [flags, name] as const))(
     'the sample command line %s passes --check-config',
-    (flags, name) => {
+    async (flags, name) => {
       const file = parseConfigFile(readFileSync(new URL(name, CONFIGS)), name)
-      const answer = resolveAtlasOptions([...flags.split(' '), '--check-config'], {}, file)
-      expect(answer).toEqual({ text: 'The settings are valid.\n' })
+      const options = resolveAtlasOptions([...flags.split(' '), '--check-config'], {}, file) as AtlasOptions
+      expect(await checkConfig(options)).toBe('The settings are valid.\n')
     },
   )
 })

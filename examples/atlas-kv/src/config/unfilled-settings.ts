@@ -1,0 +1,29 @@
+// Notices settings that a template or a shell never filled in. These are warnings, because the value may be intended.
+// They never include a value, which may be a secret. Pure.
+import type { GivenValue, SettingValues } from './setting-values.js'
+import type { Setting } from './setting.js'
+
+/** `${NAME}`, Kubernetes' `$(NAME)`, or a leading `~` for the home directory. */
+const UNEXPANDED = /\$\{[^}]*\}|\$\(\w+\)|^~([/\\]|$)/
+
+/** Returns a warning for each empty security setting, and for each value that wasn't expanded. */
+export function unfilledWarnings(settings: readonly Setting[], values: SettingValues): readonly string[] {
+  const emptySources = settings.filter(isAboutSecurity).flatMap(({ name }) => values.emptyMentions(name))
+  return [
+    ...emptySources.map((where) => `${where} is set but empty, so it is ignored: give it a value, or unset it`),
+    ...unexpandedWarnings([...values.all().values()]),
+  ]
+}
+
+/** Returns a warning for each value that wasn't expanded. */
+export function unexpandedWarnings(values: readonly Pick<GivenValue, 'text' | 'where'>[]): readonly string[] {
+  return values
+    .filter(({ text }) => UNEXPANDED.test(text))
+    .map(
+      ({ where }) => `${where} has an unexpanded \${…}, $(…) or ~/, which is used literally: write the value in full`,
+    )
+}
+
+function isAboutSecurity({ keys = [] }: Setting): boolean {
+  return keys.some((key) => key.startsWith('security.'))
+}

@@ -1,0 +1,107 @@
+// Lines of a password file that start with #: which of them log in, sign requests and get a warning.
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { signingKeyOf } from '../../src/access/signing-key.js'
+import { textLogger } from '../../src/log/text-logger.js'
+import { credentialsOf } from '../../src/tools/credentials.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
+import { accessOf } from './access.js'
+
+const COMMENT = '# Generated file, do not edit'
+
+function fileWith(content: string | Uint8Array): string {
+  const file = join(tempDirectory(), 'passwords')
+  writeFileSync(file, content, { mode: 0o600 })
+  return file
+}
+
+async function open(content: string) {
+  const file = fileWith(content)
+  const warnings: string[] = []
+  const access = await accessOf(
+    { passwordFile: file },
+    textLogger({ level: 'warn', write: (line) => warnings.push(line) }),
+  )
+  return { file, access, warnings }
+}
+
+const atlasctlLogin = (file: string) => credentialsOf({ user: 'default', password: { file }, ca: null })
+
+it.each([`${COMMENT}\nhunter2`, `\uFEFF\r\n${COMMENT}\r\nhunter2\r\n`])(
+  'the comment in %j is refused as a password, skipped by atlasctl, and reported without its text',
+  async (content) => {
+    const { file, access, warnings } = await open(content)
+    expect(warnings).toEqual([expect.stringMatching(/line \d of .*grants admin access until it is deleted/)])
+    expect(warnings.join()).not.toMatch(/Generated|hunter2/)
+    for (const name of [null, 'default']) {
+      expect(access.logIn({ address: '::1', name, password: Buffer.from(COMMENT) })).toMatchObject({ refused: 'wrong' })
+      expect(access.check(name, Buffer.from('hunter2'))).not.toBeNull()
+    }
+    expect(await atlasctlLogin(file)).toMatchObject({ password: 'hunter2' })
+  },
+)
+
+it('a node signs with the password, and verifies a comment only on the first line, until it is deleted', {
+  tags: 'slow',
+}, async () => {
+  const { file, access } = await open(`${COMMENT}\n# second\nhunter2`)
+  const verifies = async (line: string): Promise<boolean> => {
+    const key = await signingKeyOf(line)
+    const request = { address: '::1', name: 'default', signature: line }
+    return 'key' in (await access.authenticateSignature(request, (known) => known.equals(key)))
+  }
+  expect((await access.ownKey())?.key).toEqual(await signingKeyOf('hunter2'))
+  expect(await verifies(COMMENT)).toBe(true)
+  expect(await verifies('# second')).toBe(false)
+  writeFileSync(file, 'hunter2')
+  await access.reload()
+  expect(await verifies(COMMENT)).toBe(false)
+})
+
+it.each([`hunter2\n${COMMENT}`, `${COMMENT} \nhunter2`])(
+  'the comment in %j grants nothing, because no release signs with it',
+  async (content) => {
+    const { access, warnings } = await open(content)
+    expect(await access.keysOf('default')).toHaveLength(1)
+    expect(warnings).toEqual([])
+  },
+)
+
+it.each([
+  ['# hunter2', '', 'the file has no other'],
+  ['#hunter2', 'other', 'no space follows'],
+  ['#', 'other', 'no space follows'],
+  ['${hunter2}', '', 'unexpanded'],
+])('the line %j above %j stays a password, with a warning', async (password, other, reason) => {
+  const { file, access, warnings } = await open(`${password}\n${other}`)
+  expect(access.check(null, Buffer.from(password))).not.toBeNull()
+  expect(await atlasctlLogin(file)).toMatchObject({ password })
+  expect(warnings).toEqual([expect.stringContaining(reason)])
+  expect(warnings.join()).not.toContain('hunter2')
+})
+
+it('a # and a no-break space start a comment too', async () => {
+  expect(await atlasctlLogin(fileWith('#\u00a0pasted\nhunter2'))).toMatchObject({ password: 'hunter2' })
+})
+
+it('a password added below a lone comment revokes logins with the comment, and warns once', async () => {
+  const { file, access, warnings } = await open(COMMENT)
+  const identity = access.check(null, Buffer.from(COMMENT))!
+  writeFileSync(file, `${COMMENT}\nhunter2`)
+  await access.reload()
+  await access.reload()
+  expect(access.accepts(identity)).toBe(false)
+  expect(access.check(null, Buffer.from(COMMENT))).toBeNull()
+  expect(warnings.slice(1)).toEqual([expect.stringContaining('until it is deleted')])
+})
+
+it.each([
+  ['indentation', `  ${COMMENT}\n  hunter2`, /line 1 of .*passwords.* begins or ends with a space/],
+  ['UTF-16', Buffer.from('\uFEFFhunter2', 'utf16le'), /passwords.* save it as UTF-8/],
+  ['UTF-16 but no byte order mark', Buffer.from('hunter2', 'utf16le'), /passwords.* save it as UTF-8/],
+])('the server and atlasctl both refuse a password file with %s', async (_, content, message) => {
+  const passwordFile = fileWith(content)
+  await expect(accessOf({ passwordFile })).rejects.toThrow(message)
+  await expect(atlasctlLogin(passwordFile)).rejects.toThrow(message)
+})
