@@ -6,6 +6,7 @@ import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { CallOptions } from '../../node/options/call-options.js'
+import { LogThrottle } from '../../node/platform/logger.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
 import type { BatchingSession } from '../../node/sessions/session.js'
 import { Lease } from './lease.js'
@@ -53,6 +54,7 @@ export class Liveness {
   readonly lease: Lease
   readonly waiters: Waiters
   readonly #options: LivenessOptions
+  readonly #throttle: LogThrottle
   readonly #closeController = new AbortController()
   #session: Registration['session'] | null = null
   #process: Incarnation | null = null
@@ -75,6 +77,7 @@ export class Liveness {
     this.#options = options
     this.lease = new Lease(clock, rules.leaseMs(aliveMs, maxClockDriftRatio))
     this.waiters = new Waiters(clock)
+    this.#throttle = new LogThrottle(clock)
     state.events.on('ended', (process) => {
       if (process === this.#process) this.#onEnded()
     })
@@ -266,7 +269,9 @@ export class Liveness {
     if (isRaftError(error, 'RAFT_SESSION_EXPIRED')) this.#session = null
     else if (isRaftError(error, 'RAFT_STOPPED')) this.end(error)
     else {
-      logger.debug({ node: node.id, reason: textOf(error) }, 'This process is not part of the cluster yet')
+      // Unlike an election, a limit that the cluster has reached may last.
+      const level = isRaftError(error, 'RAFT_OVERLOADED') && this.#throttle.allows('overloaded') ? 'warn' : 'debug'
+      logger[level]({ node: node.id, reason: textOf(error) }, 'This process is not part of the cluster yet')
       await this.waiters.pause(aliveMs / RETRIES)
     }
   }

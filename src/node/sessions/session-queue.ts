@@ -11,6 +11,7 @@ import { turnScheduler } from '../platform/system-clock.js'
 import type { ProposalCall } from '../proposals/proposal-call.js'
 import type { Proposals } from '../proposals/proposals.js'
 import { PROBE } from '../replicated/session-entry.js'
+import type { LogThrottle } from '../platform/logger.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import { microtask } from '../../timers.js'
 import { SessionStep, type SessionStepOwner, type SessionStepPlan } from './session-step.js'
@@ -37,6 +38,8 @@ export class SessionQueue implements SessionStepOwner {
   readonly calls: PendingCalls
   readonly spans: Spans | null
   readonly #runtime: NodeRuntime
+  /** Shared by all sessions of the node. */
+  readonly #throttle: LogThrottle
   readonly #proposals: Proposals
   #waiting: SessionStep[] = []
   #waitingCalls = 0
@@ -60,15 +63,21 @@ export class SessionQueue implements SessionStepOwner {
   #batchBytes = MIN_BATCH_BYTES
   #isClosing = false
 
-  constructor(runtime: NodeRuntime, { calls, proposals }: QueueDependencies) {
+  constructor(runtime: NodeRuntime, { calls, proposals }: QueueDependencies, throttle: LogThrottle) {
     this.calls = calls
     this.spans = runtime.options.spans
     this.#runtime = runtime
+    this.#throttle = throttle
     this.#proposals = proposals
   }
 
   get isLeaderless(): boolean {
     return this.#runtime.state.leaderId === null
+  }
+
+  logRefusal(reason: string): void {
+    const { id, logger } = this.#runtime.options
+    if (this.#throttle.allows(reason)) logger.warn({ node: id, reason }, 'Writes through sessions are refused')
   }
 
   /** Maximum size of a log entry that several calls share, in bytes. */

@@ -19,6 +19,8 @@ export interface SessionStepOwner {
   /** Null if tracing is off. */
   readonly spans: Spans | null
   released(step: SessionStep): void
+  /** Logs a refusal that affects every session of the cluster. */
+  logRefusal(reason: string): void
 }
 
 /** Describes one call on a session: the entries that it appends to the log, and how their replies become its result. */
@@ -144,6 +146,7 @@ export class SessionStep extends PendingCall<unknown> {
       this.#mayBeApplied ||= isPartlyDone
       return true
     }
+    if (reason === 'tableFull') this.#owner.logRefusal(REFUSALS[reason])
     const isInDoubt = reason === 'overtaken' ? isPartlyDone : isPartlyDone || this.#mayHaveRun
     const code = reason === 'answersFull' || reason === 'tableFull' ? 'RAFT_OVERLOADED' : 'RAFT_SESSION_EXPIRED'
     this.#end(code, `${this.plan.what} was refused: ${REFUSALS[reason]}`, { isInDoubt, cause: undefined })

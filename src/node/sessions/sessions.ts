@@ -6,6 +6,7 @@ import { ClientSession, type Session } from './session.js'
 import { encodeSessionEntry } from '../replicated/session-entry.js'
 import { type QueueDependencies, SessionQueue } from './session-queue.js'
 import type { SessionReply } from '../replicated/session-table.js'
+import { LogThrottle } from '../platform/logger.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 export class Sessions {
@@ -13,11 +14,13 @@ export class Sessions {
   readonly #dependencies: QueueDependencies
   /** Uniquely identifies this incarnation of the node. */
   readonly #runId: string
+  readonly #throttle: LogThrottle
   #opened = 0
 
   constructor(runtime: NodeRuntime, neighbours: QueueDependencies, { storeId, bootCount }: StoreIdentity) {
     this.#runtime = runtime
     this.#dependencies = neighbours
+    this.#throttle = new LogThrottle(runtime.clock)
     this.#runId = `${storeId}.${bootCount}`
   }
 
@@ -28,7 +31,7 @@ export class Sessions {
   ): Promise<Session<unknown, unknown>> {
     this.#opened += 1
     const id = wanted ?? `${this.#runId}.${this.#opened}`
-    const queue = new SessionQueue(this.#runtime, this.#dependencies)
+    const queue = new SessionQueue(this.#runtime, this.#dependencies, this.#throttle)
     // Encoded now, so that the call itself rejects an invalid id.
     const entry = encodeSessionEntry({ type: 'open', id, openedAt, ttlMs })
     queue.checkCapacity(entry.length)

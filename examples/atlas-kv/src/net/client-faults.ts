@@ -21,6 +21,8 @@ const FAULTS = {
     'A client was disconnected, because the buffers of all Redis clients exceeded 512 MiB. Some of its commands may have run: send shorter pipelines, or read replies while sending',
   unreadReplies:
     'A client was disconnected, because it left its replies unread for a minute. Some of its commands may have run: send shorter pipelines, or read replies while sending',
+  incompleteCommand:
+    'A client was disconnected, because it sent nothing for a minute within a command. Its earlier commands may have run: check whether the client is overloaded',
 } as const
 
 export type ClientFault = keyof typeof FAULTS

@@ -67,7 +67,10 @@ export class RespConnection implements MemoryHolder {
     this.#lastReceivedAt = now()
     socket.setNoDelay(true)
     socket.setKeepAlive(true, KEEP_ALIVE_MS)
-    socket.setTimeout(IDLE_MS, () => socket.destroy())
+    socket.setTimeout(IDLE_MS, () => {
+      if (inbox.isWithinCommand) this.#logFault('incompleteCommand')
+      socket.destroy()
+    })
     socket.on('error', () => socket.destroy())
     socket.on('data', (chunk: Buffer) => this.#receive(chunk))
     socket.on('end', () => this.#wake())

@@ -22,7 +22,9 @@ class FakeSocket extends Duplex {
 
   setNoDelay(): void {}
   setKeepAlive(): void {}
-  setTimeout(): void {}
+  setTimeout(_ms: number, listener?: () => void): void {
+    if (listener) this.once('timeout', listener)
+  }
   destroySoon(): void {
     this.end(() => this.destroy())
   }
@@ -122,6 +124,17 @@ it('a client that reads nothing for a minute is disconnected with a logged reaso
   await advance(STALLED_MS)
   expect(socket.destroyed).toBe(true)
   expect(warnings).toEqual([expect.stringContaining('unread for a minute')])
+})
+
+it.each([
+  ['within a command', '*1\r\n$4\r\nPI', [expect.stringContaining('within a command')]],
+  ['between commands', 'PING\r\n', []],
+])('a client that times out %s is disconnected, and only an incomplete command is logged', async (_, input, logged) => {
+  const { socket, warnings } = connect()
+  await socket.send([Buffer.from(input)])
+  socket.emit('timeout')
+  expect(socket.destroyed).toBe(true)
+  expect(warnings).toEqual(logged)
 })
 
 it('a pipeline beyond the memory of all clients ends its connection with a logged reason', {
