@@ -32,7 +32,9 @@ async function build({ rolldown }, { failOnWarning, isPackage, movedTo }) {
     onLog: failOnWarning,
   })
   const names = { entryFileNames: '[name].cjs', chunkFileNames: 'part-[name].cjs' }
-  await bundle.write({ dir: folder, format: 'cjs', esModule: true, keepNames: true, comments: false, ...names })
+  // Jest refuses `import()` in CommonJS, so LevelDB is loaded with `require`.
+  const format = { format: 'cjs', esModule: true, dynamicImportInCjs: false }
+  await bundle.write({ dir: folder, ...format, keepNames: true, comments: false, ...names })
   await bundle.close()
   for (const entry of entries) writeFileSync(join(root, entry.require.types), declarationsOf(entry))
   writeFileSync(COMMONJS_MARK, '')

@@ -1,9 +1,9 @@
 // A LevelDB for data that no restart needs. Its writes aren't synced, and its files are never opened a second time.
 // It is optional work, so it refuses writes that would use the node's disk reserve.
 import { rm } from 'node:fs/promises'
-import { Level } from 'level'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { lacksFiles } from '../../stores/level/failures.js'
+import { loadLevel } from '../../stores/level/load-level.js'
 import type { Database, Operation } from './database.js'
 import { writeEncoded } from './encoded-writes.js'
 import { levelTables } from './level-tables.js'
@@ -14,6 +14,7 @@ const TABLE_BYTES = 2 * 1024 * 1024
 /** Creates the database in `location`. Closing it deletes it. @throws LevelDB's errors */
 export function openScratchLevel(location: string, reserveBytes: number | undefined): Promise<Database> {
   return retryOnExhaustion(async () => {
+    const Level = await loadLevel()
     const level = new Level<string, Buffer>(location, { keyEncoding: 'utf8', valueEncoding: 'buffer' })
     const destroy = async (): Promise<void> => {
       await level.close()

@@ -1,7 +1,6 @@
 // LevelDB in a directory that this library manages. No I/O happens before open(), which creates and locks the directory
 // and rejects corruption that LevelDB itself would ignore (H85, H88). LevelDB's own lock isn't enough: a second attempt
 // from the same process fails but releases the lock, and files that another process is writing look corrupt.
-import { Level } from 'level'
 import { RaftError } from '../../errors.js'
 import type { LogMarkers, LogOpenOptions, StateFolders } from '../../interfaces/log-store.js'
 import { DirectoryLock } from '../files/directory-lock.js'
@@ -21,6 +20,7 @@ import {
 } from './database.js'
 import { type BlockRepair, hasDatabase, verifyDatabase } from './directory-guard.js'
 import { JournalWriter, type JournalWriterOptions, newestJournal } from './journal-writer.js'
+import { loadLevel } from './load-level.js'
 import { type NativeBatch, type OpenedLevel, ReopeningLevel } from './reopening-level.js'
 import { makeScratchCopy, removeScratchCopy } from './scratch-copy.js'
 import { openWithJournals } from './skipped-journals.js'
@@ -65,6 +65,8 @@ export class LevelDirectory implements LevelDatabase {
     const folder = logFolder(this.location, 'level')
     await refuseOtherLog(this.location, 'level')
     await refuseMissingLog({ folder, kind: 'level', given: this.location }, options)
+    // Without LevelDB, fail before anything is created.
+    await loadLevel()
     await ensureDirectory(folder)
     await this.#lock.take(options)
     try {
@@ -179,6 +181,7 @@ function needsSync(folder: string): RaftError {
  * tests the lock without modifying anything.
  */
 async function refuseIfLocked(folder: string): Promise<void> {
+  const Level = await loadLevel()
   const level = new Level(folder, { createIfMissing: false, errorIfExists: true })
   try {
     await level.open()

@@ -3,7 +3,7 @@
 // The option that prevents this, `paranoid_checks`, is not available in classic-level.
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { Level, type DatabaseOptions } from 'level'
+import type { DatabaseOptions, Level } from 'level'
 import { syncDirectory } from '../files/directory.js'
 import { retryOnExhaustion } from '../files/exhaustion.js'
 import { BYTES } from './database.js'
@@ -11,6 +11,7 @@ import { lacksFiles } from './failures.js'
 import { INFO_LOG } from './info-log.js'
 import { operationsIn, type VerifiedJournal, type VerifiedJournals } from './journal-content.js'
 import { keepJournals, releaseJournals } from './kept-journals.js'
+import { loadLevel } from './load-level.js'
 
 const IGNORED_READ_ERROR = /\(ignoring error\).*IO error/
 
@@ -25,6 +26,7 @@ export async function openWithJournals<K, V>(
   verified: VerifiedJournals | null,
   options: DatabaseOptions<K, V>,
 ): Promise<Level<K, V>> {
+  const Level = await loadLevel()
   const journals = verified === null ? [] : await keepJournals(folder, verified)
   // Construct the Level only after the journals are kept, because it opens the database immediately. Allow creation
   // only for a new database: LevelDB treats any error in accessing CURRENT as a missing database, and creating one
