@@ -131,7 +131,7 @@ export class GuardedLevel implements Database {
 
   async close(): Promise<void> {
     await this.#closeFiles()
-    await rm(join(this.location, STARTS), { force: true })
+    await retryOnExhaustion(() => rm(join(this.location, STARTS), { force: true }))
   }
 
   async destroy(): Promise<void> {

@@ -68,7 +68,7 @@ export class LevelDatabases implements Databases {
   async makeCurrent(database: Database): Promise<void> {
     const next = join(this.#folder, NEXT)
     await retryOnExhaustion(() => writeFile(next, basename((database as GuardedLevel).location), { flush: true }))
-    await rename(next, join(this.#folder, CURRENT))
+    await retryOnExhaustion(() => rename(next, join(this.#folder, CURRENT)))
     await syncDirectory(this.#folder)
   }
 

@@ -3,6 +3,7 @@ import { readdir, rename } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { DirectoryLock } from '../../stores/files/directory-lock.js'
 import { syncDirectory } from '../../stores/files/directory.js'
+import { retryWhileInUse } from '../../stores/files/exhaustion.js'
 import { logFolder } from '../../stores/files/log-kind.js'
 import { hasCode } from '../../values.js'
 
@@ -30,7 +31,8 @@ export const systemFolders: Folders = {
   },
 
   async rename(folder, to) {
-    await rename(folder, to)
+    // A later attempt can't move a new owner's log, because Windows renames no folder that has open files.
+    await retryWhileInUse(() => rename(folder, to))
     await syncDirectory(dirname(to))
   },
 }
