@@ -1,7 +1,7 @@
 // Executes one step of one node. The core handles an event, its Output is processed as the driver would, and any
 // automatic follow-up events run too. The state is then normalized, and the single-node checks run.
 import type { CoreEvent } from '../../core/event.js'
-import { checkStep, type StateSummary, summarize } from '../../core/invariants.js'
+import { checkStep, type StateSummary, summarize } from '../../core/step-invariants.js'
 import type { Envelope, InstallSnapshot } from '../../core/messages.js'
 import { Output, type ReadOutcome } from '../../core/output.js'
 import type { Quorum } from '../../core/quorum.js'
