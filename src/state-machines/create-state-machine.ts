@@ -7,6 +7,7 @@ import { readAll, snapshotChunks } from '../node/platform/snapshot-chunks.js'
 import { ORIGIN, type Origin } from '../node/platform/machine-tree.js'
 import { checkFunction, checkKeys, isOptions, refuse, show } from '../option-checks.js'
 import { isPlainObject } from '../values.js'
+import { captureState } from './state-reset.js'
 import { fromTable, replaceFields, type StateTable, toTable } from './state-table.js'
 
 /** Options of `createStateMachine`. */
@@ -101,17 +102,9 @@ export function createStateMachine<State extends object, Command, Result>(
     ...(version !== undefined && { version }),
     ...(digest !== undefined && { digest: (context) => digest(state, context) }),
   }
-  const capture: Origin['capture'] = () => {
-    try {
-      // Not `initial`, because the application may have filled the state before the start.
-      const bytes = new Uint8Array(encode(state, 'state'))
-      return () => replaceFields(state, decode(bytes, state).values)
-    } catch {
-      // A state that isn't plain data fails each snapshot, but doesn't prevent a start.
-      return null
-    }
-  }
-  return Object.assign(machine, { [ORIGIN]: { machine, capture } })
+  // Not `initial`, because the application may have filled the state before the start.
+  const origin: Origin = { machine, capture: () => captureState(state) }
+  return Object.assign(machine, { [ORIGIN]: origin })
 }
 
 function checkOptions<State extends object, Command, Result>(

@@ -14,7 +14,7 @@ type Row = readonly [kind: number, ...cells: unknown[]]
  * named properties.
  */
 const KINDS = ['Object', 'NullPrototype', 'Array', 'Map', 'Set', 'Date', 'Uint8Array', 'Buffer', 'KeyedArray'] as const
-type Kind = (typeof KINDS)[number]
+export type Kind = (typeof KINDS)[number]
 
 /**
  * Tags for values that MessagePack can't represent directly. Such a value is stored as an array of a tag and a payload.
@@ -98,7 +98,7 @@ function primitiveCell(value: unknown): unknown {
 }
 
 /** Returns the kind of a supported object; null for any other class, including a subclass of a supported one. */
-function kindOfObject(value: object): Kind | null {
+export function kindOfObject(value: object): Kind | null {
   if (isPlainObject(value)) return Object.getPrototypeOf(value) === null ? 'NullPrototype' : 'Object'
   const name = classOf(value)
   if (name === 'Array' && Array.isArray(value)) return isDense(value) ? name : 'KeyedArray'
@@ -120,7 +120,7 @@ function classOf(value: object): string {
 }
 
 /** Describes a property of the object that a snapshot would lose; null if there is none. */
-function findLostProperty(value: object, kind: Kind): string | null {
+export function findLostProperty(value: object, kind: Kind): string | null {
   // Don't inspect byte arrays, because listing their keys would create a string per byte.
   if (isBinary(kind) || kind === 'Array') return null
   const keys = Reflect.ownKeys(value)
@@ -146,7 +146,7 @@ function isBinary(kind: Kind): boolean {
  * Lists what an object holds. For a Map or an object with fields, keys and values alternate. A `KeyedArray` ends with
  * its length.
  */
-function contentsOf(value: object, kind: Kind): readonly unknown[] {
+export function contentsOf(value: object, kind: Kind): readonly unknown[] {
   if (kind === 'Date') return [(value as Date).getTime()]
   if (kind === 'Array' || kind === 'Set') return [...(value as Iterable<unknown>)]
   const contents: unknown[] = []
@@ -192,7 +192,7 @@ function createObject([kind, first]: Row): object {
   }
 }
 
-function fill(target: object, kind: Kind, contents: readonly unknown[]): void {
+export function fill(target: object, kind: Kind, contents: readonly unknown[]): void {
   if (kind === 'Array') for (const item of contents) (target as unknown[]).push(item)
   else if (isSet(target)) for (const item of contents) target.add(item)
   else if (isMap(target)) for (let at = 0; at < contents.length; at += 2) target.set(contents[at], contents[at + 1])

@@ -9,23 +9,23 @@ import { codeTokensOf } from './code-tokens.js'
 const TOTAL = 406_236
 /** Tokens allowed in each folder of `src`. `.` stands for the files in `src` itself. */
 const BUDGETS: Readonly<Record<string, number>> = {
-  '.': 2_497,
-  'abstract-level': 32_437,
-  bullmq: 8_559,
-  cli: 11_425,
-  cluster: 79_534,
-  codec: 8_620,
-  core: 22_867,
+  '.': 2_495,
+  'abstract-level': 32_414,
+  bullmq: 8_553,
+  cli: 11_417,
+  cluster: 79_476,
+  codec: 8_614,
+  core: 22_850,
   interfaces: 743,
-  node: 85_942,
+  node: 85_952,
   opentelemetry: 252,
-  prometheus: 2_327,
-  'state-machines': 6_780,
-  'status-page': 7_143,
-  stores: 29_625,
-  testing: 92_823,
+  prometheus: 2_325,
+  'state-machines': 6_972,
+  'status-page': 7_138,
+  stores: 29_616,
+  testing: 92_768,
   'try-out': 2,
-  transports: 14_660,
+  transports: 14_649,
 }
 
 const SOURCES = fileURLToPath(new URL('../../src', import.meta.url))

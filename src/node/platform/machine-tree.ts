@@ -8,8 +8,11 @@ export interface Origin {
   /** The object that was returned. A copy such as `{ ...machine }` shares its state, but may hold more. */
   readonly machine: object
   readonly parts?: ReadonlyMap<string, Subtree>
-  /** Returns a function that brings back the current state, without that of the parts. Null if it can't be copied. */
-  capture(): (() => void) | null
+  /**
+   * Returns a function that brings back the current state, without that of the parts, and reports whether it could.
+   * Null if the state can't be copied.
+   */
+  capture(): (() => boolean) | null
 }
 
 /** A whole state machine, or one of its parts. */

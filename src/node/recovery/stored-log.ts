@@ -91,7 +91,9 @@ export function checkTerms(log: RestoredLog): void {
 
 /** Tolerates term runs and configurations of compacted entries, which are harmless. */
 function logProblem(log: RestoredLog): string | null {
-  const { firstIndex, lastIndex, previousTerm, termRuns, configurations } = log
+  const { firstIndex, lastIndex, termRuns, configurations } = log
+  // A database returns null for a log that was never compacted.
+  const previousTerm = firstIndex === 1 ? Number(log.previousTerm) : log.previousTerm
   const { currentTerm } = log.hardState
   const range = `reports entries ${firstIndex} to ${lastIndex}`
   if (![firstIndex, lastIndex, previousTerm, currentTerm].every(Number.isSafeInteger))

@@ -6,7 +6,7 @@ import { ORIGIN, type Subtree, subtreesOf, warnerOf } from '../platform/machine-
 /** What the nodes of this process have done with one object. */
 interface Usage {
   /** Brings back the state at the first start, if that is possible. */
-  readonly reset: (() => void) | null | undefined
+  readonly reset: (() => boolean) | null | undefined
   /** The nodes that may still change the state. */
   readonly users: Set<object>
   /** The store whose log the state reflects. */
@@ -34,10 +34,9 @@ export class MachineUse {
       const isShared = usage.users.size > 0
       usage.users.add(this)
       warnerOf.set(given, this.#warn)
-      if ((hasSnapshot && wasInSnapshot) || !(isShared || usage.isChanged)) {
+      if (!isShared && ((hasSnapshot && wasInSnapshot) || !usage.isChanged)) {
         usage.storeId = storeId
-      } else if (usage.reset && origin?.machine === given && !isShared && usage.storeId === storeId) {
-        usage.reset()
+      } else if (origin?.machine === given && !isShared && usage.storeId === storeId && usage.reset?.()) {
         usage.isChanged = false
       } else if (!usage.hasWarned && !origin?.parts && diskStates.size === 0) {
         // A combined state machine leaves the warning to its parts, and a state on disk skips what it already holds.

@@ -43,7 +43,7 @@ async function* verified(
   if (!equalBytes(hash.digest(), digest)) {
     throw new RaftError(
       'RAFT_CORRUPTION',
-      `the snapshot store returned a damaged snapshot of index ${meta.lastIncludedIndex}, whose digest is not the SHA-256 of its content; check that store with testSnapshotStore, and if the node stops: ${CORRUPTION_ADVICE}`,
+      `the snapshot store returned a damaged snapshot of index ${meta.lastIncludedIndex}, whose digest is not the SHA-256 of what it yields (a store that encrypts or compresses must hash the original content); check that store with testSnapshotStore, and if the node stops: ${CORRUPTION_ADVICE}`,
     )
   }
   if (lastChunk !== undefined) yield lastChunk

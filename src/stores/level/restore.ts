@@ -6,15 +6,8 @@ import type { TermRun } from '../../core/log-trail.js'
 import type { HardState, LogEntry, LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
 import type { LogOpenOptions, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
-import {
-  EMPTY_SHAPE,
-  isConfiguration,
-  type LogShape,
-  restoredShape,
-  shapeCompacted,
-  shapeProblem,
-  termAt,
-} from '../log-shape.js'
+import { EMPTY_SHAPE, isConfiguration, type LogShape, restoredShape, shapeCompacted, termAt } from '../log-shape.js'
+import { shapeProblem } from '../files/shape-problem.js'
 import { BYTES, type LevelDatabase, type LevelRange } from './database.js'
 import { damaged } from '../files/failures.js'
 import { databaseFailure } from './failures.js'

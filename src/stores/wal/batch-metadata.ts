@@ -13,7 +13,7 @@ import {
   writeHardState,
   writeIdentity,
 } from '../files/record.js'
-import { shapeProblem } from '../log-shape.js'
+import { shapeProblem } from '../files/shape-problem.js'
 import type { Change, LogState } from './log-state.js'
 
 /** The changes that a batch makes, other than its entries. */

@@ -32,8 +32,11 @@ async function warnOfDecodedForm(fixture: Fixture): Promise<void> {
       const [outcome] = await Promise.allSettled([twin.applyProposal(proposal, original)])
       // An `apply` that only takes the decoded form was written for it.
       if (outcome.status === 'rejected') return
-      if (!change || (isAlike(result, outcome.value) && isAlike(await contentOf(replica), await contentOf(twin))))
-        continue
+      if (!change) continue
+      const [content] = await Promise.allSettled([contentOf(twin)])
+      // So was a `snapshot` that can't hold the original form.
+      if (content.status === 'rejected') return
+      if (isAlike(result, outcome.value) && isAlike(await contentOf(replica), content.value)) continue
       warnings.push(
         `the command ${change}, which gives another result or state: write apply for the decoded form, for example with Buffer.from(bytes)`,
       )

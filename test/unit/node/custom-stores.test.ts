@@ -7,6 +7,7 @@ import {
   type SnapshotStore,
   type StoredSnapshot,
 } from 'helios-raft'
+import { ManualClock } from 'helios-raft/testing'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Sha256 } from '../../../src/codec/sha256.js'
 import { isCoveredBySnapshot } from '../../../src/node/snapshots/log-repair.js'
@@ -84,6 +85,17 @@ describe('a snapshot store that verifies nothing', () => {
     expect(server.machine.values).toEqual([1, 2, 3])
   })
 
+  it('a restore that fills the state while it streams sees nothing of a damaged snapshot that the log replaces', async () => {
+    const server = await withSnapshot(100, { read: () => chunksOf(...Array<number>(100).fill(9)) })
+    await server.node.stop()
+    server.createNode()
+    server.machine.restore = async (chunks) => {
+      for await (const chunk of chunks) server.machine.values.push(...chunk)
+    }
+    await server.start()
+    expect(server.machine.values).toEqual([1, 2, 3])
+  })
+
   it('a node with a compacted log refuses to start from a damaged snapshot, and names the store', async () => {
     const server = await withSnapshot(0, flipped)
     await expect(server.restart()).rejects.toThrow(/snapshot store returned a damaged.*testSnapshotStore/)
@@ -156,6 +168,14 @@ describe('the cost of a restore', () => {
       expect(otherWork).toHaveBeenCalled()
     },
   )
+
+  it('no time passes on a ManualClock that settles a long restore', async () => {
+    const snapshot = await snapshotIn(new MemorySnapshotStore(), Array(8).fill(new Uint8Array(1024 * 1024)))
+    const stateMachine = { apply() {}, async *snapshot() {}, restore: vi.fn().mockImplementation(collect) }
+    const clock = new ManualClock()
+    await clock.settle(restore({ id: 'a', clock, logger: SILENT, stateMachine }, snapshot, CONTEXT))
+    expect(clock.now()).toBe(0)
+  })
 })
 
 describe('an inconsistent log from open', () => {
@@ -184,8 +204,11 @@ describe('an inconsistent log from open', () => {
     await expect(restartWith(changes)).rejects.toMatchObject({ ...CORRUPTION, message })
   })
 
-  it('a node starts on a log store that reports a term run twice', async () => {
-    const server = await restartWith({ termRuns: [run(1, 1), run(2, 1)] })
+  it.each([
+    ['a term run twice', { termRuns: [run(1, 1), run(2, 1)] }],
+    ['null as the term before its first entry', { previousTerm: null }],
+  ])('a node starts on a log store that reports %s', async (_, changes) => {
+    const server = await restartWith(changes)
     expect(server.machine.values).toEqual([1, 2, 3])
   })
 })

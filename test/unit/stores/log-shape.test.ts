@@ -2,14 +2,8 @@
 import { describe, expect, test } from 'vitest'
 import type { LogEntry } from '../../../src/core/types.js'
 import type { LogWrite } from '../../../src/interfaces/log-store.js'
-import {
-  EMPTY_SHAPE,
-  type LogShape,
-  shapeAfter,
-  shapeCompacted,
-  shapeProblem,
-  termAt,
-} from '../../../src/stores/log-shape.js'
+import { EMPTY_SHAPE, type LogShape, shapeAfter, shapeCompacted, termAt } from '../../../src/stores/log-shape.js'
+import { shapeProblem } from '../../../src/stores/files/shape-problem.js'
 
 const entry = (index: number, term: number, change: Partial<LogEntry> = {}): LogEntry => ({
   index,

@@ -50,7 +50,7 @@ describe.skipIf(!hasRedis)('comparison with redis-server', () => {
         }),
         { numRuns: sampleSize(300) },
       )
-      expect(count).toBeGreaterThan(1_000)
+      expect(count).toBeGreaterThan(sampleSize(1_000))
     },
   )
 

@@ -160,3 +160,42 @@ it('a reused state on disk causes no warning', async () => {
   for (const command of [1, 2]) await run(state, command, levelStorage({ directory }))
   expect(warnings).toEqual([])
 })
+
+it('a reset refills the objects of the first start, so references to them stay valid', async () => {
+  const { run, start, warnings } = createRestarts()
+  const machine = createStateMachine({
+    initialState: { list: [0], map: new Map(), set: new Set(), date: new Date(0), bytes: Uint8Array.of(0), fixed: {} },
+    apply({ list, map, set, date, bytes }) {
+      list.push(1)
+      map.set(map.size, 1)
+      set.add(set.size)
+      date.setTime(date.getTime() + 1)
+      bytes[0]! += 1
+    },
+  })
+  const { list, map, set, date, bytes, fixed } = machine.state
+  Object.freeze(fixed)
+  await run(machine, null)
+  await (await start(machine)).propose(null)
+  expect([list, map.size, set.size, date.getTime(), bytes[0]]).toEqual([[0, 1, 1], 2, 2, 2, 2])
+  expect(warnings).toEqual([])
+})
+
+it('a sealed state restarts without a reset, and causes a warning', async () => {
+  const { run, warnings } = createRestarts()
+  const counter = createCounter()
+  Object.seal(counter.state)
+  for (const total of [1, 3]) expect(await run(counter, 1)).toBe(total)
+  expect(warnings).toEqual([REUSED])
+})
+
+it('a node that restores a snapshot into the state machine of a running node causes a warning', async () => {
+  const { start, warnings } = createRestarts()
+  const first = await start(createCounter())
+  await first.takeSnapshot()
+  await first.stop()
+  const counter = createCounter()
+  await start(counter, memoryStorage())
+  await start(counter)
+  expect(warnings).toEqual([REUSED])
+})

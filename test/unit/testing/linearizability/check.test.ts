@@ -132,8 +132,8 @@ describe('pruning of unknown writes', () => {
       counts[verdict] += 1
     })
     fc.assert(property, { numRuns: sampleSize(600) })
-    expect(counts.ok).toBeGreaterThan(50)
-    expect(counts.illegal).toBeGreaterThan(50)
+    expect(counts.ok).toBeGreaterThan(sampleSize(50))
+    expect(counts.illegal).toBeGreaterThan(sampleSize(50))
   })
 
   it('checkLinearizability reaches a verdict on a history with 300 writes whose outcome is unknown', () => {

@@ -1,9 +1,10 @@
 // testStateMachine warns of ordinary JavaScript mistakes, and of nothing in the correct programs that resemble them.
 import * as fc from 'fast-check'
-import { combine, createStateMachine } from 'helios-raft'
+import { combine, createStateMachine, msgpackCodec } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
 import { expect, it } from 'vitest'
 import type { AnyStateMachine } from '../../../../src/interfaces/state-machine-types.js'
+import { collect } from '../../../../src/testing/suites/snapshot-fixture.js'
 import { Counter } from '../../../support/counter.js'
 import { recordWarnings } from '../../../support/process-warnings.js'
 
@@ -75,4 +76,20 @@ it.each([
   const part = name.replaceAll(' ', '-')
   const command = { body: Buffer.from(name), note: undefined }
   expect(await warningsOf(() => combine({ [part]: create() }), { part, command })).toEqual([])
+})
+
+it("testStateMachine accepts a state machine whose snapshot can hold only a command's decoded form", async () => {
+  class Values {
+    values: unknown = []
+    apply(command: object): void {
+      this.values = Object.values(command)
+    }
+    async *snapshot() {
+      yield new Uint8Array(msgpackCodec.encode(this.values))
+    }
+    async restore(chunks: AsyncIterable<Uint8Array>) {
+      this.values = msgpackCodec.decode(await collect(chunks))
+    }
+  }
+  expect(await warningsOf(() => new Values(), { kept: 1, absent: undefined })).toEqual([])
 })
