@@ -8,6 +8,7 @@ import { ScriptedCluster } from './scripted-cluster.js'
 describe('a rolled-back disk', () => {
   it.each(['entries', 'level', 'wal'] as const)(
     "when the simulator rolls a follower's disk (store type %s) back to an earlier copy, the leader repairs that follower's log",
+    { tags: 'slow' },
     async (storedAs) => {
       const sim = new ScriptedCluster(3, 1n, null, storedAs)
       const { cluster } = sim
@@ -80,7 +81,9 @@ describe('disk rollbacks that the simulator skips', () => {
     expect(await putBack(2, ['n2'])).toBe(0)
   })
 
-  it("the simulator does not roll a node's disk back to an earlier copy in which that node is the cluster's only voter", async () => {
+  it("the simulator does not roll a node's disk back to an earlier copy in which that node is the cluster's only voter", {
+    tags: 'slow',
+  }, async () => {
     expect(await putBack(3, ['n1'], { isBootstrapping: true })).toBe(0)
     expect(await putBack(3, ['n2'], { isBootstrapping: true })).toBe(1)
   })

@@ -233,7 +233,9 @@ describe('simulate', () => {
     )
   })
 
-  it('simulate() restarts crashed nodes at the end of a run to check that the cluster recovers, unless the liveness option is false', async () => {
+  it('simulate() restarts crashed nodes at the end of a run to check that the cluster recovers, unless the liveness option is false', {
+    tags: 'slow',
+  }, async () => {
     // Unless faults are healed, one of the two voters stays down, so there is no quorum.
     const faults = { faults: [{ atMs: 1_200, type: 'crash', node: 'n2' }] } as const
     const cluster = { voters: 2, options: {} }
@@ -251,7 +253,9 @@ describe('simulate', () => {
     expect(healed.stateMachines.size).toBe(2)
   })
 
-  it('simulate() does not report a failure when a congested link is still delaying messages after the injected faults have ended', async () => {
+  it('simulate() does not report a failure when a congested link is still delaying messages after the injected faults have ended', {
+    tags: 'slow',
+  }, async () => {
     const clog = { atMs: 4_142, type: 'clog', from: 'n1', to: 'n2', forMs: 10_000 } as const
     const step = { atMs: 4_720, client: 2, on: 'leader', action: { type: 'propose', command: { add: 1 } } } as const
     const options = { electionTimeoutMs: 150, heartbeatIntervalMs: 50 }

@@ -117,7 +117,9 @@ describe('deprecated fields', () => {
     expect(kindsWith({ ...older, foundingId: 'other' })).toContain('otherCluster')
   })
 
-  it("the simulator's deprecated report.doubts and look() are aliases of report.warnings and inspect()", async () => {
+  it("the simulator's deprecated report.doubts and look() are aliases of report.warnings and inspect()", {
+    tags: 'slow',
+  }, async () => {
     const report = await simulate({ stateMachine: () => new Counter(), seed: 1, workload: [] })
     expect(report.doubts).toBe(report.warnings)
     expect(report.warnings).toBeInstanceOf(Array)

@@ -40,7 +40,9 @@ describe('a leader that lost its only follower', () => {
 })
 
 describe('leadership change events', () => {
-  test('every node emits leader events in term order, and the latest event matches status()', async () => {
+  test('every node emits leader events in term order, and the latest event matches status()', {
+    tags: 'slow',
+  }, async () => {
     cluster = new TestCluster()
     const { nodes, network, clock, ids } = cluster
     const leaders = new Map<number, string>()

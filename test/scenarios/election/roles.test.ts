@@ -16,7 +16,9 @@ const BECOME: Readonly<Record<Role, (node: SoloCore) => void>> = {
 }
 
 describe('role transitions', () => {
-  it('under partitions and message loss, nodes change roles only as figure 4 of the Raft paper allows, extended by the pre-candidate role', () => {
+  it('under partitions and message loss, nodes change roles only as figure 4 of the Raft paper allows, extended by the pre-candidate role', {
+    tags: 'slow',
+  }, () => {
     const allowed = new Set([
       'follower preCandidate',
       'preCandidate candidate',

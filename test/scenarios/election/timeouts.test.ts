@@ -48,7 +48,7 @@ describe('candidates', () => {
     }
   })
 
-  it('candidates that start at the same time rarely time out within 5 ms of each other', () => {
+  it('candidates that start at the same time rarely time out within 5 ms of each other', { tags: 'slow' }, () => {
     const timeouts = SEEDS.map((seed) => candidateTimeoutMs(new SoloCore({ seed })))
     const pairs = SEEDS.filter((seed) => seed % 2 === 0)
     const close = pairs.filter((seed) => Math.abs((timeouts[seed] ?? 0) - (timeouts[seed + 1] ?? 0)) < 5)

@@ -303,7 +303,9 @@ describe('regressions from other libraries: commit safety', () => {
     expect(node.entry(commitIndex)?.data).toEqual(new TextEncoder().encode('y'))
   })
 
-  it("hashicorp/raft 695: a deposed leader never sends entries with its successor's term, however proposals, messages and writes interleave", () => {
+  it("hashicorp/raft 695: a deposed leader never sends entries with its successor's term, however proposals, messages and writes interleave", {
+    tags: 'slow',
+  }, () => {
     const place = { term: 3, prevLogIndex: 1, prevLogTerm: 1 }
     const steps: Readonly<Record<string, (node: SoloCore) => unknown>> = {
       propose: (node) => node.propose('of the last term'),

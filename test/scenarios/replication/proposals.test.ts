@@ -106,7 +106,9 @@ describe('a long log', () => {
     expect(sizes.filter((size) => size === 100).length).toBeGreaterThanOrEqual(60 / 5 - 1)
   })
 
-  it('a restarted follower applies a long log in order, reading it in pages while the leader keeps writing', async () => {
+  it('a restarted follower applies a long log in order, reading it in pages while the leader keeps writing', {
+    tags: 'slow',
+  }, async () => {
     const commandBytes = 300 * 1024
     await begin({ options: { limits: { commandBytes } } })
     const [follower] = cluster.followers

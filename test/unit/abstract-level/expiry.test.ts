@@ -131,19 +131,23 @@ describe('keys that expire', () => {
     expect(await db.get('a', { snapshot: db.snapshot({ track: true }) })).toBeUndefined()
   })
 
-  it.each(['keys', 'clear'])('%s with a limit of 1 passes 1,000 expired keys in a few pages', async (call) => {
-    const driver = await Driver.open()
-    await driver.tick()
-    const db = driver.level()
-    await db.batch(Array.from({ length: 1_000 }, (_, at) => ({ type: 'put', key: `${at}`, value: '', ttlMs: 1 })))
-    driver.now += 1
-    for (const key of ['a', 'b']) await db.put(key, '')
-    const pages = vi.spyOn(View.prototype, 'page')
-    onTestFinished(() => pages.mockRestore())
-    if (call === 'clear') await db.clear({ limit: 1 })
-    expect(await db.keys({ limit: 1 }).all()).toEqual([call === 'clear' ? 'b' : 'a'])
-    expect(pages.mock.calls.length).toBeLessThan(50)
-  })
+  it.each(['keys', 'clear'])(
+    '%s with a limit of 1 passes 1,000 expired keys in a few pages',
+    { tags: 'slow' },
+    async (call) => {
+      const driver = await Driver.open()
+      await driver.tick()
+      const db = driver.level()
+      await db.batch(Array.from({ length: 1_000 }, (_, at) => ({ type: 'put', key: `${at}`, value: '', ttlMs: 1 })))
+      driver.now += 1
+      for (const key of ['a', 'b']) await db.put(key, '')
+      const pages = vi.spyOn(View.prototype, 'page')
+      onTestFinished(() => pages.mockRestore())
+      if (call === 'clear') await db.clear({ limit: 1 })
+      expect(await db.keys({ limit: 1 }).all()).toEqual([call === 'clear' ? 'b' : 'a'])
+      expect(pages.mock.calls.length).toBeLessThan(50)
+    },
+  )
 
   it('a database without expiring keys stores nothing extra', async () => {
     const driver = await smallDriver()

@@ -47,7 +47,9 @@ describe('writeEncoded', () => {
 })
 
 describe('readDeletions', () => {
-  it('readDeletions reports all of many deletions, each with the size of its own value or of a near neighbour', async () => {
+  it('readDeletions reports all of many deletions, each with the size of its own value or of a near neighbour', {
+    tags: 'slow',
+  }, async () => {
     const level = await openLevel()
     const keys = keysOf(5_000)
     const [puts, deletions]: [Operation[], Operation[]] = [[], []]

@@ -53,7 +53,7 @@ describe('classic-level', () => {
     expect((await level.values({ gte: 'k', limit: 1 }).all())[0]).toHaveLength(tableFiller().length)
   })
 
-  it('LevelDB begins to flush a full memtable only at the next write', async () => {
+  it('LevelDB begins to flush a full memtable only at the next write', { tags: 'slow' }, async () => {
     const level = await openLevel()
     const newestJournal = () => readdirSync(level.location).findLast((name) => name.endsWith('.log'))
     const first = newestJournal()

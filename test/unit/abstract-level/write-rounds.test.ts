@@ -61,7 +61,9 @@ it('every write of a round that timed out has an unknown outcome, and the queued
   expect(await Promise.all(writes)).toEqual([...Array(8).fill('unknown'), 'rejected', 'rejected'])
 })
 
-it('a ReplicatedLevel applies no small write that was queued behind one for which the node has no capacity', async () => {
+it('a ReplicatedLevel applies no small write that was queued behind one for which the node has no capacity', {
+  tags: 'slow',
+}, async () => {
   lower('groupBytes', 10_000)
   const machine = new LevelState()
   const node = new RaftNode<any, any>({

@@ -55,7 +55,7 @@ function withOtherIssuer(certificate: string): string {
 }
 
 describe('test certificates', () => {
-  it('certificates from one CA let two nodes authenticate each other over TLS 1.3', async () => {
+  it('certificates from one CA let two nodes authenticate each other over TLS 1.3', { tags: 'slow' }, async () => {
     const authority = await makeAuthority({ cluster: 'shop' })
     const [one, two] = [await issueCertificate(authority, 'node-1'), await issueCertificate(authority, 'node-2')]
     expect(await shakeHands(authority, one, two)).toEqual({ client: 'CN=node-1', server: 'TLSv1.3 CN=node-2' })

@@ -106,7 +106,7 @@ describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
     expect(hashesOf(data)).toEqual(before)
   })
 
-  it('verify reports a log as damaged if it was compacted but there is no snapshot', async () => {
+  it('verify reports a log as damaged if it was compacted but there is no snapshot', { tags: 'slow' }, async () => {
     await write(store)
     const { logStore } = storageOf(store)
     await logStore.open()
@@ -199,7 +199,9 @@ it('verify advises a start instead of a membership change only for a damaged fol
   expect((await helios('verify', join(data, 'plain'))).stdout).not.toContain('With openCluster')
 })
 
-it('inspect, verify and the plan of recover report a node that has abandoned a second cluster (H49)', async () => {
+it('inspect, verify and the plan of recover report a node that has abandoned a second cluster (H49)', {
+  tags: 'slow',
+}, async () => {
   await write('wal')
   const { logStore } = storageOf('wal')
   await logStore.open()
@@ -231,7 +233,9 @@ it.runIf(isRoot)("recover warns root if the directory is another user's", async 
   expect((await helios('recover', data)).stderr).toContain('belongs to user 1234')
 })
 
-it('the commands create no log where there is none, and ask which node if there are several', async () => {
+it('the commands create no log where there is none, and ask which node if there are several', {
+  tags: 'slow',
+}, async () => {
   mkdirSync(folder)
   for (const name of READERS) {
     expect((await helios(name, join(data, 'none'))).stderr).toContain('there is no such file or directory')

@@ -127,7 +127,7 @@ describe('message codec', () => {
     expect(() => decodeMessage(encoded)).toThrow(/term is 9007199254740992, not below 2\^53/)
   })
 
-  it('decodeMessage rejects every truncated message', () => {
+  it('decodeMessage rejects every truncated message', { tags: 'slow' }, () => {
     for (const message of all) {
       const encoded = encodeMessage(message)
       for (let length = 0; length < encoded.byteLength; length += 1) {

@@ -107,7 +107,9 @@ describe('a leader whose large messages are lost', () => {
 })
 
 describe('a leader whose entries are only delayed', () => {
-  it('a leader whose entries are only delayed by a slow link keeps leading, even if its connections close once shortly after the delay begins', () => {
+  it('a leader whose entries are only delayed by a slow link keeps leading, even if its connections close once shortly after the delay begins', {
+    tags: 'slow',
+  }, () => {
     const cluster = ledByA()
     cluster.node('a').propose(LARGE)
     run(cluster, 150, { held: BULK })

@@ -36,7 +36,7 @@ describe('Quorum', () => {
     }
   })
 
-  it('hasQuorum requires a majority in both halves of joint configurations of up to 7 nodes', () => {
+  it('hasQuorum requires a majority in both halves of joint configurations of up to 7 nodes', { tags: 'slow' }, () => {
     for (const incoming of subsets(IDS)) {
       // Disjoint, overlapping and equal halves of every size. Only a sample, to keep the test fast.
       for (const outgoing of [IDS.slice(0, incoming.size), IDS.slice(-3), IDS.filter((id) => !incoming.has(id))]) {

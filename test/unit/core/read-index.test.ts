@@ -113,7 +113,7 @@ describe('a linearizable read on the leader', () => {
     expect(alone.reads).toEqual([{ type: 'ready', id, readIndex: 1 }])
   })
 
-  it('the leader queues MAX_PENDING_READS reads, and asks further ones to retry', () => {
+  it('the leader queues MAX_PENDING_READS reads, and asks further ones to retry', { tags: 'slow' }, () => {
     const leader = settledLeader()
     for (let count = 0; count < MAX_PENDING_READS; count++) leader.read()
     expect(leader.reads).toEqual([])

@@ -139,7 +139,9 @@ describe('a peer that needs a snapshot', () => {
     expect(pauses).toEqual([100, 200, 400, 800, 1600, 3200, 6400, 12_800, 25_600, 51_200, 60_000, 60_000])
   })
 
-  it('if the election timeout exceeds a minute, the leader waits one election timeout between failed snapshot transfers', () => {
+  it('if the election timeout exceeds a minute, the leader waits one election timeout between failed snapshot transfers', {
+    tags: 'slow',
+  }, () => {
     const node = new SoloCore({ disk: BASE, electionTimeoutMs: 70_000 })
     node.becomeLeader()
     node.receive('b', BEHIND)

@@ -27,7 +27,9 @@ describe('hazards map', () => {
     expect(rows.flatMap(problemsOf)).toEqual([])
   })
 
-  it("the documentation's table of known Raft hazards has a row for every hazard number cited in the sources or tests", () => {
+  it("the documentation's table of known Raft hazards has a row for every hazard number cited in the sources or tests", {
+    tags: 'slow',
+  }, () => {
     const known = new Set(rows.map(({ hazard }) => `H${hazard}`))
     const files = ['src', 'test'].flatMap((folder) => filesIn(folder, /\.(ts|txt|md)$/))
     const named = files.flatMap((file) => [...read(file).matchAll(/\bH\d+\b/g)].map(([hazard]) => ({ file, hazard })))

@@ -126,10 +126,14 @@ describe('a change of leader', () => {
   it.each([
     ['one far member', FAR],
     ['three far regions', { ab: 30, ac: 80, bc: 150 }],
-  ])('every write of a far member is applied while the leader stops gracefully, with %s', async (_, roundTrips) => {
-    const world = await startFarCluster({ roundTrips, node: GUIDE_TIMINGS })
-    expect(await outcomesDuring(world, () => world.node('a').stop())).toEqual(new Set(['applied']))
-  })
+  ])(
+    'every write of a far member is applied while the leader stops gracefully, with %s',
+    { tags: 'slow' },
+    async (_, roundTrips) => {
+      const world = await startFarCluster({ roundTrips, node: GUIDE_TIMINGS })
+      expect(await outcomesDuring(world, () => world.node('a').stop())).toEqual(new Set(['applied']))
+    },
+  )
 
   it.each([0, 100, 200])(
     'an idle leader hands over to the nearest voter, %i ms into a heartbeat interval',

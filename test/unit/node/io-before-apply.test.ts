@@ -15,31 +15,35 @@ afterEach(() => void vi.restoreAllMocks())
 test.each([
   ['walStorage', walStorage, () => vi.spyOn(fs, 'write')],
   ['levelStorage', levelStorage, () => vi.spyOn(levelBinding, 'batch_write')],
-])('with %s, a node starts writing the next entry before it applies the previous one', async (_, storageOf, spy) => {
-  withoutFileThreads()
-  const storage = storageOf({ directory: tempDirectory('helios-order-') })
-  const diskWrites = spy()
-  const node = new RaftNode({
-    ...{ id: 'a', bootstrap: [{ id: 'a', address: 'a' }], transport: new MemoryNetwork().transport('a'), ...storage },
-    stateMachine: { apply: () => diskWrites.mock.calls.length, async *snapshot() {}, async restore() {} },
-  })
-  await node.start()
-  try {
-    await node.propose('warm up')
-    const write = storage.logStore.write.bind(storage.logStore)
-    let second: Promise<unknown> | undefined
-    // The first entry becomes durable in the same turn in which the second is proposed.
-    vi.spyOn(storage.logStore, 'write').mockImplementationOnce(async (batch) => {
-      await write(batch)
-      diskWrites.mockClear()
-      second = node.propose('second')
+])(
+  'with %s, a node starts writing the next entry before it applies the previous one',
+  { tags: 'slow' },
+  async (_, storageOf, spy) => {
+    withoutFileThreads()
+    const storage = storageOf({ directory: tempDirectory('helios-order-') })
+    const diskWrites = spy()
+    const node = new RaftNode({
+      ...{ id: 'a', bootstrap: [{ id: 'a', address: 'a' }], transport: new MemoryNetwork().transport('a'), ...storage },
+      stateMachine: { apply: () => diskWrites.mock.calls.length, async *snapshot() {}, async restore() {} },
     })
-    expect((await node.propose('first')).result).toBe(1)
-    await second
-  } finally {
-    await node.stop()
-  }
-})
+    await node.start()
+    try {
+      await node.propose('warm up')
+      const write = storage.logStore.write.bind(storage.logStore)
+      let second: Promise<unknown> | undefined
+      // The first entry becomes durable in the same turn in which the second is proposed.
+      vi.spyOn(storage.logStore, 'write').mockImplementationOnce(async (batch) => {
+        await write(batch)
+        diskWrites.mockClear()
+        second = node.propose('second')
+      })
+      expect((await node.propose('first')).result).toBe(1)
+      await second
+    } finally {
+      await node.stop()
+    }
+  },
+)
 
 test('a node whose clock runs two turns with no microtask between them ends the first and runs the second', async () => {
   const clock = new TestClock()

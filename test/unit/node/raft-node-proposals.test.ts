@@ -315,7 +315,9 @@ describe('propose on a follower', () => {
     }
   })
 
-  test('proposeMany on a follower fails with RAFT_TOO_LARGE if the commands exceed one message', async () => {
+  test('proposeMany on a follower fails with RAFT_TOO_LARGE if the commands exceed one message', {
+    tags: 'slow',
+  }, async () => {
     await begin()
     const commands = Array.from({ length: 9 }, () => new Uint8Array(1024 * 1024 - 100))
     expect(await errorOf(cluster.followers[0]!.proposeMany(commands))).toMatchObject({ code: 'RAFT_TOO_LARGE' })

@@ -46,7 +46,9 @@ describe('status', () => {
     expect(follower!.status().leaderContactMs).toBeLessThanOrEqual(50)
   })
 
-  test('status().commitMs is the recent commit latency on the leader, and null when idle or on a follower', async () => {
+  test('status().commitMs is the recent commit latency on the leader, and null when idle or on a follower', {
+    tags: 'slow',
+  }, async () => {
     const { leader } = await begin()
     await cluster!.clock.run(20_000)
     expect(leader.status().commitMs).toBeNull()

@@ -208,7 +208,9 @@ describe('raising size limits', () => {
     }
   }
 
-  test('reconfigure rejects a size limit that a connected member cannot receive, with both sizes in the error', async () => {
+  test('reconfigure rejects a size limit that a connected member cannot receive, with both sizes in the error', {
+    tags: 'slow',
+  }, async () => {
     const nodes = await pair(2_128)
     const [node] = nodes
     if (node === undefined) throw new Error('there is one')
@@ -271,7 +273,9 @@ describe('changing the snapshot policy', () => {
 })
 
 describe('changing timings', () => {
-  test('a new heartbeatIntervalMs applies from the next heartbeat and causes no election', async () => {
+  test('a new heartbeatIntervalMs applies from the next heartbeat and causes no election', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await new TestCluster({ options: presets.wan }).start()
     const { leader } = cluster
     const { currentTerm } = leader.status()

@@ -89,7 +89,9 @@ describe('restoreBackup', () => {
 })
 
 describe('a corrupt backup', () => {
-  it('restoreBackup rejects a bit flip in any byte, reports the offset and leaves the stores untouched', async () => {
+  it('restoreBackup rejects a bit flip in any byte, reports the offset and leaves the stores untouched', {
+    tags: 'slow',
+  }, async () => {
     const held = stores()
     for (let at = 0; at < backup.length; at++) {
       const damaged = backup.slice()

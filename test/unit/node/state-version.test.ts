@@ -52,7 +52,9 @@ function makeCluster() {
 }
 
 describe('state machine versions', () => {
-  it('in a rolling upgrade, all nodes switch to the new state machine version at the same log index once every member supports that version', async () => {
+  it('in a rolling upgrade, all nodes switch to the new state machine version at the same log index once every member supports that version', {
+    tags: 'slow',
+  }, async () => {
     const make = makeCluster()
     const [a, b, old] = [make('a', 2), make('b', 2), make('c')]
     await Promise.all([a, b, old].map((each) => each.start()))

@@ -63,7 +63,9 @@ it.each([HOUR_MS, -HOUR_MS])(
   },
 )
 
-it('after a restore, a cursor from before the backup resumes, and one from the lost writes reports a gap', async () => {
+it('after a restore, a cursor from before the backup resumes, and one from the lost writes reports a gap', {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start()
   const db = await app.level('b')
   const kept = await app.settled(cursorOf(db))
@@ -82,7 +84,7 @@ it('after a restore, a cursor from before the backup resumes, and one from the l
   expect(await app.settled(take(restored.changes({ after: kept }), 3))).toEqual(['put kept', 'put new', 'put newer'])
 })
 
-it('a feed starts inside the disk reserve, and reports deletions but no refused put', async () => {
+it('a feed starts inside the disk reserve, and reports deletions but no refused put', { tags: 'slow' }, async () => {
   const app = await Application.start()
   const db = await app.level('b')
   await app.settled(db.put('old', ''))
@@ -94,7 +96,9 @@ it('a feed starts inside the disk reserve, and reports deletions but no refused 
   expect(await app.settled(take((await app.level('c')).changes({ after }), 1))).toEqual(['del old'])
 })
 
-it('a waiting feed receives a write that is larger than retentionBytes, and the write after it', async () => {
+it('a waiting feed receives a write that is larger than retentionBytes, and the write after it', {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start()
   const db = await app.level('b', { retentionBytes: 1_000 })
   const seen = take(db.changes({ after: await app.settled(cursorOf(db)) }), 201)

@@ -21,7 +21,9 @@ it('map updates that are in flight while the leader is redeployed apply once eac
   expect(IDS.map((id) => app.of(id).map('counters').get('visits'))).toEqual([100, 100, 100])
 })
 
-it('a map key expires at the same time in processes whose clocks are an hour fast and an hour slow', async () => {
+it('a map key expires at the same time in processes whose clocks are an hour fast and an hour slow', {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start()
   Object.assign(app.skewMs, { b: HOUR_MS, c: -HOUR_MS })
   const values = () => IDS.map((id) => app.of(id).map('codes').get('ada'))
@@ -33,7 +35,9 @@ it('a map key expires at the same time in processes whose clocks are an hour fas
   expect(values()).toEqual([undefined, undefined, undefined])
 })
 
-it('a full map refuses a new key, still accepts an update of the same size, and accepts the key after a deletion', async () => {
+it('a full map refuses a new key, still accepts an update of the same size, and accepts the key after a deletion', {
+  tags: 'slow',
+}, async () => {
   const app = await Application.start({ memoryBytes: 200_000 })
   const map = app.of('b').map<string>('settings')
   await app.settled(map.set('mode', 'day'))

@@ -61,7 +61,7 @@ describe('metrics of states on disk and snapshots', () => {
     })
   })
 
-  test('the metrics report the progress of a snapshot restore during start()', async () => {
+  test('the metrics report the progress of a snapshot restore during start()', { tags: 'slow' }, async () => {
     const { cluster, read } = await watched()
     await cluster.restartHalfway()
     const { doneBytes, totalBytes } = cluster.node('c').status().snapshotProgress!

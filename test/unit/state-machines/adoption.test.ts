@@ -93,7 +93,9 @@ class Deployment {
 }
 
 describe('combine with adopt', () => {
-  it('lone and adopting programs exchange entries, snapshots and digests in both directions, and each can replace the other', async () => {
+  it('lone and adopting programs exchange entries, snapshots and digests in both directions, and each can replace the other', {
+    tags: 'slow',
+  }, async () => {
     const nodes = new Deployment()
     await nodes.startAll(() => journal(2))
     await nodes.reach(2)
@@ -221,7 +223,9 @@ describe('combine with adopt', () => {
     expect(() => grown(3, 3).apply(stored as never, context)).toThrow('an adoptedVersion below 3')
   })
 
-  it("an adopted state on disk keeps its name and receipts, and a session's retry gets the lone program's result", async () => {
+  it("an adopted state on disk keeps its name and receipts, and a session's retry gets the lone program's result", {
+    tags: 'slow',
+  }, async () => {
     const nodes = new Deployment()
     const { cluster } = nodes
     const lone = (id: string) => new DiskCounter(cluster.disk(id).x)

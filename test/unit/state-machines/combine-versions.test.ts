@@ -48,7 +48,9 @@ async function listed(node: RaftNode, ...lists: string[]): Promise<void> {
 }
 
 describe('a combined state machine in a cluster', () => {
-  it('a cluster that maxVersion holds at version 1 refuses the commands of a new part until every member has it', async () => {
+  it('a cluster that maxVersion holds at version 1 refuses the commands of a new part until every member has it', {
+    tags: 'slow',
+  }, async () => {
     const make = makeCluster()
     const older = (id: string) => make(id, { total: new Total() }, 1)
     const newer = (id: string) => make(id, { total: new Total(), added: new Total() }, 1)
@@ -79,7 +81,9 @@ describe('a combined state machine in a cluster', () => {
     for (const part of [x, y]) expect((await part.propose({ add: 1 }, patience)).result).toBe(1)
   })
 
-  it('a cluster without any command yet refuses the commands of a nested part that only one member has', async () => {
+  it('a cluster without any command yet refuses the commands of a nested part that only one member has', {
+    tags: 'slow',
+  }, async () => {
     const make = makeCluster()
     const older = (id: string) => make(id, { shop: combine({ total: new Total() }) })
     const [a] = [await older('a'), await older('b'), await older('c')]
@@ -141,7 +145,9 @@ describe('a combined state machine in a cluster', () => {
     }
   })
 
-  it('commands for a sub-state-machine newly added to combine() fail with RAFT_VERSION until all members have it, and a node can still be downgraded', async () => {
+  it('commands for a sub-state-machine newly added to combine() fail with RAFT_VERSION until all members have it, and a node can still be downgraded', {
+    tags: 'slow',
+  }, async () => {
     const make = makeCluster()
     const [a, b, old] = [
       await make('a', { total: new Total() }),

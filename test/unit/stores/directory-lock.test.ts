@@ -53,7 +53,9 @@ describe('DirectoryLock', () => {
     }
   })
 
-  test("DirectoryLock waits if another process's heartbeat file is new and empty, and fails with RAFT_LOCKED once another machine writes heartbeats to it", async () => {
+  test("DirectoryLock waits if another process's heartbeat file is new and empty, and fails with RAFT_LOCKED once another machine writes heartbeats to it", {
+    tags: 'slow',
+  }, async () => {
     // Nothing listens on this socket, and no local process has this pid.
     await writeFile(join(root, 'lock-99999999-0'), '')
     await writeFile(join(root, 'owner-99999999-0'), '')

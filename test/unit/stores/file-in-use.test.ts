@@ -75,7 +75,7 @@ test('a LevelDB log is opened and written again when LevelDB itself finds a file
   expect(await logStore.read(1, 3, ALL)).toEqual(ENTRIES)
 })
 
-test('a read-only LevelDB log waits for the files that it copies and deletes', async () => {
+test('a read-only LevelDB log waits for the files that it copies and deletes', { tags: 'slow' }, async () => {
   const scratch = tempDirectory()
   const { logStore } = storageOn('win32', 'level')
   // Some Node.js releases choose the temporary folder by `process.platform`.
@@ -89,7 +89,9 @@ test('a read-only LevelDB log waits for the files that it copies and deletes', a
   expect(holds.map(({ refusals }) => refusals)).toEqual([1, 1, 1])
 })
 
-test('a node waits for its log and its snapshot although its ManualClock never advances', async () => {
+test('a node waits for its log and its snapshot although its ManualClock never advances', {
+  tags: 'slow',
+}, async () => {
   const clock = new ManualClock()
   // Timers that are already due must still fire.
   const pump = setInterval(() => clock.advance(0), 1)

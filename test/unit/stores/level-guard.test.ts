@@ -57,7 +57,7 @@ describe('a cleanly closed LevelDB log', () => {
     await expectDamage(directory, journal, 'it is missing')
   })
 
-  test('a missing LevelDB table fails with RAFT_CORRUPTION and the file name', async () => {
+  test('a missing LevelDB table fails with RAFT_CORRUPTION and the file name', { tags: 'slow' }, async () => {
     const directory = await closedLog(3)
     const table = await newest(directory, /\.ldb$/)
     await rm(table)
@@ -84,7 +84,9 @@ describe('a cleanly closed LevelDB log', () => {
     await expectDamage(directory, journal, 'byte 0 ')
   })
 
-  test('a LevelDB table file with a corrupt first block is reported as corruption, so that the node cannot revert to an older vote (H1)', async () => {
+  test('a LevelDB table file with a corrupt first block is reported as corruption, so that the node cannot revert to an older vote (H1)', {
+    tags: 'slow',
+  }, async () => {
     const directory = await closedLog(3)
     const table = await newest(directory, /\.ldb$/)
     const bytes = await readFile(table)
@@ -150,7 +152,9 @@ describe('a LevelDB log after a power cut', () => {
     return { directory, journal: await newest(directory, /\.log$/) }
   }
 
-  test('opening a LevelDB log after a power cut discards a partly written last write, whichever part of that write reached the disk (H123)', async () => {
+  test('opening a LevelDB log after a power cut discards a partly written last write, whichever part of that write reached the disk (H123)', {
+    tags: 'slow',
+  }, async () => {
     const { directory, journal } = await cutOff()
     const bytes = await readFile(journal)
     const begins = bytes.indexOf(new Uint8Array(1_000).fill(7))

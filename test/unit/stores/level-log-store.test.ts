@@ -132,6 +132,7 @@ describe('LevelLogStore at open', () => {
 
   test.each(records)(
     'LevelLogStore.open fails with RAFT_CORRUPTION after any bit flip in the database record that stores %s',
+    { tags: 'slow' },
     async (_, key) => {
       const database = await filled()
       const value = (await database.raw()).get(key) ?? ''

@@ -60,7 +60,9 @@ test.each<[string, (store: LevelLogStore) => Promise<void>]>([
   },
 )
 
-test('LevelLogStore begins to reclaim space only once the iterators of its reads are closed', async () => {
+test('LevelLogStore begins to reclaim space only once the iterators of its reads are closed', {
+  tags: 'slow',
+}, async () => {
   const { database, store, holdRead } = await filledStore(RECLAIMED)
   let endRead = async (): Promise<unknown> => undefined
   const clear = database.clear.bind(database)
@@ -108,7 +110,9 @@ test.each([
   expect(compactRange).toHaveBeenCalledTimes(count)
 })
 
-test('no read overlaps a write while LevelLogStore reclaims space, because LevelDB may then flush at any moment', async () => {
+test('no read overlaps a write while LevelLogStore reclaims space, because LevelDB may then flush at any moment', {
+  tags: 'slow',
+}, async () => {
   const { database, store, holdRead } = await filledStore(RECLAIMED)
   await store.compact(1)
   expect(database.compactRange).toHaveBeenCalledOnce()

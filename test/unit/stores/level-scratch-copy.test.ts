@@ -43,6 +43,7 @@ const namesLike = (pattern: RegExp) => readdirSync(folder).filter((name) => patt
 
 test.runIf(has('symlinks'))(
   'a LevelDB log that is opened read-only, even by a relative path, takes no space for its tables in TMPDIR',
+  { tags: 'slow' },
   async () => {
     const before = hashesOf(directory)
     const { logStore } = levelStorage({ directory: relative(process.cwd(), directory) })

@@ -8,6 +8,7 @@ import { Comparison } from './src/cross-check/comparison.js'
 
 test.each(MUTATIONS.filter(({ isIllegal }) => isIllegal))(
   "the linearizability checker accepts a correct operation history, and rejects that history once the anomaly '$name' is injected",
+  { tags: 'slow' },
   (change) => {
     for (let seed = 1n; seed <= 10n; seed++) {
       const random = new SimulationRandom(seed)

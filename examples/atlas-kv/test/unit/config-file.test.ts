@@ -275,7 +275,7 @@ describe('invalid config files', () => {
     expect(() => resolve(content)).toThrow(message)
   })
 
-  it('a config file that is nested too deeply is rejected', () => {
+  it('a config file that is nested too deeply is rejected', { tags: 'slow' }, () => {
     expect(() => resolve(`atlas: ${'['.repeat(5_000)}`)).toThrow('is nested too deeply')
   })
 

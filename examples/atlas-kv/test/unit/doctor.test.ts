@@ -51,7 +51,7 @@ async function serve(
 }
 
 describe('atlasctl doctor', () => {
-  it("atlasctl doctor reports 'nothing is wrong' for a healthy cluster", async () => {
+  it("atlasctl doctor reports 'nothing is wrong' for a healthy cluster", { tags: 'slow' }, async () => {
     const doctor = await serve(['a', 'b', 'c'])
     expect(await doctor('table')).toEqual({ text: 'nothing is wrong', isHealthy: true })
     expect(JSON.parse((await doctor('json')).text)).toEqual({ healthy: true, findings: [] })
@@ -96,7 +96,9 @@ describe('atlasctl doctor', () => {
     expect(await doctor('simple')).toEqual({ text, isHealthy: false })
   })
 
-  it('atlasctl doctor still examines the cluster when one of the given addresses is unreachable, even if that address is listed first', async () => {
+  it('atlasctl doctor still examines the cluster when one of the given addresses is unreachable, even if that address is listed first', {
+    tags: 'slow',
+  }, async () => {
     const doctor = await serve(['a', 'b', 'c'])
     const [place = ''] = await freeAddresses(1)
     const answer = { text: `warning: ${place} does not answer.`, isHealthy: false }

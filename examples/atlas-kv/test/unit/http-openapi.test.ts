@@ -33,7 +33,9 @@ it('GET /openapi.json lists exactly the existing routes', async () => {
   expect((await operations()).map(({ method, path }) => `${method} ${path}`).sort()).toEqual([...existing].sort())
 })
 
-it('GET /openapi.json lists the parameters and conditional headers that each route supports', async () => {
+it('GET /openapi.json lists the parameters and conditional headers that each route supports', {
+  tags: 'slow',
+}, async () => {
   const known = (await operations()).flatMap(({ parameters }) => parameters)
   // Probes accept any parameter that a monitor adds.
   const strict = (await operations()).filter(({ path }) => !['/healthz', '/readyz', '/version'].includes(path))

@@ -180,7 +180,9 @@ describe('commands', () => {
 describe('many keys', () => {
   const entryOf = (context: { index: number; timestamp: number }) => ({ ...context, term: 1, version: 2 })
 
-  it('when 10,000 keys expire together, they disappear immediately and their memory is freed gradually over later event loop turns', async () => {
+  it('when 10,000 keys expire together, they disappear immediately and their memory is freed gradually over later event loop turns', {
+    tags: 'slow',
+  }, async () => {
     const { machine, run } = machineAt()
     for (let i = 0; i < 10_000; i++) run(set(`key-${i}`, 'v', { expiry: { atMs: 5_000 } }), 1_000)
     run(set('other', 'v'), 1_000)
@@ -271,7 +273,7 @@ describe('snapshot and restore', () => {
     )
   })
 
-  it('a snapshot is unaffected by commands applied while it is being read (H52)', async () => {
+  it('a snapshot is unaffected by commands applied while it is being read (H52)', { tags: 'slow' }, async () => {
     const { machine, run } = machineAt()
     for (let i = 0; i < 5_000; i++) run(set(`key-${i}`, 'x'.repeat(100)), 1)
     const before = await snapshotBytes(machine)

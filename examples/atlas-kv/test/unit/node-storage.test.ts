@@ -26,6 +26,7 @@ describe('the store of a node', () => {
 
   it.each(['wal', 'level'] as const)(
     'a log created with the %s storage engine reopens with that engine, and requesting a different engine fails',
+    { tags: 'slow' },
     async (store) => {
       await begin(store)
       for (const storage of [

@@ -175,7 +175,9 @@ describe('RespParser', () => {
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(64 * 1024)
   })
 
-  it('the Redis protocol parser copies each input byte only a few times, even when the input arrives one byte at a time', () => {
+  it('the Redis protocol parser copies each input byte only a few times, even when the input arrives one byte at a time', {
+    tags: 'slow',
+  }, () => {
     const value = Buffer.alloc(20_000, 'x')
     const commands = encode([Buffer.from('SET'), Buffer.from('a'), value])
     const copied = countCopies(() => {

@@ -68,7 +68,9 @@ describe('the Lua interpreter', () => {
   })
 
   // Nodes of two releases apply the same log. Changing one of these needs a new state machine version: see lua-module.ts.
-  it("the Lua interpreter's code and scripts' step counts match the values recorded for state machine version 3", () => {
+  it("the Lua interpreter's code and scripts' step counts match the values recorded for state machine version 3", {
+    tags: 'slow',
+  }, () => {
     const path = createRequire(import.meta.resolve('../../package.json')).resolve('wasmoon-lua5.1/dist/liblua5.1.wasm')
     const hash = (data: string | Uint8Array): string => createHash('sha256').update(data).digest('hex').slice(0, 16)
     const code = [metered(readFileSync(path), 512), PRELUDE, ...librariesOf(bytes('cjson cmsgpack struct'), 1)].map(
@@ -93,7 +95,9 @@ describe('the Lua interpreter', () => {
     ])
   })
 
-  it('the Lua libraries and script results match the hash recorded for state machine version 4', () => {
+  it('the Lua libraries and script results match the hash recorded for state machine version 4', {
+    tags: 'slow',
+  }, () => {
     const machine = new LuaMachine()
     const more = [
       "return {string.format('%d %#x %s', 2^40, -1, 'a'), tonumber('fffffffff', 16), ('abc'):sub(2, 2^40), ('abc'):find('b')}",

@@ -71,7 +71,9 @@ describe('a signed request', () => {
     expect(node.adminCalls.map(([wish]) => wish)).toEqual(['snapshot', 'add'])
   })
 
-  it('a signed request is rejected by a node that has a different password or is not the intended recipient', async () => {
+  it('a signed request is rejected by a node that has a different password or is not the intended recipient', {
+    tags: 'slow',
+  }, async () => {
     const port = await httpNode()
     const other = await accessOf({ password: 'another password' })
     const wrong = await clientOf(other).ask(at(port), SNAPSHOT)
@@ -81,7 +83,9 @@ describe('a signed request', () => {
     expect(node.adminCalls).toEqual([])
   })
 
-  it('a signed HTTP request between nodes is rejected with 401 if its path or body is altered, or if it is replayed', async () => {
+  it('a signed HTTP request between nodes is rejected with 401 if its path or body is altered, or if it is replayed', {
+    tags: 'slow',
+  }, async () => {
     const origin = `http://127.0.0.1:${await httpNode()}`
     const key = await access.ownKey()
     const challenge = (await fetch(`${origin}/version`)).headers.get('Atlas-Challenge')
@@ -126,6 +130,7 @@ describe('a signed request', () => {
 describe('joining a cluster with a password', () => {
   it.each(['http', 'resp'])(
     'a request to join a password-protected cluster over %s succeeds with the password, and fails with a clear error if it is wrong or missing',
+    { tags: 'slow' },
     async (protocol) => {
       const resp = new RespServer({ ...shared(), followerWrites: 'forward', logTime: () => 0, now: () => 0 })
       await resp.listen({ host: '127.0.0.1', port: 0 })

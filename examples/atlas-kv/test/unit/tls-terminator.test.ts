@@ -125,7 +125,9 @@ function digestOf(text: string) {
 }
 
 describe('Door', () => {
-  it('the TLS listener accepts TLS connections, answers plaintext clients with an error message, and rejects TLS 1.1', async () => {
+  it('the TLS listener accepts TLS connections, answers plaintext clients with an error message, and rejects TLS 1.1', {
+    tags: 'slow',
+  }, async () => {
     const { port } = await open({})
     const long = numberedText(300_000)
     expect(digestOf(await echo(await secure(port), long))).toEqual(digestOf(long))

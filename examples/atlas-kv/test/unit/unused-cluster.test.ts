@@ -76,7 +76,9 @@ const set: KvCommand = {
   returnPrevious: false,
 }
 
-it("leaveCluster reports that a node whose store has no cluster is free to join one, and leaves the store's directory in place", async () => {
+it("leaveCluster reports that a node whose store has no cluster is free to join one, and leaves the store's directory in place", {
+  tags: 'slow',
+}, async () => {
   const storage = await storageFor(join(directory, 'raft'), 'wal', '--data-dir')
   const node = new RaftNode({
     ...{ id: self.id, logStore: storage.logStore, snapshotStore: storage.snapshotStore },
@@ -92,6 +94,7 @@ it("leaveCluster reports that a node whose store has no cluster is free to join 
 describe('leaveUnusedCluster', () => {
   it.each(['wal', 'level'] as const)(
     'when a former standalone node starts with --raft-join, its old Raft log (%s store) is archived if no client ever wrote to it',
+    { tags: 'slow' },
     async (store) => {
       await runStandalone((node) => node.propose({ type: 'tick' }), store)
       await leave()
@@ -103,13 +106,17 @@ describe('leaveUnusedCluster', () => {
     },
   )
 
-  it("with --raft-peers, a standalone node's log with no client writes is archived, even if the peers are on other hosts", async () => {
+  it("with --raft-peers, a standalone node's log with no client writes is archived, even if the peers are on other hosts", {
+    tags: 'slow',
+  }, async () => {
     await runStandalone()
     await leave('--raft-peers=node-2:10.0.0.2:7000 --raft-addr=10.0.0.1:7000 --insecure')
     expect(left()).toEqual([false, 1, undefined])
   })
 
-  it('a node that bootstrapped with a peer keeps its Raft log instead of archiving it as unused, even if the peer never stored an entry', async () => {
+  it('a node that bootstrapped with a peer keeps its Raft log instead of archiving it as unused, even if the peer never stored an entry', {
+    tags: 'slow',
+  }, async () => {
     const bootstrap = [self, { id: 'node-2', address: 'node-2' }]
     const network = new MemoryNetwork()
     const { logStore, snapshotStore } = await storageFor(join(directory, 'raft'), 'wal', '--data-dir')
@@ -159,6 +166,7 @@ describe('leaveUnusedCluster', () => {
     ],
   ])(
     'a former standalone node that is told to join a cluster keeps its Raft log instead of archiving it if the log has %s',
+    { tags: 'slow' },
     async (_what, use) => {
       await runStandalone(use)
       await leave()
@@ -186,7 +194,9 @@ describe('leaveUnusedCluster', () => {
     }
   })
 
-  it('when a standalone node archives its unused Raft log to join a cluster, the bootstrap record file in the same directory is archived too', async () => {
+  it('when a standalone node archives its unused Raft log to join a cluster, the bootstrap record file in the same directory is archived too', {
+    tags: 'slow',
+  }, async () => {
     await runStandalone()
     renameSync(join(directory, 'founding.json'), join(directory, 'raft', 'founding.json'))
     await leave(
@@ -203,7 +213,9 @@ describe('leaveUnusedCluster', () => {
     expect(lines).toEqual([expect.stringContaining('there are other files in --raft-data-dir')])
   })
 
-  it('an unused standalone log is archived before joining a cluster, even if --raft-data-dir ends with a slash', async () => {
+  it('an unused standalone log is archived before joining a cluster, even if --raft-data-dir ends with a slash', {
+    tags: 'slow',
+  }, async () => {
     await runStandalone()
     await leave(`--raft-peers=node-2:127.0.0.1:7001 --raft-data-dir=${join(directory, 'raft')}${sep}`)
     expect(left()).toEqual([false, 1, undefined])
@@ -211,6 +223,7 @@ describe('leaveUnusedCluster', () => {
 
   it.each(['', sep])(
     'a standalone node told to join a cluster does not archive its unused Raft log if the log directory "raft%s" is a symlink',
+    { tags: 'slow' },
     async (end) => {
       await runStandalone()
       renameSync(join(directory, 'raft'), join(directory, 'disk'))

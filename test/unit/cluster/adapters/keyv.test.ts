@@ -29,7 +29,7 @@ describe('keyvStore', () => {
     keyvIteratorTests(vitest, Keyv, store)
   })
 
-  it("Keyv's clear() removes only its own namespace, in all processes", async () => {
+  it("Keyv's clear() removes only its own namespace, in all processes", { tags: 'slow' }, async () => {
     const sessions = new Keyv({ store: store('shared'), namespace: 'sessions' })
     const cache = new Keyv({ store: store('shared'), namespace: 'cache' })
     await Promise.all(Array.from({ length: 300 }, (_, at) => sessions.set(`${at}`, at)))

@@ -92,7 +92,7 @@ async function evictOnceJobs(): Promise<void> {
 }
 
 describe('node-cron runs', () => {
-  it('a cron run is granted to exactly one process, and leaves no lock behind', async () => {
+  it('a cron run is granted to exactly one process, and leaves no lock behind', { tags: 'slow' }, async () => {
     const each = servers()
     const answers = await sim.settled(Promise.all(each.map((server) => server.ask(1))))
     expect(answers.filter(Boolean)).toHaveLength(1)
@@ -109,7 +109,9 @@ describe('node-cron runs', () => {
     expect([all[1].cluster.runOf(keyOf(1)), await late.run(1)]).toEqual([null, false])
   })
 
-  it("the node-cron coordinator remembers a task's last 64 runs and refuses to repeat them", async () => {
+  it("the node-cron coordinator remembers a task's last 64 runs and refuses to repeat them", {
+    tags: 'slow',
+  }, async () => {
     const [one] = servers()
     const past = Array.from({ length: 64 }, (_, at) => (at + 1) * MINUTE_MS)
     await sim.settled(all[0].cluster.map<Runs>('node-cron').set('billing', { open: [], nextAt: null, past }))
@@ -130,6 +132,7 @@ describe('node-cron runs', () => {
 
   it.each([false, true])(
     "a cron task runs although the cluster's memory and maps are full (noOverlap: %s)",
+    { tags: 'slow' },
     async (noOverlap) => {
       const { engine, cluster } = all[0]
       await sim.settled(
@@ -141,7 +144,9 @@ describe('node-cron runs', () => {
     },
   )
 
-  it('the node-cron coordinator works alongside an older release that claims runs with once() and stores fewer fields', async () => {
+  it('the node-cron coordinator works alongside an older release that claims runs with once() and stores fewer fields', {
+    tags: 'slow',
+  }, async () => {
     const [old] = all
     const [, one] = servers({ noOverlap: true })
     void old.cluster.once(keyOf(1), { forMs: MINUTE_MS }, () => new Promise(() => {}))
@@ -153,7 +158,9 @@ describe('node-cron runs', () => {
     expect(await sim.settled(all[2].cluster.once(keyOf(3), { forMs: TTL_MS }, () => {}))).toBe(false)
   })
 
-  it("the node-cron coordinator works with any object that provides the cluster's once(), runOf() and map() methods", async () => {
+  it("the node-cron coordinator works with any object that provides the cluster's once(), runOf() and map() methods", {
+    tags: 'slow',
+  }, async () => {
     const [one, other] = all.map((process) => {
       const { once, runOf, map } = changed(process, {})
       return new Server({ once, runOf, map })
@@ -200,6 +207,7 @@ describe('while close() waits for a queue job', () => {
 
   it.each(['after', 'right before'])(
     'a closing process declines a cron run requested %s close(), so that another process runs it',
+    { tags: 'slow' },
     async (when) => {
       const [closing, other] = servers()
       if (when === 'after') void all[0].cluster.close()
@@ -253,7 +261,9 @@ describe('noOverlap', () => {
     expect([await other.run(2), lost]).toEqual([true, ['broken 1']])
   })
 
-  it("after a noOverlap cron task is stopped, its unfinished run blocks new runs only until the run's lease expires", async () => {
+  it("after a noOverlap cron task is stopped, its unfinished run blocks new runs only until the run's lease expires", {
+    tags: 'slow',
+  }, async () => {
     const [one, other] = servers({ noOverlap: true })
     await one.begin(1)
     one.emit('task:stopped')
@@ -282,7 +292,9 @@ describe('lost runs', () => {
     },
   )
 
-  it('an interrupted or missed cron run is reported only once, even when several delayed runs start together', async () => {
+  it('an interrupted or missed cron run is reported only once, even when several delayed runs start together', {
+    tags: 'slow',
+  }, async () => {
     const [dying, ...others] = servers()
     await dying.begin(1)
     await sim.kill(all[0])
@@ -309,7 +321,9 @@ describe('lost runs', () => {
     expect([await sim.settled(Promise.all([one.ask(3), one.ask(2)])), lost]).toEqual([[true, true], []])
   })
 
-  it('a cron run that takes longer than its lease is not reported as interrupted until its process dies', async () => {
+  it('a cron run that takes longer than its lease is not reported as interrupted until its process dies', {
+    tags: 'slow',
+  }, async () => {
     const [slow, other] = servers()
     await slow.begin(1)
     await evictOnceJobs()
@@ -321,7 +335,9 @@ describe('lost runs', () => {
     expect(lost).toEqual(['broken 1'])
   })
 
-  it('a cron run that completed while the cluster had no quorum is not reported as interrupted or missed', async () => {
+  it('a cron run that completed while the cluster had no quorum is not reported as interrupted or missed', {
+    tags: 'slow',
+  }, async () => {
     const [one, other] = servers()
     await one.begin(1)
     for (const process of all) sim.cutOff(process)
@@ -346,7 +362,9 @@ describe('lost runs', () => {
     expect([await other.run(2), lost]).toEqual([true, []])
   })
 
-  it('a cron run does not start in a process that was declared dead after it claimed the run', async () => {
+  it('a cron run does not start in a process that was declared dead after it claimed the run', {
+    tags: 'slow',
+  }, async () => {
     const { cluster } = all[0]
     let goOn = (): void => {}
     const woken = new Promise<void>((resolve) => (goOn = resolve))
@@ -361,7 +379,9 @@ describe('lost runs', () => {
     expect(lost).toEqual(['broken 1'])
   })
 
-  it('if the onLost callback for an interrupted cron run throws, a warning is emitted and the next run still starts', async () => {
+  it('if the onLost callback for an interrupted cron run throws, a warning is emitted and the next run still starts', {
+    tags: 'slow',
+  }, async () => {
     await servers()[0].begin(1)
     await sim.settled(all[0].cluster.close())
     const onLost = (): never => {

@@ -47,6 +47,7 @@ it.each([
   { limit: 600, each: 17, least: 594 },
 ])(
   'a rate limit of $limit allows at least $least requests if they move to one process after $each in each of the others',
+  { tags: 'slow' },
   async ({ limit, each, least }) => {
     for (const store of stores) store.init({ windowMs: HOUR, limit })
     await sim.settled(hitsOf(2 * each, (at) => stores[at % 2]!, false))
@@ -75,7 +76,9 @@ it.each([
   },
 )
 
-it('a rate limiter reports the remaining blockMs even if an allowed request shared a log entry with the request that blocked the key', async () => {
+it('a rate limiter reports the remaining blockMs even if an allowed request shared a log entry with the request that blocked the key', {
+  tags: 'slow',
+}, async () => {
   const rule = { limit: 1, windowMs: HOUR, blockMs: 10_000 }
   const takeInAll = () => sim.settled(Promise.all(stores.map((store) => store.take('ada', rule))))
   // Use two stores in one process, so that their `draw` commands are batched into one log entry.

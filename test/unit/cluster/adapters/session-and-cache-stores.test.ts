@@ -40,7 +40,9 @@ describe.each([3, 4])('a logout under state version %i', (version) => {
     return { here, there }
   }
 
-  it('a destroyed session is not restored when a request that began before the logout saves it', async () => {
+  it('a destroyed session is not restored when a request that began before the logout saves it', {
+    tags: 'slow',
+  }, async () => {
     const { here, there } = await twoStores()
     await there('destroy', 'id')
     expect(await here('get', 'id')).toBeNull()
@@ -49,7 +51,9 @@ describe.each([3, 4])('a logout under state version %i', (version) => {
     expect(warnings).toEqual([expect.stringContaining('the save was dropped')])
   })
 
-  it("a destroyed session is not restored by a save from a process that hasn't applied the logout yet", async () => {
+  it("a destroyed session is not restored by a save from a process that hasn't applied the logout yet", {
+    tags: 'slow',
+  }, async () => {
     const { here, there } = await twoStores()
     sim.delay(sim.followers[0]!, 40)
     await there('destroy', 'id')
@@ -58,7 +62,9 @@ describe.each([3, 4])('a logout under state version %i', (version) => {
     expect(await there('get', 'id')).toBeNull()
   })
 
-  it('concurrent saves of a live session all succeed without a warning, and the last save wins', async () => {
+  it('concurrent saves of a live session all succeed without a warning, and the last save wins', {
+    tags: 'slow',
+  }, async () => {
     const { here, there } = await twoStores()
     await sim.settled(Promise.all([1, 2, 3].map((page) => here.begin('set', 'id', { page }))))
     expect([await there('get', 'id'), warnings]).toMatchObject([{ page: 3 }, []])
@@ -66,6 +72,7 @@ describe.each([3, 4])('a logout under state version %i', (version) => {
 
   it.each([0, 1_000])(
     "with a logoutMs of %i, a destroyed session's id can be saved again after that time",
+    { tags: 'slow' },
     async (logoutMs) => {
       const { here, there } = await twoStores({ logoutMs })
       await here('destroy', 'id')
@@ -111,7 +118,9 @@ describe('sessions', () => {
     await expect(here('get', 'missed')).rejects.toMatchObject({ code: 'RAFT_NO_LEADER' })
   })
 
-  it("the session store counts sessions without decoding them, and ignores the application's other keys in the map", async () => {
+  it("the session store counts sessions without decoding them, and ignores the application's other keys in the map", {
+    tags: 'slow',
+  }, async () => {
     const store = storeIn(sim.leader)
     await sim.run(3_000)
     await sim.settled(Promise.all(Array.from({ length: 50 }, (_, at) => store.begin('set', `${at}`, { at }))))

@@ -310,7 +310,9 @@ describe('flow control per peer', () => {
     expect(heard).toEqual([fromA('new', 1)])
   })
 
-  it('a peer running an older release without channel support is sent no channel messages until it is upgraded', async () => {
+  it('a peer running an older release without channel support is sent no channel messages until it is upgraded', {
+    tags: 'slow',
+  }, async () => {
     const { stage: sim, b, news } = await three()
     const heard = receivedBy(b)
     news.send(1)
@@ -328,7 +330,9 @@ describe('flow control per peer', () => {
 })
 
 describe('channel listeners', () => {
-  it('a slow channel listener loses the oldest messages, is told how many it missed per sender, and does not block other listeners', async () => {
+  it('a slow channel listener loses the oldest messages, is told how many it missed per sender, and does not block other listeners', {
+    tags: 'slow',
+  }, async () => {
     const { stage: sim, a, c, news } = await three()
     const [slow, quick] = [news.listen(), receivedBy(a)]
     c.cluster.channel('news').send('of c')

@@ -74,7 +74,9 @@ describe('a new cluster of openCluster', () => {
     },
   )
 
-  it('a new cluster whose maxVersion was chosen for an earlier release reaches the newest version of that release', async () => {
+  it('a new cluster whose maxVersion was chosen for an earlier release reaches the newest version of that release', {
+    tags: 'slow',
+  }, async () => {
     await sim.bootstrap(IDS, () => ({ maxVersion: 1 + BUDGETS_VERSION }))
     await sim.run(2 * ALIVE_MS)
     expect(IDS.map((id) => engineOf(id).state.versionInForce)).toEqual(IDS.map(() => BUDGETS_VERSION))

@@ -126,6 +126,7 @@ describe('a holder with a blocked event loop', () => {
 
   it.each(Object.entries({ lock, role, job }))(
     'after the event loop was blocked past the lease, reading signal.aborted immediately shows that the process lost its %s',
+    { tags: 'slow' },
     async (_, take) => {
       const signal = await signalOf(take)
       let events = 0
@@ -157,7 +158,9 @@ describe('a holder with a blocked event loop', () => {
     ])
   })
 
-  it("on cluster.close(), an abort listener on a lock's signal already sees the process's other signals aborted with RAFT_STOPPED", async () => {
+  it("on cluster.close(), an abort listener on a lock's signal already sees the process's other signals aborted with RAFT_STOPPED", {
+    tags: 'slow',
+  }, async () => {
     const [first, second] = [await signalOf(lock), await signalOf(job)]
     let reason: unknown
     first.addEventListener('abort', () => (reason = second.reason))

@@ -74,7 +74,7 @@ describe('Liveness', () => {
     expect(all[1]!.node.status().role).toBe('stopped')
   })
 
-  it('close leaves no timer behind that would keep the program from exiting', async () => {
+  it('close leaves no timer behind that would keep the program from exiting', { tags: 'slow' }, async () => {
     const forever = (): Promise<never> => new Promise(() => {})
     const { cluster } = sim.followers[0]!
     void cluster.lock('door').run({}, forever)

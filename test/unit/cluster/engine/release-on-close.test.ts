@@ -102,7 +102,9 @@ describe('during close()', () => {
     expect(other!.cluster.runOf('report')?.outcome).toBe('broken')
   })
 
-  it("a cluster.once() job that returns because close aborted its signal is recorded as 'broken', not 'done'", async () => {
+  it("a cluster.once() job that returns because close aborted its signal is recorded as 'broken', not 'done'", {
+    tags: 'slow',
+  }, async () => {
     const untilAborted = ({ signal }: Grant): Promise<void> =>
       new Promise((resolve) => signal.addEventListener('abort', () => resolve()))
     const ran = closing!.cluster.once('report', { forMs: 60_000 }, untilAborted)

@@ -58,7 +58,9 @@ describe('a lost lease', () => {
     expect(a.cluster.lock('door').holder?.token).toBe(next!.token)
   })
 
-  it('a role that was lost in an outage is released although its task hangs, and returns only after that task', async () => {
+  it('a role that was lost in an outage is released although its task hangs, and returns only after that task', {
+    tags: 'slow',
+  }, async () => {
     const { task, grants, end } = slowTask()
     a.cluster.lead('mailer', task)
     await sim.runUntil(() => grants.length === 1)
@@ -72,7 +74,9 @@ describe('a lost lease', () => {
     expect(a.cluster.health()).not.toHaveProperty('stuckRoles')
   })
 
-  it('a lock.run task that outlasts an outage keeps the next task out until it returns, and health names its lock', async () => {
+  it('a lock.run task that outlasts an outage keeps the next task out until it returns, and health names its lock', {
+    tags: 'slow',
+  }, async () => {
     const [first, second] = [slowTask(), slowTask()]
     void a.cluster.lock('door').run(first.task)
     await sim.runUntil(() => first.grants.length === 1)
@@ -100,7 +104,9 @@ describe('a lost lease', () => {
 })
 
 describe('stopping a role', () => {
-  it('a stopped role whose task hangs stays put, is named in health and the log, and moves when the task returns', async () => {
+  it('a stopped role whose task hangs stays put, is named in health and the log, and moves when the task returns', {
+    tags: 'slow',
+  }, async () => {
     const [first, second] = [slowTask(), slowTask()]
     const role = a.cluster.lead('mail\ner', first.task)
     await sim.runUntil(() => first.grants.length === 1)
@@ -119,7 +125,9 @@ describe('stopping a role', () => {
     await sim.runUntil(() => second.grants.length === 1)
   })
 
-  it("a task can await its own role's stop, and the role moves only after the task has returned", async () => {
+  it("a task can await its own role's stop, and the role moves only after the task has returned", {
+    tags: 'slow',
+  }, async () => {
     const [rest, next] = [slowTask(), slowTask()]
     const role: RoleHandle = a.cluster.lead('mailer', async (held) => {
       await a.cluster.map('mails').set('sent', 1)
@@ -147,7 +155,7 @@ describe('stopping a role', () => {
     await sim.runUntil(() => isStopped)
   })
 
-  it('health lists every stuck role, and its text names five of them', async () => {
+  it('health lists every stuck role, and its text names five of them', { tags: 'slow' }, async () => {
     const { task, grants } = slowTask()
     const names = [...'123456']
     const roles = names.map((name) => a.cluster.lead(name, task))

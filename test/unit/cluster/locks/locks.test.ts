@@ -126,7 +126,9 @@ describe('locks', () => {
     expect(await sim.settled(again)).toBeGreaterThan(next.token)
   })
 
-  it("a lock stays with its holder when the leader changes and the new leader's clock is a year ahead", async () => {
+  it("a lock stays with its holder when the leader changes and the new leader's clock is a year ahead", {
+    tags: 'slow',
+  }, async () => {
     const { held } = await hold(sim.followers[0]!)
     sim.clock.wallOffset += 31_536_000_000
     await sim.kill(sim.leader)

@@ -69,7 +69,9 @@ describe('once', () => {
     expect(all[2]!.cluster.runOf('other')).toBeNull()
   })
 
-  it('cluster.once() leaves the job to other processes if its request to claim the job times out', async () => {
+  it('cluster.once() leaves the job to other processes if its request to claim the job times out', {
+    tags: 'slow',
+  }, async () => {
     sim.cutOff(all[0]!)
     const alone = all[0]!.cluster.once('report', { forMs: 100 }, () => {})
     await expect(sim.settled(alone)).rejects.toMatchObject({ code: 'RAFT_TIMEOUT' })
@@ -78,7 +80,9 @@ describe('once', () => {
     expect(await sim.settled(all[1]!.cluster.once('report', { forMs: 60_000 }, () => {}))).toBe(true)
   })
 
-  it('cluster.once() skips a job that its process claimed before being declared dead, since another process may have run it', async () => {
+  it('cluster.once() skips a job that its process claimed before being declared dead, since another process may have run it', {
+    tags: 'slow',
+  }, async () => {
     const ran: string[] = []
     const [late, other] = sim.followers
     sim.delay(late!, 10_000)
@@ -175,14 +179,18 @@ describe('once, when log time jumps', () => {
     expect([await sim.settled(answer), await asked(survivor)]).toEqual([true, false])
   })
 
-  it('cluster.once() can claim a job again after an earlier attempt timed out during a long outage', async () => {
+  it('cluster.once() can claim a job again after an earlier attempt timed out during a long outage', {
+    tags: 'slow',
+  }, async () => {
     const { survivor, answer } = await claimAtOutage(FOR_MS + 1_000)
     expect(await answer).toMatchObject({ code: 'RAFT_TIMEOUT' })
     await sim.run(3_000)
     expect([survivor.cluster.runOf('report'), await asked(survivor)]).toEqual([null, true])
   })
 
-  it('cluster.once() reruns a job as soon as forMs has elapsed, in a process that stayed up while the others were down', async () => {
+  it('cluster.once() reruns a job as soon as forMs has elapsed, in a process that stayed up while the others were down', {
+    tags: 'slow',
+  }, async () => {
     await asked(all[0]!)
     const [, survivor] = await restartBesideSurvivor(FOR_MS, 0)
     expect(await asked(survivor)).toBe(true)

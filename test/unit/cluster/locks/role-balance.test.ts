@@ -41,7 +41,7 @@ it('300 roles are spread over a process that requests them two seconds late, and
   expect([counts(), grants.length]).toEqual([[100, 100, 100], 300])
 })
 
-it('without other candidates, two roles start within a second, and all within four', async () => {
+it('without other candidates, two roles start within a second, and all within four', { tags: 'slow' }, async () => {
   lead(all[0]!, 30)
   await sim.run(900)
   expect(grants).toHaveLength(2)
@@ -77,7 +77,7 @@ it('with rebalance, roles stay put when the processes differ by one role', async
   expect([counts().sort(), grants.length]).toEqual([[1, 1, 2], 4])
 })
 
-it('a role that is interrupted for balance moves only when its task has returned', async () => {
+it('a role that is interrupted for balance moves only when its task has returned', { tags: 'slow' }, async () => {
   const ends: (() => void)[] = []
   const task = (): Promise<void> => new Promise((resolve) => ends.push(resolve))
   for (const role of ['tenant 0', 'tenant 1']) all[0]!.cluster.lead(role, task, { rebalance: true })

@@ -74,7 +74,9 @@ describe('a healthy cluster', () => {
     expect(findings()).toMatchObject([{ kind: 'down', fix: expect.stringContaining('remove it') as string }])
   })
 
-  it('with two voters, diagnose advises starting another process rather than adding a voter manually', async () => {
+  it('with two voters, diagnose advises starting another process rather than adding a voter manually', {
+    tags: 'slow',
+  }, async () => {
     await sim.bootstrap(['a', 'b'])
     expect(findings()).toMatchObject([
       { kind: 'evenVoters', fix: 'Start one more process with a directory: it gets a vote by itself.' },
@@ -115,7 +117,9 @@ describe('a voter that is down', () => {
     expect([findings(), sim.leader.node.status().faultTolerance]).toEqual([[], 1])
   })
 
-  it('diagnose advises starting a process with a data directory if no non-voter can replace a failed voter', async () => {
+  it('diagnose advises starting a process with a data directory if no non-voter can replace a failed voter', {
+    tags: 'slow',
+  }, async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     await sim.add('pod', DISKLESS)
     await sim.add('d')
@@ -147,7 +151,9 @@ describe('a voter that is down', () => {
   })
 })
 
-it('when all voters are down, health(), diagnose() and error messages on a non-voter name the missing voters', async () => {
+it('when all voters are down, health(), diagnose() and error messages on a non-voter name the missing voters', {
+  tags: 'slow',
+}, async () => {
   await sim.bootstrap(['a', 'b', 'c'])
   const pod = await sim.add('pod', DISKLESS)
   for (const id of ['a', 'b', 'c']) await sim.kill(id)

@@ -68,7 +68,9 @@ describe('jobs', () => {
     expect(await sim.settled((await sim.settled(a.add('good', { id: 'y' }))).result())).toBe('good')
   })
 
-  it('jobs run by priority, then in insertion order, and never before their delay has elapsed', async () => {
+  it('jobs run by priority, then in insertion order, and never before their delay has elapsed', {
+    tags: 'slow',
+  }, async () => {
     const options = [{ delayMs: 3_000, priority: -9 }, {}, { priority: 1 }, { priority: -1 }, {}]
     await sim.settled(Promise.all(options.map((each, at) => a.add(at, each))))
     const ran: number[] = []
@@ -79,7 +81,9 @@ describe('jobs', () => {
     expect(ran).toEqual([3, 1, 4, 2, 0])
   })
 
-  it('a failing job is retried with backoff, records its last error, and can be retried manually', async () => {
+  it('a failing job is retried with backoff, records its last error, and can be retried manually', {
+    tags: 'slow',
+  }, async () => {
     const began: number[] = []
     b.work(({ attempt }) => {
       began.push(sim.clock.now())
@@ -111,7 +115,9 @@ describe('jobs', () => {
     expect(runs).toHaveLength(2)
   })
 
-  it('progress updates are throttled to five per second, and the last one is always delivered', async () => {
+  it('progress updates are throttled to five per second, and the last one is always delivered', {
+    tags: 'slow',
+  }, async () => {
     b.work(async ({ progress }) => {
       for (let step = 1; step <= 100; step++) await sleep(10).then(() => progress(step))
       await sleep(1_000)
@@ -210,7 +216,9 @@ describe('workers', () => {
 })
 
 describe('when a worker process stops', () => {
-  it("cluster.close() waits up to the worker's closeMs timeout for running jobs, and requeues unfinished jobs without counting them as stalled", async () => {
+  it("cluster.close() waits up to the worker's closeMs timeout for running jobs, and requeues unfinished jobs without counting them as stalled", {
+    tags: 'slow',
+  }, async () => {
     const { runs, run } = manualHandler()
     b.work(run, { closeMs: 2_000 })
     await sim.settled(Promise.all([a.add(1, { id: 'quick' }), a.add(2, { id: 'slow' })]))
@@ -298,7 +306,9 @@ describe('schedules', () => {
     expect(ran).toHaveLength(3)
   })
 
-  it('a recurring queue schedule keeps at most one job waiting while the queue has no worker', async () => {
+  it('a recurring queue schedule keeps at most one job waiting while the queue has no worker', {
+    tags: 'slow',
+  }, async () => {
     await sim.settled(a.schedule('digest', { everyMs: 500 }, 1))
     await sim.run(5_000)
     expect(a.counts.waiting).toBe(1)

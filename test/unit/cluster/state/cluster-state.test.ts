@@ -130,7 +130,9 @@ it('decodeRecords reads chunks of any size, and rejects a stream that ends insid
   }
 })
 
-it('the cluster state removes one batch of expired keys per log entry, however many commands the entry has', () => {
+it('the cluster state removes one batch of expired keys per log entry, however many commands the entry has', {
+  tags: 'slow',
+}, () => {
   const state = new ClusterState()
   const apply = (command: any, index: number, timestamp: number) =>
     state.apply(command, { index, term: 1, timestamp, version: 4 })

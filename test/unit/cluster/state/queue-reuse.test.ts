@@ -84,7 +84,9 @@ describe('queue names', () => {
   }
   const names = () => [...q.state.parts.queues.tables()].map(({ name }) => name).join()
 
-  it('ten times the limit of queues can be used one after another, and a re-created queue repeats no job id', () => {
+  it('ten times the limit of queues can be used one after another, and a re-created queue repeats no job id', {
+    tags: 'slow',
+  }, () => {
     withLimits(QUEUE_LIMITS, { queues: 20 }, () => {
       const ids = Array.from({ length: 400 }, (_, at) => use(`q${at % 200}`))
       expect(new Set(ids).size).toBe(400)

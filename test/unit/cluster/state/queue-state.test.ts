@@ -92,7 +92,9 @@ describe('queue limits', () => {
     expect(left).toEqual(['done,failed', 'failed', 'failed', ''])
   })
 
-  it('the oldest finished jobs are evicted once they exceed 64 MiB in total, but successful jobs never push out a failed job', () => {
+  it('the oldest finished jobs are evicted once they exceed 64 MiB in total, but successful jobs never push out a failed job', {
+    tags: 'slow',
+  }, () => {
     const log = new Log()
     log.ask({ type: 'room', worker: 1, room: 1 })
     log.run('failed', { how: 'failed', isFinal: true })

@@ -93,6 +93,7 @@ it("a restored copy of a running member is reported as another cluster, and does
 describe.each(['restored', 'recovered'] as const)('two %s clusters', (how) => {
   it.each([{ bootstrap: BOOTSTRAP }, { join: IDS }])(
     `two nodes that were ${how} separately log and report each other until one stops, and both accept writes (%#)`,
+    { tags: 'slow' },
     async (options) => {
       const [first, second] = await split(how)
       const register = new Registry()

@@ -38,7 +38,9 @@ describe('Readiness', () => {
     await cluster.settled(follower.ready())
   })
 
-  test('a follower that stays far behind from its start still gets the result of a command that waits for it to catch up', async () => {
+  test('a follower that stays far behind from its start still gets the result of a command that waits for it to catch up', {
+    tags: 'slow',
+  }, async () => {
     cluster = new TestCluster()
     const { network, clock } = cluster
     const stateMachine = Object.assign(new Adder(), { version: 2, beforePropose: (command: Uint8Array) => command })

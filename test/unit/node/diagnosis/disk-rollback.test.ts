@@ -92,7 +92,9 @@ describe('a member with a rolled-back disk', () => {
     expect((await renderPage(cluster.node('a'))).words).toMatch(/ b b:1 State Being repaired voter /)
   })
 
-  test('after the leader has restored the entries that a member lost in a disk rollback, diagnose() reports the incident only as advice', async () => {
+  test('after the leader has restored the entries that a member lost in a disk rollback, diagnose() reports the incident only as advice', {
+    tags: 'slow',
+  }, async () => {
     const { cluster, said, metric } = await underRepair()
     cluster.network.heal()
     await cluster.clock.run(500)
@@ -105,7 +107,9 @@ describe('a member with a rolled-back disk', () => {
     expect(words).toContain("Advice: 'b' had lost entries 4 to 8 and is repaired")
   })
 
-  test("a member's rollback counter is dropped from the metrics when the member is removed", async () => {
+  test("a member's rollback counter is dropped from the metrics when the member is removed", {
+    tags: 'slow',
+  }, async () => {
     const { cluster, metric } = await underRepair()
     await cluster.settled(cluster.node('a').removeMember('b'))
     expect([await metric('rollbacks_total', 'b'), await metric('rollbacks_total', 'c')]).toEqual([undefined, 0])

@@ -150,7 +150,9 @@ describe('an interrupted snapshot transfer', () => {
     expect(sentBytes()).toBeLessThan(SNAPSHOT_BYTES + 10 * CHUNK_BYTES)
   })
 
-  it("a transfer to an unreachable peer doesn't keep the newer full snapshot of a backup", async () => {
+  it("a transfer to an unreachable peer doesn't keep the newer full snapshot of a backup", {
+    tags: 'slow',
+  }, async () => {
     const { cluster, leader } = await interruptedTransfer()
     await cluster.add(leader, 'x', 1)
     await cluster.settled(buffer(leader.node.backup()))
@@ -158,7 +160,9 @@ describe('an interrupted snapshot transfer', () => {
     expect(leader.node.status().snapshotBytes).toBeLessThan(SNAPSHOT_BYTES)
   })
 
-  it('a backup that is refused for space makes the leader drop the full snapshot that it kept for an unreachable peer', async () => {
+  it('a backup that is refused for space makes the leader drop the full snapshot that it kept for an unreachable peer', {
+    tags: 'slow',
+  }, async () => {
     const { cluster, leader } = await interruptedTransfer()
     await cluster.add(leader, 'x', 1)
     await cluster.clock.run(10_000)

@@ -46,6 +46,7 @@ it.each([
   { link: 'slow', msPerChunk: 90, window: 1 },
 ])(
   'the leader keeps $window snapshot chunks in flight to a nearby follower on a $link link',
+  { tags: 'slow' },
   async ({ msPerChunk, window }) => {
     const { cluster, leader } = await leaderWithCheckpoint()
     const { clock, network } = cluster

@@ -64,7 +64,9 @@ describe('a leader whose apply hangs', () => {
     expect(cluster.machine(leader.id).calls.map(({ value }) => value)).toEqual([SLOW, 2])
   })
 
-  test('a leader stays in office and accepts commands when the same entry hangs on every node', async () => {
+  test('a leader stays in office and accepts commands when the same entry hangs on every node', {
+    tags: 'slow',
+  }, async () => {
     const { leader, clock } = await begin()
     const release = hang(...cluster.nodes.values())
     const slow = propose(leader, SLOW)

@@ -92,7 +92,9 @@ describe('a node that restarts without its peers', () => {
 })
 
 describe('a node that rejoins a cluster that has lost committed entries', () => {
-  test('a node fails on receiving a snapshot that contradicts its committed entries, and installs that snapshot only after its stored record of the conflict is deleted', async () => {
+  test('a node fails on receiving a snapshot that contradicts its committed entries, and installs that snapshot only after its stored record of the conflict is deleted', {
+    tags: 'slow',
+  }, async () => {
     const cluster = new TestCluster({ options: { snapshot: { trailingEntries: 0 } } })
     onTestFinished(() => cluster.stop())
     const disks = { a: memoryStorage(), b: memoryStorage(), c: memoryStorage() }

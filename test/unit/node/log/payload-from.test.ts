@@ -22,7 +22,9 @@ describe('payloadFrom', () => {
     expect([8, 10, 11].map((first) => payloadFrom(first, cache, log))).toEqual([27, 10, 0])
   })
 
-  test("the log's payload size from a given index onward (payloadFrom) is estimated to within 2% when the range has 10,000 cached entries", () => {
+  test("the log's payload size from a given index onward (payloadFrom) is estimated to within 2% when the range has 10,000 cached entries", {
+    tags: 'slow',
+  }, () => {
     const last = 10_000
     const bytes = payloadFrom(1, cacheOf(1, last), { ...log, lastIndex: last })
     const exact = (last * (last + 1)) / 2

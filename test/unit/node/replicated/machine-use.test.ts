@@ -150,7 +150,7 @@ it('a second attempt after a failed start causes no warning', async () => {
   expect(warnings).toEqual([])
 })
 
-it('a reused state on disk causes no warning', async () => {
+it('a reused state on disk causes no warning', { tags: 'slow' }, async () => {
   const directory = tempDirectory()
   const { run, warnings } = createRestarts()
   class Idle extends LevelState {

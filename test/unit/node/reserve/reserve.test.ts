@@ -100,7 +100,9 @@ describe('commands near the disk reserve', () => {
 })
 
 describe('disks that differ', () => {
-  it('a follower with a full disk stays up without accepting entries, says why, and catches up once there is space', async () => {
+  it('a follower with a full disk stays up without accepting entries, says why, and catches up once there is space', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await SpaceCluster.start(IDS)
     const { node, x } = cluster.run('c')
     await cluster.setFree(RESERVE / 4, 'c')

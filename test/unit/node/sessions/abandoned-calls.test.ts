@@ -47,7 +47,9 @@ describe.each([
   { fate: 'ran', lost: 'proposeResponse', ran: 1 },
   { fate: 'never reached the log', lost: 'proposeRequest', ran: 0 },
 ] as const)('after an abandoned call that $fate', ({ lost, ran }) => {
-  it('by default, a session keeps the outcome of an abandoned call, and rejects commands once 1,024 responses are cached', async () => {
+  it('by default, a session keeps the outcome of an abandoned call, and rejects commands once 1,024 responses are cached', {
+    tags: 'slow',
+  }, async () => {
     await openOnFollower({})
     await abandon(lost)
     expect(await refusalsOf(MAX_ANSWERS - ran)).toEqual([])
@@ -56,7 +58,9 @@ describe.each([
     expect(await again).toMatchObject(ran === 1 ? { result: 5 } : { outcome: 'rejected' })
   })
 
-  it('with forgetAbandonedCalls, a client session accepts more than 1,024 further commands after the client gave up on a call', async () => {
+  it('with forgetAbandonedCalls, a client session accepts more than 1,024 further commands after the client gave up on a call', {
+    tags: 'slow',
+  }, async () => {
     await openOnFollower(FORGETTING)
     await abandon(lost)
     expect(await refusalsOf(MAX_ANSWERS + 1)).toEqual([])
@@ -100,7 +104,9 @@ describe('a session with forgetAbandonedCalls', () => {
     expect(applied()).toEqual([1])
   })
 
-  it('with forgetAbandonedCalls, session calls that were sent in the same batch as a timed-out call still get their results after responses are lost', async () => {
+  it('with forgetAbandonedCalls, session calls that were sent in the same batch as a timed-out call still get their results after responses are lost', {
+    tags: 'slow',
+  }, async () => {
     await openOnFollower(FORGETTING)
     cluster.network.isLost = ({ message }) => message.type === 'proposeResponse'
     const first = session.propose(bytes(1))

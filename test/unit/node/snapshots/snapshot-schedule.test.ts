@@ -31,7 +31,9 @@ test.each<SnapshotPolicy>([{ everyEntries: 150 }, { everyBytes: 150_000 }])(
   },
 )
 
-test('a node that restarts more often than everyMs takes a snapshot once the entries that it replays are old enough', async () => {
+test('a node that restarts more often than everyMs takes a snapshot once the entries that it replays are old enough', {
+  tags: 'slow',
+}, async () => {
   // When the third run starts, the first entry is at least 0.75 × `everyMs` old, and the node's next time slot for a
   // snapshot comes within 0.5 × `everyMs`.
   expect(await runsWithSnapshot({ ...OFF, everyMs: 2 * RUN_MS }, 6)).toEqual([3, 6])

@@ -72,7 +72,9 @@ describe('staggered thresholds', () => {
     expect(new Set(taken.map(({ index }) => index)).size).toBe(3)
   })
 
-  test('each member takes a snapshot at least once per everyBytes of log, and no two members do so at the same index', async () => {
+  test('each member takes a snapshot at least once per everyBytes of log, and no two members do so at the same index', {
+    tags: 'slow',
+  }, async () => {
     const { leader, nodes } = await begin({ everyBytes: 200_000 })
     await write(leader, 600, { sizeBytes: 1_000 })
     for (const node of nodes.values())
@@ -155,6 +157,7 @@ describe('snapshots that block the event loop', () => {
 
   test.each([{ everyMs: 2_000 }, { everyEntries: 1 }])(
     'with the snapshot policy %j, leadership stops changing in an idle cluster whose snapshots block the event loop',
+    { tags: 'slow' },
     async (policy) => {
       const { leader, nodes, clock } = await begin(policy, 0.8 * TIMEOUT_MS)
       for (const node of nodes.values()) await cluster.settled(node.takeSnapshot())

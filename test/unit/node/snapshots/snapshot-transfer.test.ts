@@ -6,7 +6,9 @@ import { WINDOW_CHUNKS } from '../../../../src/node/snapshots/snapshot-streams.j
 import { SnapshotTransferCluster } from '../snapshot-transfer-cluster.js'
 
 describe('a follower that needs compacted entries', () => {
-  it('a follower catches up from a snapshot and the entries after it while writes continue', async () => {
+  it('a follower catches up from a snapshot and the entries after it while writes continue', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await new SnapshotTransferCluster().start()
     const id = await cluster.compactPastFollower()
     const { node, machine, lines, installed } = await cluster.startNode(id)
@@ -21,7 +23,7 @@ describe('a follower that needs compacted entries', () => {
     expect(sending[0]?.fields).toMatchObject({ peer: id, index: installed[0]?.lastIncludedIndex })
   })
 
-  it("the leader's status shows a peer in state 'snapshot' during a transfer", async () => {
+  it("the leader's status shows a peer in state 'snapshot' during a transfer", { tags: 'slow' }, async () => {
     const cluster = await new SnapshotTransferCluster().start()
     const id = await cluster.compactPastFollower()
     cluster.intercept((message) => (message.type === 'installSnapshotResponse' ? null : undefined))
@@ -51,6 +53,7 @@ describe('a follower that needs compacted entries', () => {
     { distance: 'far away', latencyMs: 40, window: WINDOW_CHUNKS },
   ])(
     'the leader keeps $window one-byte snapshot chunks in flight when the receiving follower is $distance',
+    { tags: 'slow' },
     async ({ latencyMs, window }) => {
       const cluster = await new SnapshotTransferCluster({ everyEntries: 25 }).start()
       const id = await cluster.compactPastFollower()
@@ -113,7 +116,7 @@ describe('a snapshot transfer', () => {
     }
   })
 
-  it('a snapshot transfer resumes at its offset after the receiver restarts', async () => {
+  it('a snapshot transfer resumes at its offset after the receiver restarts', { tags: 'slow' }, async () => {
     const cluster = await new SnapshotTransferCluster({ everyEntries: 25 }).start()
     const id = await cluster.compactPastFollower()
     await cluster.startNode(id)
@@ -204,7 +207,9 @@ describe('a snapshot transfer', () => {
 })
 
 describe('a corrupt snapshot in a transfer', () => {
-  it('a chunk corrupted in transit is dropped and resent without restarting the transfer', async () => {
+  it('a chunk corrupted in transit is dropped and resent without restarting the transfer', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await new SnapshotTransferCluster({ everyEntries: 25 }).start()
     const id = await cluster.compactPastFollower()
     let isDone = false
@@ -220,7 +225,9 @@ describe('a corrupt snapshot in a transfer', () => {
     expect(new Set(cluster.chunksTo(id).map(({ transfer }) => transfer)).size).toBe(1)
   })
 
-  it('a snapshot with a wrong digest is not installed, the leader is notified, and a new transfer starts', async () => {
+  it('a snapshot with a wrong digest is not installed, the leader is notified, and a new transfer starts', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await new SnapshotTransferCluster({ everyEntries: 25 }).start()
     const id = await cluster.compactPastFollower()
     let isWrong = true

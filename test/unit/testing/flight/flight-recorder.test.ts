@@ -158,13 +158,13 @@ describe('replay of a recording', () => {
     return recorder
   }
 
-  it('replay reads a recording in chunks of any size', async () => {
+  it('replay reads a recording in chunks of any size', { tags: 'slow' }, async () => {
     const recording = recorded().dump()
     const whole = await replay(recording)
     for (const size of [1, 7, 1_000, 1 << 20]) expect(await replay(inChunks(recording, size))).toEqual(whole)
   })
 
-  it('replay stops cleanly at a final frame that was cut off mid-write', async () => {
+  it('replay stops cleanly at a final frame that was cut off mid-write', { tags: 'slow' }, async () => {
     const recorder = flightRecorder({ maxBytes: 64 * 1024 })
     recordSolo(recorder, 300)
     const recording = recorder.dump()

@@ -172,7 +172,9 @@ describe('failure text', () => {
     ])
   })
 
-  it('the linearizability failure message lists only the last 60 operations of a longer counterexample', () => {
+  it('the linearizability failure message lists only the last 60 operations of a longer counterexample', {
+    tags: 'slow',
+  }, () => {
     const adds = Array.from({ length: 61 }, (_, n) => op({ op: 'add', key: 'n', by: 1 }, [2 * n, 2 * n], n + 1))
     const text = (count: number) => {
       const read = op(get('n'), [1_000, 1_001], count - 1)

@@ -85,7 +85,7 @@ describe('simulation arbitraries', { timeout: 360_000 }, () => {
 describe('arbFaultPlan', () => {
   const plans = fc.sample(arbFaultPlan(), { ...SEED, numRuns: 1_000 })
 
-  it('arbFaultPlan generates every fault type, sorted by time, in whole ms and within bounds', () => {
+  it('arbFaultPlan generates every fault type, sorted by time, in whole ms and within bounds', { tags: 'slow' }, () => {
     const faults = plans.flatMap((plan) => plan.faults)
     expect(new Set(faults.map(({ type }) => type))).toEqual(new Set(FAULT_TYPES))
     for (const plan of plans) {

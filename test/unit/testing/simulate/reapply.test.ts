@@ -82,7 +82,7 @@ describe('simulate', () => {
     await expect(run).rejects.toMatchObject({ violation })
   })
 
-  it('simulate compares states by the digest option if it is given', async () => {
+  it('simulate compares states by the digest option if it is given', { tags: 'slow' }, async () => {
     const digest = ({ sum }: Counter): number => sum
     await expect(simulate({ stateMachine: () => new Hidden(), workload, seed: 1, digest })).resolves.toBeDefined()
   })

@@ -115,7 +115,7 @@ describe('SimulatedCluster', () => {
     await cluster[Symbol.asyncDispose]()
   })
 
-  it('disposing a SimulatedCluster reports a violation that occurs during shutdown', async () => {
+  it('disposing a SimulatedCluster reports a violation that occurs during shutdown', { tags: 'slow' }, async () => {
     let instances = 0
     class Forgetful extends Counter {
       readonly #number = instances++

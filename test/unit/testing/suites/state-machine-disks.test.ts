@@ -100,6 +100,7 @@ describe('testStateMachine on faulty state machines with a disk', { timeout: 360
 
   it.each(sized({ quick: ONE_FOR_EACH_CASE, long: MISTAKES }))(
     'testStateMachine catches the mistake "%s" in the case "%s"',
+    { tags: 'slow' },
     async (mistake, name, message) => {
       const text = await outcomeOf(name, () => new Bank(mistake))
       expect(text).toMatch(message)

@@ -64,7 +64,7 @@ describe('versions in testStateMachine', () => {
     expect(found).toContain(`: [1]\n  members support: ${line}\n`)
   })
 
-  it('testStateMachine finds Date.now() in version 2 of a nested part', async () => {
+  it('testStateMachine finds Date.now() in version 2 of a nested part', { tags: 'slow' }, async () => {
     const create = () => combine({ other: sum()(), shop: combine({ orders: clockIn(2, 2)() }) })
     const command = amount.map((by) => ({ part: 'shop', command: { part: 'orders', command: by } }))
     expect(await outcome(ALL_NODES, create, { command })).toMatch(/wall clock[^]+the newest version of each part/)
@@ -82,7 +82,9 @@ describe('versions in testStateMachine', () => {
     expect(logs.flat().filter((version) => version === 3).length).toBeGreaterThan(logs.flat().length / 2)
   })
 
-  it('testStateMachine accepts a state machine whose snapshot format follows the version', async () => {
+  it('testStateMachine accepts a state machine whose snapshot format follows the version', {
+    tags: 'slow',
+  }, async () => {
     await expect(
       testStateMachine(() => new Counted(), { command: amount, numRuns: 10, seed: 1 }),
     ).resolves.toBeUndefined()
@@ -153,7 +155,9 @@ const refuse = (): never => {
 }
 
 describe('beforePropose in testStateMachine', () => {
-  it('testStateMachine applies what beforePropose returns, the same on every instance, and nothing that it refuses', async () => {
+  it('testStateMachine applies what beforePropose returns, the same on every instance, and nothing that it refuses', {
+    tags: 'slow',
+  }, async () => {
     const create = sum<{ by: number; id?: number }>({
       beforePropose: (command) =>
         command.by > 5 ? refuse() : Object.assign(command, { by: -command.by, id: Math.random() }),

@@ -72,7 +72,9 @@ describe('the invariant of testStateMachine', () => {
     await simulate({ stateMachine: correct, workload, invariant: keepsSeats, seed: 1 })
   })
 
-  it('the invariant gets the context of the last apply, at each version, and is not called for a refused command', async () => {
+  it('the invariant gets the context of the last apply, at each version, and is not called for a refused command', {
+    tags: 'slow',
+  }, async () => {
     const versions = new Set<unknown>()
     const create = () =>
       createStateMachine({

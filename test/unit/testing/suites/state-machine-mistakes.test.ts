@@ -29,7 +29,7 @@ class TextLength extends Counter {
   }
 }
 
-it('testStateMachine warns once of an apply that changes version', async () => {
+it('testStateMachine warns once of an apply that changes version', { tags: 'slow' }, async () => {
   class Edits extends Counter {
     get version(): number {
       return this.total + 1
@@ -59,7 +59,9 @@ it('testStateMachine warns once of a reducer', async () => {
   expect(await warningsOf(createReducer, 1)).toEqual([expect.stringMatching(/a new state.*in place/)])
 })
 
-it('testStateMachine names the part that is a reducer, and not a similar one that gets no command', async () => {
+it('testStateMachine names the part that is a reducer, and not a similar one that gets no command', {
+  tags: 'slow',
+}, async () => {
   const create = () => combine({ idle: plain(() => null)(), cart: createReducer() })
   expect(await warningsOf(create, { part: 'cart', command: 1 })).toEqual([expect.stringContaining("the part 'cart'")])
 })
@@ -71,7 +73,7 @@ it.each([
   ['only returns a copy of the state', plain((state) => ({ ...state }))],
   ['returns the state with a refusal', plain((state) => ({ ok: false, ...state }))],
   ['refuses every command', plain(() => ({ ok: false }))],
-])("testStateMachine doesn't warn of an apply that %s", async (name, create) => {
+])("testStateMachine doesn't warn of an apply that %s", { tags: 'slow' }, async (name, create) => {
   // Each text is emitted once in a process, so a name of its own keeps another test from hiding a warning.
   const part = name.replaceAll(' ', '-')
   const command = { body: Buffer.from(name), note: undefined }

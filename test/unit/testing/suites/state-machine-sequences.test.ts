@@ -100,7 +100,9 @@ describe('differences between nodes', () => {
     expect(await outcome(ALL_NODES, create)).toContain('an `await` is missing')
   })
 
-  it('testStateMachine reaches a fault that needs a day of log time, and reports the time between commands', async () => {
+  it('testStateMachine reaches a fault that needs a day of log time, and reports the time between commands', {
+    tags: 'slow',
+  }, async () => {
     const create = () =>
       createStateMachine({
         initialState: { first: 0 },
