@@ -58,6 +58,8 @@ export class Backlog {
   #isHeldUp = false
   /** Whether the current batch is rejected. */
   #isRefused = false
+  /** Input that arrived up to this time is a bulk load. */
+  #bulkLoadUntil = Number.NEGATIVE_INFINITY
 
   constructor(options: BacklogOptions) {
     this.#options = options
@@ -75,6 +77,11 @@ export class Backlog {
   /** Records that the socket has resumed after a pause. */
   resume(): void {
     this.#isHeldUp = true
+  }
+
+  /** Marks the input received so far as a bulk load, which is never late. Later input is unaffected. */
+  markBulkLoad(): void {
+    this.#bulkLoadUntil = this.#options.now()
   }
 
   /**
@@ -106,7 +113,8 @@ export class Backlog {
   /** How long the batch has waited, in ms. 0 for a client that is bulk loading. */
   get ageMs(): number {
     const { now, clients } = this.#options
-    return this.#lastAt - this.#batchAt < BURST_MS || clients() <= FEW_CLIENTS ? 0 : now() - this.#batchAt
+    const isBulkLoad = this.#batchAt <= this.#bulkLoadUntil || this.#lastAt - this.#batchAt < BURST_MS
+    return isBulkLoad || clients() <= FEW_CLIENTS ? 0 : now() - this.#batchAt
   }
 
   /** Whether the batch is too old and the overload has outlasted the grace period. */

@@ -83,8 +83,7 @@ export class Inbox {
    */
   receive(chunk: Buffer, now: number): void {
     const { socket, backlog } = this.#options
-    // These bytes are the rest of a pipeline that this server held up, so they don't make its start count as late.
-    if (this.#isReadingAhead) backlog.resume()
+    if (this.#isReadingAhead) backlog.markBulkLoad()
     backlog.add(chunk.length, now)
     if (this.#overflow.sizeBytes > 0 || this.#waitingBytes > INPUT_BYTES) this.#overflow.push(chunk)
     else this.#parser.push(chunk)
@@ -95,6 +94,8 @@ export class Inbox {
   /** Lifts the limit on unparsed input until `stopReadingAhead`. The memory limit of all clients still applies. */
   readAhead(): void {
     this.#isReadingAhead = true
+    // The input is waiting for the client to read its replies, which is no sign of overload.
+    this.#options.backlog.markBulkLoad()
     this.resume()
   }
 
