@@ -157,7 +157,7 @@ export class Access {
   async reload(): Promise<void> {
     let next: Credentials
     try {
-      next = await readCredentials(this.#sources)
+      next = await readCredentials(this.#sources, this.#credentials)
     } catch (error) {
       const problem = errorText(error)
       if (problem !== this.#problem) this.#logger.error({}, `Keeping the previous passwords: ${problem}`)

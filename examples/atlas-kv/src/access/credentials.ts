@@ -21,6 +21,8 @@ export interface Credentials {
   readonly warnings: readonly string[]
   /** Whether any credential comes from a file that can change. */
   readonly canChange: boolean
+  /** Whether the password file has only lines that look like comments. */
+  readonly hasOnlyComments: boolean
 }
 
 interface Entry {
@@ -31,9 +33,18 @@ interface Entry {
   readonly password: string
 }
 
-/** Reads and validates the configured passwords. Rejects with StartError. */
-export async function readCredentials({ password, passwordFile, usersFile }: PasswordSources): Promise<Credentials> {
+/**
+ * Reads and validates the configured passwords. Rejects with StartError.
+ * @param previous - the credentials in use, if this is a reload
+ */
+export async function readCredentials(
+  { password, passwordFile, usersFile }: PasswordSources,
+  previous?: Credentials,
+): Promise<Credentials> {
   const passwords = passwordFile === null ? null : await readPasswordFile(passwordFile)
+  // A template rendered without its secret must not turn its header into the password.
+  if (passwords?.hasOnlyComments === true && previous?.hasOnlyComments === false)
+    throw new StartError(`${passwords.where} has only comments: write a password into it`)
   const users = usersFile === null ? null : await readSecretFile(usersFile, USERS_FILE_FLAG)
   const files = [passwords, users].filter((file) => file !== null)
   const fileEntries = [
@@ -54,6 +65,7 @@ export async function readCredentials({ password, passwordFile, usersFile }: Pas
       ...(passwords?.warnings ?? []),
       ...unexpandedWarnings(fileEntries.map(({ password: text, where }) => ({ text, where }))),
     ],
+    hasOnlyComments: passwords?.hasOnlyComments ?? false,
     canChange: files.some(({ isLasting }) => isLasting),
   }
 }

@@ -9,20 +9,23 @@ interface PasswordFile extends SecretFile {
   readonly lines: readonly SecretLine[]
   /** A comment on the first line, which earlier releases sign their requests with; otherwise null. */
   readonly signingComment: string | null
+  /** Whether every line looks like a comment. */
+  readonly hasOnlyComments: boolean
   readonly warnings: readonly string[]
 }
 
 /** Rejects with StartError. */
 export async function readPasswordFile(path: string): Promise<PasswordFile> {
   const file = await readSecretFile(path, PASSWORD_FILE_FLAG)
+  const hasOnlyComments = file.lines.every(isComment)
   // In a file with nothing else, what looks like a comment must be the password.
-  const lines = file.lines.every(isComment) ? file.lines : file.lines.filter((line) => !isComment(line))
+  const lines = hasOnlyComments ? file.lines : file.lines.filter((line) => !isComment(line))
   const warnings = lines.filter(({ text }) => text.startsWith('#')).map(passwordWarning)
   const [first] = file.lines
   // Earlier releases didn't start with a line that is an invalid password, so none signs with it.
   if (first === undefined || first === lines[0] || passwordProblem(first.text) !== null)
-    return { ...file, lines, signingComment: null, warnings }
-  return { ...file, lines, signingComment: first.text, warnings: [commentWarning(first), ...warnings] }
+    return { ...file, lines, hasOnlyComments, signingComment: null, warnings }
+  return { ...file, lines, hasOnlyComments, signingComment: first.text, warnings: [commentWarning(first), ...warnings] }
 }
 
 /** Returns the password that a tool presents. Rejects with StartError. */
@@ -40,8 +43,8 @@ export function checkPassword({ password, where }: { readonly password: string; 
 }
 
 function isComment({ text }: SecretLine): boolean {
-  // Text pasted from a web page may have a no-break space.
-  return /^#\s/.test(text)
+  // Text pasted from a web page may have a no-break space, and editors trim the space of an empty comment.
+  return /^#(\s|$)/.test(text)
 }
 
 function passwordWarning(line: SecretLine): string {

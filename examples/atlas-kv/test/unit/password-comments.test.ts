@@ -71,7 +71,7 @@ it.each([`hunter2\n${COMMENT}`, `${COMMENT} \nhunter2`])(
 it.each([
   ['# hunter2', '', 'the file has no other'],
   ['#hunter2', 'other', 'no space follows'],
-  ['#', 'other', 'no space follows'],
+  ['#', '', 'the file has no other'],
   ['${hunter2}', '', 'unexpanded'],
 ])('the line %j above %j stays a password, with a warning', async (password, other, reason) => {
   const { file, access, warnings } = await open(`${password}\n${other}`)
@@ -104,4 +104,32 @@ it.each([
   const passwordFile = fileWith(content)
   await expect(accessOf({ passwordFile })).rejects.toThrow(message)
   await expect(atlasctlLogin(passwordFile)).rejects.toThrow(message)
+})
+
+it('a bare # is refused as a password, but verifies the requests that earlier releases sign with it', {
+  tags: 'slow',
+}, async () => {
+  const { file, access, warnings } = await open('#\n# Ansible managed\n#\nhunter2')
+  expect(access.check(null, Buffer.from('#'))).toBeNull()
+  expect(await atlasctlLogin(file)).toMatchObject({ password: 'hunter2' })
+  expect(warnings).toEqual([expect.stringContaining('until it is deleted')])
+  const keys = await access.keysOf('default')
+  expect(keys.map(({ key }) => key)).toEqual([await signingKeyOf('hunter2'), await signingKeyOf('#')])
+})
+
+it('a reload that finds only comments left keeps the previous passwords, and logs why once', async () => {
+  const { file, access, warnings } = await open('hunter2')
+  writeFileSync(file, `#\n${COMMENT}\n`)
+  await access.reload()
+  await access.reload()
+  expect(access.check(null, Buffer.from(COMMENT))).toBeNull()
+  expect(access.check(null, Buffer.from('hunter2'))).not.toBeNull()
+  expect(warnings).toEqual([expect.stringMatching(/Keeping the previous passwords: .*only comments/)])
+})
+
+it('a reload can replace a lone password that looks like a comment with another', async () => {
+  const { file, access } = await open('# old')
+  writeFileSync(file, '# new')
+  await access.reload()
+  expect(access.check(null, Buffer.from('# new'))).not.toBeNull()
 })
