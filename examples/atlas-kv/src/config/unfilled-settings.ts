@@ -6,9 +6,12 @@ import type { Setting } from './setting.js'
 /** `${NAME}`, Kubernetes' `$(NAME)`, or a leading `~` for the home directory. */
 const UNEXPANDED = /\$\{[^}]*\}|\$\(\w+\)|^~([/\\]|$)/
 
-/** Returns a warning for each empty security setting, and for each value that wasn't expanded. */
+/** Returns a warning for each empty security setting whose sibling is unset, and for each value that wasn't expanded. */
 export function unfilledWarnings(settings: readonly Setting[], values: SettingValues): readonly string[] {
-  const emptySources = settings.filter(isAboutSecurity).flatMap(({ name }) => values.emptyMentions(name))
+  const emptySources = settings
+    .filter(isAboutSecurity)
+    .filter(({ name }) => !values.all().has(siblingOf(name)))
+    .flatMap(({ name }) => values.emptyMentions(name))
   return [
     ...emptySources.map((where) => `${where} is set but empty, so it is ignored: give it a value, or unset it`),
     ...unexpandedWarnings([...values.all().values()]),
@@ -22,6 +25,11 @@ export function unexpandedWarnings(values: readonly Pick<GivenValue, 'text' | 'w
     .map(
       ({ where }) => `${where} has an unexpanded \${…}, $(…) or ~/, which is used literally: write the value in full`,
     )
+}
+
+/** Returns the other way to give the same secret: `requirepass-file` for `requirepass`, and the reverse. */
+function siblingOf(name: string): string {
+  return name.endsWith('-file') ? name.slice(0, -'-file'.length) : `${name}-file`
 }
 
 function isAboutSecurity({ keys = [] }: Setting): boolean {

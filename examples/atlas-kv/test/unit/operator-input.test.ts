@@ -33,6 +33,15 @@ describe('unfilled settings', () => {
     },
   )
 
+  it.each(['ATLAS_REQUIREPASS', 'ATLAS_RAFT_SECRET'])(
+    'of %s and its _FILE, one may be empty without a warning if the other has a value',
+    async (name) => {
+      const secret = '0123456789abcdef'.repeat(4)
+      expect(await check([], { [name]: '', [`${name}_FILE`]: fileWith(secret) })).not.toContain('empty')
+      expect(await check([], { [name]: secret, [`${name}_FILE`]: '' })).not.toContain('empty')
+    },
+  )
+
   it('an empty secretFile of embedded Atlas gets a warning', () => {
     expect(embeddedOptions({ dataDir: 'd' }, { secretFile: '' }).warnings.join()).toContain(
       'raft.secretFile is set but empty',
