@@ -4,6 +4,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { ClientDescriptors } from '../net/client-descriptors.js'
+import type { ClientFaults } from '../net/client-faults.js'
 
 /** Number of extra connections reserved for health probes. */
 const SPARE = 64
@@ -90,6 +91,18 @@ export class ConnectionSlots {
       this.#exchanges.delete(victim)
       victim.destroy()
     }
+  }
+
+  /** Closes the least recently active connection that is between requests. Returns false if there is none. */
+  closeIdle(faults: ClientFaults | undefined): boolean {
+    for (const [socket, exchange] of this.#exchanges) {
+      if (exchange === null || !exchange.request.complete || !exchange.response.writableFinished) continue
+      faults?.add('idleHttp', socket.remoteAddress)
+      this.#exchanges.delete(socket)
+      socket.destroy()
+      return true
+    }
+    return false
   }
 
   #take(socket: Socket): void {

@@ -23,6 +23,7 @@ const CHECK_MS = 1_000
 const MAX_HEADERS = 64
 const TOO_MANY_HEADERS = `the request has more than ${MAX_HEADERS} headers, so nothing was done: send fewer`
 const CROWDED = 'this server has reached its client limit: try again'
+const DOT_SEGMENT = 'the key has a segment . or .., which URLs drop: write its slashes as %2F'
 const MAX_CONNECTIONS = 1_000
 /** Responses up to this size skip the memory check across all connections. */
 const SMALL_BYTES = 64 * 1024
@@ -61,10 +62,11 @@ export class HttpServer {
     const app = createHttpApp({ ...options, makeRoom, closing: this.#closing.signal })
     this.#server = createAdaptorServer({
       fetch: (request, env) => {
-        const { socket, rawHeaders } = (env as HttpBindings).incoming
+        const { socket, rawHeaders, url = '' } = (env as HttpBindings).incoming
         if (rawHeaders.length > 2 * MAX_HEADERS) return refusal(431, 'TOO_MANY_HEADERS', TOO_MANY_HEADERS)
-        const isProbe = PROBES.has(new URL(request.url).pathname)
-        if (isProbe) return app.fetch(request, env)
+        const { pathname } = new URL(request.url)
+        if (hasLostKeySegments(url, pathname)) return refusal(400, 'BAD_REQUEST', DOT_SEGMENT)
+        if (PROBES.has(pathname)) return app.fetch(request, env)
         if (!slots.isSpare(socket)) return this.#hold?.then(() => app.fetch(request, env)) ?? app.fetch(request, env)
         options.descriptors?.countRefusal()
         return refusal(503, 'CROWDED', CROWDED)
@@ -89,6 +91,7 @@ export class HttpServer {
     slots.watch(this.#server)
     if (options.faults !== undefined) watchClientErrors(this.#server, options.faults)
     tlsTerminator?.guard(this.#server)
+    options.descriptors?.reclaimWith(() => slots.closeIdle(options.faults))
     options.descriptors?.guard(this.#server)
   }
 
@@ -134,7 +137,15 @@ export class HttpServer {
   }
 }
 
-function refusal(status: 431 | 503, code: string, message: string): Response {
+/**
+ * Returns whether URL normalization dropped `.` or `..` from a key with slashes. A path that normalizes to a key
+ * without slashes is served, as in earlier releases.
+ */
+function hasLostKeySegments(rawUrl: string, pathname: string): boolean {
+  return /^\/kv\/.*\//.test(pathname) && /^[^?]*\/(\.|%2e){1,2}([/?]|$)/i.test(rawUrl)
+}
+
+function refusal(status: 400 | 431 | 503, code: string, message: string): Response {
   const error = { code, message, outcome: 'rejected', leader: null }
   const headers = { Connection: 'close', ...(status === 503 ? { 'Retry-After': '1' } : {}) }
   return Response.json({ error }, { status, headers })

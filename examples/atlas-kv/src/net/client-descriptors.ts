@@ -38,6 +38,7 @@ export class ClientDescriptors {
   #warnedAt = Number.NEGATIVE_INFINITY
   #refusedCount = 0
   #refusedAt = 0
+  #closeIdle: (() => boolean) | null = null
 
   constructor(options: ClientDescriptorsOptions) {
     const { limit = openFilesLimit() } = options
@@ -73,7 +74,7 @@ export class ClientDescriptors {
     server.removeAllListeners('connection')
     server.on('connection', (socket: Socket) => {
       if (this.#openCount >= this.#maxClients) this.#warn()
-      if (this.#openCount >= this.#maxOpen) {
+      if (this.#openCount >= this.#maxOpen && !this.reclaim()) {
         this.countRefusal()
         onDropped?.()
         return void socket.destroy()
@@ -89,6 +90,16 @@ export class ClientDescriptors {
   /** Returns whether a port that already serves `servedCount` clients must refuse the newest connection. */
   isExhausted(servedCount: number): boolean {
     return this.#openCount > this.#maxClients && servedCount >= MIN_PER_PORT
+  }
+
+  /** Sets how `reclaim` closes an idle connection. `closeIdle` returns false if there is none. */
+  reclaimWith(closeIdle: () => boolean): void {
+    this.#closeIdle = closeIdle
+  }
+
+  /** Closes an idle connection to make room for a new client. Returns false if there is none. */
+  reclaim(): boolean {
+    return this.#closeIdle?.() ?? false
   }
 
   #warn(): void {

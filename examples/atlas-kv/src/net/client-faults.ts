@@ -23,6 +23,8 @@ const FAULTS = {
     'A client was disconnected, because it left its replies unread for a minute. Some of its commands may have run: send shorter pipelines, or read replies while sending',
   incompleteCommand:
     'A client was disconnected, because it sent nothing for a minute within a command. Its earlier commands may have run: check whether the client is overloaded',
+  idleHttp:
+    'An idle HTTP connection was closed, because a new client needed its file descriptor: raise the limit (ulimit -n, or LimitNOFILE of systemd)',
 } as const
 
 export type ClientFault = keyof typeof FAULTS

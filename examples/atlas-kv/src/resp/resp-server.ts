@@ -189,7 +189,8 @@ export class RespServer {
     }
     this.#host.counters.connectionsReceived += 1
     const { size } = this.#connections
-    if ((size >= maxConnections || descriptors?.isExhausted(size) === true) && !this.#freeSlot()) {
+    const isFull = size >= maxConnections || (descriptors?.isExhausted(size) === true && !descriptors.reclaim())
+    if (isFull && !this.#freeSlot()) {
       this.#host.counters.connectionsRejected += 1
       descriptors?.countRefusal()
       rejectConnection(socket)

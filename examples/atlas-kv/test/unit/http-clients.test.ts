@@ -54,6 +54,14 @@ it('a key with slashes needs the same rights as any other', async () => {
   }
 })
 
+it('a dot segment in a key with slashes is refused, instead of naming another key', async () => {
+  const port = await listen()
+  for (const key of ['a/./b', 'a/x/../b', 'a/%2E/b', 'a/.?ttl=1s'])
+    expect(await exchange(port, `PUT /kv/${key}`, PUT)).toMatch(/HTTP\/1.1 400.*%2F/s)
+  for (const key of ['a%2F.%2Fb', 'a/.b', 'a/b..', './a'])
+    expect(await exchange(port, `GET /kv/${key}`)).toContain('there is no such key')
+})
+
 it('a backslash in a key is refused unless it is encoded, instead of being read as a slash', async () => {
   const port = await listen()
   expect(await exchange(port, 'PUT /kv/a\\b', PUT)).toContain('HTTP/1.1 400')
