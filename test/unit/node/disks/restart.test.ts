@@ -1,6 +1,7 @@
 // A restart with states on disk: what is replayed, and which mismatches between a state and its log are refused.
 import { combine, memoryStorage, RaftError, recoverCluster } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
+import { builtInReads } from '../../../../src/store-traits.js'
 import { Counter, DiskCluster, DiskCounter, Medium } from './disk-cluster.js'
 
 const COMPACTING = { snapshot: { trailingEntries: 0 } }
@@ -117,6 +118,8 @@ describe('a restart with states on disk', () => {
       yield* stored.read()
       throw new RaftError('RAFT_CORRUPTION', 'it fails its digest')
     }
+    // Stands for a built-in store. A custom one's snapshot would be verified before the restore.
+    builtInReads.set(read, 'asynchronous')
     snapshotStore.latest = async () => ({ meta, sizeBytes, digest, read })
     const again = await cluster.start()
     // The commit belongs to the checkpoint that replaces the damaged snapshot.

@@ -5,6 +5,7 @@ import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { errorOf } from '../../../support/test-cluster.js'
 import { SNAPSHOT_RETRY_MS } from '../../../../src/node/snapshots/snapshotter.js'
+import { builtInReads } from '../../../../src/store-traits.js'
 import { SingleNodeServer } from '../single-node-server.js'
 
 const NEVER = { everyEntries: Number.POSITIVE_INFINITY, everyBytes: Number.POSITIVE_INFINITY }
@@ -50,6 +51,8 @@ class DamagedStore extends MemorySnapshotStore {
       yield new Uint8Array(64).fill(99)
       throw damaged
     }
+    // Stands for a built-in store. A custom one's snapshot would be verified before the restore.
+    builtInReads.set(read, 'asynchronous')
     return { meta, sizeBytes, digest, read }
   }
 }
