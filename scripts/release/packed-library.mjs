@@ -7,7 +7,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { commandLine, extractArchive } from '../build/programs.mjs'
-import { slimPackage } from './slim-package.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -41,6 +40,8 @@ export async function packLibrary(directory) {
   const stage = realpathSync.native(mkdtempSync(join(tmpdir(), 'helios-raft-pack-')))
   try {
     const contents = unpack(pack(root, stage).tarball, stage)
+    // Imported here, because it loads the compiler and the bundler, which `pack` alone doesn't need.
+    const { slimPackage } = await import('./slim-package.mjs')
     await slimPackage(contents)
     mkdirSync(directory, { recursive: true })
     return pack(contents, directory)

@@ -74,7 +74,7 @@ const RULES: readonly Rule[] = [
   },
 ]
 
-it('no test file of npm test makes a known assumption about the machine without a guard', () => {
+it('no test file of npm test makes a known assumption about the machine without a guard', { tags: 'slow' }, () => {
   const files = ['test', 'examples/atlas-kv/test']
     .flatMap((folder) => pathsBelow(new URL(folder, ROOT)).map((path) => `${folder}/${path}`))
     .filter((file) => /(?<!\.long)\.test\.ts$/.test(file) && !EXEMPT.includes(file))

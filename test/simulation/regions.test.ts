@@ -1,13 +1,13 @@
 // The simulator profile for far members and limited bandwidth.
 import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
-import { sampleSize } from '../support/sample-size.js'
 
 const profile = 'regions'
 
 describe('the regions profile', () => {
-  it.each([1n, 3n, 6n].slice(0, sampleSize(3)))(
+  it.each([1n, 3n, 6n])(
     'far members finish their calls in time, and seed %d replays to the same trace',
+    { tags: 'slow' },
     async (seed) => {
       const { violation, coverage, traceHash } = await runSeed(seed, { profile })
       expect(violation).toBeNull()

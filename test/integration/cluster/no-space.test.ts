@@ -4,7 +4,9 @@ import { describe, expect, it } from 'vitest'
 import { clusterOpener } from './cluster-opener.js'
 
 describe('openCluster inside its disk reserve', () => {
-  it('openCluster refuses new entries and jobs inside the reserve, while locks, stored jobs and deletions work', async () => {
+  it('openCluster refuses new entries and jobs inside the reserve, while locks, stored jobs and deletions work', {
+    tags: 'slow',
+  }, async () => {
     const counter = createStateMachine({
       initialState: { count: 0 },
       apply: (state, by: number) => (state.count += by),

@@ -112,7 +112,9 @@ describe.each([
     expect(leader.status()).toMatchObject({ role: 'leader', currentTerm })
   })
 
-  it("after a follower's disk is rolled back, its next proposal returns the correct result, not the result of a proposal made before the rollback", async () => {
+  it("after a follower's disk is rolled back, its next proposal returns the correct result, not the result of a proposal made before the rollback", {
+    tags: 'slow',
+  }, async () => {
     const machines = await Machines.bootstrap(storage)
     await machines.restart('b', copy)
     expect(await machines.node('b').propose(5, PATIENT)).toMatchObject({ result: 5 })

@@ -108,6 +108,7 @@ describe('reconfigure on three nodes over TCP', () => {
   })
 
   it('size limits and snapshot settings changed with reconfigure() take effect on a running node immediately', {
+    tags: 'slow',
     timeout: 180_000,
   }, async () => {
     const nodes = (await startAll()).map(({ node }) => node)

@@ -25,6 +25,7 @@ async function openLevel(): Promise<Level<string, Buffer>> {
 describe('writeEncoded', () => {
   it.each([0, 1])(
     'batches with %i more operations than fit in one event loop turn are each written whole, and once',
+    { tags: 'slow' },
     async (extra) => {
       const level = await openLevel()
       const [first, second] = [keysOf(OPERATIONS_PER_TURN + extra, 'a'), keysOf(OPERATIONS_PER_TURN + extra, 'b')]

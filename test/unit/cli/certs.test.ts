@@ -73,7 +73,7 @@ describe('test certificates', () => {
     expect(new Date(new X509Certificate((await makeAuthority({ notAfter })).cert).validTo)).toEqual(notAfter)
   })
 
-  it('the TLS handshake fails with an expired certificate or one from another CA', async () => {
+  it('the TLS handshake fails with an expired certificate or one from another CA', { tags: 'slow' }, async () => {
     const [authority, stranger] = [await makeAuthority(), await makeAuthority()]
     const node = await issueCertificate(authority, 'node-1')
     const past = { notBefore: new Date(Date.now() - 2 * DAY_MS), notAfter: new Date(Date.now() - DAY_MS) }

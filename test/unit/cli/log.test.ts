@@ -85,7 +85,7 @@ describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
     expect(JSON.parse((await helios('verify', folder, '--json')).stdout)).toMatchObject({ isIntact: true, ...facts })
   })
 
-  it('the commands refuse a log that a running process has open', async () => {
+  it('the commands refuse a log that a running process has open', { tags: 'slow' }, async () => {
     await write(store)
     const { logStore } = storageOf(store)
     await logStore.open()
@@ -95,7 +95,9 @@ describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
       expect(await helios(name, data)).toEqual({ code: 4, stdout: '', stderr })
   })
 
-  it('the commands read what a killed cluster of an earlier release left, and change no byte of it', async () => {
+  it('the commands read what a killed cluster of an earlier release left, and change no byte of it', {
+    tags: 'slow',
+  }, async () => {
     await cp(fileURLToPath(new URL(`../../golden/releases/dc1e10d/${store}`, import.meta.url)), data, {
       recursive: true,
     })

@@ -37,7 +37,7 @@ describe('batches for learners', () => {
     expect(cluster.node('e').state.commitIndex).toBe(4)
   })
 
-  it('under continuous writes, a learner gets one AppendEntries per batch interval', () => {
+  it('under continuous writes, a learner gets one AppendEntries per batch interval', { tags: 'slow' }, () => {
     const { cluster, write } = busyCluster()
     const appends: Record<string, number> = { b: 0, c: 0, d: 0, e: 0 }
     cluster.onDeliver = ({ to, message }) => void (message.type === 'appendEntries' && (appends[to]! += 1))

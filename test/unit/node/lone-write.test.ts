@@ -40,7 +40,9 @@ test('a lone write on a sole voter takes two turns, and its disk write begins be
   expect(order).toEqual(['disk write', 'end of turn', 'end of turn'])
 })
 
-test('the snapshot policy is checked after few entries, yet a snapshot begins exactly at everyEntries', async () => {
+test('the snapshot policy is checked after few entries, yet a snapshot begins exactly at everyEntries', {
+  tags: 'slow',
+}, async () => {
   const { snapshots, write } = await started({ everyEntries: 5_003 })
   const isDue = vi.spyOn(SnapshotSchedule.prototype, 'isDue')
   await write(6_000)

@@ -49,7 +49,9 @@ describe('metrics of states on disk and snapshots', () => {
     expect(await read(PROGRESS)).toEqual({})
   })
 
-  test("the metrics of a snapshot's sender and receiver report the same transfer progress", async () => {
+  test("the metrics of a snapshot's sender and receiver report the same transfer progress", {
+    tags: 'slow',
+  }, async () => {
     const { cluster, read } = await watched()
     await cluster.receiveHalfway()
     const { doneBytes, totalBytes } = cluster.node('c').status().snapshotProgress!

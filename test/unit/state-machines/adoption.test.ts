@@ -130,7 +130,9 @@ describe('combine with adopt', () => {
       await expect(nodes.propose('c', command)).rejects.toMatchObject({ code: 'RAFT_VERSION', retryable: true })
   })
 
-  it('a later program replays each command of the adopted part by its version of that time, and the lone program is refused', async () => {
+  it('a later program replays each command of the adopted part by its version of that time, and the lone program is refused', {
+    tags: 'slow',
+  }, async () => {
     const nodes = new Deployment()
     await nodes.startAll(() => journal(1))
     await nodes.propose('a', LOOKS_ENVELOPED)

@@ -148,7 +148,9 @@ test('a LevelLogStore read of several pages returns no mix of old and new entrie
   expect(await store.read(2, 600, ALL)).toEqual([...commands(2, 99, 1), ...commands(100, 600, 2)])
 })
 
-test("a LevelLogStore opens and reads the right entries from an earlier release's database, in which a LevelDB bug made a truncated entry hide its replacement", async () => {
+test("a LevelLogStore opens and reads the right entries from an earlier release's database, in which a LevelDB bug made a truncated entry hide its replacement", {
+  tags: 'slow',
+}, async () => {
   const level = await openSmallLevel(tempDirectory())
   const database = level as unknown as LevelDatabase
   const store = new LevelLogStore({ database })

@@ -95,6 +95,7 @@ test.runIf(has('linux')).each([
 
 test.runIf(has('linux'))(
   'a LevelDB log fails with RAFT_CORRUPTION if the backup copy of a skipped journal has lost writes',
+  { tags: 'slow' },
   async () => {
     const { store, folder } = await interruptedLog()
     truncateSync(join(folder, keptIn(folder)[0]!), 10)

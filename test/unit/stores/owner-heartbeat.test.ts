@@ -81,7 +81,9 @@ describe('Claim', () => {
     }
   })
 
-  test('exactly one of several processes that start concurrently on different machines gets the directory lock', async () => {
+  test('exactly one of several processes that start concurrently on different machines gets the directory lock', {
+    tags: 'slow',
+  }, async () => {
     for (let seed = SEED; seed < SEED + RUNS / 3; seed++) {
       const directory = new SharedDirectory(seed)
       for (let machine = 1; machine <= MACHINES; machine++) directory.start(machine)

@@ -28,6 +28,7 @@ function memoryFile() {
 
 it.each([1_000, 64 * 1024, LIMIT, 3 * LIMIT + 5])(
   'the snapshot file writer (WriteBehind) syncs after at most 512 KiB when it is given chunks of %d bytes',
+  { tags: 'slow' },
   async (size) => {
     const file = memoryFile()
     const content = new WriteBehind(file.handle, { position: 7, syncBytes: SYNC_BYTES.local })

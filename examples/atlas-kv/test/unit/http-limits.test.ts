@@ -63,7 +63,9 @@ describe('the HTTP server', () => {
     return socket
   }
 
-  it('a large HTTP upload gets 429 while other uploads hold the 512 MiB memory budget, and is accepted once another uploader disconnects', async () => {
+  it('a large HTTP upload gets 429 while other uploads hold the 512 MiB memory budget, and is accepted once another uploader disconnects', {
+    tags: 'slow',
+  }, async () => {
     const announce = async (bytes: number): Promise<Socket> => {
       const headers = `Host: localhost\r\nContent-Type: application/json\r\nContent-Length: ${bytes}\r\nExpect: 100-continue`
       const socket = await connect(`PUT /kv/a HTTP/1.1\r\n${headers}\r\n\r\n`)

@@ -68,7 +68,9 @@ async function advance(ms: number): Promise<void> {
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }))
 afterEach(() => void vi.useRealTimers())
 
-it('a pipeline is read ahead, unparsed, once its replies are blocked for a second, and is answered in order', async () => {
+it('a pipeline is read ahead, unparsed, once its replies are blocked for a second, and is answered in order', {
+  tags: 'slow',
+}, async () => {
   const { socket, server } = connect()
   await socket.send(LETTERS.map(echo))
   socket.push(null)

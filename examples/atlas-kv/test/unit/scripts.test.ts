@@ -114,7 +114,7 @@ describe('the Lua interpreter', () => {
     )
   })
 
-  it("deep recursion in Lua's C code is stopped before the process overflows its stack", () => {
+  it("deep recursion in Lua's C code is stopped before the process overflows its stack", { tags: 'slow' }, () => {
     const machine = new LuaMachine()
     for (const item of ['a?', 'a*', 'a-']) {
       const { answer, isStopped } = outcome(

@@ -230,7 +230,9 @@ describe('Door', () => {
 })
 
 describe('Certificates', () => {
-  it('changed TLS certificate files are reloaded only once they form a valid certificate and key pair, and open connections stay up', async () => {
+  it('changed TLS certificate files are reloaded only once they form a valid certificate and key pair, and open connections stay up', {
+    tags: 'slow',
+  }, async () => {
     const mine = { ...files, cert: join(directory, 'mine.pem'), key: join(directory, 'mine.key') }
     copyFileSync(files.cert, mine.cert)
     copyFileSync(files.key, mine.key)

@@ -175,7 +175,9 @@ describe('leaveUnusedCluster', () => {
     },
   )
 
-  it("a standalone node's unused Raft log is not archived while it is open, if no join flag is given, or if joining a remote host without authentication", async () => {
+  it("a standalone node's unused Raft log is not archived while it is open, if no join flag is given, or if joining a remote host without authentication", {
+    tags: 'slow',
+  }, async () => {
     await runStandalone(async () => {
       await leave()
       expect(left()).toEqual([true, 0, [self]])
@@ -185,7 +187,9 @@ describe('leaveUnusedCluster', () => {
     expect(left()).toEqual([true, 0, [self]])
   })
 
-  it('a node that bootstrapped with peers or joined a cluster keeps its Raft log instead of archiving it as unused', async () => {
+  it('a node that bootstrapped with peers or joined a cluster keeps its Raft log instead of archiving it as unused', {
+    tags: 'slow',
+  }, async () => {
     await runStandalone()
     for (const initialMembers of [null, [self, { id: 'node-2', address: 'h:1' }]]) {
       await writeBootstrapRecord(directory, initialMembers)
@@ -234,7 +238,9 @@ describe('leaveUnusedCluster', () => {
     },
   )
 
-  it('if a standalone node crashed partway through archiving its unused Raft log to join a cluster, the next startup completes the archiving', async () => {
+  it('if a standalone node crashed partway through archiving its unused Raft log to join a cluster, the next startup completes the archiving', {
+    tags: 'slow',
+  }, async () => {
     await runStandalone()
     renameSync(join(directory, 'raft'), join(directory, 'raft.unused-1'))
     await leave()

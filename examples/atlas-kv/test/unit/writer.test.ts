@@ -188,7 +188,9 @@ describe('Writer', () => {
     expect(node.log).toEqual(['open 1', '1: set', '1: increment'])
   })
 
-  it('a forwarded write that is rejected because its client session expired is retried in a new session, not in an equally old idle session', async () => {
+  it('a forwarded write that is rejected because its client session expired is retried in a new session, not in an equally old idle session', {
+    tags: 'slow',
+  }, async () => {
     // The first write starts immediately, and the others together in one turn.
     await Promise.all([INCR, GETSET, GETSET].map((command) => writer.write([command])))
     node.log.splice(0)

@@ -240,7 +240,7 @@ describe('noOverlap', () => {
     },
   )
 
-  it('runs of a task without noOverlap may overlap', async () => {
+  it('runs of a task without noOverlap may overlap', { tags: 'slow' }, async () => {
     const [one, other] = servers()
     expect([await one.begin(1), await other.begin(2)]).toEqual([true, true])
   })
@@ -253,7 +253,9 @@ describe('noOverlap', () => {
     expect([await one.run(4), lost]).toEqual([true, []])
   })
 
-  it("when the child process of a noOverlap cron task dies, the run is reported as interrupted ('broken') and the next run can start", async () => {
+  it("when the child process of a noOverlap cron task dies, the run is reported as interrupted ('broken') and the next run can start", {
+    tags: 'slow',
+  }, async () => {
     const [one, other] = servers({ noOverlap: true })
     await one.begin(1)
     one.emit('task:failed')
@@ -279,6 +281,7 @@ describe('lost runs', () => {
     ['right after it was granted', true],
   ])(
     "a cron run is reported as interrupted ('broken') if its process died %s, even if it was the task's first run",
+    { tags: 'slow' },
     async (_, isGranted) => {
       const never = (): Promise<never> => new Promise(() => {})
       const { cluster } = all[0]
@@ -308,7 +311,7 @@ describe('lost runs', () => {
     expect(lost).toEqual(['broken 1', 'missed 2'])
   })
 
-  it('a cron run that was reported as missed is not started later by a lagging process', async () => {
+  it('a cron run that was reported as missed is not started later by a lagging process', { tags: 'slow' }, async () => {
     const [one, late] = servers()
     await one.run(1)
     await one.run(3)

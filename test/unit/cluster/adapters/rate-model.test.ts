@@ -7,7 +7,6 @@ import { Rates } from '../../../../src/cluster/state/rates.js'
 import { SimulationRandom } from '../../../../src/testing/base/prng.js'
 import { sized } from '../../../support/sized.js'
 import { type Process, EngineCluster } from '../engine-cluster.js'
-import { sampleSize } from '../../../support/sample-size.js'
 
 const IDS = ['a', 'b', 'c']
 /** High enough for the processes to reserve blocks. */
@@ -124,10 +123,11 @@ class Flood {
   }
 }
 
-const seeds = Array.from({ length: sized({ quick: sampleSize(3), long: 40 }) }, (_, at) => at + 1)
+const seeds = Array.from({ length: sized({ quick: 3, long: 40 }) }, (_, at) => at + 1)
 
 it.each(seeds)(
   'rate limiters never hand out the same slot of a window twice under random faults, seed %i',
+  { tags: 'slow' },
   async (seed) => {
     const flood = new Flood(seed)
     await flood.run()

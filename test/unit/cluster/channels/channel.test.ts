@@ -79,7 +79,7 @@ describe('channels', () => {
     expect(one[0]?.message).not.toBe(other[0]?.message)
   })
 
-  it('a channel delivers messages without a quorum', async () => {
+  it('a channel delivers messages without a quorum', { tags: 'slow' }, async () => {
     const { stage: sim, b, news } = await three()
     const heard = receivedBy(b)
     sim.network.isLost = ({ message }) => !message.type.startsWith('channel')

@@ -118,7 +118,9 @@ describe("commands for the application's state machine", () => {
     expect(await sim.settled(Promise.all(calls))).toMatchObject([{ version: 2 }, { version: 3 }])
   })
 
-  it('a command that times out while an earlier command waits for a version upgrade rejects with RAFT_VERSION', async () => {
+  it('a command that times out while an earlier command waits for a version upgrade rejects with RAFT_VERSION', {
+    tags: 'slow',
+  }, async () => {
     const upgrade = awaitUpgrade()
     const first = proposeAsUser('first')
     const second = proposeAsUser('second', 1_000)
@@ -203,7 +205,9 @@ describe('calls that wait', () => {
     expect([map.entryOf('other')?.version, map.entryOf('busy')?.version]).toEqual([2, 3])
   })
 
-  it("map.set doesn't overtake an earlier cluster.write of the same key that is queued after a burst of jobs", async () => {
+  it("map.set doesn't overtake an earlier cluster.write of the same key that is queued after a burst of jobs", {
+    tags: 'slow',
+  }, async () => {
     const [queue, map] = [own.cluster.queue('mails'), own.cluster.map('status')]
     await sim.settled(queue.add(null))
     const burst = Array.from({ length: 30 }, () => queue.add(new Uint8Array(100_000)))

@@ -35,6 +35,7 @@ describe('Engine', () => {
 
   it.each(['set', 'delete', 'update'] as const)(
     'the error of a failed map.%s names the map and the key, and has the caller in its stack',
+    { tags: 'slow' },
     async (call) => {
       const [process] = sim.followers
       const map = process!.cluster.map('pages')

@@ -90,7 +90,9 @@ describe('during close()', () => {
     expect(other!.cluster.leaderOf('mailer')).toBe(other!.id)
   })
 
-  it('a lock and a once() job nested inside a cluster.lead() task delay close only by the grace period', async () => {
+  it('a lock and a once() job nested inside a cluster.lead() task delay close only by the grace period', {
+    tags: 'slow',
+  }, async () => {
     const { cluster } = closing!
     const job = (): Promise<unknown> => cluster.once('report', { forMs: 60_000 }, passesSignalOn)
     cluster.lead('mailer', async () => void (await cluster.lock('door').run({}, job)))

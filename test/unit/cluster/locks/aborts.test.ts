@@ -48,7 +48,9 @@ async function outage(): Promise<void> {
 }
 
 describe('a lost lease', () => {
-  it('a tryAcquire lock that was lost in an outage is released, and a late release leaves the next holder alone', async () => {
+  it('a tryAcquire lock that was lost in an outage is released, and a late release leaves the next holder alone', {
+    tags: 'slow',
+  }, async () => {
     const lost = await sim.settled(a.cluster.lock('door').tryAcquire())
     await outage()
     expect(lost!.signal.aborted).toBe(true)
@@ -143,7 +145,7 @@ describe('stopping a role', () => {
     expect(warnings).toEqual([])
   })
 
-  it("a task that stops another role waits until that role's task has ended", async () => {
+  it("a task that stops another role waits until that role's task has ended", { tags: 'slow' }, async () => {
     const { task, grants, end } = slowTask()
     const other = a.cluster.lead('mailer', task)
     await sim.runUntil(() => grants.length === 1)

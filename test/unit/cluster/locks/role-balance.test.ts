@@ -71,7 +71,7 @@ it.each([
   },
 )
 
-it('with rebalance, roles stay put when the processes differ by one role', async () => {
+it('with rebalance, roles stay put when the processes differ by one role', { tags: 'slow' }, async () => {
   for (const process of all) lead(process, 4, { rebalance: true })
   await sim.run(5_000)
   expect([counts().sort(), grants.length]).toEqual([[1, 1, 2], 4])

@@ -37,7 +37,9 @@ describe('lead', () => {
     expect(began).toHaveLength(6)
   })
 
-  it('cluster.lead() roles are distributed across all processes when the processes request them at the same time', async () => {
+  it('cluster.lead() roles are distributed across all processes when the processes request them at the same time', {
+    tags: 'slow',
+  }, async () => {
     for (const { cluster } of all) for (const role of ROLES) cluster.lead(role, () => {})
     await sim.run(3_000)
     expect(new Set(holders(all[0]!))).toEqual(new Set(['a', 'b', 'c']))

@@ -63,7 +63,7 @@ describe('a replicated map', () => {
     expect([...seen]).toEqual([['kept', 2]])
   })
 
-  it('concurrent map.update calls from several processes lose no update', async () => {
+  it('concurrent map.update calls from several processes lose no update', { tags: 'slow' }, async () => {
     const { a, b, c, sync } = await three<{ count: number }>()
     const counts = [a, b, c].flatMap((map) =>
       Array.from({ length: 100 }, () => map.update('visits', (seen) => ({ count: (seen?.count ?? 0) + 1 }))),
@@ -102,7 +102,7 @@ describe('a replicated map', () => {
     expect(map.get('text')).toBe('abc')
   })
 
-  it('map values are copied or frozen, so one caller cannot mutate them for others', async () => {
+  it('map values are copied or frozen, so one caller cannot mutate them for others', { tags: 'slow' }, async () => {
     const { a } = await three<{ deep: { list: number[] }; bytes?: Uint8Array }>()
     const value = { deep: { list: [1] } }
     const written = a.set('frozen', value)

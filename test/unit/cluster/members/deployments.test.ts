@@ -17,6 +17,7 @@ const ROLLOUTS = ['+-+-+-', '-+-+-+', '+++---']
 
 describe('rolling deployments with new process ids', () => {
   it(`no write fails or is lost across ${DEPLOYMENTS} rolling deployments`, {
+    tags: 'slow',
     timeout: 90_000 + 3_000 * DEPLOYMENTS,
   }, async () => {
     const sim = new ProcessCluster({ snapshot: SNAPSHOT })

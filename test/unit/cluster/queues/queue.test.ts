@@ -240,7 +240,9 @@ describe('when a worker process stops', () => {
     expect(runs).toHaveLength(2)
   })
 
-  it('a partitioned worker aborts its job before another worker starts it, and resumes after healing', async () => {
+  it('a partitioned worker aborts its job before another worker starts it, and resumes after healing', {
+    tags: 'slow',
+  }, async () => {
     const [first, second] = [manualHandler(), manualHandler()]
     b.work(first.run)
     const job = await sim.settled(a.add(1))

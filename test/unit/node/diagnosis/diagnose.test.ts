@@ -76,7 +76,7 @@ test('diagnose reports a slow disk until a minute after its last slow write', { 
   expect(findingsOf(...nodesOf(cluster))).toEqual([])
 })
 
-test('diagnose reports a lagging member only as not ready within its 30 s grace period', async () => {
+test('diagnose reports a lagging member only as not ready within its 30 s grace period', { tags: 'slow' }, async () => {
   const cluster = await startCluster()
   cluster.network.isLost = ({ to, message }) => to === 'b' && message.type === 'appendEntries'
   await cluster.settled(cluster.leader.propose(bytes(1)))
@@ -96,7 +96,9 @@ test('diagnose names the isolated node in a symmetric partition, even if it was 
   expect(finding!.cause).toContain(`'${alone.id}' runs and is cut off`)
 })
 
-test("diagnose() gives 'distant' advice for a voter whose round-trip time from the leader is 10 ms or more, until the latency drops", async () => {
+test("diagnose() gives 'distant' advice for a voter whose round-trip time from the leader is 10 ms or more, until the latency drops", {
+  tags: 'slow',
+}, async () => {
   const cluster = await startCluster()
   const { leader, network, clock } = cluster
   await clock.run(100)

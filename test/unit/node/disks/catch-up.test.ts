@@ -140,7 +140,9 @@ describe('an interrupted snapshot transfer', () => {
     expect(sentBytes()).toBeLessThan(SNAPSHOT_BYTES + 10 * CHUNK_BYTES)
   })
 
-  it('snapshots during a transfer to an unreachable peer are checkpoints, and the transfer still resumes from its offset', async () => {
+  it('snapshots during a transfer to an unreachable peer are checkpoints, and the transfer still resumes from its offset', {
+    tags: 'slow',
+  }, async () => {
     const { cluster, leader, c, sentBytes } = await interruptedTransfer()
     await cluster.add(leader, 'x', 1)
     await cluster.settled(leader.node.takeSnapshot())
@@ -173,7 +175,9 @@ describe('an interrupted snapshot transfer', () => {
     expect(cluster.lines).toContain('Snapshot not sent')
   })
 
-  it('when disk space runs short, the leader drops the full snapshot that it kept for an unreachable peer, and warns', async () => {
+  it('when disk space runs short, the leader drops the full snapshot that it kept for an unreachable peer, and warns', {
+    tags: 'slow',
+  }, async () => {
     const { cluster, figures, leader } = await interruptedTransfer()
     await cluster.clock.run(10_000)
     expect(leader.node.status().snapshotBytes).toBeGreaterThan(SNAPSHOT_BYTES)

@@ -81,7 +81,9 @@ describe('a leader whose apply hangs', () => {
     expect(await cluster.settled(next)).toBeNull()
   })
 
-  test('a leader with a slow state machine keeps its leadership as long as it has no backlog and each apply() finishes within the stall timeout', async () => {
+  test('a leader with a slow state machine keeps its leadership as long as it has no backlog and each apply() finishes within the stall timeout', {
+    tags: 'slow',
+  }, async () => {
     const { leader } = await begin()
     cluster.machine(leader.id).onApply = () =>
       new Promise((resolve) => void cluster.clock.schedule(cluster.clock.now() + LIMIT_MS - 20, resolve))

@@ -101,7 +101,9 @@ describe('the window of forwarded proposals', () => {
     expect([forwards(), applied().length]).toEqual([[1_000, 500], 2])
   })
 
-  it('a forwarding window that is full of lost proposals reopens after an election timeout', async () => {
+  it('a forwarding window that is full of lost proposals reopens after an election timeout', {
+    tags: 'slow',
+  }, async () => {
     const { cluster, stall, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
     stall()
     const [, ...later] = burst([1_000, 1_000, 1_000, 1_000])

@@ -28,6 +28,7 @@ describe('commands near the disk reserve', () => {
 
   it.each(['a', 'b'])(
     "inside the reserve, node '%s' keeps additions out of the log, and serves deletions and reads",
+    { tags: 'slow' },
     async (id) => {
       const cluster = await SpaceCluster.start(IDS)
       const { node } = cluster.run(id)
@@ -70,6 +71,7 @@ describe('commands near the disk reserve', () => {
 
   it.each(['a', 'b'])(
     "a burst in one turn on node '%s' is admitted only as far as it fits above the reserve",
+    { tags: 'slow' },
     async (id) => {
       const cluster = await SpaceCluster.start(IDS)
       await cluster.setFree(RESERVE + 4 * MIB, ...IDS)

@@ -122,7 +122,9 @@ describe('a session with forgetAbandonedCalls', () => {
     await cluster.expectTotal(10 + MAX_ANSWERS + 1)
   })
 
-  it("with forgetAbandonedCalls, a result that cannot be decoded does not stay in the session's response cache and block later commands", async () => {
+  it("with forgetAbandonedCalls, a result that cannot be decoded does not stay in the session's response cache and block later commands", {
+    tags: 'slow',
+  }, async () => {
     let decoded = 0
     const decode = (): number => {
       if (decoded++ === 0) throw new Error('boom')

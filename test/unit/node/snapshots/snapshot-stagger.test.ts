@@ -83,7 +83,9 @@ describe('staggered thresholds', () => {
     expect(new Set(taken.map(({ index }) => index)).size).toBe(taken.length)
   })
 
-  test('if a few large entries fill half of everyBytes and small entries follow, the members still take their snapshots at well separated indexes', async () => {
+  test('if a few large entries fill half of everyBytes and small entries follow, the members still take their snapshots at well separated indexes', {
+    tags: 'slow',
+  }, async () => {
     const { leader } = await begin({ everyBytes: 200_000 })
     await write(leader, 3, { batch: 1, sizeBytes: 36_000 })
     await write(leader, 470, { sizeBytes: 200 })
@@ -92,7 +94,9 @@ describe('staggered thresholds', () => {
     expect(Math.min(...gapsOf(indexes))).toBeGreaterThanOrEqual(10)
   })
 
-  test('each voter takes its first snapshot after 0.75 to 1.25 times everyMs, and the voters do so a sixth of everyMs apart', async () => {
+  test('each voter takes its first snapshot after 0.75 to 1.25 times everyMs, and the voters do so a sixth of everyMs apart', {
+    tags: 'slow',
+  }, async () => {
     const { clock } = await begin({ everyMs: 6_000 })
     await clock.run(7_500)
     const sinceStart = taken.map(({ at }) => at - STARTS_AT)

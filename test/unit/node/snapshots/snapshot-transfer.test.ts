@@ -35,7 +35,7 @@ describe('a follower that needs compacted entries', () => {
     await cluster.converge()
   })
 
-  it('a follower restarts from the snapshot that it installed', async () => {
+  it('a follower restarts from the snapshot that it installed', { tags: 'slow' }, async () => {
     const cluster = await new SnapshotTransferCluster().start()
     const id = await cluster.compactPastFollower()
     await cluster.startNode(id)

@@ -108,7 +108,9 @@ describe('simulate', () => {
     await expect(simulate(undefined as never)).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' })
   })
 
-  it('simulate accepts the documented fault types, even for a node that is not in the cluster', async () => {
+  it('simulate accepts the documented fault types, even for a node that is not in the cluster', {
+    tags: 'slow',
+  }, async () => {
     const kinds = [
       { type: 'crash', node: 'n7', afterEffects: 0 },
       { type: 'pause', node: 'leader', forMs: 0 },

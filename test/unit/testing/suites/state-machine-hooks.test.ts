@@ -70,7 +70,9 @@ describe('versions in testStateMachine', () => {
     expect(await outcome(ALL_NODES, create, { command })).toMatch(/wall clock[^]+the newest version of each part/)
   })
 
-  it('testStateMachine applies most commands at the newest version, and never lowers the version', async () => {
+  it('testStateMachine applies most commands at the newest version, and never lowers the version', {
+    tags: 'slow',
+  }, async () => {
     const logs: number[][] = []
     const create = () => {
       const log = logs[logs.push([]) - 1]!

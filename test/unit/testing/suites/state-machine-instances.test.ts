@@ -105,7 +105,7 @@ describe('cleanup in testStateMachine', () => {
     tally.expectReleased()
   })
 
-  it('testStateMachine closes every disk and removes its folder when a case fails', async () => {
+  it('testStateMachine closes every disk and removes its folder when a case fails', { tags: 'slow' }, async () => {
     const tally = new Tally()
     expect(await outcomeOf(TWO, () => tally.bank('open returns nothing'))).toMatch(/^disk\.open failed/)
     expect(await outcomeOf(TWO, () => tally.bank('commit throws'))).toMatch(/^disk\.commit threw/)

@@ -38,6 +38,7 @@ const outcome = (create: () => object, invariant: (machine: never, context: Appl
 describe('the invariant of testStateMachine', () => {
   it.each([300, 30_000, 15 * MINUTE_MS, DAY_MS / 2, 14 * DAY_MS, 365 * DAY_MS])(
     'an invariant finds a faulty expiry after %i ms',
+    { tags: 'slow' },
     async (holdMs) => {
       expect(await outcome(officeOf(holdMs, true), keepsSeats, { numRuns: 100 })).toContain('seats were lost')
     },

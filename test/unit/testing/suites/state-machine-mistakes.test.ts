@@ -42,11 +42,15 @@ it.each([
   ['result', plain((_, body: Buffer) => body.toString())],
   ['plain state', plain((state, body: Buffer) => void (state.value = body.toString()))],
   ['snapshot', () => new TextLength()],
-])('testStateMachine warns once of a Buffer whose decoded form gives another %s', async (name, create) => {
-  expect(await warningsOf(create, Buffer.from(name))).toEqual([
-    expect.stringMatching(/Buffer.*Uint8Array.*Buffer\.from/),
-  ])
-})
+])(
+  'testStateMachine warns once of a Buffer whose decoded form gives another %s',
+  { tags: 'slow' },
+  async (name, create) => {
+    expect(await warningsOf(create, Buffer.from(name))).toEqual([
+      expect.stringMatching(/Buffer.*Uint8Array.*Buffer\.from/),
+    ])
+  },
+)
 
 it('testStateMachine warns of a command that relies on an undefined field', async () => {
   const create = plain((state, patch: object) => void Object.assign(state, patch))

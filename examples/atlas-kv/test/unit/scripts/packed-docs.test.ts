@@ -10,7 +10,9 @@ import { tempDirectory } from '../../../../../test/support/temp-directory.js'
 const root = fileURLToPath(new URL('../../../../..', import.meta.url))
 const source = join(root, 'examples/atlas-kv')
 
-it('the documentation copied into the Atlas KV npm package includes the pages that its README links to, and has no broken links', async () => {
+it('the documentation copied into the Atlas KV npm package includes the pages that its README links to, and has no broken links', {
+  tags: 'slow',
+}, async () => {
   const stage = tempDirectory('packed-docs-')
   for (const name of ['README.md', 'deploy', 'configs'])
     await cp(join(source, name), join(stage, name), { recursive: true })

@@ -25,7 +25,9 @@ function use(queue: string): string {
   return id
 }
 
-it('ten times the limits of BullMQ queues and workers can be used one after another without obliterate', () => {
+it('ten times the limits of BullMQ queues and workers can be used one after another without obliterate', {
+  tags: 'slow',
+}, () => {
   withLimits(BULL_LIMITS, { queues: 20, clients: 20 }, () => {
     for (let at = 0; at < 200; at++) use(`q${at}`)
     expect([q.store.tables.size, q.store.clients.size]).toEqual([20, 1])
