@@ -194,5 +194,6 @@ test.each([
   holdFile('rename', /ca\.crt$/, { times, onRefusal: steppedTime(5_000) })
   const streams = { stdout: new PassThrough(), stderr: new PassThrough() }
   expect(await runCommand('certs', ['--nodes', 'a', '--out', directory], streams)).toBe(exitCode)
-  expect(String(streams.stderr.read()).includes(ADVICE)).toBe(exitCode === 1)
+  const printed = await streams.stderr.end().toArray()
+  expect(printed.join('').includes(ADVICE)).toBe(exitCode === 1)
 })
