@@ -115,7 +115,7 @@ export class HttpActor implements Client {
     const known = output(answer)
     if (known !== undefined) return { outcome: 'ok', output: known }
     if (answer.status === 504) return { outcome: 'unknown' }
-    if (!NOT_APPLIED.includes(answer.status)) {
+    if (!NOT_APPLIED.includes(answer.status) && !isFullDisk(answer)) {
       const { method, path } = request
       this.#options.tally.recordUnexpected(
         `${method} ${path} was answered with ${answer.status}: ${JSON.stringify(answer.body)}`,
@@ -143,4 +143,9 @@ export class HttpActor implements Client {
     this.#self.switchNode()
     this.#caller = new HttpCaller(this.#self.member, this.#options.login)
   }
+}
+
+/** Full memory has the same status, but no fault explains that. */
+function isFullDisk({ status, body }: HttpResponse): boolean {
+  return status === 507 && (body as { readonly error?: { readonly code?: string } }).error?.code === 'RAFT_NO_SPACE'
 }

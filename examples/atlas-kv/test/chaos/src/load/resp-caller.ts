@@ -15,6 +15,8 @@ const REJECTED = ['CLUSTERDOWN', 'LOADING', 'BUSY', 'TRYAGAIN', 'READONLY', 'EXE
 const UNKNOWN = ['TIMEOUT', 'UNKNOWN']
 /** Error reply to commands pipelined after a rejected MULTI. */
 const NOT_QUEUED = 'ERR not run: MULTI was refused'
+/** A node that has noticed a full disk refuses writes. No fault explains the other OOM error, for full memory. */
+const NO_SPACE = 'OOM the disks are nearly full'
 
 export class RespCaller {
   readonly #client: RespClient
@@ -70,7 +72,7 @@ export class RespCaller {
     if (!(reply instanceof Error)) return { outcome: 'ok', output: reply }
     const [word = ''] = reply.message.split(' ')
     if (UNKNOWN.includes(word)) return { outcome: 'unknown' }
-    const isKnown = REJECTED.includes(word) || reply.message.startsWith(NOT_QUEUED)
+    const isKnown = REJECTED.includes(word) || [NOT_QUEUED, NO_SPACE].some((text) => reply.message.startsWith(text))
     if (!isKnown) this.#tally.recordUnexpected(`${args.join(' ')} was answered with: ${reply.message}`)
     return { outcome: 'rejected' }
   }
