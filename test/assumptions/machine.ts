@@ -16,6 +16,7 @@ import {
   type TransportLocal,
 } from 'helios-raft'
 import { WalLogStore } from 'helios-raft/wal'
+import { newMemoryStores } from '../../src/store-traits.js'
 import { DirectoryFiles } from '../../src/stores/wal/directory-files.js'
 
 const EPOCH_MS = 1_700_000_000_000
@@ -106,6 +107,8 @@ export class Machine implements Clock {
     const warn = (_: object, text = ''): void => void this.warnings.push(text)
     const logger = { debug() {}, info() {}, warn, error: warn }
     const stores = { logStore: this.#logStore(), snapshotStore: new MemorySnapshotStore() }
+    // It stands for a durable store, so the node must not warn of snapshots in memory.
+    newMemoryStores.delete(stores.snapshotStore)
     return { clock: this, logger, transport: this.#transport(), ...stores }
   }
 
