@@ -21,7 +21,9 @@ const addresses = await freeAddresses(3)
 const bootstrap = ['a', 'b', 'c'].map((id, at) => ({ id, address: addresses[at] }))
 const nodes = bootstrap.map(({ id, address }) => {
   return new RaftNode({
-    ...{ id, bootstrap, stateMachine: { apply: () => 'done', async *snapshot() {}, async restore() {} } },
+    id,
+    bootstrap,
+    stateMachine: { apply: () => 'done', async *snapshot() {}, async restore() {} },
     transport: new TcpTransport({ listen: address }),
     instrumentation: [openTelemetryInstrumentation({ tracer })],
     ...walStorage({ directory: join(directory, id) }),

@@ -41,11 +41,13 @@ export function decodedBytesOf(text: Buffer, isJson: boolean): number {
 
 function parsedBytesOf(json: Buffer): { objects: number; strings: number } {
   const seen = new Int32Array(4_096)
-  let [objects, strings] = [0, 0]
+  let objects = 0
+  let strings = 0
   for (let at = 0; at < json.length; at += 1) {
     objects += JSON_BYTES[json[at] as number] as number
     if (json[at] !== QUOTE) continue
-    let [hash, length] = [0, 0]
+    let hash = 0
+    let length = 0
     for (at += 1; at < json.length && json[at] !== QUOTE; at += json[at] === BACKSLASH ? 2 : 1, length += 1)
       hash = (Math.imul(hash, 31) + (json[at] as number)) | 0
     // V8 shares equal keys and short strings. A key that doesn't repeat also takes an entry in a hash table.

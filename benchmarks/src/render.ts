@@ -94,7 +94,8 @@ function commandOf(benchmark: string): string {
 
 /** Returns the page with `text` between its markers. @throws UsageError if the markers are missing */
 export function replaceResults(page: string, text: string): string {
-  const [begin, end] = [page.indexOf(BEGIN), page.indexOf(END)]
+  const begin = page.indexOf(BEGIN)
+  const end = page.indexOf(END)
   if (begin < 0 || end < begin) throw new UsageError(`the page has no '${BEGIN}' with '${END}' after it`)
   return `${page.slice(0, begin + BEGIN.length)}\n\n${text.trim()}\n\n${page.slice(end)}`
 }

@@ -27,7 +27,8 @@ function hashesOf(bullmq) {
 export function changedScripts(bullmq, reviewed = JSON.parse(readFileSync(REVIEWED, 'utf8'))) {
   const version = versionOf(bullmq)
   if (version.split('-')[0].localeCompare(reviewed.release, 'en', { numeric: true }) < 0) return null
-  const [before, now] = [reviewed.scripts, hashesOf(bullmq)]
+  const before = reviewed.scripts
+  const now = hashesOf(bullmq)
   const changes = Object.keys({ ...before, ...now })
     .filter((name) => before[name] !== now[name])
     .map((name) => `${name} (${name in before ? (name in now ? 'changed' : 'removed') : 'new'})`)

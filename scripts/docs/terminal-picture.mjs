@@ -1,8 +1,11 @@
 // Renders a program's output as an animated terminal in SVG, where each line appears at the time it was printed. The
 // text remains real text. With reduced motion, or without animation support, all lines are visible from the start.
 
-/** Layout in px. LETTER is the character width of the monospace fonts below: 0.6 of the font size. */
-const [LETTER, LINE, PADDING, TOP] = [8.4, 21, 20, 46]
+// Layout in px. LETTER is the character width of the monospace fonts below: 0.6 of the font size.
+const LETTER = 8.4
+const LINE = 21
+const PADDING = 20
+const TOP = 46
 const TIME_WIDTH = 72
 /** Delay before the first line, in seconds, to give the viewer time to focus. */
 const START_S = 0.6

@@ -20,7 +20,9 @@ function passes(files) {
 }
 
 function partPasses(number) {
-  const [name, files, beganAt] = [`part ${number} of ${PART_COUNT}`, parts[number - 1], performance.now()]
+  const name = `part ${number} of ${PART_COUNT}`
+  const files = parts[number - 1]
+  const beganAt = performance.now()
   console.log(`\n--- ${name}: ${files.length} files`)
   const hasPassed = passes(files)
   const seconds = Math.round((performance.now() - beganAt) / 1_000)
@@ -35,7 +37,8 @@ function partsPass(seconds) {
   const mayStart = () => performance.now() < seconds * 1_000
   const { failed, notReached } = runParts(parts, { commit: commit || '0', mayStart, run: partPasses })
   const countOf = (lists) => lists.flat().length
-  const [total, missed] = [countOf(parts), countOf(notReached.map((number) => parts[number - 1]))]
+  const total = countOf(parts)
+  const missed = countOf(notReached.map((number) => parts[number - 1]))
   console.log(
     `\n${total - missed} of the ${total} long test files in parts ran, after ${everyCommit.length} of every commit`,
   )

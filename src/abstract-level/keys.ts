@@ -98,7 +98,8 @@ export function isEmpty({ gte, lt }: Range): boolean {
 
 /** Returns the position of the first item that is not below `key`. */
 export function lowerBound<T extends string | number>(sorted: readonly T[], key: T): number {
-  let [low, high] = [0, sorted.length]
+  let low = 0
+  let high = sorted.length
   while (low < high) {
     const middle = (low + high) >>> 1
     if ((sorted[middle] as T) < key) low = middle + 1

@@ -160,7 +160,8 @@ function decodeEncodedBatches(bytes: Buffer): readonly Batch[] {
   const reader = new PairReader(bytes)
   const batches: Batch[] = []
   while (!reader.isAtEnd) {
-    const [conditionCount, writeCount] = [reader.count(), reader.count()]
+    const conditionCount = reader.count()
+    const writeCount = reader.count()
     batches.push({ conditions: reader.pairs(conditionCount), writes: reader.pairs(writeCount) })
   }
   return batches
@@ -169,7 +170,9 @@ function decodeEncodedBatches(bytes: Buffer): readonly Batch[] {
 /** Decodes the writes of one result of `encodeBatch`, as they are needed. */
 export function* writesIn(encodedBatch: Buffer): Generator<Pair> {
   const reader = new PairReader(encodedBatch)
-  const [conditionCount] = [reader.count(), reader.count()]
+  const conditionCount = reader.count()
+  // The number of writes isn't needed: they run to the end of the batch.
+  reader.count()
   reader.pairs(conditionCount)
   while (!reader.isAtEnd) yield reader.pair()
 }

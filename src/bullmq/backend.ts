@@ -181,9 +181,15 @@ class Backend extends Runs implements IQueueBackend {
     const kept = JSON.stringify(template)
     const shown = Object.entries({ tz, limit, pattern, startDate, endDate, every, opts: kept === '{}' ? null : kept })
     const request = {
-      ...{ type: 'schedule' as const, id: checkName('the id of the job scheduler', String(id)), ...templateOf(opts) },
-      ...{ name: textOf(rule.name), data, everyMs: clampInteger(every), dueAt: clampInteger(dueAt) },
-      ...{ offsetMs: clampInteger(rule.offset), startAt: clampInteger(startDate) },
+      type: 'schedule' as const,
+      id: checkName('the id of the job scheduler', String(id)),
+      ...templateOf(opts),
+      name: textOf(rule.name),
+      data,
+      everyMs: clampInteger(every),
+      dueAt: clampInteger(dueAt),
+      offsetMs: clampInteger(rule.offset),
+      startAt: clampInteger(startDate),
       shown: JSON.stringify(
         Object.fromEntries(
           shown.flatMap(([name, value]) => (value === null || value === undefined ? [] : [[name, String(value)]])),
@@ -392,12 +398,14 @@ function idsOf(jobs: readonly NewJob[], added: readonly AddedId[]): readonly (st
 }
 
 function* batchesOf<Item>(items: readonly Item[], sizeOf: (item: Item) => number): Generator<readonly Item[]> {
-  let [batch, size] = [[] as Item[], 0]
+  let batch = [] as Item[]
+  let size = 0
   for (const item of items) {
     size += sizeOf(item)
     if (batch.length === BULL_LIMITS.atOnce || (batch.length > 0 && size > BATCH_SIZE)) {
       yield batch
-      ;[batch, size] = [[], sizeOf(item)]
+      batch = []
+      size = sizeOf(item)
     }
     batch.push(item)
   }

@@ -20,7 +20,8 @@ export async function jobsToClean(engine: Engine, table: BullTable, request: Req
   const { stage, until, limit } = request
   const cleansFinished = engine.versions.has('bullmqFixes')
   const isSpared = (job: BullJob): boolean => table.isScheduled(job) && !(cleansFinished && hasEnded(job))
-  const [jobs, slices] = [table.stages[stage], new TimeSlices(engine.clock)]
+  const jobs = table.stages[stage]
+  const slices = new TimeSlices(engine.clock)
   const found: BullJob[] = []
   const most = limit > 0 ? limit : Number.POSITIVE_INFINITY
   // Visit at most as many jobs as exist now, so that newly added jobs can't keep the scan running forever.

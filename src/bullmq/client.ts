@@ -153,7 +153,8 @@ export class LocalClient implements Listener {
   /** Resolves with true when `take` has something to return, or with false after `timeoutMs`. */
   async wait(timeoutMs: number): Promise<boolean> {
     const { clock } = this.#link.engine
-    const [until, interruptions] = [clock.now() + timeoutMs, this.#interruptions]
+    const until = clock.now() + timeoutMs
+    const interruptions = this.#interruptions
     this.#waitCount += 1
     try {
       await this.#link.nextTurn()

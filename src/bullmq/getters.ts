@@ -108,7 +108,8 @@ export class Getters extends Connection {
 
   getRateLimitTtl(maxJobs?: number): Promise<number> {
     return this.#read((table) => {
-      const [max, { logTime }] = [maxJobs || table.maxOr(0), this.link]
+      const max = maxJobs || table.maxOr(0)
+      const { logTime } = this.link
       // -2 is what Redis returns for a missing key.
       return max > 0 ? table.limitedMs(max, logTime) : table.limitedMs(1, logTime) || -2
     })
@@ -271,7 +272,8 @@ export function stageOf(type: string): Stage | undefined {
 
 /** Estimates the memory that `JSON.parse` will allocate, as `decodedBytesOf` does for a value. */
 function parsedBytesOf(json: string): number {
-  let [bytes, isInString] = [json.length, false]
+  let bytes = json.length
+  let isInString = false
   for (let at = 0; at < json.length; at++) {
     const character = json[at]
     if (character === '"') isInString = !isInString
@@ -292,7 +294,8 @@ function listOf<Item>(items: readonly Item[]): List<Item> {
 /** Returns a range with Redis semantics: both ends are inclusive, and negative values count from the last item. */
 function pageOf<Item>(list: List<Item>, range: { start: number; end: number; asc: boolean }): Item[] {
   const { size } = list
-  const [start, end] = [Number(range.start), Number(range.end)]
+  const start = Number(range.start)
+  const end = Number(range.end)
   const first = Math.max(0, start < 0 ? size + start : start)
   const last = Math.min(size - 1, end < 0 ? size + end : end)
   if (!(first <= last)) return []
@@ -309,7 +312,9 @@ function valuesOf<T>(children: readonly (readonly [string, Child])[], read: (tex
 
 function fieldsOf({ name, data, shown, offsetMs, count }: Scheduler): Record<string, string> {
   return {
-    ...{ name, ic: String(count), ...(JSON.parse(shown) as Record<string, string>) },
+    name,
+    ic: String(count),
+    ...(JSON.parse(shown) as Record<string, string>),
     ...(data !== '{}' && { data }),
     ...(offsetMs !== null && { offset: String(offsetMs) }),
   }

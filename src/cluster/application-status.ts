@@ -71,8 +71,11 @@ function bullmqStatusOf({ name, stages, clients, isPaused }: BullTable, now: num
   const ends = [wait.first, wait.last, prioritized.first, prioritized.last].filter((job) => job !== undefined)
   const waitedMs = ends.map(({ timestamp, delay, processedOn }) => now - Math.max(timestamp + delay, processedOn ?? 0))
   const counts = {
-    ...{ waiting: wait.size + prioritized.size, delayed: delayed.size + stages['waiting-children'].size },
-    ...{ running: active.size, done: completed.size, failed: failed.size },
+    waiting: wait.size + prioritized.size,
+    delayed: delayed.size + stages['waiting-children'].size,
+    running: active.size,
+    done: completed.size,
+    failed: failed.size,
   }
   // Don't count QueueEvents as workers. BullMQ gives their client names the suffix `:qe`.
   const workers = [...clients].filter((client) => !client.isClosed && !client.name.endsWith(':qe')).length

@@ -194,7 +194,8 @@ export class BackupDecoder {
   #checkTrailer(payload: Uint8Array): void {
     if (payload.byteLength !== TRAILER_BYTES) throw this.corruptionError(`its trailer has ${payload.byteLength} bytes`)
     const reader = new ByteReader(payload, 'the trailer of the backup')
-    const [chunkCount, sizeBytes] = [reader.integer('chunkCount'), reader.integer('sizeBytes')]
+    const chunkCount = reader.integer('chunkCount')
+    const sizeBytes = reader.integer('sizeBytes')
     const announced = digest.read(reader, 'digest')
     if (chunkCount !== this.#number - 1 || sizeBytes !== this.#sizeBytes) {
       const found = `${this.#number - 1} chunks with ${this.#sizeBytes} bytes`

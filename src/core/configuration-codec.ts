@@ -41,7 +41,8 @@ export function encodeConfiguration({ members, votersOutgoing, stateVersion = 1 
  */
 export function largestConfigurationBytes({ members, votersOutgoing }: Configuration): number {
   const bound = (member: Member): Member => ({ ...member, storeId: ' '.repeat(STORE_ID_LENGTH), addedAt: 0 })
-  const [all, outgoing] = [members.map(bound), votersOutgoing.map(bound)]
+  const all = members.map(bound)
+  const outgoing = votersOutgoing.map(bound)
   return encodeConfiguration({ members: all, votersOutgoing: outgoing, stateVersion: HALF - 1 }).length
 }
 
@@ -97,10 +98,12 @@ function readMembers(reader: Reader): Member[] {
 }
 
 function readMember(reader: Reader): Member {
-  const [vote, flags] = [reader.byte(), reader.byte()]
+  const vote = reader.byte()
+  const flags = reader.byte()
   if (vote > 1 || flags > (HAS_STORE | HAS_ADDED_AT | HAS_METADATA)) reader.fail()
   const suffrage = vote === 1 ? 'voter' : 'learner'
-  const [id, address] = [reader.text(), reader.text()]
+  const id = reader.text()
+  const address = reader.text()
   const member = { id, address, suffrage } as const
   const store = (flags & HAS_STORE) === 0 ? {} : { storeId: reader.text() }
   const added = (flags & HAS_ADDED_AT) === 0 ? {} : { addedAt: reader.integer() }
@@ -117,7 +120,8 @@ function readMetadata(reader: Reader): Record<string, string> {
   const count = reader.number16()
   let previous: string | null = null
   for (let at = 0; at < count && !reader.hasFailed; at++) {
-    const [name, value] = [reader.text(), reader.text()]
+    const name = reader.text()
+    const value = reader.text()
     if (previous !== null && name <= previous) reader.fail()
     previous = name
     Object.defineProperty(metadata, name, { value, enumerable: true, writable: true, configurable: true })

@@ -41,6 +41,7 @@ export function isPromotable(core: Core): boolean {
  * old configurations that list its id as a voter, or even as the only voter.
  */
 function hasOwnStore({ options, rules }: Core, configuration: Configuration): boolean {
-  const [expected, own] = [findMember(configuration, options.id)?.storeId, options.storeId]
+  const expected = findMember(configuration, options.id)?.storeId
+  const own = options.storeId
   return expected === undefined || own === undefined || rules.isOwnStore(expected, own)
 }

@@ -52,7 +52,8 @@ function campaign(core: Core): void {
   }
   const { lastIndex: lastLogIndex } = state.log
   const lastLogTerm = lastTerm(state.log)
-  const [term, round] = [state.currentTerm + 1, state.preVoteRound]
+  const term = state.currentTerm + 1
+  const round = state.preVoteRound
   for (const to of votersExcept(core, core.options.id))
     send(core, to, { type: 'preVote', term, round, lastLogIndex, lastLogTerm })
 }
@@ -61,7 +62,8 @@ function requestVotes(core: Core, leadershipTransfer: boolean): void {
   const { state } = core
   becomeCandidate(core, leadershipTransfer)
   const { lastIndex: lastLogIndex } = state.log
-  const [term, lastLogTerm] = [state.currentTerm, lastTerm(state.log)]
+  const term = state.currentTerm
+  const lastLogTerm = lastTerm(state.log)
   for (const to of votersExcept(core, core.options.id)) {
     send(core, to, { type: 'requestVote', term, lastLogIndex, lastLogTerm, leadershipTransfer })
   }

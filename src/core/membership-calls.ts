@@ -44,7 +44,8 @@ export function onCancelChange(core: Core, id: number): void {
   if (state.forwardedChange?.id !== id) return
   state.forwardedChange = null
   if (state.leaderId === null) return
-  const [term, boot] = [state.currentTerm, options.boot]
+  const term = state.currentTerm
+  const boot = options.boot
   send(core, state.leaderId, { type: 'membershipRequest', term, boot, number: id, change: null, force: false })
 }
 

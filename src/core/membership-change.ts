@@ -34,10 +34,8 @@ export function wantedMembers(current: Configuration, { type, members: asked }: 
   }
   const voters = votersOf(current.members)
   if (voters.length > 0 && votersOf(members).length === 0) {
-    const [names, are] = [
-      voters.map((id) => `'${id}'`).join(', '),
-      voters.length === 1 ? 'is the last voter' : 'are the last voters',
-    ]
+    const names = voters.map((id) => `'${id}'`).join(', ')
+    const are = voters.length === 1 ? 'is the last voter' : 'are the last voters'
     return { problem: `${names} ${are}: add another one first` }
   }
   return checked(members)
@@ -114,7 +112,8 @@ export function hasInitialMembers(members: readonly Member[], list: readonly Mem
 
 function isSame(one: Member, other: Member | null): boolean {
   if (other === null || one.address !== other.address || one.suffrage !== other.suffrage) return false
-  const [metadataFields, others] = [Object.entries(one.metadata ?? {}), new Map(Object.entries(other.metadata ?? {}))]
+  const metadataFields = Object.entries(one.metadata ?? {})
+  const others = new Map(Object.entries(other.metadata ?? {}))
   return metadataFields.length === others.size && metadataFields.every(([name, value]) => others.get(name) === value)
 }
 

@@ -82,7 +82,8 @@ export class RaftMetrics {
     parts: NodeParts = {},
   ): () => void {
     const status = oncePerTurn(() => node.status())
-    const [entries, commits] = [new Growth(), new Growth()]
+    const entries = new Growth()
+    const commits = new Growth()
     const watched: Watched = { node, status, parts, labels, transportCounts, entries, commits }
     const key = JSON.stringify(['node', ...this.labelNames].map((name) => labels[name]))
     this.#watched.set(key, watched)

@@ -234,7 +234,8 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
     const leaf = this.#newBranch()
     const { names, items } = branch
     for (let at = items.length - 1; at >= 0; at--) {
-      const [name, item] = [names[at], items[at]]
+      const name = names[at]
+      const item = items[at]
       if (name === undefined || item === undefined || this.#dueOf(item) > now) continue
       takeOut(branch, at)
       leaf.names.push(name)
@@ -253,7 +254,8 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
     return due.sort(([oneName, one], [otherName, other]) => {
       const later = this.#dueOf(one) - this.#dueOf(other)
       if (later !== 0) return later
-      const [hash, otherHash] = [this.#hashOf(oneName), this.#hashOf(otherName)]
+      const hash = this.#hashOf(oneName)
+      const otherHash = this.#hashOf(otherName)
       for (let digit = 0; digit < HASH_DIGITS; digit++) {
         const further = hashDigit(hash, digit) - hashDigit(otherHash, digit)
         if (further !== 0) return further
@@ -283,7 +285,8 @@ function* itemsOf<Item>({ names, items }: DueBranch<Item, unknown>): Generator<r
 
 /** Removes the item at position `at` from a leaf, by moving the leaf's last item into its place. */
 function takeOut<Item>({ names, items }: DueBranch<Item, unknown>, at: number): void {
-  const [name, item] = [names.pop(), items.pop()]
+  const name = names.pop()
+  const item = items.pop()
   if (name === undefined || item === undefined || at === names.length) return
   names[at] = name
   items[at] = item

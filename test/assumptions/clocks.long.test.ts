@@ -37,7 +37,9 @@ interface Holder {
 /** Lets c acquire a lock while b waits for it. Each task exits `lingersMs` after its signal aborts. */
 async function contend(lingersMs = 0): Promise<{ world: WalCluster; first: Holder; second: Holder }> {
   const walCluster = await WalCluster.empty()
-  const [, b, c] = [await walCluster.open('a'), await walCluster.open('b'), await walCluster.open('c')]
+  await walCluster.open('a')
+  const b = await walCluster.open('b')
+  const c = await walCluster.open('c')
   const take = ({ machine, cluster }: typeof b): Holder => {
     const holder: Holder = { machine, held: null, isWorking: false }
     const task = async (held: Grant): Promise<void> => {

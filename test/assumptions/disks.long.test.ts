@@ -145,7 +145,8 @@ describe('old-clock', () => {
   }): Promise<{ world: WalCluster; result: string }> {
     const cluster = await WalCluster.ofThree()
     await cluster.run(SETTLE_MS)
-    const [old, current] = [await cluster.copyDisk('b'), await cluster.powerOff('b')]
+    const old = await cluster.copyDisk('b')
+    const current = await cluster.powerOff('b')
     const copiedAtMs = cluster.nowMs
     await cluster.start('b', { disk: current })
     await cluster.write('b', 'first')

@@ -173,7 +173,8 @@ export class Machine implements Clock {
   /** Performs the hello handshake. Throws if no machine is listening, or if either end rejects the other. */
   #handshake(address: string): { readonly peer: Machine; readonly id: string } {
     const peer = this.#network.find(this, address)
-    const [own, theirs] = [this.#local, peer && peer.#local]
+    const own = this.#local
+    const theirs = peer && peer.#local
     if (!peer || !own || !theirs) throw new Error(`nobody answers at ${address}`)
     theirs.accept(own.hello)
     return { peer, id: own.accept(theirs.hello) }

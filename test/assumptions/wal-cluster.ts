@@ -102,7 +102,10 @@ export class WalCluster {
     const list = makeList?.() ?? new List()
     const bootstrap = IDS.map((each) => ({ id: each, address: each }))
     const node = new RaftNode<string, string>({
-      ...{ id, bootstrap, seed: address.charCodeAt(0), stateMachine: list },
+      id,
+      bootstrap,
+      seed: address.charCodeAt(0),
+      stateMachine: list,
       ...machine.parts(),
       ...options,
     })

@@ -66,7 +66,8 @@ describe('§5.1: Raft basics', () => {
     expect(cluster.leader?.id).not.toBe('a')
     cluster.heal()
     cluster.run(100)
-    const [a, leader] = [cluster.node('a').state, cluster.leader?.state]
+    const a = cluster.node('a').state
+    const leader = cluster.leader?.state
     expect(a).toMatchObject({ role: 'follower', currentTerm: leader?.currentTerm, leaderId: leader?.leaderId })
   })
 })

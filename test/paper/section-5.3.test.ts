@@ -68,7 +68,8 @@ describe('§5.3: log replication', () => {
     const node = new SoloCore({ currentTerm: 1 })
     const message = append({ term: 1, entries: entriesOf(1, 1, 1), leaderCommit: 1 })
     node.receive('b', message)
-    const [log, answer] = [[...node.log], node.last('appendEntriesResponse')]
+    const log = [...node.log]
+    const answer = node.last('appendEntriesResponse')
     node.receive('b', message)
     expect(node.log).toEqual(log)
     expect(node.last('appendEntriesResponse')).toEqual(answer)

@@ -19,7 +19,8 @@ const CLIENTS = 3
 const ATTEMPTS = 15
 
 const step = (atMs: number, client: number, command: ClusterCommand): WorkloadStep<ClusterCommand> => ({
-  ...{ atMs, client },
+  atMs,
+  client,
   on: 'any',
   action: { type: 'propose', command, session: true },
 })
@@ -33,7 +34,8 @@ const hellos = Array.from({ length: CLIENTS }, (_, at) =>
 )
 
 const attempts = Array.from({ length: CLIENTS * ATTEMPTS }, (_, at) => {
-  const [client, ticket] = [1 + (at % CLIENTS), 1 + Math.floor(at / CLIENTS)]
+  const client = 1 + (at % CLIENTS)
+  const ticket = 1 + Math.floor(at / CLIENTS)
   return [
     step(3_000 + 150 * at, client, ['locks', client, { type: 'ask', lock: 'door', ticket, waits: false }]),
     step(3_200 + 150 * at, client, ['locks', client, { type: 'leave', ticket }]),
@@ -92,7 +94,9 @@ describe('a cluster lock', () => {
         stateMachine: () => new ClusterState(),
         workload: [...hellos, ...attempts],
         model: modelOfDoor(),
-        ...{ faults, seed, shrink: false },
+        faults,
+        seed,
+        shrink: false,
       })
       const tokens = history.flatMap(({ output }) => (output !== undefined && 'token' in output ? output.token : []))
       expect(new Set(tokens).size).toBe(tokens.length)

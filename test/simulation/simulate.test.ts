@@ -127,7 +127,8 @@ describe('simulate', () => {
         },
       })
     }
-    const [first, second] = [await run(), await run()]
+    const first = await run()
+    const second = await run()
     expect(second.traceHash).toBe(first.traceHash)
     expect(second.history).toEqual(first.history)
     expect(first.stateMachines.size).toBe(5)

@@ -18,7 +18,8 @@ describe('a simulator run', () => {
   })
 
   it('the simulator gives the same result for the same seed, and a different event trace for another seed', async () => {
-    const [again, other] = [await runSeed(5n), await runSeed(6n)]
+    const again = await runSeed(5n)
+    const other = await runSeed(6n)
     expect(again).toEqual(first)
     expect(other.traceHash).not.toBe(first.traceHash)
   })

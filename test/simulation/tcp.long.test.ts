@@ -15,7 +15,8 @@ describe('the tcp profile', () => {
   })
 
   it('the simulation of the TCP transport produces an identical event trace for the same seed', async () => {
-    const [one, other] = [await runSeed(2n, { profile: 'tcp' }), await runSeed(2n, { profile: 'tcp' })]
+    const one = await runSeed(2n, { profile: 'tcp' })
+    const other = await runSeed(2n, { profile: 'tcp' })
     expect(other.traceHash).toBe(one.traceHash)
   })
 })

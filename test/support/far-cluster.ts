@@ -72,7 +72,8 @@ export class FarCluster {
     const warn = (_: object, text: string) => void this.warnings.push(`${id}: ${text}`)
     const logger = { debug() {}, info() {}, warn, error: warn }
     const options = { clock: this.clock, seed: ++this.#startCount, logger, ...node }
-    const [storage, transport] = [this.#storages.get(id) ?? memoryStorage(), this.#transport(id)]
+    const storage = this.#storages.get(id) ?? memoryStorage()
+    const transport = this.#transport(id)
     this.#storages.set(id, storage)
     if (cluster !== undefined) {
       const members = Object.fromEntries(this.ids.map((each) => [each, each]))
@@ -149,7 +150,8 @@ export class FarCluster {
       },
       stop: async () => void (this.#locals.get(id) === own && this.kill(id)),
       send: ({ id: to }, message) => {
-        const [peer, packet] = [this.#locals.get(to), { from: id, to, message }]
+        const peer = this.#locals.get(to)
+        const packet = { from: id, to, message }
         if (peer === undefined || this.#locals.get(id) !== own || this.isLost(packet)) return
         this.sent.push(packet)
         this.#post(id, to, messageLane(message), encodedSize(message), () => {

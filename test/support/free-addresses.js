@@ -8,7 +8,8 @@ import { createServer } from 'node:net'
 const HOST = '127.0.0.1'
 // The OS can give a `listen(0)` port to another server or connection before its owner listens, or while it restarts. So
 // these ports lie below the ephemeral range.
-const [FIRST_PORT, PORT_COUNT] = [16_384, 16_384]
+const FIRST_PORT = 16_384
+const PORT_COUNT = 16_384
 // A random start avoids the ports of a process that has just exited, which its children may still use.
 let next = randomInt(PORT_COUNT)
 

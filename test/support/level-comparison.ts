@@ -176,7 +176,9 @@ class RandomCalls {
     if (random.oneIn(30)) return this.#invalid(at)
     if (random.oneIn(20)) return this.#snapshot(at)
     const read = () => this.#read(at, replicated.levels[0].supports.getSync)
-    const [write, iterate, chain] = [() => this.#write(at), () => this.#iterate(at), () => this.#chain(at)]
+    const write = () => this.#write(at)
+    const iterate = () => this.#iterate(at)
+    const chain = () => this.#chain(at)
     return random.of(read, read, write, write, iterate, iterate, iterate, chain, chain, () => this.#modify(at))()
   }
 
@@ -192,7 +194,8 @@ class RandomCalls {
     const method = this.#random.of('get', 'getMany', 'has', 'hasMany', hasGetSync ? 'getSync' : 'get')
     const { options, key } = this.#encodingsOf(at)
     const keys = this.#some(5, key)
-    const [one, snapshot] = [key(), this.#snapshotSlot()]
+    const one = key()
+    const snapshot = this.#snapshotSlot()
     const call: Call = async (side) => {
       const given = method.endsWith('Many') ? keys.map((each) => side.lend(each)) : one
       const result = await side.reuseBuffers(side.levels[at][method](given, withSnapshot(options, side, snapshot)))
@@ -229,7 +232,9 @@ class RandomCalls {
   #modify(at: number): Described {
     const method = this.#random.of('update', 'transact')
     const { options, key, value } = this.#encodingsOf(at)
-    const [name, next, operations] = [key(), value(), this.#some(3, () => this.#operation(at))]
+    const name = key()
+    const next = value()
+    const operations = this.#some(3, () => this.#operation(at))
     const isOnRoot = at > 0 && this.#random.flag
     const call: Call = async (side) => {
       const level = side.levels[at]
@@ -284,7 +289,8 @@ class RandomCalls {
     if (keyEncoding === undefined || random.oneIn(12)) return this.#createIterator(at, slot)
     const method = random.of('next', 'next', 'next', 'nextv', 'nextv', 'seek', 'seek', 'all', 'close', 'two nexts')
     if ((method === 'all' || method === 'close') && !random.oneIn(8)) delete this.#iteratorKeys[slot]
-    const [size, target] = [random.of(1, 2, 5, 20, 1_000), this.#data(keyEncoding)]
+    const size = random.of(1, 2, 5, 20, 1_000)
+    const target = this.#data(keyEncoding)
     const call: Call = async (side) => {
       const iterator = side.iterators[slot]
       if (iterator === undefined) return undefined
@@ -331,7 +337,8 @@ class RandomCalls {
 
   #clear(at: number): Described {
     const { options, key } = this.#encodingsOf(at)
-    const [range, snapshot] = [{ ...options, ...this.#range(key) }, this.#snapshotSlot()]
+    const range = { ...options, ...this.#range(key) }
+    const snapshot = this.#snapshotSlot()
     const call: Call = async (side) => {
       await side.reuseBuffers(side.levels[at].clear(withSnapshot(lent(range, side), side, snapshot)))
       await side.levels[0].del('', { keyEncoding: 'utf8' })
@@ -346,7 +353,8 @@ class RandomCalls {
   }
 
   #invalid(at: number): Described {
-    const [bad, utf8] = [this.#random.of(...INVALID), { keyEncoding: 'utf8', valueEncoding: 'utf8' }]
+    const bad = this.#random.of(...INVALID)
+    const utf8 = { keyEncoding: 'utf8', valueEncoding: 'utf8' }
     const [method, ...given] = this.#random.of<[string, ...unknown[]]>(
       [this.#random.of('get', 'has', 'del', 'getMany', 'hasMany', 'batch'), bad],
       [this.#random.of('getMany', 'hasMany'), ['a', bad], utf8],

@@ -24,7 +24,9 @@ export function ledgerFigures(ledger: string, outages: readonly Outage[]): Reado
       if (event === wanted) times.set(job, [...(times.get(job) ?? []), Number(atMs)])
     return times
   }
-  const [added, ended, runs] = [timesOf('added'), timesOf('ended'), [...timesOf('began').values()]]
+  const added = timesOf('added')
+  const ended = timesOf('ended')
+  const runs = [...timesOf('began').values()]
   const beginnings = runs.flat().sort((one, other) => one - other)
   const pausesMs = outages.map(({ fromMs, toMs }) => {
     const marks = [fromMs, ...beginnings.filter((atMs) => atMs > fromMs && atMs < toMs), toMs]

@@ -43,7 +43,8 @@ async function follow(): Promise<void> {
 }
 
 async function drain({ count }: QueueCalls['drain'][0]): Promise<number> {
-  let [started, beganMs] = [0, 0]
+  let started = 0
+  let beganMs = 0
   let stop = async (): Promise<void> => {}
   await new Promise<void>((resolve) => {
     stop = queue.work(async () => {
@@ -61,7 +62,8 @@ async function drain({ count }: QueueCalls['drain'][0]): Promise<number> {
 }
 
 async function addAndRun({ count, pauseMs }: QueueCalls['addAndRun'][0]): Promise<Measured> {
-  const [latencies, beganMs] = [new Latencies(), performance.now()]
+  const latencies = new Latencies()
+  const beganMs = performance.now()
   let onStart = (): void => {}
   const stop = queue.work(async () => onStart(), CONCURRENCY)
   const call = async (): Promise<void> => {

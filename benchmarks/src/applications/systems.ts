@@ -100,7 +100,8 @@ export function ratiosOf(systems: readonly System[], baselines: readonly SystemN
 export async function connectionsTo(system: System, sandbox: Sandbox, clients: number): Promise<readonly Connection[]> {
   const { runsOn, checkout, packages } = system
   if (typeof runsOn === 'number') {
-    const [members, { directory }] = [await memberAddresses(runsOn), sandbox]
+    const members = await memberAddresses(runsOn)
+    const { directory } = sandbox
     return Object.keys(members).map((id) => ({ checkout, packages, store: { cluster: { id, members, directory } } }))
   }
   const { store, start } = await prepareServer(runsOn, sandbox)

@@ -55,8 +55,11 @@ export function follow(leader: Duplex, save: Save): void {
 export function lead(followers: readonly [Duplex, Duplex], save: Save): (command: Uint8Array) => Promise<void> {
   const saved: [number, number, number] = [0, 0, 0]
   const unanswered: (() => void)[][] = []
-  let [commands, callers]: [Uint8Array[], (() => void)[]] = [[], []]
-  let [sent, committed, isWriting] = [0, 0, false]
+  let commands: Uint8Array[] = []
+  let callers: (() => void)[] = []
+  let sent = 0
+  let committed = 0
+  let isWriting = false
   function acknowledge(node: number, number: number): void {
     saved[node] = number
     const majority = saved[0] + saved[1] + saved[2] - Math.min(...saved) - Math.max(...saved)

@@ -146,7 +146,8 @@ export class Cluster implements AsyncDisposable {
     const on = this.#leader
     mkdirSync(dirname(file), { recursive: true })
     await this.request(on, 'profile', { file: null })
-    const [began, before] = [performance.now(), readUsage(this.pids)]
+    const began = performance.now()
+    const before = readUsage(this.pids)
     await run()
     const { cpuUs } = usagePerOperation((performance.now() - began) * 1_000, before, readUsage(this.pids))
     await this.request(on, 'profile', { file: resolve(file) })

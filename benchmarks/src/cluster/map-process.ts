@@ -43,7 +43,8 @@ const { checkout } = JSON.parse(process.argv[2] ?? '') as { checkout: string }
 let cluster: Cluster
 
 function createWriter(commandBytes: number): () => Promise<unknown> {
-  const [map, value] = [cluster.map('values'), 'v'.repeat(commandBytes)]
+  const map = cluster.map('values')
+  const value = 'v'.repeat(commandBytes)
   let count = 0
   return () => map.set(String(count++ % KEYS), value)
 }
@@ -51,7 +52,8 @@ function createWriter(commandBytes: number): () => Promise<unknown> {
 async function load({ callers, seconds, commandBytes }: Writes): Promise<Written> {
   const before = process.cpuUsage()
   const measured = await closedLoop({ callers, seconds, call: createWriter(commandBytes) })
-  const [endedAt, { commitIndex }] = [performance.now(), cluster.node.status()]
+  const endedAt = performance.now()
+  const { commitIndex } = cluster.node.status()
   // Wait for slow members, because catching them up is part of the cost of these writes.
   while (cluster.node.status().peers.some(({ matchIndex, silent }) => matchIndex < commitIndex && silent !== true)) {
     await wait(POLL_MS)

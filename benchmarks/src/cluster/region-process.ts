@@ -65,7 +65,10 @@ const logger = consoleLogger('warn')
 
 async function openNode({ id, members, listen, directory, timings }: RegionProcessOptions): Promise<Member> {
   const node = new RaftNode({
-    ...{ id, logger, ...timings, ...walStorage({ directory }) },
+    id,
+    logger,
+    ...timings,
+    ...walStorage({ directory }),
     bootstrap: Object.entries(members).map(([member, address]) => ({ id: member, address })),
     transport: new TcpTransport({ listen }),
     stateMachine: new Counter(),

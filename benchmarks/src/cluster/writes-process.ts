@@ -45,7 +45,8 @@ function onApplied(number: number): void {
 async function openMap({ checkout, id, members }: Setup): Promise<Writer> {
   const { memoryStorage } = await importFrom(checkout, '.')
   const cluster = await openMember(checkout, { id, members, insecure: true, storage: memoryStorage() })
-  const [map, isolated] = [cluster.map<number>('values'), cluster.map<number>('isolated')]
+  const map = cluster.map<number>('values')
+  const isolated = cluster.map<number>('isolated')
   void (async () => {
     for await (const change of isolated.watch()) if (change.type === 'set') onApplied(change.value ?? 0)
   })()
@@ -60,7 +61,9 @@ async function openNode({ checkout, id, members }: Setup): Promise<Writer> {
   const { consoleLogger, memoryStorage, RaftNode } = await importFrom(checkout, '.')
   const { TcpTransport } = await importFrom(checkout, './tcp')
   const node = new RaftNode<number, void>({
-    ...{ id, logger: consoleLogger('error'), ...memoryStorage() },
+    id,
+    logger: consoleLogger('error'),
+    ...memoryStorage(),
     bootstrap: Object.entries(members).map(([member, address]) => ({ id: member, address })),
     transport: new TcpTransport({ listen: String(members[id]), insecure: true }),
     stateMachine: { apply: onApplied, async *snapshot() {}, async restore() {} },

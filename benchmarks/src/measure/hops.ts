@@ -113,7 +113,8 @@ export function hopsOf(
 
 /** Returns the time of the first matching event at or after `afterUs`, or Infinity if there is none. */
 function firstAfter(moments: readonly IoEvent[], afterUs: number, kind: Kind, leastBytes = 0): number {
-  let [low, high] = [0, moments.length]
+  let low = 0
+  let high = moments.length
   while (low < high) {
     const middle = (low + high) >>> 1
     if ((moments[middle] as IoEvent).atUs < afterUs) low = middle + 1

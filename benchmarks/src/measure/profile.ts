@@ -120,8 +120,11 @@ function byTime(times: ReadonlyMap<string, number>): readonly (readonly [string,
 function timesOf({ nodes, samples = [], timeDeltas = [] }: Profile) {
   const callers = new Map(nodes.flatMap((node) => (node.children ?? []).map((child) => [child, node] as const)))
   const named = new Map(nodes.map((node) => [node.id, namesOf(node, callers)]))
-  const [parts, files, functions] = [new Map<string, number>(), new Map<string, number>(), new Map<string, number>()]
-  let [busy, idle] = [0, 0]
+  const parts = new Map<string, number>()
+  const files = new Map<string, number>()
+  const functions = new Map<string, number>()
+  let busy = 0
+  let idle = 0
   for (const [at, id] of samples.entries()) {
     const names = named.get(id)
     const time = timeDeltas[at] ?? 0
@@ -152,7 +155,8 @@ function namesOf(node: ProfileNode, callers: ReadonlyMap<number, ProfileNode>): 
   if (functionName.startsWith('(')) return { part: functionName, file: functionName, name: functionName }
   const own = url === '' ? '' : ` ${shortened(url)}:${lineNumber + 1}`
   let name = `${functionName || 'anonymous'}${own}`
-  let [part, file] = ['Node itself', 'Node itself']
+  let part = 'Node itself'
+  let file = 'Node itself'
   for (let caller: ProfileNode | undefined = node; caller !== undefined; caller = callers.get(caller.id)) {
     const from = caller.callFrame.url
     if (from === 'node:inspector') return { part: from, file: from, name }

@@ -15,7 +15,8 @@ export function startEtcd(place: SystemOptions): Promise<System> {
 /** Starts the etcd members and their load client, and resolves with the client. */
 export async function startEtcdPrograms(group: ProgramGroup, clientArgs: readonly string[]): Promise<Program> {
   const urls = (await freePorts(2 * NODES)).map((port) => `http://127.0.0.1:${port}`)
-  const [peers, clients] = [urls.slice(0, NODES), urls.slice(NODES)]
+  const peers = urls.slice(0, NODES)
+  const clients = urls.slice(NODES)
   const cluster = peers.map((url, position) => `member-${position}=${url}`).join(',')
   const members = peers.map((peer, position) => {
     const name = `member-${position}`

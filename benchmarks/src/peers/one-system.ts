@@ -83,7 +83,8 @@ export async function warmUp(
   const operation = workloads.some((each) => each.operation === 'propose') ? 'propose' : 'set'
   const workload: Workload = { operation, callers: 64, pipeline: 1 }
   const freshSeconds = Math.min(COLD_START_SECONDS, seconds)
-  const [began, before] = [performance.now(), readUsage(system.pids)]
+  const began = performance.now()
+  const before = readUsage(system.pids)
   const end = began + freshSeconds * 1_000
   let operations = 0
   for (let now = began; now < end; now = performance.now())

@@ -45,7 +45,8 @@ export async function runRounds(
   const names = systemsOf(comparisons)
   const taken = names.flatMap((system) => emptyResultsOf(system, comparisons))
   const left = new TimeLeft(planOf(options, names.length, taken.length))
-  const [anchors, fresh]: [Baselines[], ColdStart[]] = [[], []]
+  const anchors: Baselines[] = []
+  const fresh: ColdStart[] = []
   const attempts = new FailureTracker(progress)
   await using systems = new Systems((name: BuildName, place) => startSystem(name, place, options.checkouts))
   for (const name of names) {

@@ -48,7 +48,8 @@ export class BareCluster {
     const { core } = this.#leader
     if (this.#now >= this.#leader.deadline) this.#leader.step({ type: 'tick', now: this.#now })
     const wanted = core.state.log.lastIndex + commands.length
-    const [now, wallTime] = [this.#now, Math.floor(WALL_TIME + this.#now)]
+    const now = this.#now
+    const wallTime = Math.floor(WALL_TIME + this.#now)
     this.#leader.step({ type: 'propose', now, wallTime, id: this.#lastId, entryType: 'command', commands })
     this.#deliver()
     if (core.state.lastApplied < wanted) throw new Error(`proposals up to ${wanted} were not committed`)
@@ -131,7 +132,8 @@ class BareNode {
       this.#baseIndex = compactTo
     }
     if (append !== undefined || hardState !== null) {
-      const [index, epoch] = [append?.entries.at(-1)?.index ?? 0, append?.epoch ?? 0]
+      const index = append?.entries.at(-1)?.index ?? 0
+      const epoch = append?.epoch ?? 0
       this.step({ type: 'persisted', now, hardState, index, epoch })
     }
     this.#apply(now)

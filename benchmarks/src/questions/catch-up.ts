@@ -31,7 +31,8 @@ export async function catchUpBenchmark(options: OptionsOf<'catch-up'>, progress:
   const before = await cluster.load({ ...measured, seconds })
   progress(`${laggingId} is started again`)
   const load = cluster.load({ ...measured, seconds: MAX_SECONDS })
-  const [missed, leaderBytes] = [await cluster.status(cluster.leader), await residentBytes(cluster, cluster.leader)]
+  const missed = await cluster.status(cluster.leader)
+  const leaderBytes = await residentBytes(cluster, cluster.leader)
   const since = performance.now()
   await cluster.restart(laggingId, { untilReady: false })
   const caughtUp = await untilCaughtUp(cluster, laggingId)
@@ -92,7 +93,8 @@ async function residentBytes(cluster: Cluster, id: string): Promise<number> {
  * of the node and the leader.
  */
 async function untilCaughtUp(cluster: Cluster, laggingId: string) {
-  let [leaderBytes, nodeBytes] = [0, 0]
+  let leaderBytes = 0
+  let nodeBytes = 0
   for (;;) {
     const [leader, node] = await Promise.all([cluster.status(cluster.leader), cluster.status(laggingId)])
     leaderBytes = Math.max(leaderBytes, await residentBytes(cluster, cluster.leader))

@@ -32,7 +32,8 @@ function measure(
   { batch, commandBytes, seconds }: { readonly batch: number; readonly commandBytes: number; readonly seconds: number },
 ): number {
   const commands = Array.from({ length: batch }, () => new Uint8Array(commandBytes).fill(1))
-  const [before, end] = [process.cpuUsage(), performance.now() + seconds * 1_000]
+  const before = process.cpuUsage()
+  const end = performance.now() + seconds * 1_000
   let proposals = 0
   while (performance.now() < end) {
     cluster.propose(commands)

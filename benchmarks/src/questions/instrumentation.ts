@@ -128,10 +128,8 @@ function traces({ proposals: count, rounds }: Options): Promise<readonly Table[]
             const moreUs = (await cpuUsPerProposal(leader, { callers, count })) - withoutUs
             if (round >= 0) pairs.push({ withoutUs, moreUs })
           }
-          const [withoutUs, moreUs] = [
-            median(pairs.map((pair) => pair.withoutUs)),
-            median(pairs.map((pair) => pair.moreUs)),
-          ]
+          const withoutUs = median(pairs.map((pair) => pair.withoutUs))
+          const moreUs = median(pairs.map((pair) => pair.moreUs))
           rows.push([callers, name, withoutUs, moreUs, (100 * moreUs) / withoutUs])
         }
       }
@@ -147,7 +145,8 @@ async function recorder({ proposals, rounds, directory }: Options, progress: Pro
       const recorderOf = (id: string) => flightRecorder(name === 'file' ? { file: join(sandbox.directory, id) } : {})
       const optionsOf = (id: string) => ({ ...STABLE, instrumentation: name === 'none' ? [] : [recorderOf(id)] })
       return withLocalNodes(IDS, optionsOf, async (leader) => {
-        const [count, beganMs] = [proposals * LONG, performance.now()]
+        const count = proposals * LONG
+        const beganMs = performance.now()
         const cpuUs = await cpuUsPerProposal(leader, { callers: 256, count })
         return { 'proposals/s': (count * 1_000) / (performance.now() - beganMs), 'processor µs a proposal': cpuUs }
       })

@@ -154,7 +154,8 @@ async function load(
 ): Promise<void> {
   await leader.request('ready', null)
   await leader.takePeak()
-  const [began, cpuBefore] = [performance.now(), leader.cpuSeconds]
+  const began = performance.now()
+  const cpuBefore = leader.cpuSeconds
   const seconds = (): number => (performance.now() - began) / 1_000
   for (let doneMiB = fromMiB; doneMiB < toMiB; ) {
     const nextMiB = Math.min(toMiB, doneMiB + LOAD_STEP_MIB)
@@ -198,7 +199,8 @@ async function join(
 ): Promise<void> {
   const follower = await run.start({ id: 'b', address, bootstraps: false })
   await leader.takePeak()
-  const [began, cpuBefore] = [performance.now(), { leader: leader.cpuSeconds, follower: follower.cpuSeconds }]
+  const began = performance.now()
+  const cpuBefore = { leader: leader.cpuSeconds, follower: follower.cpuSeconds }
   const first = sizeMiB * RECORDS_PER_MIB
   const addFollower = async (): Promise<Record<keyof Pair, number>> => {
     await leader.request('addLearner', { id: 'b', address })

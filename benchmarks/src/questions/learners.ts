@@ -63,7 +63,8 @@ export function learnersBenchmark(options: Options, progress: Progress): Promise
 async function startWarm({ name, checkout }: Build, sandbox: Sandbox, options: Options): Promise<Subject> {
   const { loneCalls, warmUpSeconds: seconds, learners: counts, proposers, commandBytes } = options
   const start = (): Process => sandbox.add(new Child({ checkout }, PROGRAM))
-  const [leader, members] = [start(), await memberAddresses(3)]
+  const leader = start()
+  const members = await memberAddresses(3)
   const directory = join(sandbox.directory, encodeURIComponent(name))
   await Promise.all(
     Object.keys(members).map((id, at) => (at === 0 ? leader : start()).request('open', { id, members, directory })),
@@ -98,8 +99,12 @@ function ratiosOf(subjects: readonly Subject[], { learners: counts, proposers }:
     const rates = (count: number | undefined) => of(count).map(({ load }) => load.perSecond)
     const costs = (count: number | undefined) => of(count).map(({ load, cpuUs }) => cpuUs / load.operations)
     return counts.map((count) => [
-      ...[name, callers, count, medianRatio(rates(count), rates(counts[0]))],
-      ...[median(costs(count)), medianRatio(costs(count), costs(counts[0]))],
+      name,
+      callers,
+      count,
+      medianRatio(rates(count), rates(counts[0])),
+      median(costs(count)),
+      medianRatio(costs(count), costs(counts[0])),
       median(of(count).map(({ lagMs }) => lagMs)),
     ])
   }

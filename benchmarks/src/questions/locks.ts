@@ -32,7 +32,8 @@ export async function locksBenchmark(options: OptionsOf<'locks'>, progress: Prog
 async function costOf(cluster: LockCluster, waiters: number): Promise<readonly number[]> {
   const entries = async (): Promise<number> =>
     Math.max(...[...(await cluster.look()).values()].map((seen) => seen.entries))
-  const [before, began] = [await entries(), performance.now()]
+  const before = await entries()
+  const began = performance.now()
   await cluster.queue(`queue-${waiters}`, waiters)
   const seconds = (performance.now() - began) / 1_000
   return [waiters, ((await entries()) - before) / waiters, waiters / seconds]

@@ -85,7 +85,8 @@ function readNs(source: { get(key: string): Setting | undefined }, keys: readonl
  */
 async function underWatchers(map: ReplicatedMap<Setting>, write: () => Promise<void>): Promise<string> {
   const ending = new AbortController()
-  let [changes, resets] = [0, 0]
+  let changes = 0
+  let resets = 0
   async function follow(isSlow: boolean): Promise<void> {
     let version = 0
     for await (const change of map.watch({ signal: ending.signal })) {

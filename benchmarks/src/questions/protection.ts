@@ -49,8 +49,14 @@ export async function protectionBenchmark(options: OptionsOf<'protection'>, prog
 }
 
 const RATIO_COLUMNS = [
-  ...['between nodes', 'proposers', 'throughput', 'lowest', 'highest'],
-  ...['processor time of a proposal', 'least', 'most'],
+  'between nodes',
+  'proposers',
+  'throughput',
+  'lowest',
+  'highest',
+  'processor time of a proposal',
+  'least',
+  'most',
 ]
 
 /** Returns the median, minimum and maximum of the per-round ratios, first for throughput and then for CPU time. */

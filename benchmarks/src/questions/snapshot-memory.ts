@@ -42,12 +42,12 @@ export async function snapshotMemoryBenchmark(
 
 async function measureSteps(run: Run, sizeBytes: number): Promise<void> {
   const [first = '', second = '', third = ''] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`)
-  const [a, b, c] = [
-    { id: 'a', address: first },
-    { id: 'b', address: second },
-    { id: 'c', address: third },
-  ]
-  const [leader, fast, slow] = [run.fork(a), run.fork(b), run.fork(c)]
+  const a = { id: 'a', address: first }
+  const b = { id: 'b', address: second }
+  const c = { id: 'c', address: third }
+  const leader = run.fork(a)
+  const fast = run.fork(b)
+  const slow = run.fork(c)
   await run.measure({ 'starts empty': leader }, () => leader.request('start', { bootstraps: true }))
   await run.measure({ writes: leader }, () => leader.request('takeSnapshot', { sizeBytes }))
 

@@ -17,7 +17,8 @@ export function chartOf({ title, columns, rows, chart }: Table): string | null {
   const column = (name: string) => columns.indexOf(name)
   const lines = new Map<string, Point[]>()
   for (const row of rows) {
-    const [x, y] = [row[column(chart.x)], row[column(chart.y)]]
+    const x = row[column(chart.x)]
+    const y = row[column(chart.y)]
     if (typeof x !== 'number' || typeof y !== 'number' || !(x > 0 && y > 0)) continue
     const name = chart.series.map((each) => seriesText(each, row[column(each)])).join(', ')
     lines.set(name, [...(lines.get(name) ?? []), { x, y }])
@@ -60,7 +61,8 @@ interface Axis {
 }
 
 function axis(values: readonly number[], from: number, to: number): Axis {
-  const [lowest, highest] = [Math.min(...values), Math.max(...values)]
+  const lowest = Math.min(...values)
+  const highest = Math.max(...values)
   const span = Math.log(highest / lowest) || 1
   return { lowest, highest, at: (value) => from + (Math.log(value / lowest) / span) * (to - from) }
 }

@@ -52,7 +52,8 @@ async function measureBusy(): Promise<number> {
 }
 
 function processorTimes(): { readonly all: number; readonly idle: number } {
-  let [all, idle] = [0, 0]
+  let all = 0
+  let idle = 0
   for (const { times } of cpus()) {
     idle += times.idle
     all += times.idle + times.user + times.sys + times.nice + times.irq

@@ -32,7 +32,8 @@ export function comparableFigures(measured: Costs, budget: Costs): readonly Figu
 export function violationsOf(measured: Costs, budget: Costs): readonly Violation[] {
   const names = new Set([...Object.keys(measured.loads), ...Object.keys(budget.loads)])
   return [...names].flatMap((name): readonly Violation[] => {
-    const [cost, allowed] = [measured.loads[name], budget.loads[name]]
+    const cost = measured.loads[name]
+    const allowed = budget.loads[name]
     if (cost === undefined) return [{ type: 'invalid', message: `${name}: has a budget, but wasn't measured` }]
     if (allowed === undefined) return [{ type: 'invalid', message: `${name}: has no budget` }]
     return comparableFigures(measured, budget).flatMap((figure) => {

@@ -21,7 +21,8 @@ export interface Writer {
 /** Starts bare nodes whose state machines do nothing. */
 export async function startNodes(checkout: string): Promise<{ readonly propose: Writer }> {
   const library = await importFrom(checkout, '.')
-  const [clock, network] = [new StillClock(), new library.MemoryNetwork()]
+  const clock = new StillClock()
+  const network = new library.MemoryNetwork()
   const start = (id: string): RaftNode<Uint8Array, number> =>
     new library.RaftNode({
       id,
@@ -47,7 +48,8 @@ export async function startCluster(
   const library = await importFrom(checkout, '.')
   const { openCluster } = await importFrom(checkout, './cluster')
   const { LevelState, ReplicatedLevel } = await importFrom(checkout, './abstract-level')
-  const [clock, network] = [new StillClock(), new library.MemoryNetwork()]
+  const clock = new StillClock()
+  const network = new library.MemoryNetwork()
   const open = (id: string) =>
     openCluster({
       id,

@@ -12,7 +12,8 @@ export function costTable(title: string, { measured, baseline }: Record<'measure
   const rows = Object.entries(measured.loads).map(([name, cost]) => [
     name,
     ...FIGURES.map((figure) => {
-      const [actual, expected] = [cost[figure], baseline.loads[name]?.[figure] ?? Number.NaN]
+      const actual = cost[figure]
+      const expected = baseline.loads[name]?.[figure] ?? Number.NaN
       return `${cellText(actual)} (${compared.includes(figure) ? changeText({ actual, expected }) : 'skipped'})`
     }),
   ])

@@ -5,7 +5,8 @@
 import { KvStateMachine } from '../dist/state-machine/kv-state-machine.js'
 
 const count = Number(process.argv[2] ?? 1_000_000)
-const [began, due] = [1_000_000, 2_000_000]
+const began = 1_000_000
+const due = 2_000_000
 const machine = new KvStateMachine()
 const nextTurn = () => new Promise((resolve) => setImmediate(resolve))
 
@@ -27,8 +28,11 @@ const milliseconds = ({ user, system }) => (user + system) / 1_000
 console.log(`${machine.state.size} keys are there`)
 await nextTurn()
 
-let [turns, clock, processor] = [0, 0, 0]
-let [at, cpu] = [performance.now(), process.cpuUsage()]
+let turns = 0
+let clock = 0
+let processor = 0
+let at = performance.now()
+let cpu = process.cpuUsage()
 machine.apply({ type: 'tick' }, { index: count + 1, term: 1, timestamp: due, version: 2 })
 const left = machine.state.size
 // The sweep frees 1,000 keys per event loop turn.

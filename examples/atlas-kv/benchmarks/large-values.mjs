@@ -18,7 +18,9 @@ if (!(seconds > 0)) throw new Error('usage: node large-values.mjs [SECONDS]')
 /** Resolves with the duration of each write that started after the warm-up, in ms, in ascending order. */
 async function write(port, key, bytes) {
   const client = await RespClient.connect(port)
-  const [value, times, from] = ['v'.repeat(bytes), [], performance.now() + WARM_UP_MS]
+  const value = 'v'.repeat(bytes)
+  const times = []
+  const from = performance.now() + WARM_UP_MS
   for (let began = 0; began < from + 1_000 * seconds; ) {
     began = performance.now()
     const reply = await client.call('SET', key, value)

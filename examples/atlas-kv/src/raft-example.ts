@@ -79,7 +79,9 @@ class Example {
       transport: this.#transport,
       bootstrap: [{ id: nodeId, address }, ...peers],
       codec: kvCommandCodec,
-      ...{ electionTimeoutMs, heartbeatIntervalMs, snapshot },
+      electionTimeoutMs,
+      heartbeatIntervalMs,
+      snapshot,
       logger,
     })
     this.#ticker = expiryTicker(this.#node, this.#machine)
@@ -161,8 +163,12 @@ function builtIn(id: string): readonly string[] {
   if (address === undefined) throw new UsageError(`there is no node ${quote(id)}; ${USAGE}`)
   const peers = [...MEMBERS].filter(([other]) => other !== id).map((peer) => peer.join(':'))
   return [
-    ...[`--raft-node-id=${id}`, `--raft-addr=${address}`, `--raft-peers=${peers.join(',')}`],
-    ...[`--data-dir=data/${id}`, `--raft-data-dir=data/${id}`, '--store=level'],
+    `--raft-node-id=${id}`,
+    `--raft-addr=${address}`,
+    `--raft-peers=${peers.join(',')}`,
+    `--data-dir=data/${id}`,
+    `--raft-data-dir=data/${id}`,
+    '--store=level',
   ]
 }
 

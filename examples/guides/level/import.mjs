@@ -19,7 +19,9 @@ export async function importLevel(folder, db, report = console.log) {
 
 async function copy(source, db, report) {
   const [last] = await db.keys({ ...BYTES, reverse: true, limit: 1 }).all()
-  let [batch, batchBytes, count] = [[], 0, 0]
+  let batch = []
+  let batchBytes = 0
+  let count = 0
   const flush = async () => {
     await db.batch(batch, BYTES)
     report(`copied ${(count += batch.length)} entries`)
@@ -36,10 +38,12 @@ async function copy(source, db, report) {
 }
 
 async function verify(source, db) {
-  const [originals, copies] = [source.iterator(), db.iterator(BYTES)]
+  const originals = source.iterator()
+  const copies = db.iterator(BYTES)
   try {
     for (let count = 0; ; count++) {
-      const [original, copied] = [await originals.next(), await copies.next()]
+      const original = await originals.next()
+      const copied = await copies.next()
       if (original === undefined && copied === undefined) return count
       const isSame = original && copied && original[0].equals(copied[0]) && original[1].equals(copied[1])
       if (!isSame) throw new Error(`entry ${count + 1} differs: clear the target and import again`)

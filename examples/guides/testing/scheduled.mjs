@@ -11,7 +11,8 @@ const property = fc.asyncProperty(fc.scheduler(), async (scheduler) => {
       await super.write(batch)
     }
   }
-  const [clock, network] = [new ManualClock(), new MemoryNetwork()]
+  const clock = new ManualClock()
+  const network = new MemoryNetwork()
   const bootstrap = ['a', 'b', 'c'].map((id) => ({ id, address: id }))
   const nodes = bootstrap.map(({ id }, seed) => {
     const stateMachine = { apply: (n) => n, async *snapshot() {}, async restore() {} }

@@ -49,7 +49,8 @@ export class Books {
     try {
       const balanceCents: Record<string, number> = {}
       const problems: string[] = []
-      let [entryCount, total] = [0, 0]
+      let entryCount = 0
+      let total = 0
       for await (const [name, account] of this.#accounts.iterator({ snapshot })) {
         let sum = 0
         for await (const { cents } of this.#entries.values({ ...entriesAfter(name, 0), snapshot })) {

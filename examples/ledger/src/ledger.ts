@@ -74,12 +74,14 @@ export class Ledger extends LevelState<Command, Result> {
 function transfer({ id, from, to, cents }: Transfer, transaction: LevelTransaction, timestamp: number): Result {
   const accounts = transaction.database<string, Account>('accounts', AS_JSON)
   const entries = transaction.database<string, Entry>('entries', AS_JSON)
-  const [payer, payee] = [accounts.get(from), accounts.get(to)]
+  const payer = accounts.get(from)
+  const payee = accounts.get(to)
   if (payer === undefined || payee === undefined) return 'no such account'
   if (payer.balanceCents + payer.overdraftCents < cents) return 'insufficient funds'
 
   const book = (account: string, before: Account, change: number): void => {
-    const [number, balanceCents] = [before.entryCount + 1, before.balanceCents + change]
+    const number = before.entryCount + 1
+    const balanceCents = before.balanceCents + change
     accounts.put(account, { ...before, balanceCents, entryCount: number })
     entries.put(entryKey(account, number), { account, number, transferId: id, cents: change, balanceCents, timestamp })
   }

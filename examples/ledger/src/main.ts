@@ -110,7 +110,9 @@ async function audit(transfers: readonly Transfer[]): Promise<void> {
 }
 
 async function run(): Promise<void> {
-  const [a, b, c] = [await start('a'), await start('b'), await start('c')]
+  const a = await start('a')
+  const b = await start('b')
+  const c = await start('c')
   const deposits = await openAccounts()
   const payments = Array.from({ length: PAYMENT_COUNT }, (_, at) => payment(at))
   const transfers = [...deposits, ...payments]

@@ -57,7 +57,8 @@ const suspects = [
   { name: 'LocksReadLazily', isWrong: true, create: () => new LocksReadLazily() },
 ]
 
-let [found, mistaken] = [0, 0]
+let found = 0
+let mistaken = 0
 for (const { name, isWrong, create } of suspects) {
   const bySimulation = await findBySimulation(create)
   const bySuite = bySimulation === null ? await findBySuite(create) : null

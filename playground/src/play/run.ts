@@ -33,7 +33,8 @@ export function flightsAt({ flights }: Run, atMs: number): readonly Flight[] {
 
 /** Returns the index of the last moment at or before `atMs`, counted from the start of the run. */
 export function momentAt({ moments, forgotten }: Run, atMs: number): number {
-  let [low, high] = [0, moments.length - 1]
+  let low = 0
+  let high = moments.length - 1
   while (low < high) {
     const middle = Math.ceil((low + high) / 2)
     if ((moments[middle] as Moment).atMs <= atMs) low = middle

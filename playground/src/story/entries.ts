@@ -22,7 +22,8 @@ export function entriesOf({ log, baseIndex }: NodeView, body: StepBody): readonl
  */
 export function restoredEntries(body: StepBody, known: readonly EntryView[]): Pick<NodeView, 'log' | 'baseIndex'> {
   const restored = body['restored'] as Fields
-  const [first, last] = [Number(restored['firstIndex']), Number(restored['lastIndex'])]
+  const first = Number(restored['firstIndex'])
+  const last = Number(restored['lastIndex'])
   const runs = restored['termRuns'] as readonly { readonly first: number; readonly term: number }[]
   const log: EntryView[] = []
   if (last - first >= MAX_ENTRIES)

@@ -111,7 +111,8 @@ function follower({ id, body, before }: StepContext): Narration | null {
 
 function append({ id, body, before }: StepContext): Narration {
   const entries = body['entries'] as readonly Fields[]
-  const [first, last] = [Number(entries[0]?.['index']), Number(entries.at(-1)?.['index'])]
+  const first = Number(entries[0]?.['index'])
+  const last = Number(entries.at(-1)?.['index'])
   const state = stateOf(body)
   const which = range(first, last)
   if (state?.role === 'leader') {
@@ -142,7 +143,8 @@ function append({ id, body, before }: StepContext): Narration {
 }
 
 function commit({ id, body, before, nodes, hasBug }: StepContext): Narration | null {
-  const [first, last] = [number(body, 'first'), number(body, 'last')]
+  const first = number(body, 'first')
+  const last = number(body, 'last')
   // These entries arrived as part of a snapshot.
   if (last <= before.baseIndex) return null
   const state = stateOf(body)

@@ -52,7 +52,8 @@ export class SafetyChecker {
     }
     if (committed.length > this.committed.length) this.committed = committed
     for (let at = Math.max(first - 1, baseIndex); at < last; at++) {
-      const [held, term] = [committed[at] as number, log[at - baseIndex]?.term]
+      const held = committed[at] as number
+      const term = log[at - baseIndex]?.term
       if (held === 0 || term === undefined || held === term) continue
       const other = `${this.#committers[at]} committed a different one there, from term ${held}`
       return { check: 'state-machine-safety', problem: `${id} commits entry ${at + 1} from term ${term}, but ${other}` }

@@ -12,8 +12,19 @@ import { narrate } from './narration.js'
 
 /** Steps that are consequences of the preceding event. */
 const FOLLOWING: ReadonlySet<string> = new Set([
-  ...['becomeFollower', 'becomePreCandidate', 'becomeCandidate', 'becomeLeader'],
-  ...['apply', 'append', 'commit', 'compact', 'configuration', 'send', 'durable', 'stateMachineApplied', 'violation'],
+  'becomeFollower',
+  'becomePreCandidate',
+  'becomeCandidate',
+  'becomeLeader',
+  'apply',
+  'append',
+  'commit',
+  'compact',
+  'configuration',
+  'send',
+  'durable',
+  'stateMachineApplied',
+  'violation',
 ])
 const FROM_LEADER: ReadonlySet<string> = new Set(['appendEntries', 'heartbeat', 'installSnapshot'])
 

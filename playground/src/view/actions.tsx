@@ -4,7 +4,8 @@ import { useState } from 'preact/hooks'
 import type { NodeView } from '../story/moment.js'
 import type { PageState } from './page-state.js'
 
-const [SLOW_MS, USUAL_MS] = [80, 12]
+const SLOW_MS = 80
+const USUAL_MS = 12
 let commands = 0
 
 export function Actions({ desk }: { readonly desk: PageState }): VNode {

@@ -3,7 +3,8 @@ import { sceneNamed, SCENES } from '../scenes/index.js'
 import type { Scene } from '../scenes/scene.js'
 import type { LiveSettings } from '../play/live-run.js'
 
-export const [FEWEST_NODES, MOST_NODES] = [3, 7]
+export const FEWEST_NODES = 3
+export const MOST_NODES = 7
 const MAX_SEED = 1_000_000
 
 export type Route =

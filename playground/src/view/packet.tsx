@@ -15,12 +15,14 @@ interface PacketProps {
 }
 
 export function Packet({ flight, atMs, isReceiverDown, places }: PacketProps): VNode | null {
-  const [from, to] = [places.get(flight.from), places.get(flight.to)]
+  const from = places.get(flight.from)
+  const to = places.get(flight.to)
   if (from === undefined || to === undefined) return null
   const way = (atMs - flight.sentAt) / (flight.endsAt - flight.sentAt || 1)
   // A lost message fades out halfway, because the point of loss is unknown.
   const share = flight.isLost ? way / 2 : way
-  const [dx, dy] = [to.x - from.x, to.y - from.y]
+  const dx = to.x - from.x
+  const dy = to.y - from.y
   const length = Math.hypot(dx, dy)
   const along = RADIUS + share * (length - 2 * RADIUS)
   const x = from.x + (dx * along - dy * LANE_OFFSET) / length

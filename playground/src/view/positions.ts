@@ -4,12 +4,16 @@ import type { NodeId } from 'helios-raft/core'
 /** The radius of a node. */
 export const RADIUS = 31
 
-/** The size of the diagram, with space for a label outside each node. */
-export const [WIDTH, HEIGHT] = [504, 420]
-/** The radii of the ellipse on which the nodes lie. */
-const [RADIUS_X, RADIUS_Y] = [158, 144]
-/** Label offsets from a node: the baseline above it, the baseline below it, and the largest sideways shift. */
-const [LABEL_ABOVE, LABEL_BELOW, LABEL_SHIFT] = [-(RADIUS + 18), RADIUS + 28, 34]
+// The size of the diagram, with space for a label outside each node.
+export const WIDTH = 504
+export const HEIGHT = 420
+// The radii of the ellipse on which the nodes lie.
+const RADIUS_X = 158
+const RADIUS_Y = 144
+// Label offsets from a node: the baseline above it, the baseline below it, and the largest sideways shift.
+const LABEL_ABOVE = -(RADIUS + 18)
+const LABEL_BELOW = RADIUS + 28
+const LABEL_SHIFT = 34
 
 export interface Position {
   readonly x: number

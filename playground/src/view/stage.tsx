@@ -50,7 +50,8 @@ function Links({ cuts, places }: { readonly cuts: Cuts; readonly places: Readonl
   return (
     <g class="links" aria-hidden="true">
       {pairs.map(([one, other]) => {
-        const [from, to] = [places.get(one) as Position, places.get(other) as Position]
+        const from = places.get(one) as Position
+        const to = places.get(other) as Position
         const isCut = cuts.has(`${one} ${other}`) || cuts.has(`${other} ${one}`)
         return <line x1={from.x} y1={from.y} x2={to.x} y2={to.y} class={isCut ? 'cut' : ''} key={`${one} ${other}`} />
       })}

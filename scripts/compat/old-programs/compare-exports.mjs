@@ -12,7 +12,8 @@ import { publicConstructors, rewriteDeclarations, withoutPlainChecks } from './r
  */
 export function exportComparison(folders) {
   const oldExports = exportsOf(folders.release)
-  const [todaysExports, entryPoints] = [exportsOf(folders.today), entryPointsOf(folders.today)]
+  const todaysExports = exportsOf(folders.today)
+  const entryPoints = entryPointsOf(folders.today)
   const removals = []
   const kept = []
   for (const old of oldExports) {
@@ -73,7 +74,8 @@ function checksOf({ entryPoint, name, specifier, declarations, isValue, isType }
     use('Code that constructs it breaks', { from: `typeof ${today}`, to: `${old}$new` })
   if (!isType) return checks
   for (const typeArguments of typeArgumentsOf(declarations)) {
-    const [oldType, todaysType] = [`${old}$old${typeArguments}`, `${today}${typeArguments}`]
+    const oldType = `${old}$old${typeArguments}`
+    const todaysType = `${today}${typeArguments}`
     use('Code that receives it breaks', { from: todaysType, to: oldType })
     if (!declarations.some(ts.isClassDeclaration))
       checks.push({ entryPoint, name, problem: 'Code that provides it breaks', from: oldType, to: todaysType })
@@ -92,7 +94,8 @@ function typeArgumentsOf(declarations) {
 }
 
 function readerOf(kept, { folders, edit }) {
-  const [oldDist, todaysDist] = [pathOf(folders.release, 'dist/'), pathOf(folders.today, 'dist/')]
+  const oldDist = pathOf(folders.release, 'dist/')
+  const todaysDist = pathOf(folders.today, 'dist/')
   // Subclasses use protected members, but the compiler compares them only within one class hierarchy.
   const unprotect = (text) => text.replace(/^(\s*)protected (?!constructor)/gm, '$1')
   return (file) => {

@@ -45,7 +45,8 @@ function print(node, replacements) {
   if (ts.isClassElement(node) && isInternal(node)) return ''
   if (isMethod(node)) return printAsProperty(node, replacements)
   const { text } = node.getSourceFile()
-  let [printed, position] = ['', node.pos]
+  let printed = ''
+  let position = node.pos
   node.forEachChild((child) => {
     printed += text.slice(position, child.pos) + print(child, replacements)
     position = child.end

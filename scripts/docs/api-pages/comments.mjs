@@ -14,7 +14,8 @@ export function commentOf(symbol, checker) {
   const [text, ...pieces] = whole.split(TAG)
   const comment = { text: text.trim(), params: new Map(), returns: '', throws: '', example: '', defaultValue: '' }
   for (let at = 0; at < pieces.length; at += 2) {
-    const [name, body] = [pieces[at], pieces[at + 1].trim()]
+    const name = pieces[at]
+    const body = pieces[at + 1].trim()
     const [, param, about] = /^(\w+)\s*(?:-\s+)?([^]*)$/.exec(body) ?? []
     if (name === 'param') comment.params.set(param, about)
     else comment[name] = body

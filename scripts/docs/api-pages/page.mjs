@@ -67,7 +67,8 @@ export class Page {
 
   /** Splits a type's public members into its own and the inherited ones, grouped by the parent that documents them. */
   #split(symbol) {
-    const [own, inherited] = [[], new Map()]
+    const own = []
+    const inherited = new Map()
     const parents = this.#parentsOf(symbol)
     for (const member of usableMembers(symbol, this.#checker).filter(this.#isOurs)) {
       const isUndocumented = ts.getJSDocCommentsAndTags(member.declarations[0]).length === 0
@@ -157,7 +158,8 @@ export class Page {
   /** Lists the parameters that have a description, a linked type or option keys. The signature covers the rest. */
   #argumentsOf(call, comment, own) {
     const items = call.parameters.flatMap((parameter) => {
-      const [name, type] = [nameOfParameter(parameter), parameter.type && withoutUndefined(parameter.type)]
+      const name = nameOfParameter(parameter)
+      const type = parameter.type && withoutUndefined(parameter.type)
       const description = inOneLine(this.#prose(comment.params.get(name) ?? '', own)).replaceAll('\\|', '|')
       const linked = type !== undefined && this.#hasLink(type) ? this.#typed(type) : ''
       const about = description || (type === undefined ? '' : this.#keysOf(type))

@@ -7,7 +7,8 @@ const WIDE = 100
 /** Renders a type as code with links. `linkTo(symbol)` returns a link target, or undefined. */
 export function linkedType(node, checker, linkTo) {
   const source = node.getSourceFile().text
-  let [text, end] = ['', node.getStart()]
+  let text = ''
+  let end = node.getStart()
   for (const { name, whole } of namesIn(node)) {
     const target = linkTo(resolved(checker, checker.getSymbolAtLocation(name) ?? { flags: 0 }))
     if (target === undefined) continue

@@ -15,7 +15,9 @@ export const atlas = [
     'tracing',
     ['config'],
     [
-      ...['@opentelemetry/api', '@opentelemetry/resources', '@opentelemetry/sdk-trace-node'],
+      '@opentelemetry/api',
+      '@opentelemetry/resources',
+      '@opentelemetry/sdk-trace-node',
       '@opentelemetry/exporter-trace-otlp-proto',
     ],
   ),

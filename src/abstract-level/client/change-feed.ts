@@ -159,7 +159,7 @@ class Feed<K, V> {
   /** Collects the feed's part of the next changes: a page of the history, or about as much from memory. */
   async #readPage(reader: ChangeReader, matches: Match[]): Promise<void> {
     const isWanted = (key: string): boolean => contains(this.#options.range, key)
-    for (let [readBytes, count] = [0, 0]; !this.#hasEnded && !reader.isAtHead(); ) {
+    for (let readBytes = 0, count = 0; !this.#hasEnded && !reader.isAtHead(); ) {
       const change = await reader.next()
       const writes: Pair[] = []
       for await (const slice of reader.slicesOf(change, isWanted)) {
@@ -184,7 +184,8 @@ class Feed<K, V> {
         const progress: FeedHub['progress'] = isProgressDue ? hub.progress : null
         if (progress === null || progress.index <= this.#yielded) isProgressDue = await this.#wait()
         else {
-          ;[isProgressDue, this.#yielded] = [false, progress.index]
+          isProgressDue = false
+          this.#yielded = progress.index
           yield [{ ...progress, operations: [] }]
         }
       }

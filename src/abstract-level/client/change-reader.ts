@@ -113,7 +113,8 @@ export class ChangeReader {
   }
 
   async #readPage(): Promise<HistoryRecord[]> {
-    const [database, position] = [this.#database, this.position]
+    const database = this.#database
+    const position = this.position
     const { changes, catalog } = this.#store
     const { history } = catalog.infoOf(database)
     if (history === null || position < history.floor) {

@@ -41,7 +41,8 @@ export class FeedProbe {
   }
 
   async #probe(): Promise<void> {
-    const [{ store }, timer] = [this.#link, this.#timer]
+    const { store } = this.#link
+    const timer = this.#timer
     const { summary } = store
     try {
       if (this.#listeners.size > 0) {

@@ -198,7 +198,8 @@ export class ReadQueue {
   }
 
   #readPassed(): void {
-    const [values, keysOnly]: [GetWaiter[], GetWaiter[]] = [[], []]
+    const values: GetWaiter[] = []
+    const keysOnly: GetWaiter[] = []
     for (const { gets } of this.#passed.splice(0)) for (const get of gets) (get.keysOnly ? keysOnly : values).push(get)
     if (values.length > 0) this.#read(values, false)
     if (keysOnly.length > 0) this.#read(keysOnly, true)

@@ -63,7 +63,9 @@ export class Retention {
 
   /** Adds the changes between the oldest cursor and the history's start, if they are in memory and fit in a log entry. */
   async #backfill(): Promise<void> {
-    const [link, database, oldest] = [this.#link, this.#database, this.#oldest]
+    const link = this.#link
+    const database = this.#database
+    const oldest = this.#oldest
     const { catalog, changes } = link.store
     const floor = catalog.infoOf(database).history?.floor ?? 0
     this.#oldest = null

@@ -60,14 +60,16 @@ export function isRefusedAsTooLarge(error: unknown): boolean {
 
 /** Resolves with null if the upload was lost. */
 async function send(link: Link, { conditions, writes }: LargeWrite, partBytes: number): Promise<Conflicts | null> {
-  let [id, offset] = [0, 0]
+  let id = 0
+  let offset = 0
   try {
     await mergeEarlier(link)
     for (const part of partsOf(writes(), partBytes)) {
       const command = writeCommand([encodeBatch({ conditions: [], writes: part })], { type: 'stage', id, offset })
       const staged = await link.propose<number | null>(command)
       if (staged === null) return null
-      ;[id, offset] = [staged, offset + 1]
+      id = staged
+      offset = offset + 1
     }
   } catch (error) {
     // Without a majority, the upload expires by itself.
@@ -98,12 +100,14 @@ async function mergeEarlier(link: Link): Promise<void> {
 
 /** Splits writes into parts of bounded size. A value that doesn't fit in one is sent in fragments of equal size. */
 function* partsOf(writes: Iterable<Pair>, partBytes: number): Generator<Pair[]> {
-  let [part, sizeBytes]: [Pair[], number] = [[], 0]
+  let part: Pair[] = []
+  let sizeBytes: number = 0
   for (const write of writes) {
     for (const pair of sizeOfPair(write) > partBytes ? fragmentsOf(write, partBytes) : [write]) {
       if (sizeBytes + sizeOfPair(pair) > partBytes || part.length === LEVEL_LIMITS.stepKeys) {
         yield part
-        ;[part, sizeBytes] = [[], 0]
+        part = []
+        sizeBytes = 0
       }
       part.push(pair)
       sizeBytes += sizeOfPair(pair)

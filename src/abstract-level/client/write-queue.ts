@@ -144,7 +144,8 @@ export class WriteQueue {
   /** Returns the writes for the next log entries. They stay in the queue until they are settled. */
   #nextRound(): readonly (readonly Write[])[] {
     const first = this.#queued.first as Write
-    let [group, bytes] = [[first], first.bytes.length]
+    let group = [first]
+    let bytes = first.bytes.length
     const groups = [group]
     for (let at = 1, next = this.#queued.at(at); next !== undefined; next = this.#queued.at(++at)) {
       if (next.after?.isPending === true || first.run !== null || next.run !== null) break
@@ -153,7 +154,8 @@ export class WriteQueue {
       if (this.#separatesPuts && next.hasPuts !== first.hasPuts) break
       if (bytes + next.bytes.length > this.#groupBytes) {
         if (groups.length === ROUND_COMMANDS || bytes > this.#provenBytes || !this.#link.keepsOrder) break
-        ;[group, bytes] = [[], 0]
+        group = []
+        bytes = 0
         groups.push(group)
       }
       group.push(next)
@@ -197,7 +199,8 @@ export class WriteQueue {
     // A rejected command withdraws the next one, so that the applied writes have no gap.
     let previous: AbortSignal | undefined
     const propose = (group: readonly Write[]): Promise<Conflicts> => {
-      const [proposed, failed] = [this.#link.propose(commandOf(group), previous), new AbortController()]
+      const proposed = this.#link.propose(commandOf(group), previous)
+      const failed = new AbortController()
       previous = failed.signal
       proposed.catch((error: unknown) => isRejected(error) && failed.abort())
       return proposed

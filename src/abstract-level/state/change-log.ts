@@ -77,7 +77,8 @@ export class ChangeLog {
   }
 
   #positionAfter(index: LogIndex): number {
-    let [low, high] = [0, this.#changes.size]
+    let low = 0
+    let high = this.#changes.size
     while (low < high) {
       const middle = (low + high) >>> 1
       if ((this.#changes.at(middle) as RecentChange).index <= index) low = middle + 1

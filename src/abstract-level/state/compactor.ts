@@ -295,7 +295,8 @@ function checksumKeyOf(key: string): string {
 function piecesOf(span: Span, tables: Tables): Span[] {
   const inside = tables.list().filter(({ firstKey }) => firstKey > span.first && firstKey < span.last)
   const pieces: Span[] = []
-  let [first, pieceBytes] = [span.first, 0]
+  let first = span.first
+  let pieceBytes = 0
   for (const { firstKey, sizeBytes } of inside.sort((one, other) => (one.firstKey < other.firstKey ? -1 : 1))) {
     if (pieceBytes >= PIECE_TABLES * tables.tableBytes) {
       pieces.push({ first, last: firstKey })

@@ -122,7 +122,10 @@ export function bestSpan(ranges: readonly DeletedRange[], costOf: (span: Span) =
   for (const [from, { first }] of ranges.entries()) {
     for (const [count, { last }] of ranges.slice(from).entries()) {
       const gain = budgetOf(ranges.slice(from, from + count + 1)) - costOf({ first, last })
-      if (gain >= bestGain) [best, bestGain] = [{ first, last }, gain]
+      if (gain >= bestGain) {
+        best = { first, last }
+        bestGain = gain
+      }
     }
   }
   return best
@@ -130,7 +133,8 @@ export function bestSpan(ranges: readonly DeletedRange[], costOf: (span: Span) =
 
 /** Returns the range that covers sorted deletions. */
 function rangeOf(deletions: readonly Deletion[]): DeletedRange {
-  const [[first], [last]] = [deletions[0] as Deletion, deletions.at(-1) as Deletion]
+  const [first] = deletions[0] as Deletion
+  const [last] = deletions.at(-1) as Deletion
   return {
     first: first.slice(0, MAX_BOUND_LENGTH),
     last: last.length > MAX_BOUND_LENGTH ? `${last.slice(0, MAX_BOUND_LENGTH)}\u0100` : last,

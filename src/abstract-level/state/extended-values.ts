@@ -8,7 +8,9 @@ import type { Catalog, Overlay } from './catalog.js'
 import { BareValue, corruptionError, isSealed, type Sealed, valueOf } from './records.js'
 import { chunkKey } from './system-keys.js'
 
-const [DELETED, INLINE, CHUNKED] = [0, 1, 2]
+const DELETED = 0
+const INLINE = 1
+const CHUNKED = 2
 const HEADER_BYTES = 9
 
 /** Where the chunks of a value are. */

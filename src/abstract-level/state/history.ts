@@ -84,7 +84,7 @@ export function trim(draft: Draft, database: string, history: History, maxCount:
   const { retentionBytes, head } = history
   let { sizeBytes, oldestBytes, floor } = history
   const isTooLong = (): boolean => floor < head.index && sizeBytes - oldestBytes >= retentionBytes
-  for (let [count, readBytes] = [0, 0]; isTooLong() && count < maxCount && readBytes < 2 ** 20; count += 1) {
+  for (let count = 0, readBytes = 0; isTooLong() && count < maxCount && readBytes < 2 ** 20; count += 1) {
     const sealed = draft.read(historyKey(database, floor)) ?? failMissing()
     const oldest = decodeHistoryRecord(sealed)
     readBytes += sealed.length

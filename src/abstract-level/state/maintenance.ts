@@ -121,7 +121,8 @@ export class Maintenance {
   }
 
   #restart(): void {
-    const [node, clock] = [this.#node, this.#clock]
+    const node = this.#node
+    const clock = this.#clock
     this.#stop()
     this.#skewMs = null
     this.#calibration = undefined
@@ -174,7 +175,8 @@ export class Maintenance {
     }
     let hasSpace = true
     for (;;) {
-      const [sentAt, isAlone] = [this.#clock.now(), this.#store.catalog.header?.tickedAt === this.#ownTickAt]
+      const sentAt = this.#clock.now()
+      const isAlone = this.#store.catalog.header?.tickedAt === this.#ownTickAt
       const isMore = await this.tick(hasSpace && this.#store.catalog.isMerging).catch((error: unknown) => {
         // The upload stays readable as an overlay, and the other work frees space.
         if (!hasSpace || !isRaftError(error, 'RAFT_NO_SPACE')) throw error

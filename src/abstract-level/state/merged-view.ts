@@ -78,7 +78,7 @@ export class MergedView {
   ): AsyncGenerator<readonly ValueEntry[]> {
     const overlays = this.#catalog.overlaysOf(range.gte)
     if (overlays.length === 0) return yield* this.#view.pages(range, limit, keysOnly)
-    for (let [left, count, size] = [range, limit, limit]; !isEmpty(left) && count > 0; size *= 2) {
+    for (let left = range, count = limit, size = limit; !isEmpty(left) && count > 0; size *= 2) {
       // Use only the overlays that existed at the start. A newer overlay is outside the narrowed ranges, so the view
       // would show later writes to that overlay. Pages grow, because their keys may have expired.
       const page = await this.#using(() => this.#page(overlays, { range: left, count: size, keysOnly }))

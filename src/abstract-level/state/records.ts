@@ -140,7 +140,8 @@ export function verified(key: string, record: Buffer | undefined, checksum: Buff
 
 export function checksumRecordOf(sealed: Sealed, format: StateFormat = 1): Buffer {
   const checksumRecord = Buffer.allocUnsafe(format === 1 ? CHECKSUM_RECORD_BYTES : ASCII_CHECKSUM_RECORD_BYTES)
-  const [checksum, { length }] = [checksumIn(sealed), sealed]
+  const checksum = checksumIn(sealed)
+  const { length } = sealed
   if (format === 1) checksumRecord.writeUInt32BE(length, checksumRecord.writeInt32BE(checksum))
   else {
     for (let at = 0; at < DIGITS; at++) {
@@ -155,9 +156,12 @@ export function checksumRecordOf(sealed: Sealed, format: StateFormat = 1): Buffe
 export function parseChecksum(key: string, record: Buffer | string): ChecksumRecord {
   if (typeof record !== 'string' && record.length === CHECKSUM_RECORD_BYTES)
     return { key, checksum: record.readInt32BE(), sizeBytes: record.readUInt32BE(CHECKSUM_BYTES), isBare: false }
-  let [checksum, sizeBytes, allBits] = [0, 0, 0]
+  let checksum = 0
+  let sizeBytes = 0
+  let allBits = 0
   for (let at = 0; at < DIGITS; at++) {
-    const [low, high] = [digitAt(record, at), digitAt(record, DIGITS + at)]
+    const low = digitAt(record, at)
+    const high = digitAt(record, DIGITS + at)
     checksum |= low << (7 * at)
     sizeBytes |= high << (7 * at)
     allBits |= low | high

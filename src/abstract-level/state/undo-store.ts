@@ -185,7 +185,10 @@ export class UndoStore {
 
   /** Removes the undo entries that no view needs from the next `count` keys. */
   async #sweep(count: number): Promise<void> {
-    if (isEmpty(this.#unswept) && this.#hasGarbage) [this.#unswept, this.#hasGarbage] = [ALL_KEYS, false]
+    if (isEmpty(this.#unswept) && this.#hasGarbage) {
+      this.#unswept = ALL_KEYS
+      this.#hasGarbage = false
+    }
     for (let left = count; left > 0 && !isEmpty(this.#unswept); ) {
       const request = { range: this.#unswept, count: Math.min(left, LEVEL_LIMITS.pageEntries) }
       const page = await this.#database.read('latest', (reader) => readPage(reader, undefined, request))

@@ -187,7 +187,9 @@ async function readChecksums(iterator: Records, request: PageRequest): Promise<C
 
 /** Returns how many of the checksum records are within the size limit of a page, which the last of them may exceed. */
 function countInPage(checksums: readonly ChecksumRecord[], request: PageRequest): number {
-  let [count, bytes, wasSkipped] = [0, 0, false]
+  let count = 0
+  let bytes = 0
+  let wasSkipped = false
   for (const checksumRecord of checksums) {
     if (bytes >= LEVEL_LIMITS.pageBytes) break
     const isSkipped = skips(request, checksumRecord)
@@ -211,7 +213,8 @@ function throughLast(range: Range, checksums: readonly ChecksumRecord[]): Range 
 function runsOf(checksums: readonly ChecksumRecord[], request: PageRequest): Run[] {
   const runs: { readonly checksums: ChecksumRecord[]; readonly isSkipped: boolean }[] = []
   for (const checksumRecord of checksums) {
-    const [run, isSkipped] = [runs.at(-1), skips(request, checksumRecord)]
+    const run = runs.at(-1)
+    const isSkipped = skips(request, checksumRecord)
     if (run?.isSkipped === isSkipped) run.checksums.push(checksumRecord)
     else runs.push({ checksums: [checksumRecord], isSkipped })
   }

@@ -62,7 +62,8 @@ export async function* readBounded(
   for (let first = 0; first < keys.length; first += pageEntries) {
     const some = keys.slice(first, first + pageEntries)
     const checksums = await readTable(CHECKSUMS, some)
-    let [start, bytes] = [0, 0]
+    let start = 0
+    let bytes = 0
     for (const [last, checksumRecord] of checksums.entries()) {
       bytes += checksumRecord === undefined ? 0 : sizeIn(checksumRecord)
       if (bytes < pageBytes && last < some.length - 1) continue

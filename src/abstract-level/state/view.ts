@@ -61,7 +61,7 @@ export class View {
     const { pageEntries } = LEVEL_LIMITS
     return this.#using(async () => {
       // Grow the page while it comes back empty, so that skipping many uncommitted deletions takes few LevelDB reads.
-      for (let [left, size] = [range, Math.min(count, pageEntries)]; ; size = Math.min(8 * size, pageEntries)) {
+      for (let left = range, size = Math.min(count, pageEntries); ; size = Math.min(8 * size, pageEntries)) {
         const { entries, range: read } = await this.#page(left, size, keysOnly)
         left = remainder(left, read)
         if (entries.length === 0 && size < pageEntries && !isEmpty(left)) continue
@@ -83,7 +83,7 @@ export class View {
     keysOnly: boolean = false,
   ): AsyncGenerator<readonly Entry[]> {
     this.narrow([range])
-    for (let [left, count] = [range, limit]; !isEmpty(left) && count > 0; ) {
+    for (let left = range, count = limit; !isEmpty(left) && count > 0; ) {
       const page = await this.page(left, count, keysOnly)
       left = remainder(left, page.range)
       this.narrow([left])

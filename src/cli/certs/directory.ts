@@ -97,7 +97,8 @@ export async function fillDirectory(
 
 /** Reads and validates the existing authority. Returns null if there is none yet. */
 function readAuthority({ directory, cluster }: CertificateRequest): KeyAndCertificate | null {
-  const [certFile, keyFile] = [fileOf(directory, AUTHORITY, 'crt'), fileOf(directory, AUTHORITY, 'key')]
+  const certFile = fileOf(directory, AUTHORITY, 'crt')
+  const keyFile = fileOf(directory, AUTHORITY, 'key')
   if (!existsSync(certFile) && !existsSync(keyFile)) return null
   for (const file of [certFile, keyFile]) {
     if (!existsSync(file))

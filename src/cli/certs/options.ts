@@ -33,7 +33,8 @@ const FLAGS = {
 export function resolveOptions(argv: readonly string[]): CertificateRequest & { readonly json: boolean } {
   const { flags: values } = parseArguments(argv, FLAGS, [])
   const { cluster, out = 'certs', days = '365' } = values
-  const [nodes, hosts] = [listOf(values.nodes), values.hosts === undefined ? undefined : listOf(values.hosts)]
+  const nodes = listOf(values.nodes)
+  const hosts = values.hosts === undefined ? undefined : listOf(values.hosts)
   for (const node of nodes) {
     if (!ID.test(node))
       throw new UsageError(`${show(node)} can't be the id of a node: use 1 to 64 of A-Z a-z 0-9 . _ -`)

@@ -20,7 +20,8 @@ const FLAGS = { from: 'string', to: 'string', values: 'boolean', json: 'boolean'
 export async function run(args: readonly string[], terminal: Terminal): Promise<number> {
   const { flags, operands } = parseArguments(args, FLAGS, ['DIRECTORY'])
   const { values = false, json = false } = flags
-  const [from, to] = [indexOf('from', flags.from), indexOf('to', flags.to)]
+  const from = indexOf('from', flags.from)
+  const to = indexOf('to', flags.to)
   if (from !== null && to !== null && from > to)
     throw new UsageError(`--from ${from} is greater than --to ${to}: swap them`)
   await withNode(await findNode(operands.DIRECTORY), terminal, async (node) => {

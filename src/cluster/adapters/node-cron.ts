@@ -202,7 +202,9 @@ class Coordinator implements RunCoordinator {
     const { task, lock } = run
     const cluster = this.#cluster
     return {
-      ...{ lock, noOverlap: hasNoOverlap(task), nextAt: nextAtOf(run) },
+      lock,
+      noOverlap: hasNoOverlap(task),
+      nextAt: nextAtOf(run),
       stateOf: (key, runLock) => {
         const outcome = cluster.runOf(key)?.outcome
         if (outcome === 'running' || this.#lockOf(runLock)?.holder) return 'running'

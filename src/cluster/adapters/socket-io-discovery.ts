@@ -80,7 +80,8 @@ export class ServerDiscovery {
    * is no need to wait.
    */
   whenKnown(asker: Asker): Promise<void> | null {
-    const [ping, askedAt] = [this.#lastPing + 1, monotonicNow()]
+    const ping = this.#lastPing + 1
+    const askedAt = monotonicNow()
     if (this.#missing(asker, ping).length === 0) return null
     this.#options.ping(++this.#lastPing)
     return new Promise((resolve) => {

@@ -193,7 +193,8 @@ export class Liveness {
    * @throws RaftError
    */
   async leave(timeoutMs: number): Promise<void> {
-    const [session, process] = [this.#session, this.#process]
+    const session = this.#session
+    const process = this.#process
     if (session === null || (this.isExcluded && process === null)) return
     if (process === null) return this.#leaveWhileRegistering(session, timeoutMs)
     const bye = session.propose(this.#options.wrap(['processes', { type: 'bye', process }]), { timeoutMs })

@@ -59,7 +59,8 @@ export class Waiters {
       }
       const onAbort = (reason: unknown): void => fail(abortedError(what, reason))
       const waiter: Waiter = {
-        ...{ topic, fail },
+        topic,
+        fail,
         look: () => {
           const found = check()
           if (found === undefined) return

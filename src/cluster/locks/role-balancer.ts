@@ -83,7 +83,9 @@ export class RoleBalancer {
   }
 
   #recordHandover(to: Incarnation): void {
-    const [last, count, now] = [this.#targets.get(to), this.#countOf(to), this.#engine.clock.now()]
+    const last = this.#targets.get(to)
+    const count = this.#countOf(to)
+    const now = this.#engine.clock.now()
     let backoff = last !== undefined && now < last.until ? last.backoff : BACKOFF.first
     if (last !== undefined && count < last.count) backoff = Math.min(last.backoff * BACKOFF.growth, BACKOFF.longest)
     this.#targets.set(to, { count: count + 1, backoff, until: now + backoff * this.#engine.aliveMs })

@@ -76,7 +76,8 @@ export function healthOf(membersView: MembersView, own: OwnState): Omit<CurrentH
 
 /** Adds the roles and locks whose tasks ignore their aborted signal. */
 export function withStuckTasks(health: CurrentHealth, overruns: Overruns): CurrentHealth {
-  const [stuckRoles, stuckLocks] = [overruns.stuck('role'), overruns.stuck('lock')]
+  const stuckRoles = overruns.stuck('role')
+  const stuckLocks = overruns.stuck('lock')
   const sentencesOf = (what: string, names: readonly string[]): readonly string[] => {
     const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : ''
     const text = `${what} whose aborted task hasn't returned: ${quoteIds(names.slice(0, MAX_NAMED))}${more}`

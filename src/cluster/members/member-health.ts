@@ -85,15 +85,23 @@ function assessMember(member: Member, peer: PeerStatus | undefined, context: Hea
   const isKnownToRun = id === status.id || (id === status.leader?.id && status.quorumOk)
   const silentMs = isKnownToRun ? 0 : Math.min(silenceOf(id, peer, context), context.knownMs(member))
   const isHeard = peer === undefined ? silentMs < RECENT * aliveMs : peer.silent !== true
-  const [isAlive, hasClosed] = [presence.isAlive(id), presence.hasClosed(id)]
+  const isAlive = presence.isAlive(id)
+  const hasClosed = presence.hasClosed(id)
   // Ignore a lost-disk report while the member is still reachable: the report then comes from a second process that
   // uses the same id.
   const hasLostDisk = peer?.lostStore === true && !isHeard
   const stalledMs = peer === undefined ? 0 : context.stalledMs(id)
-  const [isStalled, isExcluded] = [isHeard && stalledMs >= aliveMs, context.isExcluded(id)]
+  const isStalled = isHeard && stalledMs >= aliveMs
+  const isExcluded = context.isExcluded(id)
   const isResponsive = isAlive && isHeard && !isStalled
   return {
-    ...{ id, votes: member.suffrage === 'voter', tags: tagsOf(member), addedAt, isResponsive, isStalled, isExcluded },
+    id,
+    votes: member.suffrage === 'voter',
+    tags: tagsOf(member),
+    addedAt,
+    isResponsive,
+    isStalled,
+    isExcluded,
     hasClosed,
     isHealthy: isResponsive && (peer === undefined || (peer.matchIndex > 0 && (peer.behindMs ?? 0) < BEHIND * aliveMs)),
     isGone: hasClosed || hasLostDisk || isExcluded || Math.max(silentMs, stalledMs) >= GONE * aliveMs,

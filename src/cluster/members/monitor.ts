@@ -93,7 +93,8 @@ export class MemberMonitor {
       knownMs: (member: Member) => this.#knownMs(member),
     }
     const { members, votersOutgoing } = status.configuration
-    const [seen, outgoing] = [assessMembers(members, context), assessMembers(votersOutgoing, context)]
+    const seen = assessMembers(members, context)
+    const outgoing = assessMembers(votersOutgoing, context)
     const given = node.isLeader || status.leader === null ? this.tags.voters : tagsOf(status.leader)?.voters
     // Without an explicit `voters` option, the target is at least the current number of voters, so that no voter is
     // demoted.

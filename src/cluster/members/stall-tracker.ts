@@ -84,7 +84,10 @@ export class StallTracker {
     // still detected.
     const addedMs = transfer?.activity === 'preparing' || (isInstalling && installingMs < allowedMs) ? 0 : stepMs
     return {
-      ...{ contactAt, matchIndex, snapshotOffset, installingMs },
+      contactAt,
+      matchIndex,
+      snapshotOffset,
+      installingMs,
       notStoringMs: hasAdvanced || matchIndex >= commitIndex ? 0 : before.notStoringMs + addedMs,
       notApplyingMs: isCatchingUp ? 0 : Math.min(before.notApplyingMs + (isApplying ? addedMs : 0), this.#silentMs(id)),
     }

@@ -54,7 +54,12 @@ export class JobEvents {
     const state = isCancelled ? 'cancelled' : job.run?.recall === 'replaced' ? 'waiting' : job.state
     const by = run === null ? undefined : this.#engine.state.processes.get(run.process)?.id
     return {
-      ...{ id, state, data: valueOf(job.data), failures, stalls, addedAt },
+      id,
+      state,
+      data: valueOf(job.data),
+      failures,
+      stalls,
+      addedAt,
       ...(state === 'delayed' && { dueAt: at }),
       ...((state === 'done' || state === 'failed') && { endedAt: at }),
       ...(by !== undefined && { by }),

@@ -132,7 +132,7 @@ function findDate(
   { after, now }: { readonly after: number; readonly now: number },
 ): { readonly dueAt: number | undefined; readonly failure: { readonly error: unknown } | null } {
   let failure: { readonly error: unknown } | null = null
-  for (let [from, stepMs] = [after, FIRST_STEP_MS]; ; [from, stepMs] = [Math.min(after + stepMs, now), 2 * stepMs]) {
+  for (let from = after, stepMs = FIRST_STEP_MS; ; [from, stepMs] = [Math.min(after + stepMs, now), 2 * stepMs]) {
     try {
       return { dueAt: dateAfter(next, from), failure }
     } catch (error) {

@@ -34,7 +34,11 @@ export class QueueWatcher<Info> extends Stream<Info> {
   }
 
   protected read(): Info | null {
-    if (this.#batch.length === 0) [this.#batch, this.#unread, this.#unreadBytes] = [this.#unread.reverse(), [], 0]
+    if (this.#batch.length === 0) {
+      this.#batch = this.#unread.reverse()
+      this.#unread = []
+      this.#unreadBytes = 0
+    }
     const change = this.#batch.pop()
     if (change !== undefined) return this.#infoOf(...change)
     const text = `a watcher of queue '${this.#queue}' reads too slowly: watch again, and do less for each change`

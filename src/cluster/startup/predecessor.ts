@@ -87,7 +87,8 @@ export class Predecessor {
 
   async #waitAfter(error: unknown): Promise<void> {
     const { id, aliveMs } = this.#options
-    const [owner, folder] = [ownerIn(error), this.#disk?.folder]
+    const owner = ownerIn(error)
+    const folder = this.#disk?.folder
     if (owner === undefined && !(isRaftError(error) && hasCode(error.cause, 'EADDRINUSE'))) throw error
     if (folder !== undefined && openFolders.get(folder)?.() === true) throw alreadyOpenError(folder)
     const taken =

@@ -71,7 +71,9 @@ export class Quarantine {
       ...membership,
       [SELF_REPAIR]: {
         ...membership[SELF_REPAIR],
-        ...{ checksLog: membership.join !== undefined, hasLostData: this.#aside !== null, rejoinSteps },
+        checksLog: membership.join !== undefined,
+        hasLostData: this.#aside !== null,
+        rejoinSteps,
       },
     }
     const { bootstrap, ...rest } = selfRepair
@@ -94,7 +96,8 @@ export class Quarantine {
       )
     }
     if (this.#aside === null) return
-    const [folder, aside] = [`'${this.folder}'`, `'${this.#aside}'`]
+    const folder = `'${this.folder}'`
+    const aside = `'${this.#aside}'`
     if (membership.join === undefined) {
       await node.stop()
       const text = `${aside} was set aside as damaged, and this process knows no other that has its data`

@@ -50,8 +50,26 @@ export interface ResolvedClusterOptions {
 }
 
 const KEYS: readonly string[] = [
-  ...['id', 'members', 'join', 'directory', 'storage', 'transport', 'listen', 'tls', 'secret', 'insecure'],
-  ...['voters', 'votes', 'shrinkOnClose', 'zone', 'leadership', 'signals', 'states', 'aliveMs', 'limits', 'node'],
+  'id',
+  'members',
+  'join',
+  'directory',
+  'storage',
+  'transport',
+  'listen',
+  'tls',
+  'secret',
+  'insecure',
+  'voters',
+  'votes',
+  'shrinkOnClose',
+  'zone',
+  'leadership',
+  'signals',
+  'states',
+  'aliveMs',
+  'limits',
+  'node',
 ]
 /** Node options that this layer sets itself, and their equivalents here. */
 const OWN: ReadonlyMap<string, string> = new Map([

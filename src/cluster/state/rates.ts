@@ -267,10 +267,14 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
    * others.
    */
   #largest(): string {
-    let [largest, most] = ['', 0]
+    let largest = ''
+    let most = 0
     // Break ties by name, because insertion order may differ on a node that restored a snapshot.
     for (const [name, { byKey }] of this.#limiters) {
-      if (byKey.size > most || (byKey.size === most && name < largest)) [largest, most] = [name, byKey.size]
+      if (byKey.size > most || (byKey.size === most && name < largest)) {
+        largest = name
+        most = byKey.size
+      }
     }
     return largest
   }

@@ -35,7 +35,8 @@ export class Writes implements StatePart<WriteCommand, WriteAnswer> {
   }
 
   apply({ changes, jobs }: WriteCommand, process: Incarnation, context: PartContext): WriteAnswer {
-    const [ofMaps, ofQueues] = [withShareOf(this.#maps, context), withShareOf(this.#queues, context)]
+    const ofMaps = withShareOf(this.#maps, context)
+    const ofQueues = withShareOf(this.#queues, context)
     const refusal = this.#maps.admit(changes, process, ofMaps)
     if (refusal !== null) return refusal === 'other' ? { type: 'other' } : { type: 'mapsFull', limit: refusal }
     const limit = this.#queues.admit(jobs, ofQueues, this.#maps.growthOf(changes).heapBytes)

@@ -95,7 +95,8 @@ interface SeenPeer {
 
 function silence(evidence: Evidence, silent: SeenPeer): CurrentFinding | null {
   const { peer, member, own } = silent
-  const [leader, id] = [silent.leader.id, member.id]
+  const leader = silent.leader.id
+  const id = member.id
   const members = [id]
   if (peer.lostStore === true && hasAutopilot(evidence) && tagsOf(member) !== null) {
     return finding('refused', isAbsenceHarmless(id, evidence) ? 'advice' : 'warning', {

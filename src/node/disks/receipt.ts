@@ -79,7 +79,9 @@ export function decodeReceipt(bytes: Uint8Array): Receipt {
       'RAFT_VERSION',
       `a receipt has format ${format}, not ${FORMAT}: start the release that wrote it`,
     )
-  const [after, index, term] = [reader.integer('after'), reader.integer('index'), reader.integer('term')]
+  const after = reader.integer('after')
+  const index = reader.integer('index')
+  const term = reader.integer('term')
   const storeId = new TextDecoder().decode(reader.copy(reader.uint32('length of the store id'), 'store id'))
   const name = new TextDecoder().decode(reader.copy(reader.uint32('length of the name'), 'name'))
   const count = reader.uint32('count')

@@ -101,7 +101,8 @@ export class CloneCheck {
   }
 
   #accept(bytes: Uint8Array): NodeId {
-    const [peerHello, own] = [helloIn(bytes), decodeHello(this.#node.hello)]
+    const peerHello = helloIn(bytes)
+    const own = decodeHello(this.#node.hello)
     if (peerHello === null || !isSameStore(peerHello, own)) return this.#node.accept(bytes)
     if (runOf(peerHello) !== runOf(own)) {
       this.#warnOf(runOf(peerHello))

@@ -99,7 +99,8 @@ export class Handshakes {
   #onRefusal(hello: Hello, error: RaftError): void {
     const { identity, table, listener } = this.#context
     const { nodeId, storeId } = hello
-    const [nonce, { isDiskless, readsHints }] = [nonceOf(hello), traitsOf(hello)]
+    const nonce = nonceOf(hello)
+    const { isDiskless, readsHints } = traitsOf(hello)
     const why = error instanceof HelloRefusal ? error.why : null
     // The leader removes a member that has lost its disk, so set `isEmpty` only for that cause. A peer with an empty
     // store that is refused for another cause, such as a different cluster id, is an unrelated process with the same

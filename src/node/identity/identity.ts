@@ -128,7 +128,8 @@ export class Identity {
   isFromOtherCluster(peer: NodeId, counts: boolean): boolean {
     const peerHello = this.heardOf(peer)
     if (peerHello === null) return false
-    const [own, { clusterId }] = [this.bootstrapId, this.#identity]
+    const own = this.bootstrapId
+    const { clusterId } = this.#identity
     if (differ(peerHello.clusterId, clusterId) || differ(peerHello.nonce, own)) return true
     // Accept responses even from a peer that proposed another cluster nonce. Only the member itself responds on the
     // connection over which it was added, and its response identifies its store.
@@ -155,7 +156,8 @@ export class Identity {
    * came back with its old store. Such a peer may send messages, but its votes and acknowledgements don't count.
    */
   hasOtherStore(peer: NodeId): boolean {
-    const [expected, peerHello] = [findMember(this.#runtime.configuration, peer)?.storeId, this.heardOf(peer)]
+    const expected = findMember(this.#runtime.configuration, peer)?.storeId
+    const peerHello = this.heardOf(peer)
     return (
       expected !== undefined && peerHello !== null && !this.#runtime.rules.isMembersStore(expected, peerHello.storeId)
     )
@@ -166,7 +168,8 @@ export class Identity {
    * to expect. Its connection stays open, but its votes and acknowledgements are ignored.
    */
   hasLaterStore(peer: NodeId): boolean {
-    const [member, peerHello] = [findMember(this.#runtime.configuration, peer), this.heardOf(peer)]
+    const member = findMember(this.#runtime.configuration, peer)
+    const peerHello = this.heardOf(peer)
     const storeId = member?.storeId
     if (storeId === undefined || peerHello === null || !this.hasOtherStore(peer)) return false
     if (!mayReplace(member, peerHello)) return false
@@ -212,7 +215,8 @@ export class Identity {
     }
     const cluster = own.clusterId === '' ? (this.#runtime.options.clusterId ?? '') : own.clusterId
     if (differ(peer.clusterId, cluster)) {
-      const [theirs, ours] = [nonceOf(peer), this.bootstrapId]
+      const theirs = nonceOf(peer)
+      const ours = this.bootstrapId
       const waiting = theirs === '' && ours !== '' ? peer.nodeId : ours === '' && theirs !== '' ? id : null
       const advice =
         waiting === null ? '' : `; to let '${waiting}' join, start it without a bootstrap list, then add it`
@@ -239,7 +243,8 @@ export class Identity {
   #checkBootstrap(peer: Hello): void {
     const { id } = this.#runtime.options
     const own = this.#identity
-    const [theirs, ours] = [nonceOf(peer), this.bootstrapId]
+    const theirs = nonceOf(peer)
+    const ours = this.bootstrapId
     if (differ(theirs, ours)) {
       throw new HelloRefusal(
         'otherCluster',
@@ -247,7 +252,8 @@ export class Identity {
           'them belongs to another cluster, or is left over from before a recovery, and must be wiped and added again',
       )
     }
-    const [digest, ownDigest] = [peer.bootstrapDigest, own.bootstrapDigest ?? '']
+    const digest = peer.bootstrapDigest
+    const ownDigest = own.bootstrapDigest ?? ''
     if (digest === LOST_DATA && ownDigest !== '') {
       throw new HelloRefusal(
         'lostData',
@@ -331,7 +337,8 @@ export class Identity {
 
   #remember(peer: Hello): void {
     const { nodeId, clusterId, storeId, bootCount, maxMessageBytes, maxVersion } = peer
-    const [nonce, hasList] = [nonceOf(peer), peer.bootstrapDigest !== '' && peer.bootstrapDigest !== LOST_DATA]
+    const nonce = nonceOf(peer)
+    const hasList = peer.bootstrapDigest !== '' && peer.bootstrapDigest !== LOST_DATA
     const before = this.heardOf(nodeId)
     this.#table.onHello(nodeId, {
       wasEmpty: nonce === '' || (before?.storeId === storeId && before.wasEmpty),

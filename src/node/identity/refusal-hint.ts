@@ -52,7 +52,10 @@ export function decodeHint(text: string): RefusalHint | null {
   if (type === 'join') return isText(address) ? { type, address } : null
   if (type !== 'otherCluster' || !isText(nodeId) || !isNodeId(nodeId) || !isText(storeId) || !isText(nonce)) return null
   return {
-    ...{ type, nodeId, storeId, nonce },
+    type,
+    nodeId,
+    storeId,
+    nonce,
     hasSameClusterId: hasSameClusterId === true,
     isDiskless: isDiskless === true,
     hasLeader: hasLeader === true,

@@ -66,7 +66,8 @@ export class ProposalTrace {
   advance(state: TracedState): void {
     if (this.#position === null) return
     const { index } = this.#position
-    const [isWritten, isCommitted] = [state.persistedIndex >= index, state.commitIndex >= index]
+    const isWritten = state.persistedIndex >= index
+    const isCommitted = state.commitIndex >= index
     if (!this.#isEnded) {
       if (this.#endStage('append')) this.#spread(state, this.#position, { isWritten, isCommitted })
       if (isWritten) this.#endStage('write')

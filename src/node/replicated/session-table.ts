@@ -183,7 +183,8 @@ function openedOf({ openedAt, acknowledged, lastSequence }: SessionRecord): Sess
 
 /** Finds the stored result of a sequence by binary search. */
 function answerTo({ answers }: SessionRecord, sequence: number): SessionAnswer | undefined {
-  let [low, high] = [0, answers.length]
+  let low = 0
+  let high = answers.length
   while (low < high) {
     const middle = (low + high) >>> 1
     if ((answers[middle]?.sequence ?? 0) < sequence) low = middle + 1

@@ -258,7 +258,8 @@ export class NodeLogger implements StorageLogger, PeerLogger {
 
   onConfiguration({ members }: Configuration, index: LogIndex): void {
     const named = (suffrage: string) => members.filter((member) => member.suffrage === suffrage).map(({ id }) => id)
-    const [voters, learners] = [named('voter').join(','), named('learner').join(',')]
+    const voters = named('voter').join(',')
+    const learners = named('learner').join(',')
     this.#logger.info({ node: this.#options.id, index, voters, learners }, 'Configuration committed')
   }
 }

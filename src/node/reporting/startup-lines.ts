@@ -53,7 +53,8 @@ function warnOfOtherPort({ id, transport, logger, ownAddress }: FixedOptions, di
  */
 function logOtherList({ id, bootstrap, logger }: FixedOptions, { members }: Configuration, clusterId: string): void {
   if (bootstrap === null) return
-  const [listed, held] = [idsOf(bootstrap.members), idsOf(members)]
+  const listed = idsOf(bootstrap.members)
+  const held = idsOf(members)
   // Log nothing under `openCluster`, where members come and go automatically and the bootstrap list names only the
   // initial ones.
   if (listed === held || bootstrap.members.some((member) => tagsOf(member) !== null)) return

@@ -135,7 +135,8 @@ export class ReservingSnapshotStore implements SnapshotStore {
     if (!isPlausible(volume)) return Number.POSITIVE_INFINITY
     const reserveBytes = diskSpace.reserveOf(volume)
     if (reserveBytes === 0) return Number.POSITIVE_INFINITY
-    const [reachedBytes, stepBytes] = [doneBytes + chunkBytes, reserveBytes * CHECK_SHARE]
+    const reachedBytes = doneBytes + chunkBytes
+    const stepBytes = reserveBytes * CHECK_SHARE
     if (demand.isFreeing === true && Math.max(reachedBytes, sizeBytes) <= stepBytes) return stepBytes
     // The stores don't name their volumes. Mistaking two volumes with similar free space for one errs toward caution.
     const isShared = logVolume !== null && Math.abs(logVolume.freeBytes - volume.freeBytes) <= reserveBytes

@@ -20,11 +20,10 @@ import { SessionStep, type SessionStepOwner, type SessionStepPlan } from './sess
 const MAX_QUEUED_CALLS = 65_536
 /** Maximum number of commands in one proposal. A call is never split, however large. */
 const BATCH_COMMANDS = 256
-/**
- * A proposal may have as many bytes as the previous one's rate carries in `BATCH_MS`, within these bounds. A long link
- * needs large proposals, but on a slow one they would hold up the node's other proposals, such as lease renewals.
- */
-const [MIN_BATCH_BYTES, MAX_BATCH_BYTES] = [256 * 1024, 2 * 1024 * 1024]
+// A proposal may have as many bytes as the previous one's rate carries in `BATCH_MS`, within these bounds. A long link
+// needs large proposals, but on a slow one they would hold up the node's other proposals, such as lease renewals.
+const MIN_BATCH_BYTES = 256 * 1024
+const MAX_BATCH_BYTES = 2 * 1024 * 1024
 const BATCH_MS = 1_000
 /** Longest wait between two probes for an unanswered proposal, in election timeouts. */
 const MAX_PROBE_TIMEOUTS = 16

@@ -276,7 +276,8 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
       acknowledgedBefore,
       entryOf: (first, attempt, batch) => {
         const sequence = rules.sequenceOfAttempt(first, attempt)
-        const [acknowledged, command] = [acknowledgedBefore(sequence), batch[0] as Uint8Array]
+        const acknowledged = acknowledgedBefore(sequence)
+        const command = batch[0] as Uint8Array
         const entry = { type: 'command', id, openedAt, sequence, acknowledged, command } as const
         return encodeSessionEntry(batch.length === 1 ? entry : { ...entry, batch })
       },

@@ -51,7 +51,13 @@ export class Sessions {
     )
     const { clock, rules, options } = this.#runtime
     return new ClientSession({
-      ...{ id, clock, queue, encode, resultCodec: options.resultCodec, rules, forgetAbandonedCalls },
+      id,
+      clock,
+      queue,
+      encode,
+      resultCodec: options.resultCodec,
+      rules,
+      forgetAbandonedCalls,
       opened: opened as Extract<SessionReply, { readonly type: 'opened' }>,
     })
   }

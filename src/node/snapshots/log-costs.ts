@@ -53,7 +53,8 @@ export class LogCosts {
   /** Returns `wanted` at the point where `known` equals `value`; null if that lies before the first sample. */
   #interpolate(known: keyof Sample, value: number, wanted: keyof Sample): number | null {
     if (value >= this.#end[known]) return this.#end[wanted]
-    let [at, end] = [-1, this.#samples.length]
+    let at = -1
+    let end = this.#samples.length
     while (end - at > 1) {
       const middle = (at + end) >> 1
       if ((this.#samples[middle] as Sample)[known] <= value) at = middle

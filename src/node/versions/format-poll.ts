@@ -5,7 +5,9 @@ import type { NodeId } from '../../core/types.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import { type Channels, INTERNAL_CHANNEL } from '../channels/channels.js'
 
-const [QUESTION, ACCEPTS, HOLDS_BACK] = [0, 1, 2]
+const QUESTION = 0
+const ACCEPTS = 1
+const HOLDS_BACK = 2
 const MESSAGE_BYTES = 5
 /** A round waits this many election timeouts for answers. */
 const WAIT_TIMEOUTS = 4
@@ -53,7 +55,8 @@ export class FormatPoll {
 
   async #ask(): Promise<readonly NodeId[]> {
     const { clock, settings, isClosed } = this.#runtime
-    const [silent, accepting] = [new Set(this.#peers), new Set<NodeId>()]
+    const silent = new Set(this.#peers)
+    const accepting = new Set<NodeId>()
     if (silent.size === 0 || this.holdsBack || isClosed) return this.#behind(accepting)
     const number = ++this.#roundCount >>> 0
     await new Promise<void>((resolve) => {
@@ -70,7 +73,8 @@ export class FormatPoll {
   }
 
   #receive(from: NodeId, message: Uint8Array): void {
-    const [kind, number] = [message[0], new DataView(message.buffer, message.byteOffset).getUint32(1)]
+    const kind = message[0]
+    const number = new DataView(message.buffer, message.byteOffset).getUint32(1)
     if (kind === QUESTION) return this.#send(from, { kind: this.holdsBack ? HOLDS_BACK : ACCEPTS, number })
     const round = this.#rounds.get(number)
     if (round === undefined) return

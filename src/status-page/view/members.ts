@@ -67,7 +67,8 @@ function voteOf({ member, standing }: MemberView): readonly Markup[] {
 function lagOf({ standing, lag, peer }: MemberView): string | Markup {
   if (standing.kind === 'leader' || lag === null) return UNKNOWN
   if (lag === 0) return 'none'
-  const [size, sinceMs] = [peer?.lagBytes ?? 0, peer?.behindMs ?? 0]
+  const size = peer?.lagBytes ?? 0
+  const sinceMs = peer?.behindMs ?? 0
   const more = [...(size > 0 ? [bytes(size)] : []), ...(sinceMs >= 1_000 ? [`for ${duration(sinceMs)}`] : [])]
   return html`${counted(lag, 'entry', 'entries')}${more.length === 0 ? null : html`<small>${more.join(', ')}</small>`}`
 }

@@ -10,7 +10,9 @@ const ARGUMENTS_OFFSET = 8
 const DATA_OFFSET = 64
 /** V8 copies to and from shared memory ten times faster if source and target are equally aligned. */
 const WORD_BYTES = 8
-const [WRITE, READ, OTHER] = [1, 2, 3]
+const WRITE = 1
+const READ = 2
+const OTHER = 3
 
 /** A string rather than a file, so that bundlers can't drop it. It works both as an ES module and as a script. */
 const PROGRAM = `

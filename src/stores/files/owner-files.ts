@@ -106,7 +106,8 @@ export class OwnerFiles {
       await this.#writeHeartbeat(file, text)
       return true
     }
-    const [own, path] = [this.#own, join(this.#directory, name)]
+    const own = this.#own
+    const path = join(this.#directory, name)
     // Use the file that is kept open, unless it has since been deleted or replaced.
     const found = own?.name === name ? await fileCall('stat', path, EXACT).catch(nullIfMissing) : null
     if (own !== null && found?.ino === own.inode) return await rewrite(own.file, Number(found.mtimeMs))

@@ -43,7 +43,8 @@ export function readIdentity(reader: RecordReader): StoreIdentity | null {
   if (!reader.flag()) return null
   const identity = { clusterId: reader.text(), nonce: reader.text(), storeId: reader.text() }
   const counters = { bootCount: reader.count(), leasePromiseMs: reader.real() }
-  const [bootstrapDigest, nodeId] = [reader.optionalText(), reader.optionalText()]
+  const bootstrapDigest = reader.optionalText()
+  const nodeId = reader.optionalText()
   return {
     ...identity,
     ...counters,

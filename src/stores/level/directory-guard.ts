@@ -147,7 +147,8 @@ export async function checkedManifest(
 }
 
 async function readManifest(path: string): Promise<Manifest> {
-  const [scanner, reader] = [new JournalScanner(), new ManifestReader()]
+  const scanner = new JournalScanner()
+  const reader = new ManifestReader()
   const file = await open(path, 'r')
   try {
     for (let position = 0; ; position += MANIFEST_PIECE_BYTES) {
@@ -226,7 +227,8 @@ async function checkTables(
   { folder: repairedFolder, mayDiscard }: BlockRepair,
 ): Promise<void> {
   const left = shuffled([...tables])
-  const [verified, read] = [new Budget(verifiedBytes), new Budget(READ_BYTES)]
+  const verified = new Budget(verifiedBytes)
+  const read = new Budget(READ_BYTES)
   const checkSome = async (): Promise<void> => {
     const scratch = new Scratch()
     for (let table = left.pop(); table !== undefined; table = left.pop()) {

@@ -43,7 +43,8 @@ export async function releaseJournals(folder: string): Promise<void> {
 }
 
 async function keep(folder: string, journal: KeptJournal): Promise<void> {
-  const [source, target] = [join(folder, journalName(journal.number)), join(folder, keptJournalName(journal))]
+  const source = join(folder, journalName(journal.number))
+  const target = join(folder, keptJournalName(journal))
   // Sync the journal first, because a killed process may not have synced its last writes.
   await syncWhole(source)
   await link(source, target).catch(async () => {

@@ -258,7 +258,8 @@ export class LevelLogStore implements LogStore {
     this.#isReclaiming = true
     this.#unreclaimedBytes = 0
     this.#reclaimedIndex = this.#trimmedIndex
-    const [first, last] = [keyOf(TABLE.entry, 0), keyOf(TABLE.entry, this.#trimmedIndex)]
+    const first = keyOf(TABLE.entry, 0)
+    const last = keyOf(TABLE.entry, this.#trimmedIndex)
     await this.#fence
       .compact(async () => await this.#database.compactRange?.(first, last, BYTES))
       .catch(() => undefined)

@@ -60,7 +60,8 @@ function tableOf(reader: LevelReader): number {
 }
 
 function addTable(reader: LevelReader, tables: Map<number, TableFile>): void {
-  const [level, number] = [reader.varint(), reader.varint()]
+  const level = reader.varint()
+  const number = reader.varint()
   // Copy the keys, or each live table would keep a piece of the manifest in memory.
   const key = (): Uint8Array => new Uint8Array(reader.text())
   tables.set(number, { level, sizeBytes: reader.varint(), smallestKey: key(), largestKey: key() })

@@ -95,7 +95,8 @@ function sortedRuns(tables: readonly Table[]): readonly (readonly Table[])[] {
 }
 
 function bySmallestKey(one: Table, other: Table): number {
-  const [first, second] = [versionOf(one.smallestKey, one), versionOf(other.smallestKey, other)]
+  const first = versionOf(one.smallestKey, one)
+  const second = versionOf(other.smallestKey, other)
   if (first.key === second.key) return second.sequence - first.sequence
   return first.key < second.key ? -1 : 1
 }
@@ -114,7 +115,8 @@ async function* versionsIn(run: readonly Table[], onRead: (table: Table) => void
 
 function versionOf(tagged: Uint8Array, table: Table): Version {
   const tag = new LevelReader(tagged.subarray(-TAG_BYTES))
-  const [low, high] = [tag.fixed32(), tag.fixed32()]
+  const low = tag.fixed32()
+  const high = tag.fixed32()
   const key = Buffer.from(tagged.buffer, tagged.byteOffset, tagged.length - TAG_BYTES).toString('latin1')
   return { key, sequence: high * 2 ** 24 + (low >>> 8), isDeleted: (low & 0xff) === DELETION, table }
 }

@@ -37,7 +37,8 @@ export async function copyDatabase(original: string, copy: string): Promise<void
   const names = new Set(await readdir(original))
   const linked = await retryWhileInUse(() => immutableFiles(original, names))
   for (const name of names) {
-    const [source, target] = [resolve(original, name), join(copy, name)]
+    const source = resolve(original, name)
+    const target = join(copy, name)
     const copyWhole = (): Promise<void> => retryWhileInUse(() => copyFile(source, target))
     // Windows allows symbolic links only with a privilege.
     if (linked.has(name)) await symlink(source, target).catch(copyWhole)

@@ -241,7 +241,9 @@ function* recordsIn(block: Uint8Array): Generator<{ readonly key: Uint8Array; re
   const reader = new LevelReader(block.subarray(0, Math.max(0, block.length - 4 - 4 * restarts)))
   let key: Uint8Array = new Uint8Array()
   while (!reader.isAtEnd) {
-    const [shared, own, length] = [reader.varint(), reader.varint(), reader.varint()]
+    const shared = reader.varint()
+    const own = reader.varint()
+    const length = reader.varint()
     const rest = reader.bytes(own)
     key = shared === 0 ? rest : Buffer.concat([key.subarray(0, shared), rest])
     yield { key, value: reader.bytes(length) }

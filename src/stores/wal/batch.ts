@@ -151,7 +151,9 @@ function partOf(entries: Uint8Array, { first, last, maxBytes }: Wanted): Uint8Ar
   if (entries.byteLength < entryOverheadBytes) return entries
   const view = new DataView(entries.buffer, entries.byteOffset, entries.byteLength)
   let index = firstIndexIn(view)
-  let [from, to, bytes] = [0, 0, 0]
+  let from = 0
+  let to = 0
+  let bytes = 0
   const hasEnough = () => bytes > maxBytes && index > first + 1
   for (; index <= last && !hasEnough() && to + entryOverheadBytes <= entries.byteLength; index++) {
     const entryBytes = entryBytesAt(view, to)

@@ -117,7 +117,8 @@ function halvesOf({ members, votersOutgoing }: Configuration): Halves {
 
 /** Returns the reason why `next` may not follow `previous`, or null if the transition is legal. */
 function stepProblem(previous: Configuration, next: Configuration): string | null {
-  const [before, after] = [halvesOf(previous), halvesOf(next)]
+  const before = halvesOf(previous)
+  const after = halvesOf(next)
   if (after[0].length === 0) return 'has no voter'
   const ids = next.members.map(({ id }) => id)
   if (new Set(ids).size < ids.length) return `names a member twice: ${ids.join(',')}`

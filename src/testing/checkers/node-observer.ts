@@ -161,7 +161,8 @@ export class NodeObserver {
 
   /** Describes how the log entry at `index` differs from the durable one, or returns null if they match. */
   #differenceAt(index: LogIndex): string | null {
-    const [held, durable] = [this.#log.at(index)?.entry.term, this.#invariants.durableTerm(this.#disk, index)]
+    const held = this.#log.at(index)?.entry.term
+    const durable = this.#invariants.durableTerm(this.#disk, index)
     if (index === 0 || held === durable) return null
     return `entry ${index} of term ${held ?? 'none'}, where one of term ${durable ?? 'none'} is durable`
   }

@@ -52,7 +52,8 @@ export class DiskRollbacks {
    */
   putBack({ id, disk }: Machine, wallMs: number): void {
     if (disk.past.copy === null) return
-    const [{ held: copy }, { held }] = [disk.past.copy, disk]
+    const { held: copy } = disk.past.copy
+    const { held } = disk
     const skipReason = this.#skipReasonOf(id, { copy, held, wallMs })
     if (skipReason !== null) return this.#cluster.coverage.count(`oldDisk.spared.${skipReason}`)
     const forgottenTerm = forgottenTermOf(copy, held)
@@ -109,7 +110,8 @@ export class DiskRollbacks {
    * deposed leader or an unfinished election, and the receiver has not yet heard from that term's leader.
    */
   #usesForgottenTerm(to: NodeId, { type, term }: Message): boolean {
-    const [forgottenTerm, machine] = [this.#forgottenTerms.get(to) ?? 0, this.#cluster.process(to)]
+    const forgottenTerm = this.#forgottenTerms.get(to) ?? 0
+    const machine = this.#cluster.process(to)
     if (term > forgottenTerm || machine === null) return false
     if (type === 'requestVote') return machine.current?.observer.leaderClaims.knowsLeaderOf(term) !== true
     if (type === 'requestVoteResponse') return true

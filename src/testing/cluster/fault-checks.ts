@@ -162,7 +162,8 @@ function checkDifference(name: string, value: unknown): void {
 function checkSpan(name: string, value: unknown): void {
   const span = checkArray(name, value, '[min, max]')
   if (span.length !== 2) refuse(`${name} has ${span.length} numbers: use [min, max]`)
-  const [min, max] = [checkMs(`${name}[0]`, span[0]), checkMs(`${name}[1]`, span[1])]
+  const min = checkMs(`${name}[0]`, span[0])
+  const max = checkMs(`${name}[1]`, span[1])
   if (min > max) refuse(`${name} is [${min}, ${max}]: min must not be greater than max`)
 }
 

@@ -110,7 +110,8 @@ export class SimulatedStates implements StatesOnDisk {
 
   #createDatabases(name: string): VirtualDatabases {
     const { timeline, coverage } = this.#world
-    const [disk, count] = [this.#disk, (bucket: string): void => coverage.count(`level.${bucket}`)]
+    const disk = this.#disk
+    const count = (bucket: string): void => coverage.count(`level.${bucket}`)
     return new VirtualDatabases({ disk, timeline, random: disk.random.fork(`state ${name}`), count })
   }
 

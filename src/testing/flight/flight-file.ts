@@ -201,7 +201,8 @@ function walk(descriptor: number): Walked {
   let at = 0
   while (isReadable && at + FRAME_HEADER_BYTES <= sizeBytes) {
     readSync(descriptor, header, 0, FRAME_HEADER_BYTES, at)
-    const [kind, length] = [header[0], header.readUInt32BE(1)]
+    const kind = header[0]
+    const length = header.readUInt32BE(1)
     isReadable = (kind === FRAME.segment || (kind === FRAME.records && at > 0)) && length <= MAX_FRAME_BYTES
     if (kind === FRAME.segment) isReadable &&= isOfThisBuild(descriptor, at)
     if (!isReadable || at + FRAME_HEADER_BYTES + length > sizeBytes) break

@@ -33,7 +33,8 @@ export interface FlightRecorder extends Instrumentation {
 }
 
 const DEFAULT_MAX_BYTES = 16 * 1024 * 1024
-const [SMALLEST_BYTES, LARGEST_BYTES] = [64 * 1024, 1024 * 1024 * 1024] as const
+const SMALLEST_BYTES = 64 * 1024
+const LARGEST_BYTES = 1024 * 1024 * 1024
 
 /**
  * Records the inputs of one node's core, for `replay` by the same build. Add it to that node's `instrumentation`. A

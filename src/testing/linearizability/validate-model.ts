@@ -48,7 +48,8 @@ function mutatesState<State, Input, Output>(
   let state = faithfulCopy(model.init())
   if (isPromise(state)) refuse('the init method of the model returned a promise: make it synchronous')
   for (const operation of operations) {
-    const [before, output] = [copyOf(state), outputOf(operation)]
+    const before = copyOf(state)
+    const output = outputOf(operation)
     const next = model.step(state, operation.input, output)
     if (isPromise(next)) refuse('the step method of the model returned a promise: make it synchronous')
     // A state that can't be copied, such as one with functions, can't be compared either.

@@ -112,7 +112,10 @@ export function submit(
     else if (next !== null) next = { ...next, waiting: [...next.waiting, ...answers] }
     else if (running !== null) running = { ...running, waiting: [...running.waiting, ...answers] }
   }
-  if (running === null) [running, next] = [next, null]
+  if (running === null) {
+    running = next
+    next = null
+  }
   return { disk: { ...disk, running, next }, released }
 }
 

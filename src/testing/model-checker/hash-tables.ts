@@ -46,7 +46,9 @@ export class VisitedSet {
     this.#words = new Uint32Array(old.length * 2)
     this.#mask = this.#mask * 2 + 1
     for (let at = 0; at < old.length; at += 3) {
-      const [first, second, third] = [old[at] as number, old[at + 1] as number, old[at + 2] as number]
+      const first = old[at] as number
+      const second = old[at + 1] as number
+      const third = old[at + 2] as number
       if (first !== 0 || second !== 0 || third !== 0) this.#place(first, second, third)
     }
   }
@@ -91,7 +93,9 @@ export class PairMap {
   }
 
   #grow(): void {
-    const [lefts, rights, values] = [this.#left, this.#right, this.#values]
+    const lefts = this.#left
+    const rights = this.#right
+    const values = this.#values
     this.#left = new Int32Array(lefts.length * 2).fill(-1)
     this.#right = new Int32Array(lefts.length * 2)
     this.#values = new Int32Array(lefts.length * 2)

@@ -186,7 +186,8 @@ export class Search {
       if (isDue && onlySends(node, HEARTBEAT_DUE)) return { node, code: HEARTBEAT_DUE }
     }
     for (const packet of packets) {
-      const [node, code] = [tables.receivers[packet] as number, tables.deliveryCode(packet, false)]
+      const node = tables.receivers[packet] as number
+      const code = tables.deliveryCode(packet, false)
       if (tables.isUnique[packet] !== true && onlySends(node, code)) return { node, code }
     }
     return undefined

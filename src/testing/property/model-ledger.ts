@@ -88,7 +88,8 @@ export class ModelLedger<Command, Result, Model extends object> {
 
   /** Records a command with an unknown outcome, which may be applied at any time from now on. */
   unknown(command: Command, versions: () => readonly number[] = () => [1]): void {
-    const [number, added] = [this.#unknownCount++, { command, versions }]
+    const number = this.#unknownCount++
+    const added = { command, versions }
     this.#candidates = this.#candidates.map(({ model, open }) => ({ model, open: new Map(open).set(number, added) }))
   }
 

@@ -30,7 +30,8 @@ export class OpenedMachines {
     await owner.open({ storeId: null, folders: undefined })
     const custom = disks.find(({ isCustom }) => isCustom)
     const expectNoWait = <T>(method: string, call: Promise<T>): Promise<T> => custom?.expectNoWait(method, call) ?? call
-    const [snapshot, restore] = [machine.snapshot.bind(machine), machine.restore.bind(machine)]
+    const snapshot = machine.snapshot.bind(machine)
+    const restore = machine.restore.bind(machine)
     return Object.assign(machine, {
       snapshot: async (context: SnapshotContext) => {
         await commit(states, context)

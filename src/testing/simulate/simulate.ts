@@ -242,7 +242,8 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
   }
 
   async #expectLiveness(electionTimeoutMs: number): Promise<void> {
-    const [cluster, caller] = [this.cluster, this.#caller]
+    const cluster = this.cluster
+    const caller = this.#caller
     const liveness = { cluster, caller, electionTimeoutMs, nextWrite: null, query: () => null }
     const nodes = healRandomQuorum(cluster, this.#random.fork('quorum'))
     await expectLiveness({ ...liveness, nodes })

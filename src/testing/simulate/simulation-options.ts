@@ -23,7 +23,15 @@ const CLUSTER_KEYS = ['stateMachine', 'seed', 'cluster', 'codec', 'digest']
 const NODE_KEYS = ['electionTimeoutMs', 'heartbeatIntervalMs', 'storageStallMs', 'limits', 'snapshot', 'maxVersion']
 const SIMULATION_KEYS = [
   ...CLUSTER_KEYS,
-  ...['workload', 'query', 'faults', 'invariant', 'model', 'liveness', 'maxEvents', 'shrink', 'signal'],
+  'workload',
+  'query',
+  'faults',
+  'invariant',
+  'model',
+  'liveness',
+  'maxEvents',
+  'shrink',
+  'signal',
 ]
 
 /** The workloads that `arbWorkload` has made. It is no mistake if one of them applies no command. */

@@ -73,7 +73,8 @@ class SnapshotScenario {
     await cluster.run(cluster.nowMs + ABSENCE_TIMEOUTS * this.#electionTimeoutMs)
     lagging.start()
     await this.#until(() => cluster.processes.every((node) => this.#hasAll(node) && node.states.isCommitted))
-    const [original, ended] = [this.#replicaOf(voter), this.#ended()]
+    const original = this.#replicaOf(voter)
+    const ended = this.#ended()
     if (original === null || ended.fault !== null) return ended
     // A state on disk restarts from its last commit, without a call of `restore`.
     const restarted = restarting.disk.snapshots.latestIndex > 0 ? this.#replicaOf(restarting) : null

@@ -53,7 +53,8 @@ export function printBytes(bytes: Uint8Array): string {
  * always differ.
  */
 export function printPair(values: Pair): [string, string] {
-  const [one, other] = [fullTextOf(values[0]), fullTextOf(values[1])]
+  const one = fullTextOf(values[0])
+  const other = fullTextOf(values[1])
   if (one === other) return [excerpt(one, 0), 'a value that prints alike, but has another type or identity']
   let at = 0
   while (one[at] === other[at]) at++
@@ -78,7 +79,8 @@ function smallestPart(
   isLeaf: (value: unknown) => boolean,
   depth = 0,
 ): { readonly name: string; readonly values: Pair } {
-  const [parts, others] = [partsOf(values[0]), partsOf(values[1])]
+  const parts = partsOf(values[0])
+  const others = partsOf(values[1])
   if (depth === MAX_DEPTH || parts === null || others === null || values.some(isLeaf)) return { name, values }
   for (const key of new Set([...parts.keys(), ...others.keys()])) {
     const inner = [parts.get(key), others.get(key)] as const

@@ -132,7 +132,8 @@ class Trial {
   /** Applies the log to two state machines on different machines, and compares them. */
   async compareTwins(): Promise<string | null> {
     const { log, method = 'apply' } = this.#tried
-    const [one, other] = [await this.#create(), await this.#create()]
+    const one = await this.#create()
+    const other = await this.#create()
     const read = new Set<string>()
     const answers = await detectImpurity(read, () => resultsOf(one, log))
     const elsewhere = (): Promise<unknown[]> => detectImpurity(new Set(), () => resultsOf(other, log), true)
@@ -187,8 +188,11 @@ class Trial {
   /** Tests `restore` as on a restarting node, and as on a lagging node that installs a snapshot. */
   async compareRestored(): Promise<string | null> {
     const { log } = this.#tried
-    const [quarter, middle] = [Math.floor(log.length / 4), Math.ceil(log.length / 2)]
-    const [original, restarted, lagging] = [await this.#create(), await this.#create(), await this.#create()]
+    const quarter = Math.floor(log.length / 4)
+    const middle = Math.ceil(log.length / 2)
+    const original = await this.#create()
+    const restarted = await this.#create()
+    const lagging = await this.#create()
     await original.applyAll(log.slice(0, middle))
     await lagging.applyAll(log.slice(0, quarter))
     const fault =
@@ -280,7 +284,9 @@ class Trial {
   }
 
   async #snapshotThatDiffers([one, other]: readonly [Replica, Replica], contrast: Contrast): Promise<string | null> {
-    const [first, again, second] = [await one.snapshot(), await laterSnapshot(one), await other.snapshot()]
+    const first = await one.snapshot()
+    const again = await laterSnapshot(one)
+    const second = await other.snapshot()
     // Report no difference if two snapshots of the same replica already differ (they may embed a timestamp or counter),
     // or if the replicas' snapshots hold the same bytes in another order.
     if (!hasSameBytes(first, again) || hasSameBytes(first, second)) return null
@@ -362,7 +368,8 @@ function describe(command: LoggedCommand | undefined): string {
  */
 function mayBeCaches(one: unknown, other: unknown): boolean {
   if (isNothing(other)) return true
-  const [parts, others] = [partsOf(one), partsOf(other)]
+  const parts = partsOf(one)
+  const others = partsOf(other)
   if (parts === null || others === null) return false
   return [...others].every(([key, part]) => {
     const known = parts.get(key)

@@ -28,7 +28,8 @@ export async function snapshotDifferenceOf(
   contrast: Contrast,
 ): Promise<string | null> {
   if (equalBytes(...snapshots)) return null
-  const [parts, others] = [await splitSnapshot(snapshots[0]), await splitSnapshot(snapshots[1])]
+  const parts = await splitSnapshot(snapshots[0])
+  const others = await splitSnapshot(snapshots[1])
   for (const [path, { bytes }] of parts) {
     const other = others.get(path)?.bytes ?? bytes
     if (!equalBytes(bytes, other)) return inPart(path, await partDifferenceOf(name, [bytes, other], contrast))
@@ -69,9 +70,11 @@ export function hasSameBytes(one: Uint8Array, other: Uint8Array): boolean {
 }
 
 async function partDifferenceOf(name: string, snapshots: Pair<Uint8Array>, contrast: Contrast): Promise<string> {
-  const [level, otherLevel] = [await decodeLevel(snapshots[0]), await decodeLevel(snapshots[1])]
+  const level = await decodeLevel(snapshots[0])
+  const otherLevel = await decodeLevel(snapshots[1])
   if (level !== null && otherLevel !== null) return levelDifferenceOf([level, otherLevel], contrast)
-  const [state, otherState] = [await decodePlain(snapshots[0]), await decodePlain(snapshots[1])]
+  const state = await decodePlain(snapshots[0])
+  const otherState = await decodePlain(snapshots[1])
   if (state !== null && otherState !== null) return exactDifferenceOf('state', [state, otherState], contrast)
   return `${name} ${contrast(...printPair(snapshots))}`
 }
@@ -83,7 +86,8 @@ interface LevelContent {
 
 function levelDifferenceOf([one, other]: Pair<LevelContent>, contrast: Contrast): string {
   for (const key of [...new Set([...one.values.keys(), ...other.values.keys()])].sort()) {
-    const [value, otherValue] = [one.values.get(key), other.values.get(key)]
+    const value = one.values.get(key)
+    const otherValue = other.values.get(key)
     const isInBoth = value !== undefined && otherValue !== undefined
     if (isInBoth && equalBytes(value, otherValue)) continue
     const texts = isInBoth ? printPair([value, otherValue]) : ([printStored(value), printStored(otherValue)] as const)

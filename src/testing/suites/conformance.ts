@@ -122,7 +122,8 @@ export function expectThat(condition: boolean, message: string): void {
 
 /** Throws unless both are structurally equal. An undefined property counts as a missing one. */
 export function expectEqual(actual: unknown, expected: unknown, what: string): void {
-  const [found, wanted] = [print(actual), print(expected)]
+  const found = print(actual)
+  const wanted = print(expected)
   expectThat(found === wanted, `${what}: expected ${wanted}, found ${found}`)
 }
 

@@ -96,7 +96,8 @@ const committing: readonly Case[] = [
     name: 'one local and one received sink may be open at a time, and their bytes never mix (H56)',
     body: async (fixture) => {
       const store = await fixture.open()
-      const [own, other] = [contentOf(90_000, 1), contentOf(80_000, 2)]
+      const own = contentOf(90_000, 1)
+      const other = contentOf(80_000, 2)
       const local = await store.create(metaAt(10))
       const received = await store.create(metaAt(20), { digest: sha256(other), sizeBytes: other.byteLength })
       for (let offset = 0; offset < 90_000; offset += 10_000) {
@@ -116,7 +117,8 @@ const choosing: readonly Case[] = [
     name: 'latest is the highest lastIncludedIndex, whatever the order of the commits (H119)',
     body: async (fixture) => {
       await fixture.open()
-      const [newer, older] = [contentOf(2000, 1), contentOf(3000, 2)]
+      const newer = contentOf(2000, 1)
+      const older = contentOf(3000, 2)
       const slow = await fixture.store.create(metaAt(10))
       await writeAll(slow, older)
       const fast = await fixture.store.create(metaAt(30), { digest: sha256(newer), sizeBytes: newer.byteLength })
@@ -136,7 +138,8 @@ const choosing: readonly Case[] = [
       const store = await fixture.open()
       // Alternate between a full snapshot and a checkpoint, so that a store that picks the latest by size or digest
       // fails.
-      const [full, checkpoint] = [contentOf(3000, 1), contentOf(100, 2)]
+      const full = contentOf(3000, 1)
+      const checkpoint = contentOf(100, 2)
       const received = await store.create(metaAt(10), { digest: sha256(full), sizeBytes: full.byteLength })
       await writeAll(received, full)
       await received.commit()
@@ -212,7 +215,8 @@ const receiving: readonly Case[] = [
     name: 'a received snapshot with the wrong digest is rejected with RAFT_CORRUPTION and replaces nothing (H60)',
     body: async (fixture) => {
       await fixture.open()
-      const [old, wanted] = [contentOf(500, 1), contentOf(60_000, 2)]
+      const old = contentOf(500, 1)
+      const wanted = contentOf(60_000, 2)
       await fixture.commit(5, old)
       const source = { digest: sha256(wanted), sizeBytes: wanted.byteLength }
       const sink = await fixture.store.create(metaAt(9), source)

@@ -56,7 +56,8 @@ const applying: readonly StateMachineCase[] = [
     contract: DETERMINISTIC,
     input: (fixture) => fixture.longLog(),
     body: async (fixture, log) => {
-      const [one, other] = [await fixture.create(MANUAL), await fixture.create(MANUAL)]
+      const one = await fixture.create(MANUAL)
+      const other = await fixture.create(MANUAL)
       for (const [at, command] of log.entries()) {
         const results = [await other.apply(command), await one.apply(command)] as const
         fixture.expectEqual(`the result of command ${at + 1} on a second instance`, ...results)
@@ -72,7 +73,8 @@ const applying: readonly StateMachineCase[] = [
       const replica = await fixture.create(MANUAL)
       for (const command of log) {
         const proposal = replica.propose(command)
-        const [given, pristine] = [proposal.decode?.(), proposal.decode?.()]
+        const given = proposal.decode?.()
+        const pristine = proposal.decode?.()
         await replica.applyProposal(proposal, given)
         if (isDeepStrictEqual(given, pristine)) continue
         const [now, before] = printPair([given, pristine])
@@ -85,7 +87,8 @@ const applying: readonly StateMachineCase[] = [
     contract: `${KEEPS_NOTHING}: the buffer that a command was decoded from may be used again`,
     input: (fixture) => fixture.fc.record({ log: fixture.longLog(), next: fixture.log(4) }),
     body: async (fixture, { log, next }) => {
-      const [replica, twin] = [await fixture.create(), await fixture.applied(log)]
+      const replica = await fixture.create()
+      const twin = await fixture.applied(log)
       for (const command of log) {
         const proposal = replica.propose(command)
         const given = proposal.decode?.()

@@ -69,7 +69,8 @@ export const DISK_COMMIT_CASES: readonly StateMachineCase[] = [
     contract: UP_TO_THE_CALL,
     input: (fixture) => fixture.fc.record({ ...restartOf(fixture), log: fixture.longLog(), during: fixture.log() }),
     body: async (fixture, { log, during, next, isSameObject }) => {
-      const [replica, twin] = [await fixture.applied(log, MANUAL), await fixture.applied(log, MANUAL)]
+      const replica = await fixture.applied(log, MANUAL)
+      const twin = await fixture.applied(log, MANUAL)
       const results = await applyDuringCommit(replica, during)
       await withAdvice(
         fixture,
@@ -193,7 +194,8 @@ export const DISK_SNAPSHOT_CASES: readonly StateMachineCase[] = [
 ]
 
 function diskRule<Input>(options: Rule<Input>): StateMachineCase {
-  const [name, contract] = [`disk, if present: ${options.name}`, `${options.contract}. See ${DISK_GUIDE}`]
+  const name = `disk, if present: ${options.name}`
+  const contract = `${options.contract}. See ${DISK_GUIDE}`
   return rule({ ...options, name, contract, appliesTo: ({ hasDisk }) => hasDisk })
 }
 

@@ -156,7 +156,8 @@ function newestVersionOf({ version = 1 }: Pick<Machine, 'version'>): number {
 
 /** Returns the version that a node would ask the cluster for. */
 export function wantedVersionOf(machine: Machine): number {
-  const [wanted, newest] = [machine.wantedVersion, newestVersionOf(machine)]
+  const wanted = machine.wantedVersion
+  const newest = newestVersionOf(machine)
   return Number.isInteger(wanted) ? Math.max(1, Math.min(wanted as number, newest)) : newest
 }
 

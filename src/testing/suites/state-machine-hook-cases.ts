@@ -72,7 +72,8 @@ export async function expectUnaffected(
   what: string,
   [replica, log]: readonly [Replica, readonly unknown[]],
 ): Promise<void> {
-  const [one, other] = [await fixture.applied(log), await fixture.applied(log)]
+  const one = await fixture.applied(log)
+  const other = await fixture.applied(log)
   const expected = await one.state()
   // Skip a state machine that isn't deterministic: other cases report that with a more precise message.
   if (!isDeepStrictEqual(expected, await other.state())) return
@@ -98,7 +99,8 @@ async function warnOfWeakDigest(fixture: Fixture): Promise<void> {
       // Once there is a finding, look only for one after fewer commands, which has a smaller state.
       if (at >= maxLength) return
       await replica.apply(command)
-      const [digest, bytes] = [await replica.digest(), concat(await replica.snapshot())]
+      const digest = await replica.digest()
+      const bytes = concat(await replica.snapshot())
       const key = `${at} ${replica.position.version} ${String(digest)}`
       const difference = await missedDifference([snapshots.get(key) ?? bytes, bytes], pathsWithDigest)
       snapshots.set(key, bytes)
@@ -112,9 +114,11 @@ async function warnOfWeakDigest(fixture: Fixture): Promise<void> {
 
 /** Describes how the parts with these paths differ, apart from the order of their data. Null if they don't. */
 async function missedDifference(snapshots: Pair<Uint8Array>, paths: readonly string[]): Promise<string | null> {
-  const [parts, others] = [await splitSnapshot(snapshots[0]), await splitSnapshot(snapshots[1])]
+  const parts = await splitSnapshot(snapshots[0])
+  const others = await splitSnapshot(snapshots[1])
   for (const path of paths) {
-    const [one, other] = [parts.get(path)?.bytes, others.get(path)?.bytes]
+    const one = parts.get(path)?.bytes
+    const other = others.get(path)?.bytes
     if (one === undefined || other === undefined || hasSameBytes(one, other)) continue
     return inPart(path, (await snapshotDifferenceOf('the snapshot', [one, other], IN_TWO_STATES)) ?? '')
   }
@@ -128,7 +132,8 @@ async function warnOfIdleVersion(fixture: Fixture): Promise<void> {
   const found = { isReached: false, differs: false }
   await fixture.check({ contract: 'apply keeps the rules of older versions' }, fixture.longLog(), async (log) => {
     if (found.isReached && found.differs) return
-    const [older, newer] = [await fixture.create({ version }), await fixture.create({ version: newestVersion })]
+    const older = await fixture.create({ version })
+    const newer = await fixture.create({ version: newestVersion })
     if (!isDeepStrictEqual(await behaviourOf(older, log), await behaviourOf(newer, log))) found.differs = true
     found.isReached ||= newer.position.version === newestVersion
   })

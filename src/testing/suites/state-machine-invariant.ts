@@ -37,7 +37,8 @@ export function invariantCase(invariant: Invariant): StateMachineCase {
     },
     upgradeAfter: (steps) => Math.floor(steps.length / 2),
     body: async (fixture, steps) => {
-      const [replica, restored] = [await fixture.create(), await fixture.create({ isLagging: true })]
+      const replica = await fixture.create()
+      const restored = await fixture.create({ isLagging: true })
       const middle = Math.floor(steps.length / 2)
       for (const [at, { atMs, command }] of steps.entries()) {
         if (at === middle) await restored.restore(streamOf(await replica.snapshot()), replica.position)
@@ -58,7 +59,9 @@ async function applyAndCheck(
   replica: Replica,
   { command, invariant, when }: { readonly command: unknown; readonly invariant: Invariant; readonly when: string },
 ): Promise<void> {
-  const [proposal, context, read] = [replica.propose(command), replica.nextContext, new Set<string>()]
+  const proposal = replica.propose(command)
+  const context = replica.nextContext
+  const read = new Set<string>()
   await replica.applyProposal(proposal)
   if (proposal.decode === null) return
   try {

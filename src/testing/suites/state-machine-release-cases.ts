@@ -38,7 +38,8 @@ export const RELEASE_CASES: readonly StateMachineCase[] = [
     // The current release goes first, because the first replica proposes, and only it refuses newer commands.
     for (const isFromPrevious of [false, true]) {
       const source = await fixture.applied(log, { ...MANUAL, version, isPrevious: isFromPrevious })
-      const [chunks, { position }] = [await source.snapshot(), source]
+      const chunks = await source.snapshot()
+      const { position } = source
       const results = await source.applyAll(next)
       const target = await fixture.create({ ...MANUAL, version, isPrevious: !isFromPrevious, isLagging: true })
       const [reader, writer] = isFromPrevious ? ['this', 'the previous'] : ['the previous', 'this']

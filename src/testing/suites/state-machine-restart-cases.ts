@@ -38,9 +38,11 @@ export const RESTART_CASES: readonly StateMachineCase[] = [
 ]
 
 async function findReplayProblem(fixture: StateMachineFixture, log: readonly unknown[]): Promise<string | null> {
-  const [replica, twin] = [await fixture.create(), await fixture.create()]
+  const replica = await fixture.create()
+  const twin = await fixture.create()
   const firstIndex = replica.lastApplied + 1
-  const [results, state] = [await replica.applyAll(log), await replica.state()]
+  const results = await replica.applyAll(log)
+  const state = await replica.state()
   // Skip a state machine that isn't deterministic: other cases report that with a more precise message.
   if (!isDeepStrictEqual([results, state], [await twin.applyAll(log), await twin.state()])) return null
   await replica.commit()

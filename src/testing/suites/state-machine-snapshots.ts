@@ -17,7 +17,8 @@ const snapshots: readonly StateMachineCase[] = [
     contract: 'snapshot reads the state, and only that',
     input: (fixture) => fixture.log(),
     body: async (fixture, log) => {
-      const [replica, twin] = [await fixture.create(), await fixture.create()]
+      const replica = await fixture.create()
+      const twin = await fixture.create()
       for (const [at, command] of log.entries()) {
         await replica.snapshot()
         const results = [await replica.apply(command), await twin.apply(command)] as const

@@ -135,7 +135,8 @@ export class TransportFixture {
 
   /** Returns two started nodes that have exchanged both a control message and a bulk message in each direction. */
   async pair(): Promise<readonly [StubNode, StubNode]> {
-    const [a, b] = [await this.started('a'), await this.started('b')]
+    const a = await this.started('a')
+    const b = await this.started('b')
     await this.connect(a, b)
     await this.connect(b, a)
     return [a, b]

@@ -9,7 +9,8 @@ export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixtur
   {
     name: 'reports a peer as up on both ends once the first message is delivered',
     async body(fixture) {
-      const [a, b] = [await fixture.started('a'), await fixture.started('b')]
+      const a = await fixture.started('a')
+      const b = await fixture.started('b')
       await fixture.connect(a, b)
       await fixture.until(
         () => a.statusesOf('b')[0] === 'up' && b.statusesOf('a')[0] === 'up',
@@ -23,7 +24,8 @@ export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixtur
   {
     name: 'replies without an address over the connection that the peer opened',
     async body(fixture) {
-      const [a, b] = [await fixture.started('a'), await fixture.started('b')]
+      const a = await fixture.started('a')
+      const b = await fixture.started('b')
       b.onReceive = (from, message) => {
         if (message.type !== 'readIndexRequest') return
         b.transport.send({ id: from }, { ...message, type: 'readIndexResponse', readIndex: 5 })
@@ -38,7 +40,8 @@ export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixtur
   {
     name: 'replies to a peer that has sent only on the bulk lane',
     async body(fixture) {
-      const [a, b] = [await fixture.started('a'), await fixture.started('b')]
+      const a = await fixture.started('a')
+      const b = await fixture.started('b')
       b.onReceive = (from) => b.transport.send({ id: from }, control(2))
       await fixture.until(
         () => a.numbersFrom('b').includes(2),
@@ -92,7 +95,8 @@ export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixtur
   {
     name: 'whoIsAt, if implemented, identifies the node at an address without delivering a message',
     async body(fixture) {
-      const [a, b] = [await fixture.started('a'), await fixture.started('b')]
+      const a = await fixture.started('a')
+      const b = await fixture.started('b')
       if (a.transport.whoIsAt === undefined) return
       expectEqual(await a.transport.whoIsAt(b.address), 'b', 'who answered at the address of b')
       expectEqual([...b.received, ...b.statuses], [], 'what b was told')
@@ -107,7 +111,8 @@ export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixtur
   {
     name: 'delivers nothing from a peer whose hello was refused',
     async body(fixture) {
-      const [a, b] = [await fixture.started('a'), await fixture.started('b')]
+      const a = await fixture.started('a')
+      const b = await fixture.started('b')
       b.isRefusing = true
       await fixture.until(
         () => b.refusals > 0,
@@ -125,7 +130,8 @@ export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixtur
   {
     name: 'delivers nothing to a peer whose hello was refused',
     async body(fixture) {
-      const [a, b] = [await fixture.started('a'), await fixture.started('b')]
+      const a = await fixture.started('a')
+      const b = await fixture.started('b')
       a.isRefusing = true
       await fixture.until(
         () => a.refusals > 0,
@@ -157,7 +163,8 @@ export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixtur
   {
     name: 'delivers no message until both hellos are accepted',
     async body(fixture) {
-      const [a, b] = [await fixture.started('a'), await fixture.started('b')]
+      const a = await fixture.started('a')
+      const b = await fixture.started('b')
       let wasEarly = false
       b.onReceive = () => {
         wasEarly ||= a.bootsSeen.length === 0 || b.bootsSeen.length === 0

@@ -112,7 +112,8 @@ function decodeMessage(value: unknown): Message {
     return { ...message, commands: decodeList(message['commands'], decodeBytes) } as unknown as Message
   }
   if (message['type'] === 'installSnapshot') {
-    const [digest, chunk] = [decodeBytes(message['digest']), decodeBytes(message['chunk'])]
+    const digest = decodeBytes(message['digest'])
+    const chunk = decodeBytes(message['chunk'])
     return { ...message, digest, chunk } as unknown as Message
   }
   return message as unknown as Message

@@ -184,7 +184,8 @@ export class VirtualNetwork {
 
   /** Resets a connection. Both ends see a RST, and half of the in-flight messages between them are lost. */
   reset(one: NodeId, other: NodeId): void {
-    const [a, b] = [this.#current.get(one), this.#current.get(other)]
+    const a = this.#current.get(one)
+    const b = this.#current.get(other)
     if (a === undefined || b === undefined || !a.connections.has(b)) return
     this.#fault('reset')
     this.#disconnect(a, b, { tells: [a, b] })

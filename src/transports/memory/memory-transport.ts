@@ -158,7 +158,8 @@ export class MemoryTransport implements Transport {
     if (link?.peer === sender && link.state === 'met') return true
     // Messages sent before a stop are still delivered, but a stopped node can't complete a new handshake.
     if (!sender.#isRunning) return false
-    const [own, theirs] = [this.#linkTo(sender), sender.#linkTo(this)]
+    const own = this.#linkTo(sender)
+    const theirs = sender.#linkTo(this)
     const now = monotonicNow()
     if (own.state === 'refused' && now < own.retryAtMs) return false
     const isAccepted = this.#accepts(sender) && sender.#accepts(this)

@@ -29,7 +29,11 @@ export class Peer {
     const peerAddresses = new PeerAddresses(platform)
     const lane = (name: LaneName, limit: number): Lane =>
       new Lane({
-        ...{ name, platform, peerAddresses, maxQueuedBytes: limit, onDropped },
+        name,
+        platform,
+        peerAddresses,
+        maxQueuedBytes: limit,
+        onDropped,
         other: () => this.#other(name),
         dial: (address) => dial(name, address),
       })

@@ -17,7 +17,8 @@ const DATABASES = 25
 it(`${CALL_COUNT} random calls have the same results on classic-level and on a ReplicatedLevel of three nodes`, {
   timeout: 90_000 + 10 * CALL_COUNT,
 }, async () => {
-  const [directory, network] = [tempDirectory(), new MemoryNetwork()]
+  const directory = tempDirectory()
+  const network = new MemoryNetwork()
   const bootstrap = ['a', 'b', 'c'].map((id) => ({ id, address: id }))
   const sources = bootstrap.map(({ id }) => {
     const machine = new LevelState()

@@ -10,7 +10,8 @@ import { tickCommand } from '../../../dist/abstract-level/write-command.js'
 import { openBare } from './bare-state.mjs'
 
 const [directory, first, end] = process.argv.slice(2)
-const [original, copy] = [join(directory, 'original'), join(directory, 'copy')]
+const original = join(directory, 'original')
+const copy = join(directory, 'copy')
 const hash = (text) => createHash('sha256').update(text).digest()
 const keys = Array.from({ length: 600 }, (_, at) => hash(`key ${at}`).toString('hex', 0, 8)).sort()
 // Each round of writes becomes a LevelDB table. Later rounds overwrite and delete keys, so that losing a record exposes

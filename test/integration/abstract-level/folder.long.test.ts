@@ -217,7 +217,8 @@ describe('a folder that does not belong to the LevelState', () => {
     const { directory, folder } = await stoppedCluster()
     rmSync(join(folder, 'db-0'), { recursive: true })
     await writeExampleStore(folder, '0')
-    const [names, contents] = [namesIn(directory), contentsOf(folder)]
+    const names = namesIn(directory)
+    const contents = contentsOf(folder)
 
     for (let starts = 0; starts < 2; starts++)
       await expect(start(directory)).rejects.toMatchObject({
@@ -235,7 +236,8 @@ describe('a folder that does not belong to the LevelState', () => {
   })
 
   it("openCluster fails with RAFT_IDENTITY if a LevelState's folder comes from another cluster", async () => {
-    const [{ directory, folder }, other] = [await stoppedCluster(), await stoppedCluster()]
+    const { directory, folder } = await stoppedCluster()
+    const other = await stoppedCluster()
     rmSync(folder, { recursive: true })
     renameSync(other.folder, folder)
 

@@ -38,7 +38,8 @@ it('a batch that exceeds the heap ends a waiting feed, but neither its process n
 }, 300_000)
 
 it("a change that exceeds a worker thread's resourceLimits ends the feed, and not the thread", async () => {
-  const [argv, resourceLimits] = [['follow', tempDirectory(), 'documents'], { maxOldGenerationSizeMb: 48 }]
+  const argv = ['follow', tempDirectory(), 'documents']
+  const resourceLimits = { maxOldGenerationSizeMb: 48 }
   const worker = new Worker(PROGRAM, { argv, execArgv: [], resourceLimits, stdout: true })
   expect(JSON.parse(await text(worker.stdout))).toEqual({ all: GAP, one: [1], feedGaps: 1 })
 })

@@ -20,7 +20,8 @@ const { state, db, apply, commit } = await openBare(folder, { verifiedBytes: 0 }
 /** Applies the entries of another member's large write, without holding that write in memory. */
 async function upload() {
   const value = Buffer.from(JSON.stringify(create()))
-  let [id, offset] = [0, 0]
+  let id = 0
+  let offset = 0
   const send = (type, writes) => apply(writeCommand([encodeBatch({ conditions: [], writes })], { type, id, offset }))
   for (const size = Math.min(count, 1_000); offset * size < count; offset += 1) {
     id = await send(
@@ -35,7 +36,8 @@ async function upload() {
 }
 
 async function countsOf(options, changeCount) {
-  const [feed, counts] = [db.changes({ ...options, valueEncoding: 'json' }), []]
+  const feed = db.changes({ ...options, valueEncoding: 'json' })
+  const counts = []
   try {
     while (counts.length < changeCount) counts.push(await feed.next().then(({ value }) => value.operations.length))
     return counts

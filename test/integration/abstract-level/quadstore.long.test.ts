@@ -35,8 +35,12 @@ async function threeMembers(): Promise<(at: number) => Promise<Member>> {
     const { id, address } = bootstrap[at]!
     const machine = new LevelState()
     const node = new RaftNode({
-      ...{ id, bootstrap, stateMachine: machine, transport: new TcpTransport({ listen: address }) },
-      ...{ ...walStorage({ directory: join(directory, id) }), logger: consoleLogger('error') },
+      id,
+      bootstrap,
+      stateMachine: machine,
+      transport: new TcpTransport({ listen: address }),
+      ...walStorage({ directory: join(directory, id) }),
+      logger: consoleLogger('error'),
     })
     onTestFinished(() => node.stop({ transferMs: 0 }))
     await node.start()

@@ -14,9 +14,13 @@ const bootstrap = addresses.map((address, at) => ({ id: `n${at + 1}`, address })
 const sources = bootstrap.map(({ id, address }) => {
   const machine = new LevelState()
   const node = new RaftNode({
-    ...{ id, bootstrap, stateMachine: machine, transport: new TcpTransport({ listen: address }) },
+    id,
+    bootstrap,
+    stateMachine: machine,
+    transport: new TcpTransport({ listen: address }),
     ...walStorage({ directory: join(directory, id) }),
-    ...{ logger: consoleLogger('error'), snapshot: { everyEntries: 200 } },
+    logger: consoleLogger('error'),
+    snapshot: { everyEntries: 200 },
   })
   return { node, machine }
 })

@@ -84,7 +84,8 @@ export const KNOWN_DIFFERENCES: Readonly<Record<string, (difference: Difference)
 
   'key keeps its ttl': ({ call: { queue }, before, redis, cluster, earlier }) =>
     earlier.some((step) => {
-      const [at, path] = [step.call.queue === queue ? keyExtendedLate(step) : -1, `${queue}.keys`]
+      const at = step.call.queue === queue ? keyExtendedLate(step) : -1
+      const path = `${queue}.keys`
       return at >= 0 && cluster[path][at] === before[path][at] && redis[path][at] !== before[path][at]
     }),
 

@@ -113,25 +113,29 @@ function producerCalls(draw: Draw): Record<string, Kind> {
   const add = async (side: Side, { to = queue, ...opts }: any) =>
     (await side.queues[to as QueueName].add('n', { at: Date.now() }, opts)).id
   const deduplication = () => ({
-    ...{ id: random.of(...KEYS), ...draw.maybe(2, { ttl: LONG_MS }), ...draw.maybe(3, { extend: true }) },
-    ...{ ...draw.maybe(3, { replace: true }), ...draw.maybe(3, { keepLastIfActive: true }) },
+    id: random.of(...KEYS),
+    ...draw.maybe(2, { ttl: LONG_MS }),
+    ...draw.maybe(3, { extend: true }),
+    ...draw.maybe(3, { replace: true }),
+    ...draw.maybe(3, { keepLastIfActive: true }),
     ...draw.maybe(4, { reschedule: true }),
   })
   const child = () => {
-    const [opts, id] = [draw.childOptions(), draw.idIn('active', 'waiting-children')]
+    const opts = draw.childOptions()
+    const id = draw.idIn('active', 'waiting-children')
     const parent = { id, queue: `${draw.prefix}:${queue}` }
     return { ...opts, ...(opts['jobId'] === id && { jobId: `${id}z` }), parent, to: random.of(...QUEUES) }
   }
   const schedule = () => {
     const { delay: _, ...opts } = draw.options()
     const rule = random.of<object>(
-      ...[
-        { every: 100 },
-        { every: 5_000 },
-        { every: 5_000, offset: 300 },
-        { every: 5_000, startDate: Date.now() + 900 },
-      ],
-      ...[{ pattern: '*/2 * * * * *' }, { pattern: '*/2 * * * * *' }, { pattern: '0 0 * * *', immediately: true }],
+      { every: 100 },
+      { every: 5_000 },
+      { every: 5_000, offset: 300 },
+      { every: 5_000, startDate: Date.now() + 900 },
+      { pattern: '*/2 * * * * *' },
+      { pattern: '*/2 * * * * *' },
+      { pattern: '0 0 * * *', immediately: true },
     )
     return { rule: { ...rule, ...draw.maybe(5, { limit: 2 }) }, opts }
   }

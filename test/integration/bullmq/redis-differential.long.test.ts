@@ -38,7 +38,8 @@ interface Tally {
 }
 
 async function startRedis(): Promise<{ host: string; port: number }> {
-  const [host, [port = 0]] = ['127.0.0.1', await freePorts(1)]
+  const host = '127.0.0.1'
+  const [port = 0] = await freePorts(1)
   const flags = ['--bind', host, '--port', String(port), '--save', '', '--dir', tempDirectory('helios-redis-')]
   const server = spawn('redis-server', flags)
   onTestFinished(() => void server.kill('SIGKILL'))
@@ -60,7 +61,8 @@ async function viewAfter(call: Call, side: Side): Promise<View> {
  * diverged.
  */
 async function compare(seed: number, [onRedis, onCluster]: readonly [Side, Side], tally: Tally): Promise<void> {
-  const [random, history] = [new SeededRandom(seed), [] as string[]]
+  const random = new SeededRandom(seed)
+  const history = [] as string[]
   const earlier: Difference['earlier'][number][] = []
   let [before] = await Promise.all([onRedis.view(), onCluster.view()])
   for (let step = 0; step < CALLS_PER_SEED; step++) {
@@ -91,7 +93,8 @@ async function compare(seed: number, [onRedis, onCluster]: readonly [Side, Side]
 
 async function runSeed(seed: number, connection: object, tally: Tally): Promise<void> {
   now = STARTED
-  const [transport, node] = [new MemoryNetwork().transport('a'), { logger: consoleLogger('error') }]
+  const transport = new MemoryNetwork().transport('a')
+  const node = { logger: consoleLogger('error') }
   const cluster = await openCluster({ id: 'a', storage: memoryStorage(), transport, aliveMs: 600_000, node })
   const options = {
     connection: { ...connection, enableAutoPipelining: true },

@@ -23,7 +23,8 @@ async function skipTerms(directory: string): Promise<void> {
 }
 
 test('an openCluster process stays stopped after a log history conflict, keeps its folder, and rejoins once the conflict marker file is deleted', async () => {
-  const [directory, copies] = [tempDirectory('helios-conflict-'), tempDirectory('helios-conflict-')]
+  const directory = tempDirectory('helios-conflict-')
+  const copies = tempDirectory('helios-conflict-')
   const [a = '', b = '', c = ''] = await freeAddresses(3)
   const node = { electionTimeoutMs: 200, heartbeatIntervalMs: 40, logger }
   const start = async (id: string) => {

@@ -13,7 +13,8 @@ describe('openCluster inside its disk reserve', () => {
       addsData: (by) => by > 0,
     })
     const cluster = await clusterOpener().start({ states: { counter } })
-    const [map, queue] = [cluster.map('pages'), cluster.queue<number, number>('jobs')]
+    const map = cluster.map('pages')
+    const queue = cluster.queue<number, number>('jobs')
     await Promise.all([map.set('one', 1), map.set('two', 2)])
     const job = await queue.add(20)
     const { freeBytes } = cluster.node.status().diskSpace!

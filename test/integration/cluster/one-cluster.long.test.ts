@@ -121,7 +121,10 @@ test('a RaftNode that bootstrapped a cluster and restarts with an empty disk ack
   await growFromOne()
   await kill('a')
   const node = new RaftNode({
-    ...{ id: 'a', bootstrap: [{ id: 'a', address: at.a }], logger: consoleLogger('silent'), ...memoryStorage() },
+    id: 'a',
+    bootstrap: [{ id: 'a', address: at.a }],
+    logger: consoleLogger('silent'),
+    ...memoryStorage(),
     stateMachine: { apply: () => null, async *snapshot() {}, async restore() {} },
     transport: new TcpTransport({ listen: at.a, secret: SECRET }),
   })

@@ -18,7 +18,8 @@ async function open(network: MemoryNetwork, options: ClusterOptions & { readonly
 it('a cluster restored from a backup runs the queue jobs that were waiting or running when the backup was taken', {
   tags: 'slow',
 }, async () => {
-  const [network, members] = [new MemoryNetwork(), { a: 'a', b: 'b' }]
+  const network = new MemoryNetwork()
+  const members = { a: 'a', b: 'b' }
   const [a, b] = await Promise.all([open(network, { id: 'a', members }), open(network, { id: 'b', members })])
   const running = new Promise<void>((begun) => {
     const run = ({ signal }: { signal: AbortSignal }) =>

@@ -70,7 +70,8 @@ describe.skipIf(process.platform === 'win32')('signals: true', () => {
     const before = listeners()
     const plain = await open()
     expect(listeners()).toBe(before)
-    const [one, other] = [await open(true), await open(true)]
+    const one = await open(true)
+    const other = await open(true)
     await one.close()
     expect(listeners()).toBe(before + 2)
     await other.close()

@@ -117,7 +117,8 @@ describe('socketIoAdapter', () => {
   it('socketIoAdapter respects rooms and namespaces, and returns acknowledgements', async () => {
     const { a, b } = await two()
     for (const { io } of [a, b]) io.of('/admin')
-    const [admin, member] = [await clientAt(b.port, '/admin'), await clientAt(b.port)]
+    const admin = await clientAt(b.port, '/admin')
+    const member = await clientAt(b.port)
     for (const [name, socket] of Object.entries({ admin, member, other: b.client })) {
       socket.on('who', (answer: (name: string) => void) => answer(name))
     }
@@ -188,7 +189,8 @@ describe('socketIoAdapter', () => {
   })
 
   it("Socket.IO's fetchSockets() waits for a disconnected process that may be running, until a new one takes its id", async () => {
-    const [network, storage] = [new MemoryNetwork(), memoryStorage()]
+    const network = new MemoryNetwork()
+    const storage = memoryStorage()
     const rare = { heartbeatInterval: 3_600_000, heartbeatTimeout: 7_200_000 }
     const placeOf = (id: string) => ({ id, members: { a: 'a', b: 'b' }, transport: network.transport(id) })
     const place = placeOf('a')

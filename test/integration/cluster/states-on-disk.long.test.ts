@@ -41,7 +41,8 @@ async function threeProcesses() {
   const directory = tempDirectory('helios-states-')
   const [a = '', b = '', c = ''] = await freeAddresses(3)
   const start = async (id: string) => {
-    const [data, memory] = [new FileCounter(), new Counter()]
+    const data = new FileCounter()
+    const memory = new Counter()
     const node = { logger: SILENT, snapshot: { trailingEntries: 0 } }
     const secret = 'known to the processes of these tests'
     const cluster = await openCluster({ id, members: { a, b, c }, directory, secret, node, states: { data, memory } })
@@ -99,7 +100,8 @@ it.each([walStorage, levelStorage])(
       onTestFinished(() => node.stop())
       return node
     }
-    const [first, second] = [new FileCounter(), new FileCounter()]
+    const first = new FileCounter()
+    const second = new FileCounter()
     await make(first).start()
     await expect(make(second).start()).rejects.toMatchObject({ code: 'RAFT_LOCKED' })
     expect([first.folder, second.folder]).toEqual([join(directory, 'states', 'main'), ''])

@@ -146,7 +146,8 @@ class Clients {
 
   async #run(client: number, endpoints: readonly Pod[]): Promise<void> {
     for (let turn = client; !this.#isOver && this.failures.length === 0; turn += 1) {
-      const [pod, sentAt] = [endpoints[turn % endpoints.length]!, performance.now()]
+      const pod = endpoints[turn % endpoints.length]!
+      const sentAt = performance.now()
       const answer = await pod.ask('POST', `/${client}`).catch((error: Error) => String(error.cause ?? error))
       if (answer === `200 ${this.acknowledged[client]! + 1}`) this.acknowledged[client]! += 1
       else this.failures.push(`${pod.name}: ${answer}`)
@@ -241,7 +242,8 @@ it.runIf(hasMachines)(
   async () => {
     const podsOf = (manifest: Manifest, first = 0, length = manifest.spec.replicas): Pod[] =>
       Array.from({ length }, (_, at) => new Pod(manifest, `${manifest.metadata.name}-${first + at}`))
-    const [core, endpoints] = [podsOf(set), podsOf(deployment)]
+    const core = podsOf(set)
+    const endpoints = podsOf(deployment)
     const secret = 'a secret of the pods, for a test\n'
     writeFileSync(join(network.directory, 'shared/secret/cluster'), secret, { mode: 0o600 })
     // All manifests are applied together, so a Deployment pod may start before the core's DNS name resolves.

@@ -33,8 +33,12 @@ function storyOf(printed: string): string {
 async function openLedger() {
   const state = new Ledger({ feedBytes: 0 })
   const cluster = await openCluster({
-    ...{ id: 'a', directory: tempDirectory(), transport: new MemoryNetwork().transport('a') },
-    ...{ states: { ledger: state }, aliveMs: 60_000, node: { logger: consoleLogger('error') } },
+    id: 'a',
+    directory: tempDirectory(),
+    transport: new MemoryNetwork().transport('a'),
+    states: { ledger: state },
+    aliveMs: 60_000,
+    node: { logger: consoleLogger('error') },
   })
   onTestFinished(() => cluster.close())
   const ledger = cluster.state<Command, Result>('ledger')

@@ -36,8 +36,12 @@ afterEach(cleanUp)
 
 async function openShop(state = new LevelState()): Promise<{ cluster: Cluster; db: Shop }> {
   const cluster = await openCluster({
-    ...{ id: 'a', directory: tempDirectory(), transport: new MemoryNetwork().transport('a') },
-    ...{ states: { data: state }, aliveMs: 60_000, node: { logger: consoleLogger('error') } },
+    id: 'a',
+    directory: tempDirectory(),
+    transport: new MemoryNetwork().transport('a'),
+    states: { data: state },
+    aliveMs: 60_000,
+    node: { logger: consoleLogger('error') },
   })
   onTestFinished(() => cluster.close())
   await cluster.node.ready()
@@ -86,7 +90,8 @@ describe('the guide to the replicated Level database', () => {
   })
 
   it('orders.mjs sells no more than the stock to concurrent buyers', async () => {
-    const [{ restock, placeOrder }, { db }] = [await sample('orders.mjs'), await openShop()]
+    const { restock, placeOrder } = await sample('orders.mjs')
+    const { db } = await openShop()
     await Promise.all([restock(db, 'bolts', 1), restock(db, 'bolts', 2)])
     const ends = await Promise.allSettled([1, 2, 3, 4, 5].map((id) => placeOrder(db, { id, item: 'bolts' })))
     const reasons = ends.flatMap((end) => (end.status === 'rejected' ? [String(end.reason)] : []))
@@ -95,7 +100,8 @@ describe('the guide to the replicated Level database', () => {
   })
 
   it('retry.mjs places an order once when the first attempt was applied but reported an unknown outcome', async () => {
-    const [{ placeOrderWithRetries }, { db }] = [await sample('retry.mjs'), await openShop()]
+    const { placeOrderWithRetries } = await sample('retry.mjs')
+    const { db } = await openShop()
     await db.put('stock/bolts', 3)
     const transact = db.transact.bind(db)
     const attempts = vi.spyOn(db, 'transact').mockImplementationOnce(async (prepare) => {
@@ -108,7 +114,8 @@ describe('the guide to the replicated Level database', () => {
 
   it('mirror.mjs copies puts and deletions, and reloads all data after a gap in the change feed', async () => {
     const state = new LevelState({ feedBytes: 0 })
-    const [{ mirror }, { cluster }] = [await sample('mirror.mjs'), await openShop(state)]
+    const { mirror } = await sample('mirror.mjs')
+    const { cluster } = await openShop(state)
     const db: Shop = new ReplicatedLevel(cluster.state('data'), 'shop', { valueEncoding: 'json', retentionBytes: 0 })
     await db.put('old', 1)
     // Cause a gap: write twice after the mirror's first snapshot and before it subscribes to the change feed, which
@@ -119,7 +126,8 @@ describe('the guide to the replicated Level database', () => {
       await db.put('missed', 2)
       yield* changes(options)
     })
-    const [copy, stop] = [new Map<string, unknown>(), new AbortController()]
+    const copy = new Map<string, unknown>()
+    const stop = new AbortController()
     const following = mirror(db, copy, stop.signal)
     await poll(() => copy.has('missed'))
     expect([[...copy], state.stats().feedGaps]).toEqual([[['missed', 2]], 1])
@@ -131,7 +139,8 @@ describe('the guide to the replicated Level database', () => {
   })
 
   it('mirror.mjs continues after its last cursor, without reloading, when its feed has lost the connection', async () => {
-    const [{ mirror }, { db }] = [await sample('mirror.mjs'), await openShop()]
+    const { mirror } = await sample('mirror.mjs')
+    const { db } = await openShop()
     const changes = db.changes.bind(db)
     const snapshots = vi.spyOn(db, 'snapshot')
     vi.spyOn(db, 'changes').mockImplementationOnce(async function* (options) {
@@ -140,7 +149,8 @@ describe('the guide to the replicated Level database', () => {
       await db.put('during the outage', 2)
       throw new LevelError('LEVEL_CONNECTION_LOST', 'cut off', { retryable: true })
     })
-    const [copy, stop] = [new Map<string, unknown>(), new AbortController()]
+    const copy = new Map<string, unknown>()
+    const stop = new AbortController()
     const following = mirror(db, copy, stop.signal)
     await poll(() => copy.has('during the outage'))
     stop.abort()
@@ -149,9 +159,11 @@ describe('the guide to the replicated Level database', () => {
   })
 
   it('mirror.mjs accepts a database that is still opening', async () => {
-    const [{ mirror }, { cluster, db }] = [await sample('mirror.mjs'), await openShop()]
+    const { mirror } = await sample('mirror.mjs')
+    const { cluster, db } = await openShop()
     await db.put('old', 1)
-    const [copy, stop] = [new Map<string, unknown>(), new AbortController()]
+    const copy = new Map<string, unknown>()
+    const stop = new AbortController()
     const following = mirror(new ReplicatedLevel(cluster.state('data'), 'shop'), copy, stop.signal)
     stop.abort()
     await following
@@ -171,7 +183,8 @@ describe('the guide to the replicated Level database', () => {
   })
 
   it("one-process.mjs closes its database when the process gives up its leader role, and the role's next holder finds the data", async () => {
-    const [{ inOneProcess }, { cluster }] = [await sample('one-process.mjs'), await openShop()]
+    const { inOneProcess } = await sample('one-process.mjs')
+    const { cluster } = await openShop()
     const opened: Shop[] = []
     const open = (RoleLevel: LevelClass): void => void opened.push(new RoleLevel('index', { valueEncoding: 'json' }))
     const role = inOneProcess(cluster, 'search', open)
@@ -184,11 +197,9 @@ describe('the guide to the replicated Level database', () => {
   })
 
   it('import.mjs continues after an interruption, and keeps sublevels and binary keys and values', async () => {
-    const [{ importLevel }, { folder, entries }, { db }] = [
-      await sample('import.mjs'),
-      await oldDatabase(),
-      await openShop(),
-    ]
+    const { importLevel } = await sample('import.mjs')
+    const { folder, entries } = await oldDatabase()
+    const { db } = await openShop()
     const interrupt = (): never => {
       throw new Error('interrupted')
     }
@@ -202,7 +213,9 @@ describe('the guide to the replicated Level database', () => {
   })
 
   it('import.mjs fails its verification if the target database already held a key that the source lacks', async () => {
-    const [{ importLevel }, { folder }, { db }] = [await sample('import.mjs'), await oldDatabase(), await openShop()]
+    const { importLevel } = await sample('import.mjs')
+    const { folder } = await oldDatabase()
+    const { db } = await openShop()
     await db.put('stray', 1)
     await expect(importLevel(folder, db, () => {})).rejects.toThrow('entry 1 differs')
   })

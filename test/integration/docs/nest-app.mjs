@@ -65,8 +65,12 @@ await apps[2].get(getQueueToken('mails')).add('mail', 'to ada')
 const database = memoryAdapter({ user: [], session: [], account: [], verification: [] })
 const auths = apps.map((app) =>
   betterAuth({
-    ...{ database, baseURL: 'http://127.0.0.1', secret: 'a secret of more than thirty-two characters' },
-    ...{ emailAndPassword: { enabled: true }, telemetry: { enabled: false }, logger: { disabled: true } },
+    database,
+    baseURL: 'http://127.0.0.1',
+    secret: 'a secret of more than thirty-two characters',
+    emailAndPassword: { enabled: true },
+    telemetry: { enabled: false },
+    logger: { disabled: true },
     rateLimit: { enabled: true, customRules: { '/ok': { window: 600, max: 4 } } },
     secondaryStorage: authStorage(app.get(CLUSTER)),
   }),

@@ -11,8 +11,14 @@ import { cleanUp, run } from './samples.js'
 
 /** BullMQ is left out of the install, so that Nest and the recipe both use this repository's copy. */
 const PACKAGES = [
-  ...['@nestjs/common@12.7.2', '@nestjs/core@12.7.0', '@nestjs/platform-express@12.6.3', '@nestjs/bullmq@12.0.0'],
-  ...['@nestjs/throttler@6.8.0', 'better-auth@1.7.30', 'reflect-metadata@0.2.2', 'rxjs@7.8.2'],
+  '@nestjs/common@12.7.2',
+  '@nestjs/core@12.7.0',
+  '@nestjs/platform-express@12.6.3',
+  '@nestjs/bullmq@12.0.0',
+  '@nestjs/throttler@6.8.0',
+  'better-auth@1.7.30',
+  'reflect-metadata@0.2.2',
+  'rxjs@7.8.2',
 ]
 const members = threeMembers()
 afterEach(cleanUp)

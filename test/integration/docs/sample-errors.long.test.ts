@@ -13,8 +13,15 @@ import { CODES, type Trouble, TroubledCluster, TROUBLES } from './troubled-clust
 
 const MINUTE_MS = 60_000
 const RETRYABLE: readonly RaftErrorCode[] = [
-  ...['RAFT_NOT_LEADER', 'RAFT_NO_LEADER', 'RAFT_LEADERSHIP_LOST', 'RAFT_TIMEOUT', 'RAFT_OVERLOADED'],
-  ...['RAFT_TRANSFERRING', 'RAFT_STALE', 'RAFT_CONFIGURATION_PENDING', 'RAFT_VERSION'],
+  'RAFT_NOT_LEADER',
+  'RAFT_NO_LEADER',
+  'RAFT_LEADERSHIP_LOST',
+  'RAFT_TIMEOUT',
+  'RAFT_OVERLOADED',
+  'RAFT_TRANSFERRING',
+  'RAFT_STALE',
+  'RAFT_CONFIGURATION_PENDING',
+  'RAFT_VERSION',
 ] as RaftErrorCode[]
 const CURABLE = TROUBLES.filter((trouble) => trouble !== 'a full disk')
 
@@ -86,7 +93,9 @@ describe('proposeUntil of the embedding guide', () => {
   it('a copy of proposeUntil without a pause ends by its deadline during a rolling upgrade, while heartbeats continue', async () => {
     const cluster = await started('a rolling upgrade')
     const node = await cluster.begin()
-    const [startMs, sentCount, propose] = [cluster.clock.now(), cluster.network.sent.length, node.propose.bind(node)]
+    const startMs = cluster.clock.now()
+    const sentCount = cluster.network.sent.length
+    const propose = node.propose.bind(node)
     // Fail the test instead of freezing it, if the loop never yields.
     let attempts = 0
     node.propose = (...args) => (++attempts > 20_000 ? Promise.reject(new Error('starved')) : propose(...args))
@@ -186,7 +195,8 @@ describe('the scheduler sample', async () => {
     'the scheduler reports at most one error a second during %s of a minute, and then continues',
     async (trouble) => {
       const cluster = await started(trouble, createSchedule)
-      const [runs, onError] = [[] as number[], vi.fn()]
+      const runs = [] as number[]
+      const onError = vi.fn()
       await cluster.outcome(cluster.leader.propose({ type: 'add', job: 'mail', everyMs: 1_000 }))
       for (const [at, node] of cluster.nodes.entries())
         startScheduler({ node, schedule: cluster.machines[at], work: ({ run }: any) => runs.push(run), onError })
@@ -263,7 +273,8 @@ describe('the samples that report errors', () => {
 
   it('the settings sample warns of its failed writes during an outage, and follows changes afterwards', async () => {
     const { processes, cluster, recover } = await cutOffProcess()
-    const [settings, console] = [cluster.map('settings'), { log: vi.fn(), warn: vi.fn() }]
+    const settings = cluster.map('settings')
+    const console = { log: vi.fn(), warn: vi.fn() }
     const excerpt = ['// Writes reject', '```'] as const
     void runExcerpt('docs/how-to/share-settings.md', excerpt, { cluster, settings, console })
     await recover()

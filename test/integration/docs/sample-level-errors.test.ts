@@ -49,7 +49,8 @@ describe('the retry loops of the Level samples', () => {
     const warn = vi.spyOn(console, 'warn').mockImplementation(() => {})
     onTestFinished(() => warn.mockRestore())
     driver.beforeBarrier = failTwice(code)
-    const [copy, stop] = [new Map<string, unknown>(), new AbortController()]
+    const copy = new Map<string, unknown>()
+    const stop = new AbortController()
     vi.spyOn(copy, 'clear').mockImplementation(() => stop.abort())
     await mirror(db, copy, stop.signal)
     expect([[...copy], warn.mock.calls.length, sleep.mock.calls.length]).toEqual([[['stock/bolts', 3]], 2, 2])

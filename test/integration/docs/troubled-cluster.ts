@@ -91,12 +91,18 @@ export class TroubledCluster {
       gate({ type: 'any' }, context)
       return command
     }
-    const [logStore, snapshotStore] = [new TestLogStore(), new MemorySnapshotStore()]
+    const logStore = new TestLogStore()
+    const snapshotStore = new MemorySnapshotStore()
     const isUpgrade = this.#trouble === 'a rolling upgrade'
     this.#volume.holdLog({ logStore, snapshotStore })
     const node = new RaftNode({
-      ...{ ...options, logStore, snapshotStore, transport: this.network.transport(id), logger: QUIET },
-      ...{ electionTimeoutMs: 1_000, heartbeatIntervalMs: 250 },
+      ...options,
+      logStore,
+      snapshotStore,
+      transport: this.network.transport(id),
+      logger: QUIET,
+      electionTimeoutMs: 1_000,
+      heartbeatIntervalMs: 250,
       stateMachine: Object.assign(
         machine,
         { version: 2, addsData: () => true },

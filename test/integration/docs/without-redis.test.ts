@@ -24,7 +24,8 @@ async function sitesWith({ inExpress, inFastify }: Sample): Promise<string[]> {
     kept.visits = (kept.visits ?? 0) + 1
     return String(kept.visits)
   }
-  const [one, other] = [express(), fastify()]
+  const one = express()
+  const other = fastify()
   await inExpress(one, members[0]!, secret)
   await inFastify(other, members[1]!, secret)
   one.get('/', (request, response) => void response.send(visit(request)))

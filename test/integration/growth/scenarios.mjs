@@ -8,8 +8,10 @@ const program = fileURLToPath(new URL('./node.mjs', import.meta.url))
 
 /** @param loneLibrary - the directory of the library that the releases without parts use */
 export async function serviceLife({ directory, loneLibrary = ROOT }) {
-  const [plain, changedRule] = [`plain@${loneLibrary}`, `changedRule@${loneLibrary}`]
-  const [secondPart, onDisk] = [`secondPart@${ROOT}`, `onDisk@${ROOT}`]
+  const plain = `plain@${loneLibrary}`
+  const changedRule = `changedRule@${loneLibrary}`
+  const secondPart = `secondPart@${ROOT}`
+  const onDisk = `onDisk@${ROOT}`
   // A short log, so that a restarted process gets a snapshot from the other release.
   const settings = { snapshot: { everyEntries: 100, trailingEntries: 0 } }
   const cluster = new Cluster({ directory, program, settings, release: plain })
@@ -42,7 +44,8 @@ export async function serviceLife({ directory, loneLibrary = ROOT }) {
 
 /** Runs the recipe of examples/state-on-disk on `filled` pages, and kills the process that moves them half-way. */
 export async function recipe({ directory, filled }) {
-  const [from, to] = [`recipeBefore@${ROOT}`, `recipeAfter@${ROOT}`]
+  const from = `recipeBefore@${ROOT}`
+  const to = `recipeAfter@${ROOT}`
   const cluster = new Cluster({ directory, program, release: from })
   const [a, b] = cluster.processes
   try {

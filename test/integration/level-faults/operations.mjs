@@ -59,7 +59,8 @@ export class Operations {
     if (type === 'put' || type === 'update') return { ...common, key: random.pick(KEYS), value }
     if (type === 'batch' || type === 'largeBatch') return { ...common, writes: this.#writes() }
     if (type === 'snapshot') return { ...common, keys: this.#keys() }
-    const [low, high] = [random.pick(KEYS.slice(0, 2)), random.pick(KEYS.slice(2))]
+    const low = random.pick(KEYS.slice(0, 2))
+    const high = random.pick(KEYS.slice(2))
     const bounds = { [random.pick(['gt', 'gte'])]: low, [random.pick(['lt', 'lte'])]: high }
     return { ...common, range: { ...bounds, limit: random.integer(1, KEYS.length) } }
   }

@@ -40,7 +40,8 @@ export class Rounds {
 
   /** @param {(description: string) => void} onBegin */
   async next(onBegin) {
-    const [cluster, random] = [this.#cluster, this.#random]
+    const cluster = this.#cluster
+    const random = this.#random
     this.number += 1
     if (this.#faults.length === 0) this.#faults = random.shuffle(FAULTS)
     const fault = this.#faults.shift()

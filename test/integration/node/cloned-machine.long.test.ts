@@ -67,13 +67,11 @@ class Machines {
     const clock = clockAhead(60_000 * Math.max(0, this.#made.length - 2))
     const warn = (fields: object, text?: string): void => void warnings.push(`${text} ${JSON.stringify(fields)}`)
     const node = new RaftNode<number, number>({
-      ...{
-        id,
-        transport,
-        clock,
-        ...TIMINGS,
-        ...walStorage({ directory: join(this.#directory, folder), segmentBytes: 65_536 }),
-      },
+      id,
+      transport,
+      clock,
+      ...TIMINGS,
+      ...walStorage({ directory: join(this.#directory, folder), segmentBytes: 65_536 }),
       bootstrap: [...this.addresses].map(([id, address]) => ({ id, address })),
       stateMachine: new Counter(),
       logger: { debug: () => {}, info: () => {}, warn, error: warn },

@@ -32,7 +32,8 @@ async function opened(options: ClusterOptions): Promise<Cluster> {
 }
 
 function inMemory(ids: readonly string[]): Promise<Cluster[]> {
-  const [network, members] = [new MemoryNetwork(), Object.fromEntries(ids.map((id) => [id, id]))]
+  const network = new MemoryNetwork()
+  const members = Object.fromEntries(ids.map((id) => [id, id]))
   const start = (id: string) => opened({ id, members, storage: memoryStorage(), transport: network.transport(id) })
   return Promise.all(ids.map(start))
 }

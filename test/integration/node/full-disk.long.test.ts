@@ -226,7 +226,8 @@ describe.skipIf(!canMount).each([
   ['wal', walStorage, { sizeMib: 32, limits: {} }],
 ])('the %s store with a reserve', (_, storage, { sizeMib, limits }) => {
   async function startWithSmallDisk() {
-    const [network, ids] = [new MemoryNetwork(), ['a', 'b', 'c']]
+    const network = new MemoryNetwork()
+    const ids = ['a', 'b', 'c']
     const members = ids.map((id) => {
       const disk = smallDisk()
       if (id === 'a') execFileSync('mount', ['-o', `remount,size=${sizeMib}m`, disk.path])

@@ -31,7 +31,10 @@ async function start(ids: readonly string[]): Promise<void> {
   nodes = ids.map(
     (id, at) =>
       new RaftNode({
-        ...{ id, bootstrap, transport: transports[at]!, stateMachine: new Count() },
+        id,
+        bootstrap,
+        transport: transports[at]!,
+        stateMachine: new Count(),
         ...STABLE_LEADER,
         ...levelStorage({ directory: join(directory, id) }),
       }),

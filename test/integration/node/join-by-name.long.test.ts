@@ -12,7 +12,10 @@ import { poll } from '../../support/poll.mjs'
 import { hasMachines } from '../support/machines/machine.js'
 import { makeAuthority, tlsFor } from '../tcp/certificates.js'
 
-const [MEMBER, OWN, REFUSING, SILENT] = ['127.0.0.1', '127.0.0.2', '127.0.0.3', '127.0.0.4']
+const MEMBER = '127.0.0.1'
+const OWN = '127.0.0.2'
+const REFUSING = '127.0.0.3'
+const SILENT = '127.0.0.4'
 const secret = 'known to the processes of these tests'
 
 function publish(names: Readonly<Record<string, readonly string[]>>): void {

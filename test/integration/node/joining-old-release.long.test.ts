@@ -30,7 +30,12 @@ it.skipIf(!hasRevision(FIRST_RELEASE))(
     const members = transports.map(
       ({ id, transport }) =>
         new old.RaftNode<number, number>({
-          ...{ id, transport, bootstrap, stateMachine: new Counter(), ...old.memoryStorage(), ...timings },
+          id,
+          transport,
+          bootstrap,
+          stateMachine: new Counter(),
+          ...old.memoryStorage(),
+          ...timings,
         }),
     )
     onTestFinished(() => Promise.all(members.map((member) => member.stop())).then(() => undefined))
@@ -42,7 +47,12 @@ it.skipIf(!hasRevision(FIRST_RELEASE))(
     const joining = async (id: string, address: string): Promise<RaftNode<number, number>> => {
       const transport = new TcpTransport({ listen: '127.0.0.1:0' })
       const node = new RaftNode<number, number>({
-        ...{ id, transport, join: address, stateMachine: new Counter(), ...memoryStorage(), ...timings },
+        id,
+        transport,
+        join: address,
+        stateMachine: new Counter(),
+        ...memoryStorage(),
+        ...timings,
       })
       onTestFinished(() => node.stop())
       await node.start()

@@ -25,7 +25,11 @@ afterEach(async () => {
 async function start(id: string, options: Options & Pick<RaftNodeOptions, 'transport'>): Promise<Node> {
   const timings = { electionTimeoutMs: 150, heartbeatIntervalMs: 30 }
   const node = new RaftNode<number, number>({
-    ...{ id, clock, stateMachine: new Counter(), ...memoryStorage(), ...timings },
+    id,
+    clock,
+    stateMachine: new Counter(),
+    ...memoryStorage(),
+    ...timings,
     ...options,
   })
   open.push(node)

@@ -90,7 +90,8 @@ describe('restarting one member at a new address', () => {
   it('the running members record the new address of a member that moved', async () => {
     const machines = new Machines()
     const { nodes, addresses } = await machines.start(ANYWHERE)
-    const [moving, leader] = [nodes.find((node) => !node.isLeader), nodes.find((node) => node.isLeader)]
+    const moving = nodes.find((node) => !node.isLeader)
+    const leader = nodes.find((node) => node.isLeader)
     await moving?.stop()
     const id = moving?.id ?? ''
     const address = await machines.restart(id)

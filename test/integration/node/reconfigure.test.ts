@@ -33,7 +33,11 @@ async function startAll(): Promise<readonly Member[]> {
     const machine = new Sums()
     const transport = new TcpTransport({ listen: address })
     const node = new RaftNode<number, number>({
-      ...{ id, bootstrap, transport, clock, stateMachine: machine },
+      id,
+      bootstrap,
+      transport,
+      clock,
+      stateMachine: machine,
       ...presets.lan,
       ...memoryStorage(),
     })
@@ -53,7 +57,8 @@ interface Load {
 
 /** Writes distinct values sequentially through every node until `end` is called. */
 function writing(nodes: readonly RaftNode<number, number>[]): Load {
-  const [acknowledged, unknown]: [number[], number[]] = [[], []]
+  const acknowledged: number[] = []
+  const unknown: number[] = []
   let isEnding = false
   const write = async (node: RaftNode<number, number>, from: number): Promise<void> => {
     for (let value = from; !isEnding; value += nodes.length) {

@@ -156,7 +156,8 @@ describe('recoverCluster', () => {
 
   it('recoverCluster returns the previous membership, including members added later, and a former member that restarts cannot rejoin', async () => {
     const network = new MemoryNetwork({ seed: 2 })
-    const [first, second] = [memoryStorage(), memoryStorage()]
+    const first = memoryStorage()
+    const second = memoryStorage()
     const a = await start(network, 'a', first, ['a'])
     const b = await start(network, 'b', second)
     await a.addMember(member('b'))

@@ -90,7 +90,8 @@ async function transfer(wrap: Wrap, keep: Keep, secret?: string): Promise<Uint8A
     await node.start()
     return { node, address }
   }
-  const [leader, learner] = [await start('a'), await start('b')]
+  const leader = await start('a')
+  const learner = await start('b')
   await leader.node.propose('x', PATIENT)
   await leader.node.takeSnapshot(PATIENT)
   await leader.node.addMember({ id: 'b', address: learner.address, suffrage: 'learner' }, PATIENT)

@@ -25,7 +25,11 @@ const bootstrap = ['wal', 'level'].map((id) => ({ id, address: id }))
 const counts = new Counts()
 const nodeOf = ({ id, storage, stateMachine = new Counts(), bootstrap }) =>
   new RaftNode({
-    ...{ id, bootstrap, stateMachine, transport: network.transport(id), ...storage },
+    id,
+    bootstrap,
+    stateMachine,
+    transport: network.transport(id),
+    ...storage,
     snapshot: { everyEntries: Infinity, trailingEntries: 3 },
   })
 const nodes = [

@@ -45,7 +45,8 @@ export class Rounds {
 
   /** @param {(description: string) => void} onBegin */
   async next(onBegin) {
-    const [cluster, random] = [this.#cluster, this.#random]
+    const cluster = this.#cluster
+    const random = this.#random
     if (this.#points.length === 0) this.#points = random.shuffle(KILL_POINTS)
     const point = this.#points.pop()
     const leader = await cluster.leader()

@@ -16,8 +16,12 @@ it('an adopted LevelState keeps its folder and data, and can run alone again unt
     const machine = new LevelState()
     const stateMachine = part ? combine({ shop: machine, other: new LevelState() }, { adopt: part }) : machine
     const node = new RaftNode<any, any>({
-      ...{ id: 'a', bootstrap: [{ id: 'a', address: 'a' }], transport: new MemoryNetwork().transport('a') },
-      ...{ stateMachine, maxVersion, ...walStorage({ directory, segmentBytes: 65_536 }) },
+      id: 'a',
+      bootstrap: [{ id: 'a', address: 'a' }],
+      transport: new MemoryNetwork().transport('a'),
+      stateMachine,
+      maxVersion,
+      ...walStorage({ directory, segmentBytes: 65_536 }),
     })
     onTestFinished(() => node.stop())
     await node.start()

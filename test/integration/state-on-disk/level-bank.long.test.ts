@@ -13,7 +13,8 @@ describe('the bank on LevelDB', () => {
   testBank('level', () => new LevelBank())
 
   it('a dry run of recoverCluster accepts a missing state folder if the log can rebuild the state', async () => {
-    const [directory, member] = [tempDirectory(), { id: 'a', address: 'a' }]
+    const directory = tempDirectory()
+    const member = { id: 'a', address: 'a' }
     const parts = () => ({ ...walStorage({ directory }), stateMachine: new LevelBank() })
     const node = new RaftNode({
       id: 'a',

@@ -96,7 +96,8 @@ describe('a part that reads a LevelState', () => {
     const folder = join(directory, 'states/observer')
     const backup = tempDirectory()
     const textAfter = async (commands: readonly (readonly [string, unknown])[]): Promise<string> => {
-      const [text, observer] = [new Text(), new Text()]
+      const text = new Text()
+      const observer = new Text()
       observer.textOf = () => `(${text.text})`
       let seen = ''
       await run(directory, combine({ inner: combine({ text }), observer }), commands, () => (seen = observer.text))
@@ -134,7 +135,8 @@ describe('a part that reads a LevelState', () => {
   it("the application's read during the replay of an async part gets the current value, and logs no error", async () => {
     const directory = tempDirectory()
     await run(directory, combine({ text: new Text(), observer: observer(async () => '') }), INTERLEAVED)
-    const [text, seen] = [new Text(), [] as string[]]
+    const text = new Text()
+    const seen = [] as string[]
     // Stands for a request that arrives while the part's `apply` waits.
     const request = (resolve: (text: string) => void): void => {
       seen.push(text.text)

@@ -55,7 +55,8 @@ describe('TcpTransport, with one connection for both lanes', () => {
   ] as const)(
     "TcpTransport falls back to a peer's %s connection while the attempt to open the %s connection hangs",
     async (living, missing) => {
-      const [a, silent] = [await started('a'), await silentServer()]
+      const a = await started('a')
+      const silent = await silentServer()
       const b = await accepted(a, 'b', living)
       const to = { id: 'b', address: silent.address }
       for (let number = 0; number < 3; number += 1) {
@@ -68,7 +69,8 @@ describe('TcpTransport, with one connection for both lanes', () => {
   )
 
   it('when TcpTransport has only one connection to a peer, a control message overtakes the queued bulk messages (H94)', async () => {
-    const [a, silent] = [await started('a'), await silentServer()]
+    const a = await started('a')
+    const silent = await silentServer()
     const b = await accepted(a, 'b', 'control')
     const to = { id: 'b', address: silent.address }
     for (let number = 0; number < 100; number += 1) a.transport.send(to, bulk(number, 10_000))
@@ -84,7 +86,8 @@ describe('TcpTransport, with one connection for both lanes', () => {
 
   it('a control message queued behind one large message is not dropped (H94)', async () => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] })
-    const [a, silent] = [await started('a'), await silentServer()]
+    const a = await started('a')
+    const silent = await silentServer()
     const b = await accepted(a, 'b', 'control')
     const to = { id: 'b', address: silent.address }
     a.transport.send(to, bulk(1, 1024 * 1024))
@@ -95,8 +98,10 @@ describe('TcpTransport, with one connection for both lanes', () => {
   })
 
   it('TcpTransport keeps bulk messages in order when it switches them from the control connection to a newly opened bulk connection (H115)', async () => {
-    const [a, silent] = [await started('a'), await silentServer()]
-    const [first, to] = [await accepted(a, 'b', 'control'), { id: 'b', address: silent.address }]
+    const a = await started('a')
+    const silent = await silentServer()
+    const first = await accepted(a, 'b', 'control')
+    const to = { id: 'b', address: silent.address }
     a.transport.send(to, bulk(1, 10))
     await until(() => messagesOf(first) === 1, 'it has come by the detour')
     const second = await accepted(a, 'b', 'bulk')
@@ -109,8 +114,10 @@ describe('TcpTransport, with one connection for both lanes', () => {
   })
 
   it('TcpTransport switches to a new bulk connection immediately if the control connection that carried the earlier bulk messages has closed', async () => {
-    const [a, silent] = [await started('a'), await silentServer()]
-    const [first, to] = [await accepted(a, 'b', 'control'), { id: 'b', address: silent.address }]
+    const a = await started('a')
+    const silent = await silentServer()
+    const first = await accepted(a, 'b', 'control')
+    const to = { id: 'b', address: silent.address }
     a.transport.send(to, bulk(1, 10))
     await until(() => messagesOf(first) === 1, 'it has come by the detour')
     const second = await accepted(a, 'b', 'bulk')
@@ -151,7 +158,8 @@ describe('TcpTransport and half-open connections', () => {
 
   it('a connection that a peer opens long after this node dialled it replaces the older, presumably half-open one (H95)', async () => {
     vi.useFakeTimers({ toFake: ['performance'] })
-    const [a, server] = [await started('a'), await RawServer.answering('b')]
+    const a = await started('a')
+    const server = await RawServer.answering('b')
     cleanups.push(() => server.close())
     const to = { id: 'b', address: server.address }
     a.transport.send(to, control(1))
@@ -166,7 +174,9 @@ describe('TcpTransport and half-open connections', () => {
 
 describe('TcpTransport and peer addresses', () => {
   it("TcpTransport tries a peer's next address while the dial to the first one hangs", async () => {
-    const [a, b, silent] = [await started('a'), await started('b'), await silentServer()]
+    const a = await started('a')
+    const b = await started('b')
+    const silent = await silentServer()
     a.transport.send({ id: 'b', address: silent.address, otherAddresses: [b.address] }, control(1))
     await until(() => b.received.length === 1, 'b is reached')
     await until(() => silent.accepted[0]?.isClosed === true, 'the other attempt is given up')
@@ -175,7 +185,9 @@ describe('TcpTransport and peer addresses', () => {
 
   it("TcpTransport tries a peer's next address immediately when the first one refuses", async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
-    const [a, b, gone] = [await started('a', onFakeTimersOnly()), await started('b'), new Node('b')]
+    const a = await started('a', onFakeTimersOnly())
+    const b = await started('b')
+    const gone = new Node('b')
     const address = await gone.transport.listen()
     await gone.transport.stop()
     a.transport.send({ id: 'b', address, otherAddresses: [b.address] }, control(1))
@@ -187,7 +199,9 @@ describe('TcpTransport and peer addresses', () => {
 
   it('TcpTransport delivers messages to two members even if each is listening at the address recorded for the other', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
-    const [a, b, c] = [await started('a', onFakeTimersOnly()), await started('b'), await started('c')]
+    const a = await started('a', onFakeTimersOnly())
+    const b = await started('b')
+    const c = await started('c')
     const reach = (): boolean => {
       a.transport.send({ id: 'b', address: c.address }, control(1))
       a.transport.send({ id: 'c', address: b.address }, control(1))
@@ -198,7 +212,10 @@ describe('TcpTransport and peer addresses', () => {
   })
 
   it('TcpTransport.answersAt() checks whether a given peer is listening at an address, without disturbing existing connections', async () => {
-    const [a, b, c, silent] = [await started('a'), await started('b'), await started('c'), await silentServer()]
+    const a = await started('a')
+    const b = await started('b')
+    const c = await started('c')
+    const silent = await silentServer()
     a.transport.send({ id: 'b', address: b.address }, control(1))
     await until(() => b.received.length === 1, 'b is reached')
     const answers = [b.address, c.address, 'b:0'].map((address) => a.transport.answersAt('b', address))

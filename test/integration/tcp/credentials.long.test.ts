@@ -11,10 +11,15 @@ import { tempDirectory } from '../../support/temp-directory.js'
 import { makeAuthority, tlsFor } from './certificates.js'
 import { control, Member, RawServer, until } from './support.js'
 
-const [authority, other] = [await makeAuthority({ cluster: 'c' }), await makeAuthority({ cluster: 'c' })]
-const [A, B, C] = [await tlsFor('a', authority), await tlsFor('b', authority), await tlsFor('c', authority)]
-const [NEW_A, A_OF_OTHER] = [await tlsFor('a', authority), await tlsFor('a', other)]
-const [SECRET, NEWER] = ['a secret of more than sixteen characters', 'another one, no shorter than the first']
+const authority = await makeAuthority({ cluster: 'c' })
+const other = await makeAuthority({ cluster: 'c' })
+const A = await tlsFor('a', authority)
+const B = await tlsFor('b', authority)
+const C = await tlsFor('c', authority)
+const NEW_A = await tlsFor('a', authority)
+const A_OF_OTHER = await tlsFor('a', other)
+const SECRET = 'a secret of more than sixteen characters'
+const NEWER = 'another one, no shorter than the first'
 
 const cleanups: (() => unknown)[] = []
 afterEach(async () => {
@@ -91,7 +96,8 @@ describe('TcpTransport credential updates', () => {
   )
 
   it('updateCredentials rejects invalid credentials with a reason, and keeps existing connections', async () => {
-    const [a, b] = [await started('a', { tls: A }), await started('b', { tls: B })]
+    const a = await started('a', { tls: A })
+    const b = await started('b', { tls: B })
     await send(b, a)
     const [yesterday, soon] = [-1, 1].map((days) => new Date(Date.now() + days * 86_400_000))
     const ended = await tlsFor('a', authority, { notBefore: new Date(0), notAfter: yesterday })
@@ -134,7 +140,8 @@ describe('TcpTransport credential updates', () => {
     'updateCredentials succeeds while a read of the old credential files hangs',
     async () => {
       const folder = tempDirectory('helios-credentials-')
-      const [file, pipe] = [join(folder, 'key'), join(folder, 'pipe')]
+      const file = join(folder, 'key')
+      const pipe = join(folder, 'pipe')
       await writeFile(file, A.key)
       vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
       cleanups.push(() => vi.useRealTimers())

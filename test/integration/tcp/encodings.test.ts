@@ -23,7 +23,8 @@ async function fileWith(bytes: Uint8Array): Promise<{ file: string }> {
 
 /** `a` dials `b`, which answers. */
 async function expectToTalk(ofA: TcpCredentials, ofB: TcpCredentials): Promise<void> {
-  const [a, b] = [await Member.start('a', ofA, cleanups), await Member.start('b', ofB, cleanups)]
+  const a = await Member.start('a', ofA, cleanups)
+  const b = await Member.start('b', ofB, cleanups)
   a.send(b, control(1))
   await until(() => b.received.length === 1, 'b has heard a')
   b.send(a, control(2))

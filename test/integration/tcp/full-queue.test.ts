@@ -9,7 +9,8 @@ const RESERVE_BYTES = 32 * 1024 * 1024
 /** Returns two nodes. The first has connections to the second only if `isConnected`. */
 async function pair(isConnected: boolean): Promise<readonly [Node, Node]> {
   const options = { maxFrameBytes: QUEUE_BYTES, maxQueuedBytes: QUEUE_BYTES }
-  const [a, b] = [new Node('a', options), new Node('b', options)]
+  const a = new Node('a', options)
+  const b = new Node('b', options)
   for (const node of [a, b]) {
     await node.transport.start(node)
     onTestFinished(() => node.transport.stop())

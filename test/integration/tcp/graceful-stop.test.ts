@@ -60,7 +60,8 @@ it('TcpTransport warns about a peer that crashes soon after a graceful restart',
 
 it('announceStop() sends a ping, which older releases accept, and waits until each peer has answered or disconnected', async () => {
   const a = await started('a')
-  const [b, c] = [await RawSocket.accepted(a, 'b'), await RawSocket.accepted(a, 'c')]
+  const b = await RawSocket.accepted(a, 'b')
+  const c = await RawSocket.accepted(a, 'c')
   await until(() => a.statuses.length === 2, 'both are up')
   let isAnnounced = false
   void a.transport.announceStop().then(() => (isAnnounced = true))

@@ -208,7 +208,9 @@ describe('TcpTransport and unknown clients', () => {
 
 describe('TcpTransport and misconfigured or unresponsive peers', () => {
   it('no message is sent to a node whose id differs from the one dialled, as with swapped addresses (H47)', async () => {
-    const [a, b, c] = [await started('a'), await started('b'), await started('c')]
+    const a = await started('a')
+    const b = await started('b')
+    const c = await started('c')
     a.transport.send({ id: 'b', address: c.address }, control(1))
     await until(() => a.transport.counters.rejectedHellos === 1, 'a has refused c')
     await until(() => c.transport.counters.refusedByPeers === 1, 'c was told')
@@ -219,7 +221,8 @@ describe('TcpTransport and misconfigured or unresponsive peers', () => {
   })
 
   it('a refused node logs the error code that the peer sent', async () => {
-    const [a, b] = [await started('a'), await started('b')]
+    const a = await started('a')
+    const b = await started('b')
     b.refused.add('a')
     a.send(b, control(1))
     await until(() => a.transport.counters.refusedByPeers === 1, 'a was refused')
@@ -277,7 +280,8 @@ describe('TcpTransport and misconfigured or unresponsive peers', () => {
 
   it('an idle peer is pinged, and stays connected as long as it responds', async () => {
     holdSweeps()
-    const [a, b] = [await started('a'), await started('b')]
+    const a = await started('a')
+    const b = await started('b')
     a.send(b, control(1))
     a.send(b, bulk(2, 10))
     await until(() => b.received.length === 2, 'b has got both')

@@ -22,9 +22,11 @@ const PSK: ConnectionOptions = { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2', c
  * Returns the unauthorized clients, which all claim to be node 'b' of cluster 'c'. `authority` is that cluster's CA.
  */
 export async function intrudersOf(authority: KeyAndCertificate): Promise<readonly Intruder[]> {
-  const [counter, ca] = ['rejectedCertificates', authority.cert] as const
+  const counter = 'rejectedCertificates'
+  const ca = authority.cert
   const stranger = await makeAuthority({ cluster: 'c' })
-  const [now, before] = [new Date(), new Date(Date.now() - DAY_MS)]
+  const now = new Date()
+  const before = new Date(Date.now() - DAY_MS)
   const expired = await tlsFor('b', authority, { notBefore: before, notAfter: now })
   const wrongSecret = { ...PSK, pskCallback: () => ({ identity: 'b', psk: Buffer.alloc(32) }) }
   const intruders: readonly Intruder[] = [
@@ -38,7 +40,9 @@ export async function intrudersOf(authority: KeyAndCertificate): Promise<readonl
     { kind: "another node's certificate", counter, warning: /c\/c, .* not .*c\/b/, tls: await tlsFor('c', authority) },
     { kind: 'an expired certificate', counter, warning: /has expired/, tls: expired },
     {
-      ...{ kind: 'a certificate of another cluster', counter, warning: /raft:\/\/d\/b, .* not .*c\/b/ },
+      kind: 'a certificate of another cluster',
+      counter,
+      warning: /raft:\/\/d\/b, .* not .*c\/b/,
       tls: await tlsFor('b', authority, { cluster: 'd' }),
     },
     { kind: 'a wrong secret', counter: 'rejectedSecrets', warning: /does not know a secret/, tls: wrongSecret },

@@ -8,7 +8,9 @@ import { intrudersOf, attemptConnection } from './intruders.js'
 import { bulk, control, frame, helloWithBootCount, KIND, Member, RawServer, RawSocket, until } from './support.js'
 
 const authority = await makeAuthority({ cluster: 'c' })
-const [A, B, C] = [await tlsFor('a', authority), await tlsFor('b', authority), await tlsFor('c', authority)]
+const A = await tlsFor('a', authority)
+const B = await tlsFor('b', authority)
+const C = await tlsFor('c', authority)
 const SECRET = 'a secret of more than sixteen characters'
 const INTRUDERS = await intrudersOf(authority)
 
@@ -29,7 +31,8 @@ describe('TcpTransport with credentials', () => {
     ['certificates when only one has a secret', { tls: A, secret: SECRET }, { tls: B }],
     ['plaintext when one allows it and the other has no credentials', { tls: A, insecure: true }, {}],
   ])('two nodes exchange messages using %s', async (_, ofA, ofB) => {
-    const [a, b] = [await started('a', ofA), await started('b', ofB)]
+    const a = await started('a', ofA)
+    const b = await started('b', ofB)
     a.send(b, control(1))
     await until(() => b.received.length > 0, 'b has heard a')
     b.send(a, control(2))
@@ -51,7 +54,8 @@ describe('TcpTransport with credentials', () => {
   })
 
   it('TcpTransport sends nothing to a server whose certificate names another node, and logs why', async () => {
-    const [a, b] = [await started('a', { tls: A }), await started('b', { tls: claimingToBe('b', C) })]
+    const a = await started('a', { tls: A })
+    const b = await started('b', { tls: claimingToBe('b', C) })
     a.send(b, control(1))
     await until(() => a.warnings.length > 0, 'a has found out')
     expect(a.warnings).toEqual([expect.stringMatching(/'b' at .*c\/c, .* and not 'raft:\/\/c\/b'/)])
@@ -59,7 +63,8 @@ describe('TcpTransport with credentials', () => {
   })
 
   it('after TcpTransport abandons a TLS connection attempt, its next attempt to that address still uses TLS rather than plaintext', async () => {
-    const [a, b] = [await started('a', { tls: A, insecure: true }), await started('b', { tls: B, insecure: true })]
+    const a = await started('a', { tls: A, insecure: true })
+    const b = await started('b', { tls: B, insecure: true })
     const silent = await RawServer.listen()
     cleanups.push(() => silent.close())
     a.transport.send({ id: 'b', address: silent.address, otherAddresses: [b.address] }, control(1))
@@ -70,7 +75,8 @@ describe('TcpTransport with credentials', () => {
   })
 
   it('TcpTransport does not retry with a weaker security mode when a different node responds', async () => {
-    const [a, b] = [await started('a', { tls: A, insecure: true }), await started('b', { tls: B, insecure: true })]
+    const a = await started('a', { tls: A, insecure: true })
+    const b = await started('b', { tls: B, insecure: true })
     a.transport.send({ id: 'c', address: b.address }, control(1))
     await until(() => a.transport.counters.droppedMessages > 0, 'a has given up')
     expect(a.transport.counters.rejectedHellos).toBe(1)
@@ -78,7 +84,8 @@ describe('TcpTransport with credentials', () => {
 
   it('a node without a cluster id trusts only members of the cluster named in its own certificate', async () => {
     const tls = await tlsFor('j', authority, { cluster: 'd' })
-    const [newcomer, b] = [new Member('j', { tls }), await started('b', { tls: B })]
+    const newcomer = new Member('j', { tls })
+    const b = await started('b', { tls: B })
     cleanups.push(() => newcomer.transport.stop())
     await newcomer.transport.start(Object.create(newcomer, { clusterId: { value: '' } }) as Member)
     b.send(newcomer, control(1))

@@ -32,7 +32,10 @@ export function hello(id: string, lane: 'control' | 'bulk' = 'control'): Buffer 
 /** Builds a control lane hello from the specification, with the boot count of node `id`. */
 export function helloWithBootCount(id: string, bootCount: number): Buffer {
   const versions = Buffer.from([1, 0, 1, 0, 1])
-  const [clusterId, nonce, storeId, bootstrapDigest] = ['c', 'n', 's', '']
+  const clusterId = 'c'
+  const nonce = 'n'
+  const storeId = 's'
+  const bootstrapDigest = ''
   const texts = [clusterId, nonce, id, storeId, bootstrapDigest].map(
     (text) => `${String.fromCharCode(text.length)}${text}`,
   )

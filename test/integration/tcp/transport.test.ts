@@ -165,7 +165,8 @@ describe('TcpTransport, connections', () => {
   })
 
   it('TcpTransport reuses a connection that the peer opened instead of dialling', async () => {
-    const [a, b] = [await started('a'), await started('b')]
+    const a = await started('a')
+    const b = await started('b')
     a.send(b, control(1))
     await until(() => b.received.length === 1, 'b is reached')
     const dead = { id: 'a', address: '127.0.0.1:1' }
@@ -205,7 +206,8 @@ describe('TcpTransport, connections', () => {
 
   it("after one of a peer's two connections drops, TcpTransport reports the peer as 'up' again when a message arrives on the remaining connection", async () => {
     const a = await started('a')
-    const [lost, living] = [await RawSocket.accepted(a, 'b', 'control'), await RawSocket.accepted(a, 'b', 'bulk')]
+    const lost = await RawSocket.accepted(a, 'b', 'control')
+    const living = await RawSocket.accepted(a, 'b', 'bulk')
     lost.socket.destroy()
     await until(() => a.statuses.length === 2, 'the node is told of the loss')
     const message = frame(KIND.message, encodeMessage(bulk(1, 10)))
@@ -215,7 +217,8 @@ describe('TcpTransport, connections', () => {
   })
 
   it('TcpTransport reconnects to a member at its new address', async () => {
-    const [a, old] = [await started('a'), await started('b')]
+    const a = await started('a')
+    const old = await started('b')
     a.send(old, control(1))
     await until(() => old.received.length === 1, 'the old place is reached')
     const moved = await started('b')
@@ -261,7 +264,8 @@ describe('TcpTransport, connections', () => {
   })
 
   it('messages sent just before stop() are still delivered', async () => {
-    const [a, b] = [await started('a'), await started('b')]
+    const a = await started('a')
+    const b = await started('b')
     a.send(b, control(1))
     await until(() => b.received.length === 1, 'they are connected')
     for (let number = 2; number <= 100; number += 1) a.send(b, control(number))
@@ -282,7 +286,8 @@ describe('TcpTransport, connections', () => {
   })
 
   it('each follower receives the exact appendEntries messages sent to it, even when consecutive ones barely differ', async () => {
-    const [leader, ...followers] = [await started('a'), await started('b'), await started('c')]
+    const leader = await started('a')
+    const followers = [await started('b'), await started('c')]
     const heard = followers.map((follower) => {
       const messages: Message[] = []
       vi.spyOn(follower, 'receive').mockImplementation((_, message) => void messages.push(message))
@@ -314,7 +319,8 @@ describe('TcpTransport, connections', () => {
   })
 
   it("TcpTransport's counters record messages that are oversized, unencodable or sent to an invalid address, and later messages are still delivered", async () => {
-    const [a, b] = [await started('a', { maxFrameBytes: 4096 }), await started('b')]
+    const a = await started('a', { maxFrameBytes: 4096 })
+    const b = await started('b')
     a.send(b, bulk(1, 4096))
     a.send(b, { type: 'readIndexRequest', term: -1, boot: 1, number: 2, byLease: false })
     a.transport.send({ id: 'nobody' }, control(3))
@@ -329,7 +335,8 @@ describe('TcpTransport, connections', () => {
 
 describe('TcpTransport, announcing', () => {
   it('TcpTransport.announceTo() connects to a peer without sending a message, so the peer can send to this node without knowing its address', async () => {
-    const [a, b] = [await started('a'), await started('b')]
+    const a = await started('a')
+    const b = await started('b')
     a.transport.announceTo({ id: 'b', address: b.address })
     await until(() => b.statuses.length > 0, 'b hears of a')
     b.transport.send({ id: 'a' }, control(1))
@@ -358,7 +365,8 @@ describe('TcpTransport, announcing', () => {
   })
 
   it('TcpTransport warns about an unreachable peer when sending a message, but not when only opening a connection with announceTo()', async () => {
-    const [a, b] = [await started('a'), await started('b')]
+    const a = await started('a')
+    const b = await started('b')
     const to = { id: 'b', address: b.address }
     await b.transport.stop()
     a.transport.announceTo(to)

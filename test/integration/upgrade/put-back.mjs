@@ -19,7 +19,8 @@ export async function copyDisk(process) {
   for (let before, after = await listing(directory); before !== after; ) {
     await rm(copy, { recursive: true, force: true })
     await copyDirectory(directory, copy)
-    ;[before, after] = [after, await listing(directory)]
+    before = after
+    after = await listing(directory)
   }
   process.sigcont()
   return copy

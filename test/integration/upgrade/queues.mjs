@@ -28,7 +28,8 @@ export async function upgradeQueues({ directory, earlier, secondsEach, onStep = 
       intervalMs: 200,
     })
   const afterStep = async (step) => {
-    const [before, added] = [await fleet.ask('a', 'orders'), producer.added.size]
+    const before = await fleet.ask('a', 'orders')
+    const added = producer.added.size
     await pause(secondsEach * 1_000)
     const hasRun = ({ scheduled }) => Object.keys(scheduled).every((name) => scheduled[name] > before.scheduled[name])
     const { version } = await until(`jobs after ${step}`, (now) => hasRun(now) && producer.added.size > added && now)

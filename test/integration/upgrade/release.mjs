@@ -66,7 +66,8 @@ function publish(unfinished, folder) {
 /** Warns if the release wants other dependency versions, because it runs with those installed here. */
 function checkDependencies(folder, revision) {
   const wanted = (place) => JSON.parse(readFileSync(join(place, 'package.json'), 'utf8')).dependencies
-  const [theirs, ours] = [wanted(folder), wanted(ROOT)]
+  const theirs = wanted(folder)
+  const ours = wanted(ROOT)
   const others = Object.keys(theirs).filter((name) => theirs[name] !== ours[name])
   if (others.length === 0) return
   const list = others.map((name) => `${name} ${theirs[name]}, here ${ours[name] ?? 'none'}`).join('; ')

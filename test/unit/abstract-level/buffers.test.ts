@@ -9,7 +9,8 @@ it.each(['database', 'sublevel'])('a chained batch of a %s stores each content o
   const db = (await Driver.open()).level<Buffer, Buffer>('db', BINARY)
   const level = kind === 'database' ? db : db.sublevel<Buffer, Buffer>('sub', BINARY)
   await level.open()
-  const [scratch, batch] = [Buffer.alloc(1), level.batch()]
+  const scratch = Buffer.alloc(1)
+  const batch = level.batch()
   for (const byte of [1, 2, 3]) batch.put(scratch.fill(byte), scratch)
   batch.del(scratch.fill(2))
   scratch.fill(0)

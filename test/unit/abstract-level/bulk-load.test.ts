@@ -17,7 +17,8 @@ async function prefixesIn(table: string): Promise<string[]> {
 it('a LevelState restore writes every entry into tables that do not overlap, so none needs compaction', {
   tags: 'slow',
 }, async () => {
-  const [leader, follower] = [await Driver.open(), await Driver.open()]
+  const leader = await Driver.open()
+  const follower = await Driver.open()
   leader.commandBytes = Number.POSITIVE_INFINITY
   // Long keys make the restore write its collected checksum records twice.
   const keys = Array.from({ length: 3_000 }, (_, at) => String(1e4 + at).padEnd(4_000, 'k'))

@@ -51,12 +51,14 @@ describe('Compactor', () => {
   it('a range is compacted in pieces of eight tables, followed by its checksum records', async () => {
     const pieces: string[] = []
     await compactorOf(async (first, last) => void pieces.push(first + last)).compact(ALL)
-    const [v, w] = [VALUES, CHECKSUMS]
+    const v = VALUES
+    const w = CHECKSUMS
     expect(pieces).toEqual([`${v}0${v}18`, `${v}18${v}26`, `${v}26${v}9`, `${w}0${w}9`])
   })
 
   it('the compactions of all databases in a process run one piece at a time', async () => {
-    let [running, most] = [0, 0]
+    let running = 0
+    let most = 0
     const onPiece = async () => {
       most = Math.max(most, ++running)
       await turn()

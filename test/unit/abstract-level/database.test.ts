@@ -99,7 +99,8 @@ describe('writes of a ReplicatedLevel', () => {
 
   it('ReplicatedLevel refuses a write to a sublevel of another database', async () => {
     const driver = await Driver.open()
-    const [db, other] = [driver.level(), driver.level('other')]
+    const db = driver.level()
+    const other = driver.level('other')
     for (const sublevel of [other.sublevel('sub'), other as never]) {
       const written = db.transact(async () => [{ type: 'put', sublevel, key: 'key', value: '' }])
       expect(await errorOf(written)).toMatchObject({ code: 'RAFT_INVALID_OPTION' })
@@ -123,7 +124,8 @@ describe('writes of a ReplicatedLevel', () => {
 
   it('closing a ReplicatedLevel waits for pending writes and for a running clear', async () => {
     const driver = await Driver.open()
-    const [db, other] = [driver.level(), driver.level()]
+    const db = driver.level()
+    const other = driver.level()
     await db.put('old', '1')
     driver.beforeProposal = turn
     const calls = [db.clear(), db.put('new', '2')]
@@ -219,7 +221,8 @@ describe('reads of a ReplicatedLevel', () => {
   })
 
   it('an open ReplicatedLevel iterator keeps reading the old data after a restore, and the old database is deleted when it closes', async () => {
-    const [driver, leader] = [await Driver.open(), await Driver.open()]
+    const driver = await Driver.open()
+    const leader = await Driver.open()
     const db = driver.level()
     await db.batch(numbers(40).map((at) => ({ type: 'put', key: `k${at}`, value: 'old' })))
     await driver.commit()
@@ -368,7 +371,8 @@ describe('conditional writes', () => {
 
   it('ReplicatedLevel.transact prevents write skew across sublevels', async () => {
     const db = (await Driver.open()).level()
-    const [left, right] = [db.sublevel('left'), db.sublevel('right')]
+    const left = db.sublevel('left')
+    const right = db.sublevel('right')
     const claim = (own: typeof left, other: typeof left) =>
       db.transact(async (snapshot) =>
         (await other.has('claim', { snapshot })) ? [] : [{ type: 'put', sublevel: own, key: 'claim', value: '' }],
@@ -389,7 +393,8 @@ describe('conditional writes', () => {
 
   it('ReplicatedLevel.update fails with LEVEL_CONFLICT when the key keeps changing for timeoutMs', async () => {
     const driver = await Driver.open()
-    const [db, rival] = [driver.level('db', { timeoutMs: 20 }), driver.level()]
+    const db = driver.level('db', { timeoutMs: 20 })
+    const rival = driver.level()
     const error = await errorOf(db.update('key', (value = '') => rival.put('key', `${value}x`).then(() => 'mine')))
     expect(error).toMatchObject({
       code: 'LEVEL_CONFLICT',

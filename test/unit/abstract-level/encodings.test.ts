@@ -47,7 +47,8 @@ it("a feed resolves the name of its database's own encoding, as other calls of t
 })
 
 it('a command can name an encoding that an earlier command of its state has used, but not one that only a read or another LevelState has used', async () => {
-  const [driver, other] = [await Driver.open(new Runner()), await Driver.open(new Runner())]
+  const driver = await Driver.open(new Runner())
+  const other = await Driver.open(new Runner())
   const byName: Work = (transaction) => transaction.database('prices', { valueEncoding: 'money' }).get('key')
   const work: Work = (transaction) =>
     transaction.database('prices', { valueEncoding: altering('money') }).put('key', 'value')

@@ -15,7 +15,8 @@ async function cursorOf(driver: Driver): Promise<string> {
 describe('the change feed', () => {
   it('a change feed yields every later change to its database, from any writer, until the database closes', async () => {
     const driver = await Driver.open()
-    const [db, writer] = [driver.level(), driver.level()]
+    const db = driver.level()
+    const writer = driver.level()
     await writer.put('early', '0')
     const feed = db.changes()
     await writer.batch().put('a', '1').del('early').write()
@@ -83,7 +84,8 @@ describe('the change feed', () => {
   })
 
   it("a change feed reports a gap after a restore or restart that skipped changes, and for a cursor beyond the cluster's log", async () => {
-    const [driver, leader] = [await Driver.open(), await Driver.open()]
+    const driver = await Driver.open()
+    const leader = await Driver.open()
     const db = driver.level()
     const waiting = errorOf(db.changes().next())
     await leader.level().put('a', '1')
@@ -98,7 +100,8 @@ describe('the change feed', () => {
   })
 
   it('a change feed reports a gap for a cursor whose index was reused for another write, as after restoring a backup', async () => {
-    const [lost, restored] = [await Driver.open(), await Driver.open()]
+    const lost = await Driver.open()
+    const restored = await Driver.open()
     for (const driver of [lost, restored]) await driver.level().put('in the backup', '')
     const common = await cursorOf(lost)
     await lost.level().put('lost', '')

@@ -16,7 +16,8 @@ const LARGE = 'x'.repeat(3_000_000)
 const logger = { debug() {}, info() {}, warn() {}, error() {} }
 
 async function startNodes(optionsOf: (id: string) => object = () => ({})) {
-  const [network, directory] = [new MemoryNetwork(), tempDirectory()]
+  const network = new MemoryNetwork()
+  const directory = tempDirectory()
   const members = IDS.map((id) => {
     const machine = new LevelState()
     const node = new RaftNode({

@@ -103,7 +103,8 @@ describe('feeds with a history', () => {
   it.each(['before', 'after'])(
     'a feed opened %s a Raft snapshot that lacks the start of the history catches up instead of reporting a gap',
     async (when) => {
-      const [leader, follower] = [await smallDriver(), await Driver.open()]
+      const leader = await smallDriver()
+      const follower = await Driver.open()
       const db = leader.level()
       await db.open()
       const snapshot = db.snapshot()
@@ -122,7 +123,8 @@ describe('feeds with a history', () => {
   )
 
   it('a waiting feed continues through a Raft snapshot that its node installs', async () => {
-    const [leader, follower] = [await smallDriver(), await Driver.open()]
+    const leader = await smallDriver()
+    const follower = await Driver.open()
     await cursorOf(leader)
     await follower.restoreFrom(leader)
     const keys = keysOf(follower.level().changes(), 2)
@@ -133,7 +135,8 @@ describe('feeds with a history', () => {
   })
 
   it('a cursor from a history that a restored backup has lost causes a gap', async () => {
-    const [lost, restored] = [await smallDriver(), await smallDriver()]
+    const lost = await smallDriver()
+    const restored = await smallDriver()
     for (const driver of [lost, restored]) await cursorOf(driver)
     await lost.level('other').put('lost', '')
     const between = await cursorOf(lost)
@@ -257,7 +260,8 @@ describe('feeds with a history', () => {
     await turn()
     await db.put('other', '')
     await turn()
-    const [{ index }, reading] = [driver, gate()]
+    const { index } = driver
+    const reading = gate()
     const read = ChangeReader.prototype.next
     const spy = vi.spyOn(ChangeReader.prototype, 'next').mockImplementationOnce(async function (this: ChangeReader) {
       await reading.opened

@@ -28,7 +28,8 @@ describe('writeEncoded', () => {
     { tags: 'slow' },
     async (extra) => {
       const level = await openLevel()
-      const [first, second] = [keysOf(OPERATIONS_PER_TURN + extra, 'a'), keysOf(OPERATIONS_PER_TURN + extra, 'b')]
+      const first = keysOf(OPERATIONS_PER_TURN + extra, 'a')
+      const second = keysOf(OPERATIONS_PER_TURN + extra, 'b')
       await writeEncoded(level, putsOf(first), {})
       await level.del(first[0]!)
       await writeEncoded(level, [...putsOf(second.slice(1)), { type: 'del', key: first[1]! }], {})
@@ -53,7 +54,8 @@ describe('readDeletions', () => {
   }, async () => {
     const level = await openLevel()
     const keys = keysOf(5_000)
-    const [puts, deletions]: [Operation[], Operation[]] = [[], []]
+    const puts: Operation[] = []
+    const deletions: Operation[] = []
     for (const [at, key] of keys.entries()) {
       addRecords(puts, key, seal(key, new Uint8Array(at >> 4)))
       addRecords(deletions, key, null)

@@ -159,7 +159,8 @@ describe('large writes', () => {
 
   it('calls of has and hasMany read no chunk of a large value, and can be the condition of a write', async () => {
     const driver = await smallDriver()
-    const [db, large] = [driver.level(), 'x'.repeat(5_000)]
+    const db = driver.level()
+    const large = 'x'.repeat(5_000)
     await db.put('large', large)
     await db.put('expiring', 'small', { ttlMs: 1_000 })
     await driver.drain()

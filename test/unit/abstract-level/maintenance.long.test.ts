@@ -167,7 +167,8 @@ describe('deleted data of a LevelState', { timeout: 120_000 }, () => {
     const { driver, db, put, del, diskBytes } = await open()
     await put(numbers(500), 1_000)
     await db.compactRange('0', '9')
-    const [iterator, snapshot] = [db.keys(), db.snapshot()]
+    const iterator = db.keys()
+    const snapshot = db.snapshot()
     await del(numbers(500))
     await db.compactRange('0', '9')
     expect(diskBytes()).toBeGreaterThan(500_000)
@@ -221,7 +222,8 @@ describe('deleted data of a LevelState', { timeout: 120_000 }, () => {
     const { driver, db, put, hooks, log, diskBytes } = await open()
     await put(numbers(500), 1_000)
     await db.compactRange('0', '9')
-    const [early, late] = [db.keys(), db.keys()]
+    const early = db.keys()
+    const late = db.keys()
     for (const _ of numbers(2)) await put(numbers(500), 1)
     Object.assign(hooks, { freeBytes: 99 * MIB, reserveBytes: 100 * MIB, checks: 0 })
     await eventually(() => expect(hooks.checks).toBeGreaterThan(1))
@@ -257,7 +259,8 @@ describe('deleted data of a LevelState', { timeout: 120_000 }, () => {
     const { driver, db, put } = await open()
     await put(numbers(200), 10_000)
     await db.compactRange('0', '9')
-    const [start, end] = [Buffer.from(keyOf(0)).toString('hex'), Buffer.from(keyOf(100)).toString('hex')]
+    const start = Buffer.from(keyOf(0)).toString('hex')
+    const end = Buffer.from(keyOf(100)).toString('hex')
     expect((await db.approximateSize(start, end, { keyEncoding: 'hex' })) / 1e6).toBeCloseTo(1, 1)
     expect(await driver.level('other').approximateSize('0', '9')).toBe(0)
     await db.clear({ lt: keyOf(10) })
@@ -306,7 +309,8 @@ describe('the scratch database of a LevelState', { timeout: 120_000 }, () => {
       await put(numbers(1_000), PAGED_BYTES)
       const iterators = numbers(count).map(() => db.iterator())
       const other = driver.level('db', { consistency: 'local' })
-      let [proposals, scratchBytes] = [0, 0]
+      let proposals = 0
+      let scratchBytes = 0
       driver.beforeProposal = async () => {
         if (++proposals === 3) await other.put(keyOf(2_000), 'new')
         await driver.commit()

@@ -13,7 +13,8 @@ vi.mock('../../../src/timers.js', async (original) => ({
 
 /** Resolves with the most calls that `spy` gets in one turn, until `work` has settled. */
 async function mostCallsPerTurn(spy: { mock: { calls: unknown[] } }, work: Promise<unknown>): Promise<number> {
-  let [most, isDone] = [0, false]
+  let most = 0
+  let isDone = false
   const done = work.finally(() => (isDone = true))
   while (!isDone) {
     const before = spy.mock.calls.length

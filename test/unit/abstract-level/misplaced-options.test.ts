@@ -95,7 +95,8 @@ it('new ReplicatedLevel refuses ttlMs, and transact refuses a sublevel', async (
 
 it('an iterator with a misplaced option that is created while a ReplicatedLevel opens fails no other call', async () => {
   const db = (await Driver.open()).level()
-  const [keys, written] = [errorOf(db.keys({ ttlMs: 5 } as object).all()), db.put('a', '')]
+  const keys = errorOf(db.keys({ ttlMs: 5 } as object).all())
+  const written = db.put('a', '')
   await db.open()
   await written
   expect(await keys).toMatchObject({ code: 'RAFT_INVALID_OPTION' })

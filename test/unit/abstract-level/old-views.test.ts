@@ -125,7 +125,8 @@ describe('an old view of a LevelState', () => {
     const model = new Map<string, string>()
     const views: { check(): Promise<void>; close(): Promise<unknown> }[] = []
     const openView = () => {
-      const [values, reverse] = [keys.map((key) => model.get(key)), random(2) === 0]
+      const values = keys.map((key) => model.get(key))
+      const reverse = random(2) === 0
       const entries = [...model].sort(([one], [other]) => (one < other !== reverse ? -1 : 1))
       const snapshot = random(3) === 0 ? db.snapshot() : undefined
       const iterator = db.iterator({ reverse, snapshot })

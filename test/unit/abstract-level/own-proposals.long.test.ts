@@ -54,7 +54,8 @@ const upgradeOf = (state: LevelState<any, any>) =>
 
 describe("a LevelState's own proposals", () => {
   it('a LevelState whose beforePropose wraps every command gets no maintenance command from openCluster or from a feed', async () => {
-    const [names, plain] = [new WrappingNames(), new LoggingNames()]
+    const names = new WrappingNames()
+    const plain = new LoggingNames()
     const cluster = await openCluster({
       directory: tempDirectory(),
       transport: new MemoryNetwork().transport('a'),
@@ -70,7 +71,8 @@ describe("a LevelState's own proposals", () => {
   })
 
   it('a LevelState inside a wrapper gets no maintenance command from a ReplicatedLevel that only reads', async () => {
-    const [names, plain] = [new Names(), new Names()]
+    const names = new Names()
+    const plain = new Names()
     const wrapper = {
       disk: names.disk,
       apply: (name: unknown, context: any) => names.apply({ name }, context),

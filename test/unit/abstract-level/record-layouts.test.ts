@@ -35,7 +35,8 @@ describe('the layouts of records', () => {
       Array.from({ length: 8 * bytes.length }, (_, bit) =>
         Buffer.from(bytes).fill(bytes[bit >> 3]! ^ (1 << (bit & 7)), bit >> 3, (bit >> 3) + 1),
       )
-    const [record, checksumRecord] = [recordOf(sealed, 2), checksumRecordOf(sealed, 2)]
+    const record = recordOf(sealed, 2)
+    const checksumRecord = checksumRecordOf(sealed, 2)
     const damaged = [
       ...flips(record).map((each) => outcomeOf(each, checksumRecord)),
       outcomeOf(sealed, checksumRecord),

@@ -23,7 +23,8 @@ function spyOnWrites() {
 
 describe('a restore of a LevelState', () => {
   it("a LevelState restore that can't write its database fails with a storage error, not as a bug in the state machine", async () => {
-    const [leader, follower] = [await Driver.open(), await Driver.open()]
+    const leader = await Driver.open()
+    const follower = await Driver.open()
     // Put a file where the restore must create its database folder.
     writeFileSync(join(follower.folder, 'db-1'), '')
     const clock = { now: () => 0, schedule: () => ({ cancel: () => undefined }) }
@@ -43,7 +44,8 @@ describe('a restore of a LevelState', () => {
     'a LevelState restore fails with a storage error if batch %i of 3 is not written',
     { tags: 'slow' },
     async (failing) => {
-      const [leader, follower] = [await largeState(), await Driver.open()]
+      const leader = await largeState()
+      const follower = await Driver.open()
       const write = spyOnWrites()
       write.mockImplementation(async () => {
         if (write.mock.calls.length === failing) throw new Error('the disk is full')
@@ -56,8 +58,10 @@ describe('a restore of a LevelState', () => {
   it('a LevelState restore keeps reading during a write, and reports a broken stream only after that write', {
     tags: 'slow',
   }, async () => {
-    const [leader, follower] = [await largeState(), await Driver.open()]
-    const [written, broken] = [gate(), gate()]
+    const leader = await largeState()
+    const follower = await Driver.open()
+    const written = gate()
+    const broken = gate()
     const write = spyOnWrites().mockImplementation(() => written.opened)
     async function* chunks(): AsyncGenerator<Uint8Array> {
       for await (const chunk of leader.state.snapshot()) {

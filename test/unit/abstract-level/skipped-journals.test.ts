@@ -40,7 +40,8 @@ test.runIf(has('linux'))(
 
 test("a LevelState is not replaced by an empty one when LevelDB can't access CURRENT for a moment", async () => {
   const { driver, folder } = await openState()
-  const [current, away] = [join(folder, 'CURRENT'), join(folder, 'away')]
+  const current = join(folder, 'CURRENT')
+  const away = join(folder, 'away')
   beforeLevelOpens(() => renameSync(current, away))
   await expect(driver.reopen()).rejects.toMatchObject({ code: 'LEVEL_DATABASE_NOT_OPEN' })
   renameSync(away, current)

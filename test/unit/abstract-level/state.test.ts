@@ -200,7 +200,9 @@ describe('a command of a LevelState', () => {
   it('a LevelState whose validate is async still takes commands, and warns once that it cannot refuse them after an await', () => {
     class Hasty extends Scripted {}
     Object.assign(Hasty.prototype, { async validate() {} })
-    const [state, warnings, command] = [new Hasty(), recordWarnings(), () => 1]
+    const state = new Hasty()
+    const warnings = recordWarnings()
+    const command = () => 1
     expect([1, 2].map(() => state.beforePropose(command, { version: 1 }))).toEqual([command, command])
     expect(warnings).toEqual([expect.stringContaining('`validate` of a LevelState returned a promise')])
   })
@@ -266,7 +268,8 @@ describe('a LevelState', () => {
   })
 
   it('a LevelState restores a Raft snapshot from chunks of any size, and keeps its data if the Raft snapshot is truncated or has a flipped bit', async () => {
-    const [leader, follower] = [await Driver.open(), await Driver.open()]
+    const leader = await Driver.open()
+    const follower = await Driver.open()
     await Promise.all([leader.level().put('a', '1'), leader.level().put('b', '')])
     await follower.level().put('old', '')
     const bytes = await bytesOf(leader.state.snapshot())
@@ -288,7 +291,8 @@ describe('a LevelState', () => {
   })
 
   it('a LevelState reverts to its old data if it is closed between a restore and the next commit', async () => {
-    const [leader, follower] = [await Driver.open(), await Driver.open()]
+    const leader = await Driver.open()
+    const follower = await Driver.open()
     await follower.level().put('old', '')
     await follower.commit()
     await follower.state.restore(leader.state.snapshot())

@@ -7,7 +7,8 @@ const JSON_VALUES = { valueEncoding: 'json' }
 
 it("update and transact of a nested sublevel run its hooks and events, as does the database's update with that sublevel", async () => {
   const db = (await Driver.open()).level()
-  const [outer, index] = [db.sublevel('outer'), db.sublevel('index')]
+  const outer = db.sublevel('outer')
+  const index = db.sublevel('index')
   const counts = outer.sublevel<string, number>('counts', JSON_VALUES)
   counts.hooks.prewrite.add(({ key, value }, batch) =>
     batch.add({ type: 'put', sublevel: index as never, key: String(value), value: key }),
@@ -57,6 +58,7 @@ it.each(['open', 'opening'])("a sublevel's feed ends when the sublevel is closed
 
 it("a sublevel's update refuses a sublevel of another database", async () => {
   const driver = await Driver.open()
-  const [own, sublevel] = [driver.level().sublevel('sub'), driver.level('other').sublevel('sub')]
+  const own = driver.level().sublevel('sub')
+  const sublevel = driver.level('other').sublevel('sub')
   expect(await errorOf(own.update('a', () => '', { sublevel }))).toMatchObject({ code: 'RAFT_INVALID_OPTION' })
 })

@@ -11,7 +11,8 @@ describe('concurrent update and transact calls', () => {
   it('ReplicatedLevel.update works, also nested, while unclosed iterators of another database have reached the limit on open views', async () => {
     lower('views', 2)
     const driver = await Driver.open()
-    const [db, leaky] = [driver.level<string, number>('db', JSON_VALUES), driver.level('leaky')]
+    const db = driver.level<string, number>('db', JSON_VALUES)
+    const leaky = driver.level('leaky')
     await Promise.all([leaky.keys().next(), leaky.keys().next()])
     const counts = await Promise.all(names(20).map((name) => db.update(name, () => db.update('total', increment))))
     expect([new Set(counts).size, driver.state.stats().openViews]).toEqual([20, 2])
@@ -56,11 +57,9 @@ describe('concurrent update and transact calls', () => {
   it('a ReplicatedLevel.update that is queued after a retry that hangs fails after timeoutMs', async () => {
     const db = (await Driver.open()).level('db', { timeoutMs: 20 })
     const { opened, open } = gate()
-    const [, hanging, queued] = [
-      db.update('key', () => 'first'),
-      db.update('key', (value) => (value === undefined ? 'second' : opened.then(() => 'second'))),
-      errorOf(db.update('key', () => 'third')),
-    ]
+    void db.update('key', () => 'first')
+    const hanging = db.update('key', (value) => (value === undefined ? 'second' : opened.then(() => 'second')))
+    const queued = errorOf(db.update('key', () => 'third'))
     expect(await queued).toMatchObject({ code: 'LEVEL_CONFLICT' })
     open()
     await Promise.allSettled([hanging])

@@ -54,7 +54,8 @@ describe('readPageFrom', () => {
 })
 
 describe('a read of keys', () => {
-  const [SMALL, LARGE] = [10, LARGE_VALUE_BYTES]
+  const SMALL = 10
+  const LARGE = LARGE_VALUE_BYTES
   const KEYS = { range: ALL_KEYS, count: 10, keysOnly: true }
 
   async function levelWith(sizes: Record<string, number>) {

@@ -67,7 +67,10 @@ it('a ReplicatedLevel applies no small write that was queued behind one for whic
   lower('groupBytes', 10_000)
   const machine = new LevelState()
   const node = new RaftNode<any, any>({
-    ...{ id: 'a', bootstrap: [{ id: 'a', address: 'a' }], stateMachine: machine, logger: SILENT },
+    id: 'a',
+    bootstrap: [{ id: 'a', address: 'a' }],
+    stateMachine: machine,
+    logger: SILENT,
     ...walStorage({ directory: tempDirectory() }),
     transport: new MemoryNetwork().transport('a'),
     limits: { commandBytes: 16_000, uncommittedBytes: 27_000 },

@@ -48,7 +48,8 @@ describe('benchmark targets', () => {
   })
 
   it('a missed benchmark target gives a non-zero exit code only with --strict, because the machine may be slow', () => {
-    const [missed, floor] = [evaluateTarget(stall, 21), evaluateTarget(stall, 20)]
+    const missed = evaluateTarget(stall, 21)
+    const floor = evaluateTarget(stall, 20)
     expect([exitCodeOf([floor, missed], false), exitCodeOf([floor, missed], true), exitCodeOf([floor], true)]).toEqual([
       0, 1, 0,
     ])

@@ -16,7 +16,8 @@ async function serve(listener: RequestListener, keepAliveTimeout = 0) {
 }
 
 it('a web benchmark client refuses a server that closes idle connections, because a later request would race with that', async () => {
-  const [closing, keeping] = [await serve((_, answer) => answer.end(), 5_000), await serve((_, answer) => answer.end())]
+  const closing = await serve((_, answer) => answer.end(), 5_000)
+  const keeping = await serve((_, answer) => answer.end())
   await expect(closing.loads.within(FIRST)).rejects.toThrow('set its keepAliveTimeout to 0')
   await expect(keeping.loads.within(FIRST)).resolves.toBeUndefined()
 })

@@ -201,7 +201,8 @@ describe('command validation', () => {
   })
 
   it('a BullMQ command is rejected while the state machine version is below 3', () => {
-    const [older, pause] = [new ClusterState(), { type: 'pause', isPaused: true }]
+    const older = new ClusterState()
+    const pause = { type: 'pause', isPaused: true }
     older.apply(['tick'], { index: 1, term: 1, timestamp: 1, version: 2 })
     expect(propose(older, pause)).toThrow('is not a command of the cluster')
     expect(propose(replica.state, pause)).not.toThrow()

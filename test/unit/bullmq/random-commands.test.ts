@@ -17,7 +17,10 @@ function newJob(random: SeededRandom, { now }: Replica): NewJob {
   const rule = { extends: random.flag, replaces: random.flag, reschedules: random.flag, keepsLast: random.flag }
   return jobOf({
     ...random.of<Partial<NewJob>>(name(), name(), { queue: name().queue }),
-    ...{ timestamp: now, delay: random.of(0, 0, 40), priority: random.of(0, 0, 1, 2), isLifo: random.flag },
+    timestamp: now,
+    delay: random.of(0, 0, 40),
+    priority: random.of(0, 0, 1, 2),
+    isLifo: random.flag,
     ...random.of(
       { hasChildren: true },
       { parent: { ...name(), onFailure: random.of(...ON_FAILURE) } },
@@ -31,7 +34,8 @@ function requestOf(random: SeededRandom, replica: Replica, queue: string): BullR
   const table = replica.store.tables.get(queue)
   const job = random.of(...(table?.jobs.values() ?? []))
   const active = random.of(...(table?.stages.active.slice(0, 9) ?? []))
-  const [id, client] = [job?.id ?? 'none', (queue === 'p' ? 0 : 10) + random.below(4)]
+  const id = job?.id ?? 'none'
+  const client = (queue === 'p' ? 0 : 10) + random.below(4)
   const number = active?.run?.number ?? 0
   const run = { id: active?.id ?? id, run: random.of(number, number, undefined), next: random.of(client, undefined) }
   const finish = { ...run, type: 'finish', stage: random.of('completed', 'failed'), value: '1', attempts: 1 } as const
@@ -39,7 +43,12 @@ function requestOf(random: SeededRandom, replica: Replica, queue: string): BullR
   const scheduler = table?.schedulers.get('s')
   const schedule = { id: 's', name: 'n', data: '1', opts: '{}', shown: '{}', dueAt: replica.now + 30, startAt: 0 }
   return random.of<BullRequest>(
-    ...[add, add, add, add, finish, finish],
+    add,
+    add,
+    add,
+    add,
+    finish,
+    finish,
     { ...finish, keepCount: random.of(0, 2), keepMs: random.of(50, undefined), points: 3 },
     { ...OPEN_CLIENT, client, max: random.of(0, 0, 2), durationMs: 60 },
     { ...OPEN_CLIENT, client },
@@ -118,12 +127,17 @@ describe('BullMQ queue state', () => {
   it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
     'a replica restored from any snapshot stays identical to one that never restarts, seed %i',
     async (seed) => {
-      const [random, steady, restarted] = [new SeededRandom(seed), new Replica(), new Replica()]
+      const random = new SeededRandom(seed)
+      const steady = new Replica()
+      const restarted = new Replica()
       for (let step = 0; step < STEPS; step++) {
         // Most seeds upgrade to state version 4 partway through, with storage limits that the existing data may already
         // exceed.
         if (step === (seed % 4) * 150)
-          for (const each of [steady, restarted]) [each.version, each.limits] = [4, LIMITS[seed % 3]!]
+          for (const each of [steady, restarted]) {
+            each.version = 4
+            each.limits = LIMITS[seed % 3]!
+          }
         restarted.now = steady.now += random.below(100) === 0 ? 60_000 : random.below(8)
         const command = commandOf(random, steady)
         if (step % 20 === 0) {

@@ -57,7 +57,8 @@ function withOtherIssuer(certificate: string): string {
 describe('test certificates', () => {
   it('certificates from one CA let two nodes authenticate each other over TLS 1.3', { tags: 'slow' }, async () => {
     const authority = await makeAuthority({ cluster: 'shop' })
-    const [one, two] = [await issueCertificate(authority, 'node-1'), await issueCertificate(authority, 'node-2')]
+    const one = await issueCertificate(authority, 'node-1')
+    const two = await issueCertificate(authority, 'node-2')
     expect(await shakeHands(authority, one, two)).toEqual({ client: 'CN=node-1', server: 'TLSv1.3 CN=node-2' })
     const names = new X509Certificate(one.cert).subjectAltName
     expect(names?.split(', ').slice(0, 4)).toEqual([
@@ -74,7 +75,8 @@ describe('test certificates', () => {
   })
 
   it('the TLS handshake fails with an expired certificate or one from another CA', { tags: 'slow' }, async () => {
-    const [authority, stranger] = [await makeAuthority(), await makeAuthority()]
+    const authority = await makeAuthority()
+    const stranger = await makeAuthority()
     const node = await issueCertificate(authority, 'node-1')
     const past = { notBefore: new Date(Date.now() - 2 * DAY_MS), notAfter: new Date(Date.now() - DAY_MS) }
     const expired = await issueCertificate(authority, 'node-2', past)
@@ -116,12 +118,15 @@ describe('helios-raft certs', () => {
       '--cluster',
       'shop',
     )
-    const [authority, key, cert] = [read('ca.crt'), read('node-1.key'), read('node-1.crt')]
+    const authority = read('ca.crt')
+    const key = read('node-1.key')
+    const cert = read('node-1.crt')
     expect(await run('--nodes', 'node-2')).toEqual(['ca kept', 'node-2 made'])
     expect(read('node-1.crt')).toBe(cert)
     expect(await run()).toEqual(['ca kept', 'node-1 renewed', 'node-2 renewed'])
     expect([read('ca.crt'), read('node-1.key')]).toEqual([authority, key])
-    const [former, renewed] = [new X509Certificate(cert), new X509Certificate(read('node-1.crt'))]
+    const former = new X509Certificate(cert)
+    const renewed = new X509Certificate(read('node-1.crt'))
     expect(renewed.serialNumber).not.toBe(former.serialNumber)
     expect(renewed.subjectAltName).toBe(former.subjectAltName)
     expect(renewed.subjectAltName).toContain('DNS:db.example.com')
@@ -165,7 +170,8 @@ describe('helios-raft certs', () => {
     'renewal keeps the mode of a certificate, and writes through a symbolic link',
     async () => {
       await run('--nodes', 'a')
-      const [former, target] = [read('a.crt'), join(directory, 'target')]
+      const former = read('a.crt')
+      const target = join(directory, 'target')
       renameSync(join(directory, 'a.crt'), target)
       symlinkSync(target, join(directory, 'a.crt'))
       chmodSync(target, 0o644)

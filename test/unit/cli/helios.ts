@@ -12,7 +12,8 @@ interface Outcome {
 }
 
 export async function helios(name: CommandName, ...args: readonly string[]): Promise<Outcome> {
-  const [stdout, stderr] = [new Collector(), new Collector()]
+  const stdout = new Collector()
+  const stderr = new Collector()
   const code = await runCommand(name, args, { stdout, stderr })
   return { code, stdout: stdout.text, stderr: stderr.text }
 }

@@ -286,7 +286,8 @@ it.each([
 
 it('an interrupted command releases the directory, and exits with 130', async () => {
   await write('wal')
-  const [before, abort] = [hashesOf(data), new AbortController()]
+  const before = hashesOf(data)
+  const abort = new AbortController()
   const stdout = new Writable({ write: (_chunk, _encoding, done) => (abort.abort(), done()) })
   expect(await runCommand('recover', [data, '--yes'], { stdout, stderr: new Collector(), signal: abort.signal })).toBe(
     130,

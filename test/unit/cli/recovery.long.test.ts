@@ -41,7 +41,9 @@ let backup = ''
 let scratch = ''
 beforeEach(() => {
   root = tempDirectory()
-  ;[data, backup, scratch] = [join(root, 'data'), join(root, 'backup'), tempDirectory()]
+  data = join(root, 'data')
+  backup = join(root, 'backup')
+  scratch = tempDirectory()
   vi.stubEnv('TMPDIR', scratch)
 })
 afterEach(() => {
@@ -56,7 +58,10 @@ async function start(directory: string, { store = 'wal' as Store, isNew = false,
   const stateMachine = combine({ shop: combine({ data: state }), [other]: memory })
   const storage = store === 'wal' ? walStorage({ directory, segmentBytes: 65_536 }) : levelStorage({ directory })
   const node = new RaftNode({
-    ...{ id: 'a', stateMachine, transport: new MemoryNetwork().transport('a'), ...storage },
+    id: 'a',
+    stateMachine,
+    transport: new MemoryNetwork().transport('a'),
+    ...storage,
     ...(isNew && { bootstrap: [{ id: 'a', address: 'a', metadata: { rack: '7' } }] }),
   })
   onTestFinished(() => node.stop())
@@ -139,7 +144,8 @@ it('restore puts a backup of openCluster into the folder node-ID, unless --exact
   await fill({ other: 'cluster' })
   const targetOf = async (...args: string[]) =>
     JSON.parse((await helios('restore', backup, '--json', ...args)).stdout).directory
-  const [parent, folder] = [join(root, 'new'), join(root, 'new', 'node-a')]
+  const parent = join(root, 'new')
+  const folder = join(root, 'new', 'node-a')
   expect([await targetOf(parent), await targetOf(folder, '--exact'), await targetOf(parent, '--exact')]).toEqual([
     folder,
     folder,
@@ -246,10 +252,8 @@ it.each(['wal', 'level'] as const)(
   async (store) => {
     await fill({ store })
     rmSync(join(data, store === 'wal' ? 'wal' : 'log'), { recursive: true })
-    const [before, stderr] = [
-      hashesOf(data),
-      expect.stringContaining('may lack acknowledged writes: the log is missing'),
-    ]
+    const before = hashesOf(data)
+    const stderr = expect.stringContaining('may lack acknowledged writes: the log is missing')
     expect(await helios('export', data)).toEqual({ code: 1, stdout: '', stderr })
     const { stdout } = await helios('export', backup)
     expect(await helios('export', data, '--allow-stale')).toEqual({ code: 0, stdout, stderr })
@@ -275,7 +279,8 @@ it.for(['wal', 'level'] as const)('inspect advises copying a %s log on a read-on
 it('export --allow-stale rescues the state of a node whose log cannot be opened', async () => {
   await fill()
   rmSync(join(data, 'wal', '0000000001.wal'))
-  const [before, stderr] = [hashesOf(data), expect.stringContaining('may lack acknowledged writes: the log is damaged')]
+  const before = hashesOf(data)
+  const stderr = expect.stringContaining('may lack acknowledged writes: the log is damaged')
   expect(await helios('export', data)).toEqual({ code: 1, stdout: '', stderr })
   const { stdout } = await helios('export', backup)
   expect(await helios('export', data, '--allow-stale')).toEqual({ code: 0, stdout, stderr })

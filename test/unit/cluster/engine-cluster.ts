@@ -113,13 +113,11 @@ export class EngineCluster {
     this.#stores.set(id, logStore)
     this.heal({ id })
     const node = new RaftNode({
-      ...{
-        ...options,
-        logStore,
-        stateMachine: withSlicedApply(state, this.clock),
-        logger: QUIET,
-        maxVersion: this.maxVersion,
-      },
+      ...options,
+      logStore,
+      stateMachine: withSlicedApply(state, this.clock),
+      logger: QUIET,
+      maxVersion: this.maxVersion,
       snapshotStore: new MemorySnapshotStore(),
       transport: this.#transport(id),
     }) as unknown as RaftNode
@@ -131,7 +129,8 @@ export class EngineCluster {
     announceVersions(node, state, { cluster: state })
     // Without a handshake, nodes use the first protocol version, which never raises the state version.
     for (const other of this.processes.keys()) {
-      const [here, there] = [this.network.local(id), this.network.local(other)]
+      const here = this.network.local(id)
+      const there = this.network.local(other)
       if (other !== id && there !== undefined)
         for (const [from, to] of [
           [here, there],
@@ -232,7 +231,11 @@ export class EngineCluster {
       }
       const { id: own, clusterId, storeId, hello } = local
       return transport.start({
-        ...{ id: own, clusterId, storeId, hello, receive },
+        id: own,
+        clusterId,
+        storeId,
+        hello,
+        receive,
         accept: (bytes) => local.accept(bytes),
         peerStatus: (peer, status) => local.peerStatus(peer, status),
       })

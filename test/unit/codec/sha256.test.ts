@@ -52,7 +52,8 @@ describe('sha256', () => {
   it('both SHA-256 implementations give the same digest, however the input is split', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 8 }), (pieces) => {
-        const [platform, plain] = [new Sha256(), new PlainSha256()]
+        const platform = new Sha256()
+        const plain = new PlainSha256()
         for (const piece of pieces) {
           platform.update(piece)
           plain.update(piece)

@@ -18,7 +18,8 @@ describe('SharedChunks', () => {
 
   test('the pooled buffer allocator (SharedChunks) places copies of small byte arrays next to each other in one buffer', () => {
     const chunks = new SharedChunks()
-    const [one, other] = [chunks.copy(new Uint8Array(100)), chunks.copy(new Uint8Array(100))]
+    const one = chunks.copy(new Uint8Array(100))
+    const other = chunks.copy(new Uint8Array(100))
     expect(other.buffer).toBe(one.buffer)
     expect(other.byteOffset).toBe(one.byteOffset + 100)
   })

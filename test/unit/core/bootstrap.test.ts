@@ -129,7 +129,8 @@ describe('during bootstrap', () => {
   it('the leader rejects local and forwarded proposals until bootstrap completes', () => {
     const cluster = begun()
     cluster.drop()
-    const [bootstrapper, other] = [cluster.node('a'), cluster.node('b')]
+    const bootstrapper = cluster.node('a')
+    const other = cluster.node('b')
     const { lastIndex } = bootstrapper.state.log
     const own = bootstrapper.propose('x')
     expect(bootstrapper.results.at(-1)).toEqual({ type: 'transferring', id: own })

@@ -49,12 +49,12 @@ describe('the configuration codec', () => {
   }, () => {
     const facts = Array.from({ length: 1_024 }, (_, at) => [String.fromCharCode(at), ''])
     const largest = Array.from({ length: 64 }, (_, at) => ({
-      ...{ id: `${at}`.padStart(64, 'n'), address: 'a'.repeat(255), suffrage: 'voter' as const },
-      ...{
-        storeId: 's'.repeat(32),
-        addedAt: 2 ** 53 - 1,
-        metadata: Object.fromEntries(facts) as Record<string, string>,
-      },
+      id: `${at}`.padStart(64, 'n'),
+      address: 'a'.repeat(255),
+      suffrage: 'voter' as const,
+      storeId: 's'.repeat(32),
+      addedAt: 2 ** 53 - 1,
+      metadata: Object.fromEntries(facts) as Record<string, string>,
     }))
     const configuration: Configuration = { members: largest, votersOutgoing: largest, stateVersion: 2 }
     expect(configurationProblem(configuration)).toBeNull()

@@ -82,7 +82,8 @@ describe('a snapshot that ends after the log', () => {
   ])(
     "a follower accepts a snapshot that is consistent with its committed entries, and entriesLostTo() reports the entries that the snapshot discards as '%s'",
     (lost, history) => {
-      const [node, meta] = [follower(), snapshotOf(20, history)]
+      const node = follower()
+      const meta = snapshotOf(20, history)
       expect([entriesLostTo(node.state, meta), offer(node, meta)]).toEqual([lost, 1])
     },
   )

@@ -70,15 +70,19 @@ function newCore(seed: number): RaftCore {
 }
 
 function stepAlone(events: readonly CoreEvent[], seed: number): { core: RaftCore; effects: Effects } {
-  const [core, effects] = [newCore(seed), new Effects()]
+  const core = newCore(seed)
+  const effects = new Effects()
   for (const event of events) effects.carryOut(core.step(event))
   return { core, effects }
 }
 
 /** Batches events as the driver does: one Output is reused until `step` returns a different one or the batch ends. */
 function stepInBatches(events: readonly CoreEvent[], sizes: readonly number[], seed: number) {
-  const [core, effects] = [newCore(seed), new Effects()]
-  let [output, capacity, batch] = [new Output(), sizes[0] ?? 1, 0]
+  const core = newCore(seed)
+  const effects = new Effects()
+  let output = new Output()
+  let capacity = sizes[0] ?? 1
+  let batch = 0
   const flush = () => {
     effects.carryOut(output)
     output = new Output()
@@ -178,7 +182,8 @@ describe('Output', () => {
   })
 
   it('Output.addEntries does not modify the array that it was given', () => {
-    const [output, entries] = [new Output(), entriesOf(1, 1)]
+    const output = new Output()
+    const entries = entriesOf(1, 1)
     output.addEntries(entries, 0)
     output.addEntries(entriesOf(2, 1), 0)
     expect(entries).toHaveLength(1)

@@ -27,7 +27,8 @@ describe('two overlapping appends in flight', () => {
     const node = overlapping()
     const [first, second] = node.writes
     const tell = (write: typeof first) => {
-      const [hardState, index] = [write?.hardState ?? null, write?.entries.at(-1)?.index ?? 0]
+      const hardState = write?.hardState ?? null
+      const index = write?.entries.at(-1)?.index ?? 0
       node.step({ type: 'persisted', now: node.clock, hardState, index, epoch: write?.epoch ?? 0 })
     }
     tell(second)

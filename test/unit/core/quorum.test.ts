@@ -62,7 +62,8 @@ describe('Quorum', () => {
   })
 
   it('H31: every quorum of a joint configuration intersects every quorum of the old and of the new configuration', () => {
-    const [old, next] = [IDS.slice(0, 3), IDS.slice(3, 6)]
+    const old = IDS.slice(0, 3)
+    const next = IDS.slice(3, 6)
     const joint = { incoming: next, outgoing: old }
     for (const left of subsets(IDS)) {
       if (!hasQuorum(joint, left)) continue

@@ -214,10 +214,8 @@ describe('backtracking', () => {
 
   it("H28: the leader finds where a follower's log diverges from its own with about one AppendEntries per distinct term in the two logs", () => {
     const property = fc.property(logs, ([prefix, left, right]) => {
-      const [ours, theirs] = [
-        [...prefix, ...left],
-        [...prefix, ...right],
-      ]
+      const ours = [...prefix, ...left]
+      const theirs = [...prefix, ...right]
       const cluster = new CoreCluster({
         voters: ['a', 'b', 'c'],
         disks: { a: diskOf(ours, 14), b: diskOf(theirs, 14) },

@@ -9,7 +9,8 @@ const entryOf = (index: number, term: number, configuration: Configuration): Log
 }
 
 describe('after a restart', () => {
-  const [three, four] = [configurationOf(['a', 'b', 'c']), configurationOf(['a', 'b', 'c', 'd'])]
+  const three = configurationOf(['a', 'b', 'c'])
+  const four = configurationOf(['a', 'b', 'c', 'd'])
   const restored: RestoredState = {
     hardState: { currentTerm: 1, votedFor: null },
     firstIndex: 1,
@@ -59,7 +60,8 @@ describe('a joining node with its first configuration', () => {
 
   it('a joining learner does not campaign, even while the configuration that adds it is uncommitted', () => {
     const node = new CoreCluster({ joiners: ['d'] }).node('d')
-    const [before, after] = [configurationOf(['a']), configurationOf(['a'], ['d'])]
+    const before = configurationOf(['a'])
+    const after = configurationOf(['a'], ['d'])
     node.receive('a', append({ term: 1, entries: [entryOf(1, 1, before), entryOf(2, 1, after)] }))
     node.tick(1_000)
     expect(node.state.role).toBe('follower')

@@ -274,7 +274,8 @@ describe('a cluster', () => {
         }
       }
       write(60)
-      const [leader, committed] = [cluster.leader, cluster.leader?.state.commitIndex ?? 0]
+      const leader = cluster.leader
+      const committed = cluster.leader?.state.commitIndex ?? 0
       const term = leader?.state.currentTerm
       write(60)
       expect(cluster.leader?.id).toBe(leader?.id)

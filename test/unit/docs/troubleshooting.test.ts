@@ -14,9 +14,15 @@ const rowsOf = (part: string): readonly (readonly string[])[] =>
 
 it('the troubleshooting guide has a section for each common symptom', () => {
   expect([...bySymptom.matchAll(/^### (.+)$/gm)].map(([, title]) => title)).toEqual([
-    ...['No leader', 'Split brain: two nodes claim to lead', 'Repeated elections', 'A follower is far behind'],
+    'No leader',
+    'Split brain: two nodes claim to lead',
+    'Repeated elections',
+    'A follower is far behind',
     'A state on disk does not commit',
-    ...['The disk fills', 'High CPU load', 'Writes are slow', 'Keys, locks or sessions expire early or late'],
+    'The disk fills',
+    'High CPU load',
+    'Writes are slow',
+    'Keys, locks or sessions expire early or late',
   ])
 })
 

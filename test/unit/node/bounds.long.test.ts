@@ -124,7 +124,8 @@ describe('unapplied entries on a leader', () => {
       )
     }
     const appended = new AppendedCalls()
-    const [early, late] = [callOf(3), callOf(1)]
+    const early = callOf(3)
+    const late = callOf(1)
     early.appendedAt(5, 1)
     appended.addOwn(early)
     appended.onApplied(5, 1, 'a')
@@ -196,8 +197,11 @@ async function outboundOf20() {
   })
   runtime.state = state
   const outbound = new Outbound(runtime, {
-    ...{ cache, reader: new LogReader(store), traced: null },
-    ...{ identity: { heardOf: () => null }, addresses: { destination: (id) => ({ id }) } },
+    cache,
+    reader: new LogReader(store),
+    traced: null,
+    identity: { heardOf: () => null },
+    addresses: { destination: (id) => ({ id }) },
   })
   return { outbound, store, sent }
 }

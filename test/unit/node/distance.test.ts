@@ -44,7 +44,8 @@ describe('a session', () => {
   }, async () => {
     const world = await startFarCluster()
     const session = await world.settled(world.node('c').openSession())
-    const [from, sentAt] = [world.clock.now(), [] as number[]]
+    const from = world.clock.now()
+    const sentAt = [] as number[]
     world.isLost = (packet) => isForward(packet, 0) && sentAt.push(world.clock.now() - from) <= 6
     await world.settled(session.propose(1, FOREVER))
     expect(sentAt.slice(0, 7)).toEqual([0, 500, 1_500, 3_500, 7_500, 15_500, 23_500])
@@ -209,7 +210,8 @@ describe('a poor link', () => {
     const leader = world.node('a')
     await world.settled(world.node('c').stop())
     await world.settled(leader.proposeMany(Array.from({ length: 600 }, () => new Uint8Array(20_000))))
-    const [{ lastIndex }, from] = [leader.status(), world.clock.now()]
+    const { lastIndex } = leader.status()
+    const from = world.clock.now()
     await world.settled(world.start('c'))
     await meanwhile()
     await world.until(() => world.node('c').status().lastApplied >= lastIndex)

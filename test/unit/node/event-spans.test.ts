@@ -19,7 +19,9 @@ describe('a traced node', () => {
     await cluster.start()
     const roles = tree.spans.filter(({ name }) => name === 'raft.role').map(({ attributes }) => attributes)
     expect(roles.map((each) => `${each['raft.previous_role']} ${each['raft.role']} ${each['raft.term']}`)).toEqual([
-      ...['follower preCandidate 0', 'preCandidate candidate 1', 'candidate leader 1'],
+      'follower preCandidate 0',
+      'preCandidate candidate 1',
+      'candidate leader 1',
     ])
     const [election] = tree.spans.filter(({ name }) => name === 'raft.election')
     expect(election).toMatchObject({ parent: '', attributes: { 'raft.node': 'a', 'raft.term': 1 }, error: undefined })
@@ -92,8 +94,12 @@ describe('a traced node', () => {
     )
     const names = new Set(messages.map(({ name }) => name))
     expect([...names].sort()).toEqual([
-      ...['raft.appendEntries', 'raft.heartbeat', 'raft.preVote', 'raft.proposeRequest'],
-      ...['raft.readIndexRequest', 'raft.requestVote'],
+      'raft.appendEntries',
+      'raft.heartbeat',
+      'raft.preVote',
+      'raft.proposeRequest',
+      'raft.readIndexRequest',
+      'raft.requestVote',
     ])
     const heartbeats = messages.filter(({ name, endedAt }) => name === 'raft.heartbeat' && endedAt !== null)
     expect(new Set(heartbeats.map(({ beganAt, endedAt }) => (endedAt ?? 0) - beganAt))).toEqual(new Set([2]))

@@ -23,7 +23,10 @@ test.each([
     const storage = storageOf({ directory: tempDirectory('helios-order-') })
     const diskWrites = spy()
     const node = new RaftNode({
-      ...{ id: 'a', bootstrap: [{ id: 'a', address: 'a' }], transport: new MemoryNetwork().transport('a'), ...storage },
+      id: 'a',
+      bootstrap: [{ id: 'a', address: 'a' }],
+      transport: new MemoryNetwork().transport('a'),
+      ...storage,
       stateMachine: { apply: () => diskWrites.mock.calls.length, async *snapshot() {}, async restore() {} },
     })
     await node.start()
@@ -50,7 +53,11 @@ test('a node whose clock runs two turns with no microtask between them ends the 
   const applied: unknown[] = []
   const transport = new MemoryNetwork().transport('a')
   const node = new RaftNode({
-    ...{ id: 'a', bootstrap: [{ id: 'a', address: 'a' }], transport, clock, ...memoryStorage() },
+    id: 'a',
+    bootstrap: [{ id: 'a', address: 'a' }],
+    transport,
+    clock,
+    ...memoryStorage(),
     stateMachine: { apply: (command) => void applied.push(command), async *snapshot() {}, async restore() {} },
   })
   const stepping = { stepMs: 10, withinMs: 10_000 }

@@ -13,8 +13,12 @@ async function started(snapshot: SnapshotPolicy = {}) {
   const clock = new TestClock()
   const storage = memoryStorage()
   const node = new RaftNode({
-    ...{ id: 'a', bootstrap: [{ id: 'a', address: 'a' }], transport: new MemoryNetwork().transport('a') },
-    ...{ clock, snapshot, ...storage },
+    id: 'a',
+    bootstrap: [{ id: 'a', address: 'a' }],
+    transport: new MemoryNetwork().transport('a'),
+    clock,
+    snapshot,
+    ...storage,
     stateMachine: { apply() {}, async *snapshot() {}, async restore() {} },
   })
   const snapshots: number[] = []
@@ -64,7 +68,8 @@ test("waitFor sees what an async listener did after another node's write, withou
   const runs = await Promise.all(['a', 'b', 'c'].map((id) => cluster.start(id)))
   await cluster.add(runs[0]!, 'memory', 1)
   await cluster.clock.run(1_000)
-  const [leader, { node }] = [runs.find((run) => run.node.isLeader)!, runs.find((run) => !run.node.isLeader)!]
+  const leader = runs.find((run) => run.node.isLeader)!
+  const { node } = runs.find((run) => !run.node.isLeader)!
   let appliedAt: number | null = null
   node.once('applied', () => void Promise.resolve().then(() => (appliedAt = cluster.clock.now())))
   const metAt = node.waitFor(() => appliedAt !== null).then(() => cluster.clock.now())

@@ -29,7 +29,8 @@ async function start(): Promise<{ cluster: TestCluster; leader: TestNode; asking
   })
   await joiner.start()
   open.push(joiner, cluster)
-  const [ofLeader, ofJoiner] = [network.local(leader.status().id), network.local('d')]
+  const ofLeader = network.local(leader.status().id)
+  const ofJoiner = network.local('d')
   ofLeader.accept(ofJoiner.hello)
   ofJoiner.accept(ofLeader.hello)
   network.isLost = ({ from, message }) => from === 'd' && message.type === 'appendEntriesResponse'

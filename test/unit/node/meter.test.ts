@@ -61,7 +61,8 @@ describe('node metrics', () => {
     const cluster = await new TestCluster({ options: { instrumentation } }).start()
     // The first election after startup isn't measured, because the members may have been started at different times.
     expect(told.filter(([name]) => name === 'raft_election_seconds')).toEqual([])
-    const [old, caller] = [cluster.leader.id, cluster.followers[0]]
+    const old = cluster.leader.id
+    const caller = cluster.followers[0]
     cluster.network.isolate(old)
     const withoutLeader = () => [...cluster.nodes.values()].every(({ id, leader }) => id === old || leader === null)
     await cluster.runUntil(withoutLeader)

@@ -69,7 +69,8 @@ describe('the version of a new cluster', () => {
 
   it('a command that is proposed right after start() is refused if an older member keeps its version out of force', async () => {
     const [node] = await start({ stateMachine: program(2) }, { stateMachine: program(1) })
-    const [refused, applied] = [node!.propose(['new'], CALL), node!.propose(['old'], CALL)]
+    const refused = node!.propose(['new'], CALL)
+    const applied = node!.propose(['old'], CALL)
     await expect(refused).rejects.toThrow('too early')
     expect((await applied).result).toBe('old by 1')
   })

@@ -172,7 +172,8 @@ describe('start', () => {
   })
 
   test('clusters with the same member ids get different bootstrapIds, which survive a restart', async () => {
-    const [one, other] = [createSingleVoter(), createSingleVoter()]
+    const one = createSingleVoter()
+    const other = createSingleVoter()
     const ids = []
     for (const { node, clock } of [one, other]) {
       await node.start()
@@ -238,7 +239,8 @@ describe('failures', () => {
     expect(failures).toMatchObject([{ code: 'RAFT_STORAGE', cause: { message: 'EIO: i/o error' } }])
     expect(leader.status()).toMatchObject({ role: 'failed' })
     expect(leader.status().explanation).toContain('EIO')
-    const [sent, writes] = [network.sent.filter(({ from }) => from === leader.id).length, store.writes.length]
+    const sent = network.sent.filter(({ from }) => from === leader.id).length
+    const writes = store.writes.length
     await cluster!.clock.run(2_000)
     expect(network.sent.filter(({ from }) => from === leader.id).length).toBe(sent)
     expect(store.writes.length).toBe(writes)

@@ -187,7 +187,10 @@ describe('raising size limits', () => {
       const transport = network.transport(id)
       const small = { limits: { commandBytes: 1_000, appendBytes: 1_000, snapshotChunkBytes: 1_000 } }
       return new RaftNode<Uint8Array>({
-        ...{ id, bootstrap, ...presets.lan, ...small },
+        id,
+        bootstrap,
+        ...presets.lan,
+        ...small,
         stateMachine: { apply: () => null, async *snapshot() {}, async restore() {} },
         logStore: new TestLogStore(),
         snapshotStore: new MemorySnapshotStore(),

@@ -215,7 +215,8 @@ describe('retry loops on the layers above a node', () => {
       const db = (await Driver.open()).level('db', { consistency: 'local' })
       await db.open()
       lower('views', 0)
-      const [iterators, snapshot] = [[db.keys(), db.keys(), db.keys()], db.snapshot()]
+      const iterators = [db.keys(), db.keys(), db.keys()]
+      const snapshot = db.snapshot()
       const next = (): Promise<unknown> => {
         const iterator = iterators.pop()!
         return iterator.next().finally(() => iterators.push(iterator))

@@ -110,7 +110,10 @@ describe('proposal spans', () => {
     await expect(run(written)).rejects.toMatchObject({ code: 'RAFT_TIMEOUT' })
     const failed = tree.text().filter((line) => line.endsWith('RAFT_TIMEOUT'))
     expect(failed.map((line) => line.trim().split(' ')[0])).toEqual([
-      ...['raft.propose', 'raft.commit', 'raft.replicate', 'raft.replicate'],
+      'raft.propose',
+      'raft.commit',
+      'raft.replicate',
+      'raft.replicate',
     ])
     await cluster.stop()
   })

@@ -31,14 +31,24 @@ describe('a leader deposed in the turn in which it probes a peer', () => {
     network.inject(b, leader.id, {
       type: 'heartbeatResponse',
       term,
-      ...{ addedAt: 0, round: 0, index: 0, sentMs: 1, boot: 1, echoMs: 0, leaseMs: 0 },
+      addedAt: 0,
+      round: 0,
+      index: 0,
+      sentMs: 1,
+      boot: 1,
+      echoMs: 0,
+      leaseMs: 0,
     })
     const data = bytes(9)
     const entryOf = (index: number): LogEntry => ({ index, term: term + 1, type: 'command', timestamp: 0, data })
     network.inject(c, leader.id, {
       type: 'appendEntries',
       term: term + 1,
-      ...{ addedAt: 0, prevLogIndex: 1, prevLogTerm: term, leaderCommit: 3, entries: [entryOf(2), entryOf(3)] },
+      addedAt: 0,
+      prevLogIndex: 1,
+      prevLogTerm: term,
+      leaderCommit: 3,
+      entries: [entryOf(2), entryOf(3)],
     })
     await clock.run(0)
     expect(leader.status()).toMatchObject({ role: 'follower', currentTerm: term + 1, commitIndex: 3 })

@@ -56,7 +56,9 @@ describe('state machine versions', () => {
     tags: 'slow',
   }, async () => {
     const make = makeCluster()
-    const [a, b, old] = [make('a', 2), make('b', 2), make('c')]
+    const a = make('a', 2)
+    const b = make('b', 2)
+    const old = make('c')
     await Promise.all([a, b, old].map((each) => each.start()))
     expect((await a.node.propose('before')).result).toBe(1)
     await old.node.stop()
@@ -78,7 +80,9 @@ describe('state machine versions', () => {
     tags: 'slow',
   }, async () => {
     const make = makeCluster()
-    const [a, b, old] = [make('a', 3), make('b', 3, 2), make('c')]
+    const a = make('a', 3)
+    const b = make('b', 3, 2)
+    const old = make('c')
     await Promise.all([a, b, old].map((each) => each.start()))
     await old.node.stop()
     const { node: leader } = await Promise.race(
@@ -208,8 +212,11 @@ describe('state machine versions', () => {
     const network = new MemoryNetwork()
     const storage = memoryStorage()
     const leader = new RaftNode({
-      ...{ id: 'a', bootstrap: [{ id: 'a', address: 'a' }], transport: network.transport('a') },
-      ...{ stateMachine: new VersionRecorder(2), ...memoryStorage() },
+      id: 'a',
+      bootstrap: [{ id: 'a', address: 'a' }],
+      transport: network.transport('a'),
+      stateMachine: new VersionRecorder(2),
+      ...memoryStorage(),
     })
     const tooOld = new RaftNode({
       id: 'b',

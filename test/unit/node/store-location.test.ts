@@ -13,8 +13,12 @@ test("a node logs its store's warnings, and fails with RAFT_LOCKED when it loses
   Object.assign(storage.logStore, { storePlace: { warnings: ['It lies on sand.'], lost } })
   const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() }
   const node = new RaftNode<number, number>({
-    ...{ id: 'a', stateMachine: new Counter(), transport: new MemoryNetwork().transport('a'), logger },
-    ...{ ...storage, bootstrap: [{ id: 'a', address: 'a' }] },
+    id: 'a',
+    stateMachine: new Counter(),
+    transport: new MemoryNetwork().transport('a'),
+    logger,
+    ...storage,
+    bootstrap: [{ id: 'a', address: 'a' }],
   })
   const fatal = new Promise((resolve) => node.once('fatal', resolve))
   await node.start()

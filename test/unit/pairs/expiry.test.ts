@@ -2,13 +2,12 @@
 import { expect, it } from 'vitest'
 import { Application, HOUR_MS, IDS } from './application.js'
 
-const [KEPT, EXPIRED] = [
-  ['value', 'value'],
-  [undefined, undefined],
-]
+const KEPT = ['value', 'value']
+const EXPIRED = [undefined, undefined]
 
 async function putInBoth(app: Application, key: string, ttlMs: number): Promise<void> {
-  const [map, db] = [app.of('a').map('codes'), await app.level('a')]
+  const map = app.of('a').map('codes')
+  const db = await app.level('a')
   await app.settled(Promise.all([map.set(key, 'value', { ttlMs }), db.put(key, 'value', { ttlMs })]))
 }
 

@@ -24,7 +24,8 @@ it('a feed continues while other processes are redeployed, and resumes from its 
   const live = take(db.changes(), 2)
   await app.deploy(['a', 'b'], (id) => app.settled(db.put(id, '')))
   expect(await app.settled(live)).toEqual(['put a', 'put b'])
-  const [after, writer] = [await app.settled(cursorOf(db)), await app.level('a')]
+  const after = await app.settled(cursorOf(db))
+  const writer = await app.level('a')
   await app.deploy(['c'], (id) => app.settled(writer.put(id, '')))
   const resumed = take((await app.level('c')).changes({ after }), 2)
   await app.settled(writer.del('a'))

@@ -56,7 +56,8 @@ it('a large batch whose prewrite hook throws at the last operation writes nothin
   tags: 'slow',
 }, async () => {
   const app = await Application.start()
-  const [db, batch] = [await app.level('b'), largeBatch()]
+  const db = await app.level('b')
+  const batch = largeBatch()
   const hook = ({ key }: { key: string }): void => {
     if (key === batch.at(-1)!.key) throw new Error('of the hook')
   }

@@ -62,7 +62,8 @@ it('while slow members delete many expired keys, followers tick once each, and t
   )
   await app.run(500)
   lower('stepKeys', 3)
-  const [{ tick }, starts] = [Maintenance.prototype, new Map<Maintenance, number[]>()]
+  const { tick } = Maintenance.prototype
+  const starts = new Map<Maintenance, number[]>()
   spyOnTicks().mockImplementation(async function (this: Maintenance, ...given) {
     // The leader's first tick is so late that the followers step in.
     const delayMs = starts.size === 0 ? 1_200 : 100

@@ -54,7 +54,8 @@ describe('Player', () => {
   it("the playground's player shows the same node states at a given time, whether reached by single steps or by continuous playback", {
     tags: 'slow',
   }, () => {
-    const [stepped, played] = [playerOf('replication'), playerOf('replication')]
+    const stepped = playerOf('replication')
+    const played = playerOf('replication')
     stepTo(stepped, /^Entry 2 is committed/)
     played.play(true)
     while (played.atMs < stepped.atMs) played.advance(0.01)

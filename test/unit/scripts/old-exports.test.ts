@@ -81,7 +81,8 @@ describe('checkExports', () => {
   beforeAll(() => {
     root = tempDirectory()
     const cases = [...BREAKS, ...COMPATIBLE]
-    const [before, after] = [cases.map((each) => each[2]), cases.map((each) => each[3])]
+    const before = cases.map((each) => each[2])
+    const after = cases.map((each) => each[3])
     const folders = {
       release: writePackage('release', before, ['index', 'extra']),
       today: writePackage('today', after, ['index']),

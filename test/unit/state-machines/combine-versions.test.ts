@@ -54,7 +54,9 @@ describe('a combined state machine in a cluster', () => {
     const make = makeCluster()
     const older = (id: string) => make(id, { total: new Total() }, 1)
     const newer = (id: string) => make(id, { total: new Total(), added: new Total() }, 1)
-    const [a, b, c] = [await older('a'), await older('b'), await older('c')]
+    const a = await older('a')
+    const b = await older('b')
+    const c = await older('c')
     await listed(a.node, 'total', 'total', 'total')
     await a.node.stop()
     const { node, machine } = await newer('a')
@@ -86,7 +88,9 @@ describe('a combined state machine in a cluster', () => {
   }, async () => {
     const make = makeCluster()
     const older = (id: string) => make(id, { shop: combine({ total: new Total() }) })
-    const [a] = [await older('a'), await older('b'), await older('c')]
+    const a = await older('a')
+    await older('b')
+    await older('c')
     await upgraded(a.node, 3)
     await a.node.stop()
     const { node, machine } = await make('a', { shop: combine({ total: new Total(), added: new Total() }) })
@@ -123,14 +127,17 @@ describe('a combined state machine in a cluster', () => {
   }, async () => {
     const make = makeCluster()
     const parts = () => ({ total: new Total(), other: new Total() })
-    const [a, b, old] = [await make('a', parts()), await make('b', parts()), await make('c', parts())]
+    const a = await make('a', parts())
+    const b = await make('b', parts())
+    const old = await make('c', parts())
     await Promise.all([a, b, old].map((each) => each.ready()))
     await upgraded(a.node, 3)
     await a.machine.through(a.node).total.propose({ add: 1 })
 
     for (const each of [a, b]) await each.node.stop()
     const newParts = () => ({ total: new Total(2), other: new Total() })
-    const [newA, newB] = [await make('a', newParts()), await make('b', newParts())]
+    const newA = await make('a', newParts())
+    const newB = await make('b', newParts())
     await newA.ready()
     await newA.machine.through(newA.node).total.propose({ add: 1 })
     await old.node.stop()
@@ -149,11 +156,9 @@ describe('a combined state machine in a cluster', () => {
     tags: 'slow',
   }, async () => {
     const make = makeCluster()
-    const [a, b, old] = [
-      await make('a', { total: new Total() }),
-      await make('b', { total: new Total() }),
-      await make('c', { total: new Total() }),
-    ]
+    const a = await make('a', { total: new Total() })
+    const b = await make('b', { total: new Total() })
+    const old = await make('c', { total: new Total() })
     await Promise.all([a, b, old].map((each) => each.ready()))
     await upgraded(a.node, 2)
     await a.machine.through(a.node).total.propose({ add: 1 })

@@ -56,7 +56,8 @@ describe('a combined state machine', () => {
     const fail = () => {
       throw new Error('out of stock')
     }
-    const [bad, worse] = [new Total(), new Words()]
+    const bad = new Total()
+    const worse = new Words()
     Object.assign(bad, { apply: fail })
     Object.assign(worse, { apply: async () => fail() })
     const { apply } = combine({ bad, worse })

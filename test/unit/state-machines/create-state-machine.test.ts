@@ -32,14 +32,16 @@ describe('createStateMachine', () => {
   it('createStateMachine gives each state machine its own copy of the initial state', () => {
     const initialState = { names: new Set<string>() }
     const options = { initialState, apply: (state: typeof initialState, name: string) => state.names.add(name).size }
-    const [one, other] = [createStateMachine(options), createStateMachine(options)]
+    const one = createStateMachine(options)
+    const other = createStateMachine(options)
     expect(one.apply('ann', context)).toBe(1)
     expect([one, other].map(({ state }) => state.names.size)).toEqual([1, 0])
     expect(initialState.names.size).toBe(0)
   })
 
   it('a createStateMachine snapshot captures the state when snapshot() is called, before any chunk is read', async () => {
-    const [machine, other] = [holding(Uint8Array.of(1)), machineOf()]
+    const machine = holding(Uint8Array.of(1))
+    const other = machineOf()
     const chunks = machine.snapshot(context)
     machine.apply((state) => (state['value'] as Uint8Array).fill(2), context)
     await other.restore(await chunks, meta)
@@ -136,7 +138,8 @@ describe('createStateMachine', () => {
   })
 
   it('restoring an older createStateMachine snapshot gives the same field order as replaying the log', async () => {
-    const [old, replayed] = [machineOf({ a: 1, z: 1 }), machineOf({ a: 1, added: 1, z: 1 })]
+    const old = machineOf({ a: 1, z: 1 })
+    const replayed = machineOf({ a: 1, added: 1, z: 1 })
     for (const machine of [old, replayed]) machine.apply((state) => (state['late'] = 1), context)
     const state = await restored(old, machineOf({ a: 1, added: 1, z: 1 }))
     expect(Object.keys(state)).toEqual(Object.keys(replayed.state))
@@ -149,7 +152,8 @@ describe('createStateMachine', () => {
   })
 
   it('createStateMachine restores into the same state object, so a spread copy of the state machine stays current', async () => {
-    const [source, inner] = [machineOf(), holding('old')]
+    const source = machineOf()
+    const inner = holding('old')
     source.apply((state) => (state['self'] = state), context)
     const wrapper = { ...inner }
     await restored(source, wrapper)

@@ -21,7 +21,8 @@ const running = (cluster: TestCluster): readonly RaftStatus[] =>
 
 /** Builds the status page of a node, on the cluster's clock. */
 function pageOf(cluster: TestCluster, id: string): () => Promise<PageResult> {
-  const [node, clock] = [cluster.node(id), cluster.clock]
+  const node = cluster.node(id)
+  const clock = cluster.clock
   const inquiry = new StatusPoller(() => running(cluster), 1)
   const handler = new PageHandler({ node, recorder: new Recorder(node, clock), inquiry, clock, queues: () => [] })
   return () => requestPage((request, response) => handler.handle(request, response))
@@ -125,7 +126,8 @@ describe('a missing member', () => {
   })
 
   test("the status page labels an unreachable member 'Down' when the connection to that member is refused", async () => {
-    const [cluster, error] = [await without('b'), await refusal()]
+    const cluster = await without('b')
+    const error = await refusal()
     const { words } = await renderPage(cluster.node('a'), {
       others: () => [...running(cluster), Promise.reject(error)],
     })
@@ -135,7 +137,8 @@ describe('a missing member', () => {
   })
 
   test("the status page labels two unreachable members 'Silent' rather than 'Down' if it cannot tell which of the two refused a connection", async () => {
-    const [cluster, error] = [await without('a', 'b'), await refusal()]
+    const cluster = await without('a', 'b')
+    const error = await refusal()
     const { words } = await renderPage(cluster.node('c'), {
       others: () => [Promise.reject(error), frozen()],
       timeoutMs: 1,

@@ -125,7 +125,13 @@ describe('polling the other members', () => {
     const answers = [
       new Promise(() => undefined),
       Promise.reject(new Error('down')),
-      ...[null, 7, 'text', [], {}, { id: 'c', role: 'leader' }, { ...cluster.node('c').status(), peers: [null] }],
+      null,
+      7,
+      'text',
+      [],
+      {},
+      { id: 'c', role: 'leader' },
+      { ...cluster.node('c').status(), peers: [null] },
       cluster.node('a').status(),
     ]
     const { words } = await renderPage(cluster.node('b'), { others: () => answers, timeoutMs: 1 })

@@ -19,7 +19,8 @@ async function deletionsOf(number: number, isCompacting: boolean): Promise<strin
 }
 
 test('only during a compaction, each write of the log ends with a lower key than the last, so that LevelDB finishes level 0', async () => {
-  const [[first], [second]] = [await deletionsOf(255, true), await deletionsOf(256, true)]
+  const [first] = await deletionsOf(255, true)
+  const [second] = await deletionsOf(256, true)
   const lastEntry = Buffer.from(keyOf(TABLE.entry, Number.MAX_SAFE_INTEGER)).toString('hex')
   expect([lastEntry < second!, second! < first!]).toEqual([true, true])
   expect(await deletionsOf(257, false)).toEqual([])
@@ -28,7 +29,9 @@ test('only during a compaction, each write of the log ends with a lower key than
 test('a LevelDB write repeats no operation of the previous one, and is rejected once the database is closed', async () => {
   const database = new LevelDirectory(tempDirectory('helios-batch-'))
   await database.open()
-  const [first, second, late] = [database.batch(), database.batch(), database.batch()]
+  const first = database.batch()
+  const second = database.batch()
+  const late = database.batch()
   const key = keyOf(TABLE.entry, 1)
   first.put(key, Uint8Array.of(1), BYTES)
   await first.write({ sync: true })

@@ -22,7 +22,8 @@ afterEach(() => {
 
 describe('DirectoryLock', () => {
   test("DirectoryLock refuses a second owner, naming the holder's pid, until it is released", async () => {
-    const [first, second] = [new DirectoryLock(root), new DirectoryLock(root)]
+    const first = new DirectoryLock(root)
+    const second = new DirectoryLock(root)
     await first.take()
     const refusal = { code: 'RAFT_LOCKED', message: expect.stringContaining(LOCK_OWNER) }
     await expect(second.take()).rejects.toMatchObject(refusal)
@@ -99,7 +100,8 @@ describe('DirectoryLock', () => {
       const directory = join(root, 'd'.repeat(100), 'e'.repeat(100))
       await mkdir(directory, { recursive: true })
       vi.stubGlobal('process', Object.create(process, { platform: { value: platform } }))
-      const [first, second] = [new DirectoryLock(directory), new DirectoryLock(directory)]
+      const first = new DirectoryLock(directory)
+      const second = new DirectoryLock(directory)
       await first.take()
       expect((await readdir(directory)).filter((name) => name.startsWith('lock-'))).toHaveLength(1)
       await expect(second.take()).rejects.toMatchObject({ code: 'RAFT_LOCKED' })

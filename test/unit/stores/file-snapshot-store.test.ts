@@ -65,7 +65,8 @@ describe('FileSnapshotStore directory', () => {
   test('of two snapshots at the same index, the one committed later is the latest, even after a restart', async () => {
     const store = make()
     const source = { digest: sha256(contentOf(50, 2)), sizeBytes: 50 }
-    const [early, late] = [await store.create(metaAt(5)), await store.create(metaAt(5), source)]
+    const early = await store.create(metaAt(5))
+    const late = await store.create(metaAt(5), source)
     await writeAll(late, contentOf(50, 2))
     await writeAll(early, contentOf(50, 1))
     await late.commit()
@@ -98,7 +99,8 @@ describe('FileSnapshotStore directory', () => {
 
   test('FileSnapshotStore keeps a partly received snapshot across close(), and deletes it when a different snapshot starts to arrive', async () => {
     const store = make()
-    const [one, two] = [contentOf(1000, 1), contentOf(1000, 2)]
+    const one = contentOf(1000, 1)
+    const two = contentOf(1000, 2)
     const first = await store.create(metaAt(9), { digest: sha256(one), sizeBytes: 1000 })
     await first.write(one.subarray(0, 400))
     await store.create(metaAt(3))

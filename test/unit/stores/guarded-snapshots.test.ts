@@ -8,8 +8,11 @@ import { FileSnapshotStore } from '../../../src/stores/files/index.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const metaAt = (lastIncludedIndex: number): SnapshotMeta => ({
-  ...{ lastIncludedIndex, lastIncludedTerm: 1, lastIncludedTimestamp: 0 },
-  ...{ configuration: { members: [], votersOutgoing: [] }, configurationIndex: 0 },
+  lastIncludedIndex,
+  lastIncludedTerm: 1,
+  lastIncludedTimestamp: 0,
+  configuration: { members: [], votersOutgoing: [] },
+  configurationIndex: 0,
 })
 
 test('no snapshot is committed or deleted after another process has taken the directory lock', async () => {

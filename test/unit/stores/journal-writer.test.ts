@@ -12,7 +12,8 @@ vi.mock('../../../src/stores/files/directory.js', { spy: true })
 
 test('retrying JournalWriter.close() after LevelDB has started a new journal file does not record that file as holding the last write', async () => {
   const root = tempDirectory('helios-journal-')
-  const [folder, away] = [join(root, 'log'), join(root, 'away')]
+  const folder = join(root, 'log')
+  const away = join(root, 'away')
   await mkdir(folder)
   await writeFile(join(folder, '000005.log'), '')
   const journal = new JournalWriter(folder, 5, { lock: { guard: (write) => write() } })

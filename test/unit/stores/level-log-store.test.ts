@@ -380,7 +380,8 @@ describe('LevelLogStore reads during an unsynced write', () => {
     sync()
     await written
     page()
-    const [before, after] = [commands(6, 8, 2), [...commands(6, 7, 2), ...longer]]
+    const before = commands(6, 8, 2)
+    const after = [...commands(6, 7, 2), ...longer]
     expect([before, after]).toContainEqual(await read)
   })
 })

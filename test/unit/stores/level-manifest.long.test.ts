@@ -11,7 +11,9 @@ import { tempDirectory } from '../../support/temp-directory.js'
 
 const ABOVE_2_GIB = 2 ** 31 + BLOCK_BYTES
 const HEADER_BYTES = 7
-const [FIRST, MIDDLE, LAST] = [2, 3, 4]
+const FIRST = 2
+const MIDDLE = 3
+const LAST = 4
 
 async function manifestIn(folder: string): Promise<string> {
   return join(folder, (await readFile(join(folder, 'CURRENT'), 'latin1')).trimEnd())
@@ -54,7 +56,8 @@ test('a LevelDB log opens with a manifest above 2 GiB', async () => {
 })
 
 test("a LevelState's database opens with a manifest above 2 GiB", async () => {
-  const [folder, options] = [tempDirectory(), { cacheBytes: 1024, verifiedBytes: 0 }]
+  const folder = tempDirectory()
+  const options = { cacheBytes: 1024, verifiedBytes: 0 }
   const first = await GuardedLevel.open(folder, options)
   await first.write([{ type: 'put', key: 'key', value: Buffer.of(7) }])
   await first.close()

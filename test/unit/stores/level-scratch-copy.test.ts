@@ -16,7 +16,8 @@ let directory = ''
 let folder = ''
 let scratch = ''
 beforeEach(async () => {
-  ;[directory, scratch] = [tempDirectory(), tempDirectory()]
+  directory = tempDirectory()
+  scratch = tempDirectory()
   folder = join(directory, 'log')
   const { logStore } = levelStorage({ directory })
   await logStore.open()

@@ -134,7 +134,8 @@ test("opening a LevelDB log doesn't rewrite the journal's contents if LevelDB ha
 
 test("a LevelDB log is not replaced by an empty one when LevelDB can't access CURRENT for a moment", async () => {
   const { store, folder } = await closedLog()
-  const [current, away] = [join(folder, 'CURRENT'), join(folder, 'away')]
+  const current = join(folder, 'CURRENT')
+  const away = join(folder, 'away')
   beforeLevelOpens(() => renameSync(current, away))
   await expect(store.open()).rejects.toMatchObject({ code: 'RAFT_STORAGE' })
   renameSync(away, current)

@@ -39,7 +39,8 @@ test.each([false, true])(
   "a directory lock's owner can keep renewing its heartbeat file, and other readers see each renewal (disk full: %s)",
   async (isFull) => {
     const makeRoom = isFull ? fillDisk() : () => undefined
-    const [own, other] = [ownerFiles(), ownerFiles()]
+    const own = ownerFiles()
+    const other = ownerFiles()
     await own.create(NAME, text(STATE_STARTING, 0))
     const seen = [await other.read(NAME)]
     expect(seen[0]).toContain(STATE_STARTING)

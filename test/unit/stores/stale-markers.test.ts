@@ -28,7 +28,8 @@ test.each([
 ])(
   'the cleanup of stale lock marker files, given the marker of $what, keeps it: $isKept',
   async ({ text, exists, isOld, isRunning = false, isKept }) => {
-    const [folder, directory] = [tempDirectory('helios-markers-'), join(tempDirectory('helios-markers-'), 'data')]
+    const folder = tempDirectory('helios-markers-')
+    const directory = join(tempDirectory('helios-markers-'), 'data')
     mkdirSync(directory)
     const name = markerName(statSync(directory, { bigint: true }))
     writeFileSync(join(folder, name), text(directory))

@@ -78,7 +78,8 @@ describe('TcpTransport.addressesOf', () => {
     async (length) => {
       const transport = newTransport()
       names = { core: Array.from({ length }, (_, at) => `10.0.0.${at}`) }
-      const [one, other] = [await transport.addressesOf('core:1'), await transport.addressesOf('core:1')]
+      const one = await transport.addressesOf('core:1')
+      const other = await transport.addressesOf('core:1')
       expect(new Set(one).size).toBe(Math.min(length, 32))
       expect(other).not.toEqual(one)
     },

@@ -53,7 +53,8 @@ const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve)
 describe('Connection', () => {
   it('Connection frees a disposable frame only once the socket has taken it, and never a shared frame', async () => {
     const { socket, connection: each } = connection()
-    const [disposable, shared] = [new Uint8Array(65_536), new Uint8Array(65_536)]
+    const disposable = new Uint8Array(65_536)
+    const shared = new Uint8Array(65_536)
     each.send(disposable, true)
     each.send(shared)
     await turn()

@@ -7,7 +7,8 @@ import { ModeFallback } from '../../../src/transports/tcp/security/mode-fallback
 import { sharedKeysOf } from '../../../src/transports/tcp/security/shared-secrets.js'
 import { TcpTransport } from '../../../src/transports/tcp/transport.js'
 
-const [FIRST, SECOND] = ['the first secret of these tests', 'the second secret of these tests']
+const FIRST = 'the first secret of these tests'
+const SECOND = 'the second secret of these tests'
 
 describe('a shared secret', () => {
   it('sharedKeysOf derives the same keys from a list of secrets and from the lines of a file', {
@@ -48,7 +49,8 @@ describe('certificate expiry warnings', () => {
   const at = (time: string): number => Date.parse(time)
 
   it("a certificate's expiry is warned about once a day, starting two weeks before", () => {
-    const [year, expiry] = [certificate('Jan  1 00:00:00 2026 GMT', 'Jan  1 00:00:00 2027 GMT'), new ExpiryWarner()]
+    const year = certificate('Jan  1 00:00:00 2026 GMT', 'Jan  1 00:00:00 2027 GMT')
+    const expiry = new ExpiryWarner()
     expect(expiry.warning(year, at('2026-12-17T23:59:59Z'))).toBeNull()
     expect(expiry.warning(year, at('2026-12-18T00:00:00Z'))).toMatch(/expires on 2027-01-01T.*give it a new one/)
     expect(expiry.warning(year, at('2026-12-18T23:59:59Z'))).toBeNull()
@@ -58,7 +60,8 @@ describe('certificate expiry warnings', () => {
   })
 
   it("a one-day certificate's expiry is warned about in the last tenth of its lifetime", () => {
-    const [day, expiry] = [certificate('Jan  1 00:00:00 2026 GMT', 'Jan  2 00:00:00 2026 GMT'), new ExpiryWarner()]
+    const day = certificate('Jan  1 00:00:00 2026 GMT', 'Jan  2 00:00:00 2026 GMT')
+    const expiry = new ExpiryWarner()
     expect(expiry.warning(day, at('2026-01-01T21:35:00Z'))).toBeNull()
     expect(expiry.warning(day, at('2026-01-01T21:36:00Z'))).toMatch(/expires on/)
   })
@@ -66,7 +69,8 @@ describe('certificate expiry warnings', () => {
 
 describe('ModeFallback', () => {
   it('connecting to a peer tries certificate, shared secret and plaintext in that order, and starts with the certificate again after a success', () => {
-    const [ways, all] = [new ModeFallback(), ['certificate', 'secret', 'plain'] as const]
+    const ways = new ModeFallback()
+    const all = ['certificate', 'secret', 'plain'] as const
     expect(ways.next('a', all)).toBe('certificate')
     expect(ways.failed('a', 'certificate', all)).toBe(true)
     expect([ways.next('a', all), ways.next('b', all)]).toEqual(['secret', 'certificate'])

@@ -27,7 +27,8 @@ function ask(names: DnsCache, told: unknown[]): void {
 
 describe('DnsCache', () => {
   it('DnsCache runs one lookup per name at a time and passes the result to all callers', () => {
-    const [names, told] = [new DnsCache(), [] as unknown[]]
+    const names = new DnsCache()
+    const told = [] as unknown[]
     for (let count = 0; count < 100; count += 1) ask(names, told)
     expect(open).toHaveLength(1)
     open[0]?.(null, '10.0.0.1', 4)
@@ -35,7 +36,8 @@ describe('DnsCache', () => {
   })
 
   it('DnsCache falls back to the cached address when a lookup times out or fails', () => {
-    const [names, told] = [new DnsCache(), [] as unknown[]]
+    const names = new DnsCache()
+    const told = [] as unknown[]
     ask(names, told)
     open.pop()?.(null, '10.0.0.1', 4)
     ask(names, told)
@@ -50,7 +52,8 @@ describe('DnsCache', () => {
   })
 
   it('DnsCache reports a DNS server that refuses the connection as a temporary failure, not as a closed port', () => {
-    const [names, told] = [new DnsCache(), [] as unknown[]]
+    const names = new DnsCache()
+    const told = [] as unknown[]
     for (const code of ['ECONNREFUSED', 'ENOTFOUND']) {
       ask(names, told)
       open.pop()?.(Object.assign(new Error(`queryA ${code} db-1`), { code }), '', 4)
@@ -59,7 +62,8 @@ describe('DnsCache', () => {
   })
 
   it('DnsCache caches a result that arrives after the timeout', () => {
-    const [names, told] = [new DnsCache(), [] as unknown[]]
+    const names = new DnsCache()
+    const told = [] as unknown[]
     ask(names, told)
     vi.advanceTimersByTime(5000)
     expect(told).toEqual(['ETIMEOUT'])
@@ -71,7 +75,8 @@ describe('DnsCache', () => {
   })
 
   it('DnsCache starts a new lookup when the previous one has been pending for 30 s', () => {
-    const [names, told] = [new DnsCache(), [] as unknown[]]
+    const names = new DnsCache()
+    const told = [] as unknown[]
     ask(names, told)
     vi.advanceTimersByTime(29_999)
     ask(names, told)

@@ -45,7 +45,7 @@ describe('TCP frames', () => {
             chunk.fill(0xee)
           },
         })
-        for (let [at, cut] = [0, 0]; at < stream.length; cut += 1) {
+        for (let at = 0, cut = 0; at < stream.length; cut += 1) {
           const size = cuts[cut % cuts.length]!
           each.push(stream.subarray(at, at + size))
           at += size

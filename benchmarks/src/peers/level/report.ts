@@ -49,7 +49,8 @@ function loadCells({ operation, callers, system, isOnFollower, isSeparate }: Lev
 }
 
 function ratioCells(results: LevelResults, etcd: LevelResults): readonly Cell[] {
-  const [here, there] = [summaryOf(results.rounds), summaryOf(etcd.rounds)]
+  const here = summaryOf(results.rounds)
+  const there = summaryOf(etcd.rounds)
   const inRounds = results.rounds.map(({ perSecond }, at) => perSecond / (etcd.rounds[at]?.perSecond ?? Number.NaN))
   const spread = [Math.min(...inRounds), Math.max(...inRounds)].map((ratio) => ratio.toFixed(1)).join('..')
   const others = (['p50Us', 'p99Us', 'cpuUs'] as const).map((figure) => here[figure] / there[figure])
@@ -62,7 +63,8 @@ function ratioCells(results: LevelResults, etcd: LevelResults): readonly Cell[] 
  */
 function figuresOf({ workload, rounds }: LevelResults, etcd: LevelResults): readonly (readonly [string, number])[] {
   if (!workload.isSeparate || workload.isOnFollower) return []
-  const [here, there] = [summaryOf(rounds), summaryOf(etcd.rounds)]
+  const here = summaryOf(rounds)
+  const there = summaryOf(etcd.rounds)
   const name = `replicated-level-in-etcd-${workload.operation}-at-${workload.callers}`
   const rate = [name, here.perSecond / there.perSecond] as const
   return workload.operation === 'range' ? [rate] : [rate, [`processor-time-${name}`, here.cpuUs / there.cpuUs]]

@@ -89,7 +89,8 @@ function validateEntries(entries: readonly Entry[], files: readonly SecretFile[]
   const where = files.map((file) => file.where).join(' and ')
   if (entries.length > MAX_CREDENTIALS)
     throw new StartError(`there are more than ${MAX_CREDENTIALS} passwords in ${where}: remove some`)
-  const [byName, byPassword] = [new Map<string, Entry>(), new Map<string, Entry>()]
+  const byName = new Map<string, Entry>()
+  const byPassword = new Map<string, Entry>()
   for (const entry of entries) {
     checkPassword(entry)
     const same = byName.get(entry.name) ?? entry

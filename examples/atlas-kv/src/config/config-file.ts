@@ -225,7 +225,8 @@ class Reader {
         this.#addProblem(at, `${name} has ${quote(key)}, but only id and address are allowed`)
       else found.set(key, this.#text(undefined, value, this.#where(`the ${key} of ${name}`, value.at)) ?? '')
     }
-    const [id, address] = [found.get('id'), found.get('address')]
+    const id = found.get('id')
+    const address = found.get('address')
     const where = this.#where(name, node.at)
     try {
       if (id === undefined || address === undefined)

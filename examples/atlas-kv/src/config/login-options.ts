@@ -14,7 +14,10 @@ export interface Login {
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-const [PASSWORD, PASSWORD_FILE, CA, USER] = ['requirepass', 'requirepass-file', 'tls-ca', 'user'] as const
+const PASSWORD = 'requirepass'
+const PASSWORD_FILE = 'requirepass-file'
+const CA = 'tls-ca'
+const USER = 'user'
 
 export const LOGIN_FLAGS: readonly FlagSpec[] = [
   valueFlag(PASSWORD_FILE, 'FILE', `file of passwords; the first is used (or ${variableOf(PASSWORD)})`),

@@ -99,13 +99,18 @@ export function resolveOperatorCommand(
     case 'status':
       take(given, [], 'atlasctl status [--watch]')
       return {
-        ...{ command: name, node, output: outputFormatOf(flags), watch: flags.get('watch') === 'true' },
+        command: name,
+        node,
+        output: outputFormatOf(flags),
+        watch: flags.get('watch') === 'true',
         ...(flags.has('addr') ? {} : { resp: { host: '127.0.0.1', port: 6379 } }),
       }
     case 'doctor':
       take(given, [], 'atlasctl doctor')
       return {
-        ...{ command: name, node, output: outputFormatOf(flags) },
+        command: name,
+        node,
+        output: outputFormatOf(flags),
         ...(others.length === 0 ? {} : { others }),
       }
     case 'snapshot':

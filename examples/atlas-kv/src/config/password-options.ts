@@ -34,7 +34,8 @@ const MAX_PASSWORD_BYTES = 2_048
 
 /** Validates and returns the password sources. Throws UsageError. */
 export function passwordSourcesOf(values: SettingValues): PasswordSources {
-  const [password, passwordFile] = [values.text(PASSWORD) ?? null, values.text(PASSWORD_FILE) ?? null]
+  const password = values.text(PASSWORD) ?? null
+  const passwordFile = values.text(PASSWORD_FILE) ?? null
   // A deployment template with a missing secret must not leave the server without a password.
   const [mention] = values.mentions(PASSWORD)
   if (password === null && passwordFile === null && mention !== undefined)

@@ -21,7 +21,8 @@ export interface TlsOptions {
   readonly ports: ReadonlySet<SecuredPort>
 }
 
-const [SECRET, SECRET_FILE] = ['raft-secret', 'raft-secret-file'] as const
+const SECRET = 'raft-secret'
+const SECRET_FILE = 'raft-secret-file'
 
 export const TLS_SETTINGS: readonly Setting[] = [
   setting('tls-cert', 'FILE', 'PEM certificate of this node: TLS on every port; reloaded when it changes'),
@@ -41,7 +42,9 @@ export const TLS_SETTINGS: readonly Setting[] = [
 
 /** Returns the TLS options, or null if no certificate is configured. Throws UsageError. */
 export function resolveTls(values: SettingValues): TlsOptions | null {
-  const [cert, key, ca = null] = [values.text('tls-cert'), values.text('tls-key'), values.text('tls-ca')]
+  const cert = values.text('tls-cert')
+  const key = values.text('tls-key')
+  const ca = values.text('tls-ca') ?? null
   if (cert === undefined && key === undefined) {
     const lonely = ['tls-ca', 'tls-ports'].find((name) => values.has(name))
     if (lonely === undefined) return null
@@ -64,7 +67,8 @@ export function resolveTls(values: SettingValues): TlsOptions | null {
 
 /** Returns the `secret` option for TcpTransport, or null if there is none. Throws UsageError. */
 export function resolveRaftSecret(values: SettingValues): string | { readonly file: string } | null {
-  const [secret, file] = [values.text(SECRET), values.text(SECRET_FILE)]
+  const secret = values.text(SECRET)
+  const file = values.text(SECRET_FILE)
   if (secret !== undefined && file !== undefined)
     throw new UsageError(`${values.where(SECRET)} and ${values.where(SECRET_FILE)} are both given: drop one of the two`)
   // A deployment template with a missing secret must not leave Raft traffic unencrypted.

@@ -12,8 +12,9 @@ import { HttpError } from '../admin/http-error.js'
 const BEGIN_MS = 30_000
 /** A client that hasn't read a chunk for this many ms may be evicted. */
 const STALLED_MS = 2_000
-/** Retry count and interval while the node releases an evicted backup. */
-const [RELEASE_ATTEMPTS, RELEASE_MS] = [50, 20]
+// Retry count and interval while the node releases an evicted backup.
+const RELEASE_ATTEMPTS = 50
+const RELEASE_MS = 20
 
 type Chunk = IteratorResult<Uint8Array, unknown>
 

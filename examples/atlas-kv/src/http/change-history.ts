@@ -56,7 +56,8 @@ export class ChangeHistory implements ChangeListener {
 
   /** Returns the first entry with changes after `index`, or null if there is none yet. */
   behind(index: LogIndex): ChangedEntry | null {
-    let [low, high] = [this.#first, this.#entries.length]
+    let low = this.#first
+    let high = this.#entries.length
     while (low < high) {
       const middle = (low + high) >>> 1
       if ((this.#entries[middle]?.index ?? 0) > index) high = middle

@@ -125,7 +125,8 @@ function parseJson(body: Uint8Array): Record<string, unknown> {
 }
 
 function hasTooManyParts(json: Uint8Array): boolean {
-  let [parts, isText] = [0, false]
+  let parts = 0
+  let isText = false
   for (let at = 0; at < json.length && parts <= MAX_JSON_PARTS; at++) {
     const byte = json[at]
     if (byte === QUOTE) isText = !isText

@@ -94,7 +94,8 @@ function plain(_: string, value: unknown): unknown {
 /** Formats a local time with its UTC offset, as in `2026-01-15T10:00:00.123+01:00`. */
 function isoTime(at: Date): string {
   const minutes = -at.getTimezoneOffset()
-  const [hours, rest] = [Math.floor(Math.abs(minutes) / 60), Math.abs(minutes) % 60]
+  const hours = Math.floor(Math.abs(minutes) / 60)
+  const rest = Math.abs(minutes) % 60
   const offset = `${minutes < 0 ? '-' : '+'}${digits(hours)}:${digits(rest)}`
   return `${dayOf(at, '-')}T${timeOf(at)}.${digits(at.getMilliseconds(), 3)}${offset}`
 }

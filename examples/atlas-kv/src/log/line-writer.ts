@@ -28,7 +28,9 @@ export type LineWriter = (line: string, isWarning: boolean) => void
  * @param lineOf - formats the line that reports the dropped counts, including the trailing newline
  */
 export function lineWriter(output: Output, lineOf: (left: DroppedCounts) => string): LineWriter {
-  let [lines, warnings, isWaiting] = [0, 0, false]
+  let lines = 0
+  let warnings = 0
+  let isWaiting = false
   const reportDropped = (): void => {
     if (lines === 0) return
     const line = lineOf({ lines, warnings })

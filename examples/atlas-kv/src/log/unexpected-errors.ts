@@ -11,9 +11,14 @@ const PERIOD_MS = 10_000
  * @param now - returns monotonic time, in ms
  */
 export function unexpectedErrors(logger: Pick<Logger, 'error'>, now: () => number): (error: unknown) => void {
-  let [beganAt, lines, suppressed] = [Number.NEGATIVE_INFINITY, 0, 0]
+  let beganAt = Number.NEGATIVE_INFINITY
+  let lines = 0
+  let suppressed = 0
   return (error) => {
-    if (now() - beganAt >= PERIOD_MS) [beganAt, lines] = [now(), 0]
+    if (now() - beganAt >= PERIOD_MS) {
+      beganAt = now()
+      lines = 0
+    }
     lines += 1
     if (lines > MAX_LINES) {
       suppressed += 1

@@ -1,6 +1,7 @@
 // 64-bit C integers as in Redis on x86-64: printing, parsing, and conversion from Lua numbers.
 
-const [SIGNED_END, UNSIGNED_END] = [2 ** 63, 2 ** 64]
+const SIGNED_END = 2 ** 63
+const UNSIGNED_END = 2 ** 64
 const UNSIGNED_MAX = 2n ** 64n - 1n
 const RADIXES: Readonly<Record<string, number>> = { d: 10, i: 10, u: 10, o: 8, x: 16, X: 16 }
 

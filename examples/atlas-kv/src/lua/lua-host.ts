@@ -89,7 +89,8 @@ export class LuaHost {
   /** Implements the 32-bit `bit` library. The operation numbers match those in the Lua prelude. */
   #bits(state: number): number {
     const [operation = 0, one = 0, other = 0] = [1, 2, 3].map((at) => this.#lua.lua_tonumber(state, at))
-    const [value, by] = [bitsOf(one), bitsOf(other)]
+    const value = bitsOf(one)
+    const by = bitsOf(other)
     switch (operation) {
       case 2:
         return ~value

@@ -24,10 +24,12 @@ const LOAD_STEPS = 20_000_000
 const STACK = 40_000
 /** Address at which the module stores the end of its managed memory. Memory beyond that end is still unused. */
 const BREAK_AT = 26_556
-/** Chunk names shown in errors, for user scripts and for Atlas KV's own Lua code. */
-const [NAME, OWN_NAME] = ['@user_script', '@atlas']
-/** Slots in the Lua registry. */
-const [HANDLER, SCRIPT] = [1, 2]
+// Chunk names shown in errors, for user scripts and for Atlas KV's own Lua code.
+const NAME = '@user_script'
+const OWN_NAME = '@atlas'
+// Slots in the Lua registry.
+const HANDLER = 1
+const SCRIPT = 2
 const NO_MEMORY = 4
 
 /** A copy of Lua's memory: the static data and the heap. */

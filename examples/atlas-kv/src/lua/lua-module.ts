@@ -90,7 +90,8 @@ export function luaInstance(): LuaExports {
     new Uint8Array(lua.memory.buffer).copyWithin(to, from, from + count)
   }
   env['invoke_vii'] = (call: number, one: number, other: number) => {
-    const [at, stack] = [lua.stackSave(), lua.stack_left.value]
+    const at = lua.stackSave()
+    const stack = lua.stack_left.value
     try {
       lua.__indirect_function_table.get(call)(one, other)
     } catch (error) {
@@ -112,10 +113,38 @@ export function luaInstance(): LuaExports {
 export function addFunction(lua: LuaExports, call: (state: number) => number): number {
   // The table accepts only WebAssembly functions, so wrap the function in a module that imports and re-exports it.
   const bytes = Uint8Array.of(
-    ...[0, 0x61, 0x73, 0x6d, 1, 0, 0, 0],
-    ...[1, 6, 1, 0x60, 1, 0x7f, 1, 0x7f],
-    ...[2, 7, 1, 1, 0x65, 1, 0x66, 0, 0],
-    ...[7, 5, 1, 1, 0x66, 0, 0],
+    0,
+    0x61,
+    0x73,
+    0x6d,
+    1,
+    0,
+    0,
+    0,
+    1,
+    6,
+    1,
+    0x60,
+    1,
+    0x7f,
+    1,
+    0x7f,
+    2,
+    7,
+    1,
+    1,
+    0x65,
+    1,
+    0x66,
+    0,
+    0,
+    7,
+    5,
+    1,
+    1,
+    0x66,
+    0,
+    0,
   )
   const { exports } = new webAssembly.Instance(new webAssembly.Module(bytes), { e: { f: call } })
   const at = lua.__indirect_function_table.grow(1)

@@ -11,7 +11,9 @@ const STACK_LEFT = 'stack_left'
 
 const SECTION = { type: 1, import: 2, function: 3, memory: 5, global: 6, export: 7, code: 10 }
 const VOID = 0x40
-const [I32, F32, F64] = [0x7f, 0x7d, 0x7c]
+const I32 = 0x7f
+const F32 = 0x7d
+const F64 = 0x7c
 /** Fixed cost of a call frame in addition to its variables, expressed as a number of variables. */
 const FRAME = 8
 

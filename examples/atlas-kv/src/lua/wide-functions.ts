@@ -12,8 +12,9 @@ import type { LuaValues } from './lua-values.js'
 const MAX_POSITION = 2 ** 30
 /** Steps charged per byte of a format string. */
 const FORMAT_STEPS = 1
-/** Steps charged for formatting and for parsing a 64-bit integer. */
-const [PRINT_STEPS, READ_STEPS] = [100, 500]
+// Steps charged for formatting and for parsing a 64-bit integer.
+const PRINT_STEPS = 100
+const READ_STEPS = 500
 /** Lua rejects a conversion with more flags than this. */
 const MAX_FLAGS = 5
 const CONVERSION = /%(?:%|([-+ #0]*)(\d{0,2})(?:\.(\d{0,2}))?(.?))/gs
@@ -91,7 +92,9 @@ export class WideFunctions {
     const format = this.#values.text(state, 1)?.toString('latin1') ?? ''
     lua.steps_left.value -= FORMAT_STEPS * format.length
     const count = lua.lua_gettop(state)
-    let [at, copied, changed] = [1, 0, '']
+    let at = 1
+    let copied = 0
+    let changed = ''
     for (const { 0: whole, 1: flags, 2: width, 3: precision, 4: letter = '', index } of format.matchAll(CONVERSION)) {
       if (flags === undefined) continue
       at += 1

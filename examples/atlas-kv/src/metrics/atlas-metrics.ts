@@ -70,7 +70,9 @@ export function addAtlasMetrics(register: Registry, sources: Sources): void {
   const registers = [register]
   for (const [name, help, read] of COUNTERS) {
     new Counter({
-      ...{ name, help, registers },
+      name,
+      help,
+      registers,
       collect() {
         this.reset()
         this.inc(read(sources))
@@ -79,7 +81,9 @@ export function addAtlasMetrics(register: Registry, sources: Sources): void {
   }
   for (const [name, help, read] of GAUGES) {
     new Gauge({
-      ...{ name, help, registers },
+      name,
+      help,
+      registers,
       collect() {
         this.set(read(sources))
       },
@@ -89,8 +93,10 @@ export function addAtlasMetrics(register: Registry, sources: Sources): void {
   addKeys(register, sources)
   addCertificates(register, sources)
   new Gauge({
-    ...{ name: 'atlas_build_info', help: 'Always 1: the version of the program is in a label' },
-    ...{ labelNames: ['version'], registers },
+    name: 'atlas_build_info',
+    help: 'Always 1: the version of the program is in a label',
+    labelNames: ['version'],
+    registers,
   }).set({ version: sources.version }, 1)
 }
 
@@ -99,7 +105,8 @@ function addCertificates(register: Registry, { doors }: Sources): void {
   new Gauge({
     name: 'atlas_certificate_expiry_timestamp_seconds',
     help: 'When the certificate of this node and the authority that it trusts expire, as Unix time',
-    ...{ labelNames: ['file'], registers: [register] },
+    labelNames: ['file'],
+    registers: [register],
     collect() {
       this.reset()
       const { cert = null, ca = null } = doors.certificateEnds() ?? {}
@@ -113,7 +120,8 @@ function addErrors(register: Registry, { resp }: Sources): void {
   new Counter({
     name: 'atlas_command_errors_total',
     help: 'Commands of RESP clients that failed with a transient error, by the first word of the error',
-    ...{ labelNames: ['error'], registers: [register] },
+    labelNames: ['error'],
+    registers: [register],
     collect() {
       this.reset()
       for (const [error, count] of Object.entries(resp.counters.errors)) this.inc({ error }, count)
@@ -129,7 +137,10 @@ function addKeys(register: Registry, { machine }: Sources): void {
   ] as const
   for (const [name, help, field] of perDatabase) {
     new Gauge({
-      ...{ name, help, labelNames: ['db'], registers: [register] },
+      name,
+      help,
+      labelNames: ['db'],
+      registers: [register],
       collect() {
         this.reset()
         for (const [db, database] of machine.state.databases.entries())

@@ -27,7 +27,8 @@ export function identityProblem(expected: ExpectedServer, certificate: PeerCerti
 }
 
 function nodeIdsOf(subjectAltName: string): { readonly names: readonly string[]; readonly isByUri: boolean } {
-  const [uris, hosts]: [string[], string[]] = [[], []]
+  const uris: string[] = []
+  const hosts: string[] = []
   NAME.lastIndex = 0
   while (NAME.lastIndex < subjectAltName.length) {
     const match = NAME.exec(subjectAltName)

@@ -164,7 +164,8 @@ export class Writer {
 }
 
 function writeOf(commands: readonly KvCommand[]): Write {
-  let [addedBytes, sizeBytes] = [0, 0]
+  let addedBytes = 0
+  let sizeBytes = 0
   for (const command of commands) {
     addedBytes += growthOf(command)
     sizeBytes += commandSize(command)

@@ -116,7 +116,8 @@ export class Batch {
 
   async #call(step: CallStep): Promise<void> {
     const { socket, inbox, outbox } = this.#client
-    const [ended, closed] = [new AbortController(), new AbortController()]
+    const ended = new AbortController()
+    const closed = new AbortController()
     const onEnd = (): void => ended.abort()
     const onClose = (): void => {
       ended.abort()
@@ -138,7 +139,8 @@ export class Batch {
     const { steps } = this.#parsed
     const { writer } = this.#backend
     let kind: Step['kind'] = 'answer'
-    let [bytes, writesLeft] = [0, writer.share]
+    let bytes = 0
+    let writesLeft = writer.share
     for (let at = from; at < steps.length; at++) {
       const step = steps[at]
       if (step === undefined || step.kind === 'answer') continue

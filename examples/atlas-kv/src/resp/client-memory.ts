@@ -37,7 +37,9 @@ export class ClientMemory {
   }
 
   #evict(): void {
-    let [victim, most, isSlow]: [MemoryHolder | null, number, boolean] = [null, 0, false]
+    let victim: MemoryHolder | null = null
+    let most: number = 0
+    let isSlow: boolean = false
     for (const [holder, bytes] of this.#held) {
       const slow = holder.waitingMs >= SLOW_MS
       if (slow === isSlow ? bytes <= most : isSlow) continue

@@ -100,7 +100,9 @@ function map(
     return reply(session, await membersNow(session.host))
   }
   return {
-    ...{ name, arity: 2, help: ['', text, ...more] },
+    name,
+    arity: 2,
+    help: ['', text, ...more],
     step(_args, session) {
       const status = session.host.status()
       // A leader that knows every member's address can reply immediately.

@@ -50,7 +50,9 @@ export const CONNECTION_COMMANDS: readonly CommandSpec[] = [
     [
       immediateSubcommand(
         {
-          ...{ name: 'get', arity: -3, needs: 'admin' },
+          name: 'get',
+          arity: -3,
+          needs: 'admin',
           help: ['<pattern>', 'Return parameters matching the glob-like <pattern> and their values.'],
         },
         config,

@@ -126,7 +126,8 @@ export class Inbox {
   takeBatch(writeShare: number): ParsedBatch {
     const { session, backlog, turns } = this.#options
     const steps: Step[] = []
-    let [bytes, writesLeft] = [0, writeShare]
+    let bytes = 0
+    let writesLeft = writeShare
     this.#refillParser()
     this.#hasWrites = false
     this.#isLate = backlog.beginBatch(this.#waitingBytes)

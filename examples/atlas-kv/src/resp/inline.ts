@@ -9,7 +9,9 @@ const ESCAPES: ReadonlyMap<string, number> = new Map([
   ['a', 7],
 ])
 
-const [SPACE, DOUBLE_QUOTE, SINGLE_QUOTE] = [32, 34, 39]
+const SPACE = 32
+const DOUBLE_QUOTE = 34
+const SINGLE_QUOTE = 39
 
 /**
  * Splits a line into words, which are views of the line if it has no quotes. Returns null if a quote is unclosed, or

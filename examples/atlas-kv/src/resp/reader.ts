@@ -83,7 +83,8 @@ export class Reader {
     const { node, logTime, now } = this.#options
     const values: (readonly Found[])[] = []
     const query = (): void => {
-      const [time, end] = [logTime(), now() + LONG_READS_MS]
+      const time = logTime()
+      const end = now() + LONG_READS_MS
       do values.push(this.#valuesOf(requests[values.length] ?? [], time))
       while (values.length < requests.length && now() < end)
     }

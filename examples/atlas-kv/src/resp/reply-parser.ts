@@ -14,7 +14,8 @@ const MAX_DEPTH = 8
 const FIRST_BYTES = 4 * 1024
 /** Maximum bytes of a non-RESP line that are quoted in the error. */
 const SHOWN_BYTES = 80
-const [CR, LF] = [13, 10]
+const CR = 13
+const LF = 10
 
 /** An array whose items have not all arrived yet. */
 interface OpenArray {

@@ -25,28 +25,30 @@ export const SCRIPT_COMMANDS: readonly CommandSpec[] = [
     'script',
     [
       {
-        ...{
-          name: 'exists',
-          arity: -3,
-          help: ['<sha1> [<sha1> ...]', 'Return which of the scripts are cached on this node.'],
-        },
+        name: 'exists',
+        arity: -3,
+        help: ['<sha1> [<sha1> ...]', 'Return which of the scripts are cached on this node.'],
         step: exists,
       },
       {
-        ...{
-          name: 'flush',
-          arity: -2,
-          needs: 'write',
-          help: ['[ASYNC|SYNC]', 'Remove all cached scripts from all nodes.'],
-        },
+        name: 'flush',
+        arity: -2,
+        needs: 'write',
+        help: ['[ASYNC|SYNC]', 'Remove all cached scripts from all nodes.'],
         step: flush,
       },
       {
-        ...{ name: 'kill', arity: 2, needs: 'write', help: ['', 'Has no effect: scripts stop on their own.'] },
+        name: 'kill',
+        arity: 2,
+        needs: 'write',
+        help: ['', 'Has no effect: scripts stop on their own.'],
         step: () => errorStep('NOTBUSY No scripts in execution right now.'),
       },
       {
-        ...{ name: 'load', arity: 3, needs: 'write', help: ['<script>', 'Load a script into the cache of all nodes.'] },
+        name: 'load',
+        arity: 3,
+        needs: 'write',
+        help: ['<script>', 'Load a script into the cache of all nodes.'],
         step: load,
       },
     ],

@@ -5,7 +5,13 @@
 
 import { INLINE_BYTES } from './limits.js'
 
-const [LF, CR, SPACE, STAR, DOLLAR, ZERO, NINE] = [10, 13, 32, 42, 36, 48, 57]
+const LF = 10
+const CR = 13
+const SPACE = 32
+const STAR = 42
+const DOLLAR = 36
+const ZERO = 48
+const NINE = 57
 /** Maximum number of digits in a length. */
 const MAX_DIGITS = 9
 
@@ -26,7 +32,8 @@ export function countSimilarCommands(
 ): SimilarCommands {
   const isArray = input[first] === STAR
   const headBytes = (isArray ? endOfName(input, first) : input.indexOf(SPACE, first) + 1) - first
-  let [count, end] = [0, at]
+  let count = 0
+  let end = at
   while (headBytes > 0 && end <= last && hasSameBytes(input, { first, at: end, length: headBytes })) {
     const next = isArray ? endOfArray(input, end) : input.indexOf(LF, end) + 1
     if (next <= 0 || (!isArray && next - end > INLINE_BYTES)) break
@@ -56,7 +63,8 @@ function endOfArray(input: Buffer, at: number): number {
 /** Returns the offset after a bulk string, or -1 if it is incomplete or not in canonical form. */
 function endOfBulk(input: Buffer, at: number): number {
   if (input[at] !== DOLLAR) return -1
-  const [length, start] = [lengthAt(input, at), endOfLine(input, at)]
+  const length = lengthAt(input, at)
+  const start = endOfLine(input, at)
   if (length < 0 || start < 0) return -1
   const end = start + length
   return input[end] === CR && input[end + 1] === LF ? end + 2 : -1

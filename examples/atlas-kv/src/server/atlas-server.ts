@@ -225,7 +225,9 @@ export class AtlasServer {
     const { join, nodeId, raft } = this.#options
     if (join.length === 0) return
     const joiner = {
-      ...{ id: nodeId, address: formatAddress(raft), addresses },
+      id: nodeId,
+      address: formatAddress(raft),
+      addresses,
       trust: (port: 'http' | 'resp') => this.#clientTls.trustFor(port),
       key: () => this.#access.ownKey(),
     }

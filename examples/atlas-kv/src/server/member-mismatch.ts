@@ -37,7 +37,8 @@ function openMembers(members: readonly Member[]): readonly Warning[] {
       .filter(({ metadata }) => metadata?.['login'] === login)
       .map(({ id }) => id)
       .join(', ')
-  const [open, closed] = [idsOf('none'), idsOf('password')]
+  const open = idsOf('none')
+  const closed = idsOf('password')
   if (open === '' || closed === '') return []
   const text = `Clients need no password at ${open}, and one at ${closed}: anyone who connects there without one can read and write the same data. Give all nodes the same --requirepass-file`
   return [{ about: `open ${open}`, text }]

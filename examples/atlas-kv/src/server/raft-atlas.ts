@@ -124,7 +124,10 @@ export class RaftAtlas {
       this.#transportObserver(onCalled),
     )
     this.#discovery = new Discovery({
-      ...{ options, logger, entry: this.#entry, transport: this.#transport },
+      options,
+      logger,
+      entry: this.#entry,
+      transport: this.#transport,
       isMember: () => this.isMember,
       onDiscovered: more.onDiscovered,
     })

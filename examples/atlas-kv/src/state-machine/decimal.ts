@@ -19,7 +19,8 @@ const MAX_TEXT = 5 * 1024 - 1
 /** Beyond this exponent, every number is zero or infinite regardless of its digits. */
 const MAX_POWER_OF_TEN = 20_000
 const DECIMALS = 17
-const [SUM_STEPS, POWER_STEPS] = [30, 1_250]
+const SUM_STEPS = 30
+const POWER_STEPS = 1_250
 const NUMBER = /^([+-]?)(?:(\d+)(?:\.(\d*))?|\.(\d+))(?:e([+-]?\d+))?$/i
 const HEXADECIMAL = /^([+-]?)0x(?:([\da-f]+)(?:\.([\da-f]*))?|\.([\da-f]+))(?:p([+-]?\d+))?$/i
 const INFINITE = /^([+-]?)inf(?:inity)?$/i

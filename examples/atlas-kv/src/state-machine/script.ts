@@ -24,11 +24,11 @@ import { isWork, Steps, type Work } from './work.js'
 
 /** The state machine version whose commands are available to scripts. */
 const VERSION = 3
-/**
- * Cost of commands in Lua steps: per argument, per key that a multi-key command examines, and one step per 16 copied
- * bytes.
- */
-const [WORD_STEPS, KEY_STEPS, COPIED_BYTES] = [150, 20, 16]
+// Cost of commands in Lua steps: per argument, per key that a multi-key command examines, and one step per 16 copied
+// bytes.
+const WORD_STEPS = 150
+const KEY_STEPS = 20
+const COPIED_BYTES = 16
 /** Maximum total bytes that a script's commands may write. */
 const WRITTEN_BYTES: number = 16 * 1024 * 1024
 /**

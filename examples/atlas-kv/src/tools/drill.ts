@@ -40,7 +40,8 @@ export async function drill(command: DrillCommand, signal: AbortSignal): Promise
         : await verifyBackup(file)
     const again = join(directory, 'again.backup')
     const servedMs = await serve(file, directory, again, signal)
-    const [before, after] = [await stateIn(file, directory), await stateIn(again, directory)]
+    const before = await stateIn(file, directory)
+    const after = await stateIn(again, directory)
     const { keys, differing } = compareStates(before.state, after.state)
     const some = differing
       .slice(0, 3)

@@ -40,7 +40,8 @@ describe.each(['node-1', 'node-3'])('H112: %s is wiped in a cluster of three ini
   }, async () => {
     const cluster = await AtlasCluster.create()
     const [survivor, third] = ['node-1', 'node-2', 'node-3'].filter((id) => id !== wiped) as [string, string]
-    const [first, second] = [cluster.startNode('node-1'), cluster.startNode('node-2')]
+    const first = cluster.startNode('node-1')
+    const second = cluster.startNode('node-2')
     for (const process of [first, second]) {
       await process.waitForOutput('Waiting for node-3 to create the cluster (2 of 3 members present)')
     }

@@ -54,8 +54,12 @@ async function startStandalone(
   ports: { readonly resp: number; readonly raft: number; readonly http: number },
 ) {
   const process = new AtlasProcess('helios-atlasd.js', [
-    ...[`--raft-node-id=${id}`, `--data-dir=${tempDirectory()}`, `--listen=127.0.0.1:${ports.resp}`],
-    ...[`--raft-addr=127.0.0.1:${ports.raft}`, `--http=127.0.0.1:${ports.http}`, '--raft=false'],
+    `--raft-node-id=${id}`,
+    `--data-dir=${tempDirectory()}`,
+    `--listen=127.0.0.1:${ports.resp}`,
+    `--raft-addr=127.0.0.1:${ports.raft}`,
+    `--http=127.0.0.1:${ports.http}`,
+    '--raft=false',
   ])
   // The directory is removed when the test ends, so the process must not outlive a failed test.
   onTestFinished(async () => void (await process.kill()))
@@ -107,8 +111,13 @@ describe('atlasctl doctor', () => {
     const lost = await startStandalone('node-4', { resp, raft, http })
     const { http: member } = cluster.node(await cluster.leader())
     const adding = new AtlasProcess('atlasctl.js', [
-      ...['members', 'add', 'node-4', `127.0.0.1:${wrong}`, '--learner'],
-      ...['--addr', `127.0.0.1:${member}`],
+      'members',
+      'add',
+      'node-4',
+      `127.0.0.1:${wrong}`,
+      '--learner',
+      '--addr',
+      `127.0.0.1:${member}`,
     ])
     await adding.exited
     const truth = `127.0.0.1:${wrong}, and it is at 127.0.0.1:${raft}, in a cluster of its own`

@@ -34,7 +34,8 @@ interface Server {
 async function serversWith(lists: Lists): Promise<readonly [Server, Server, Server]> {
   const ports = await freePorts(6)
   const serverOf = (number: number): Server => {
-    const [directory, resp = 0] = [tempDirectory(), ports[number + 2]]
+    const directory = tempDirectory()
+    const resp = ports[number + 2] ?? 0
     const line = [`-data-dir=${directory}`, `-listen=127.0.0.1:${resp}`, '-raft=true', `-raft-node-id=node-${number}`]
     line.push(`-raft-addr=127.0.0.1:${ports[number - 1]}`, `-raft-data-dir=${directory}/raft`)
     const peers = lists[number - 1]?.map((peer) => `node-${peer}:127.0.0.1:${ports[peer - 1]}`).join() ?? ''
@@ -104,7 +105,8 @@ describe.each([
   )
 
   it('three servers with incomplete peer lists form one cluster over TLS', async () => {
-    const [servers, { directory }] = [await serversWith(lists), await createSecuritySettings()]
+    const servers = await serversWith(lists)
+    const { directory } = await createSecuritySettings()
     for (const [at, server] of servers.entries()) {
       const files = [`--tls-cert=${directory}/node-${at + 1}.crt`, `--tls-key=${directory}/node-${at + 1}.key`]
       await server.start(...files, `--tls-ca=${directory}/ca.crt`)
@@ -212,7 +214,8 @@ describe('a node that its peers leave out', { timeout: 180_000 }, () => {
   })
 
   it("a node that is missing from its peers' --raft-peers lists can't join their cluster without the cluster's password", async () => {
-    const [[first, ...others], { directory }] = [await serversWith(SAME_LINE), await createSecuritySettings()]
+    const [first, ...others] = await serversWith(SAME_LINE)
+    const { directory } = await createSecuritySettings()
     for (const server of others) await server.start(`--requirepass-file=${directory}/password`)
     await first.start()
     await first.process.waitForOutput('the cluster has a password, and this node has none')

@@ -69,7 +69,8 @@ class Drill {
   async step(name: string, work: () => Promise<unknown>): Promise<void> {
     const { load, benchmarks } = this
     const { acknowledged, unknown } = load
-    const [completed, brokenOff] = [benchmarks.completed.length, benchmarks.aborted.length]
+    const completed = benchmarks.completed.length
+    const brokenOff = benchmarks.aborted.length
     const { term } = await admin(this.any, 'GET', '/nodes')
     load.longestGapMs = 0
     await work()

@@ -29,7 +29,8 @@ describe('atlasctl recover', () => {
     timeout: 180_000,
   }, async () => {
     const cluster = await AtlasCluster.start()
-    const [one, two] = [cluster.node('node-1'), cluster.node('node-2')]
+    const one = cluster.node('node-1')
+    const two = cluster.node('node-2')
     for (let key = 0; key < 10; key++) await set(two.resp, `k${key}`)
     await poll(async () => (await call(one.resp, 'GET', 'k9')) === 'v')
     const args = ['--data-dir', cluster.directory('node-1'), '--members', `node-1=127.0.0.1:${one.raft}`]

@@ -30,7 +30,8 @@ it.runIf(process.platform === 'linux' && existsSync(SCRIPT))(
       const client = await RespClient.connect(resp)
       terminal.stdin.write(CTRL_S)
       // Each snapshot logs a line. Once twenty in a row show none, the terminal has stalled.
-      let [before, silent] = ['', 0]
+      let before = ''
+      let silent = 0
       await poll(async () => {
         expect(await client.call('SET', 'k', 'v')).toBe('OK')
         expect(await client.call('RAFT', 'SNAPSHOT')).not.toBeInstanceOf(Error)

@@ -105,7 +105,8 @@ describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, (
     await before.waitForOutput(/is the LEADER/)
     expect(await ask(first.resp, 'SET', 'k', 'v')).toBe('OK')
     await before.kill()
-    const [kept, waiting] = [first.withPeers(), others.map((node) => node.withPeers())]
+    const kept = first.withPeers()
+    const waiting = others.map((node) => node.withPeers())
     await kept.waitForOutput('CLUSTER OF ONE: --raft-peers changes nothing')
     await kept.waitForOutput('Peer refused node=node-1 code=RAFT_IDENTITY')
     for (const server of waiting) await server.waitForOutput('Waiting for node-1 to create the cluster (2 of 3')
@@ -115,7 +116,8 @@ describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, (
   it('if two of three nodes were started without --raft-peers, the logs advise adding the flag, and the cluster forms once the first node restarts with the flag', async () => {
     const nodes = await threeNodes()
     const [first, second, third] = nodes
-    const [called, other] = [first.alone(), second.alone()]
+    const called = first.alone()
+    const other = second.alone()
     for (const server of [called, other]) await server.waitForOutput(/Configuration committed.* index=5/)
     const waiting = third.withPeers()
     await called.waitForOutput(
@@ -131,7 +133,8 @@ describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, (
 it('RAFT ADD adds a running standalone server only if it was never written to', { timeout: 180_000 }, async () => {
   const first = await startStandalone('node-1', '--election-timeout=2s')
   expect(await ask(first.resp, 'SET', 'k', 'v')).toBe('OK')
-  const [unused, used] = [await startStandalone('node-2'), await startStandalone('node-3')]
+  const unused = await startStandalone('node-2')
+  const used = await startStandalone('node-3')
   const client = await RespClient.connect(used.resp)
   expect(await client.call('SET', 'mine', '1')).toBe('OK')
   expect(await ask(first.resp, 'RAFT', 'ADD', 'node-2', `127.0.0.1:${unused.raft}`)).toBe('OK')

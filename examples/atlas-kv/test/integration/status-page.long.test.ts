@@ -12,10 +12,8 @@ const PICTURES = new URL('../../../../docs/images/', import.meta.url)
 const TAKES_PICTURES = process.env['UPDATE_SCREENSHOTS'] !== undefined
 /** Minimum number of bars in the first chart for a useful screenshot. */
 const FEWEST_BARS = 45
-const [PHONE, DESK] = [
-  { width: 360, height: 800 },
-  { width: 1100, height: 900 },
-]
+const PHONE = { width: 360, height: 800 }
+const DESK = { width: 1100, height: 900 }
 
 afterEach(async () => {
   await closePages()

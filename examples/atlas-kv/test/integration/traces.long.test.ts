@@ -15,7 +15,8 @@ test("an HTTP write on a follower produces one trace across the nodes, as a chil
   const cluster = await AtlasCluster.start(['--trace-messages'])
   const leader = await cluster.leader()
   const follower = cluster.nodes.find(({ id }) => id !== leader)!
-  const [traceId, client] = ['0af7651916cd43dd8448eb211c80319c', 'b7ad6b7169203331']
+  const traceId = '0af7651916cd43dd8448eb211c80319c'
+  const client = 'b7ad6b7169203331'
   const answer = await fetch(`http://127.0.0.1:${follower.http}/kv/name`, {
     method: 'PUT',
     body: JSON.stringify({ value: 'Alice' }),

@@ -105,7 +105,8 @@ describe('passwords', () => {
   it('nodes derive the same request-signing key from the same password, and different keys from different passwords', {
     tags: 'slow',
   }, async () => {
-    const [one, two] = [await accessOf({ password: 'a' }), await accessOf({ passwordFile: file('b\na\n') })]
+    const one = await accessOf({ password: 'a' })
+    const two = await accessOf({ passwordFile: file('b\na\n') })
     const own = await one.ownKey()
     const keys = await two.keysOf('default')
     expect(keys.map(({ key }) => key.equals(own?.key ?? Buffer.alloc(0)))).toEqual([false, true])

@@ -30,7 +30,8 @@ it("removing a member through a node that is shutting down fails with RAFT_STOPP
 })
 
 it('a follower that cannot get the member list from the leader logs the cause and lists its local view', async () => {
-  const [node, logger] = [await startFollower(), { debug: vi.fn() }]
+  const node = await startFollower()
+  const logger = { debug: vi.fn() }
   const client = { ask: () => Promise.reject(new Error('connection refused')) }
   const { nodes } = await new Administration({ node: node as never, client: client as never, logger }).members()
   expect(nodes.map(({ id }) => id)).toEqual(['a', 'b'])

@@ -34,7 +34,8 @@ describe('Admission', () => {
     clients: number,
     count: number,
   ): Promise<{ answered: number; refused: number; slowestMs: number }> {
-    const [admission, cluster] = [new Admission({ now }), new SlowCluster(2_000)]
+    const admission = new Admission({ now })
+    const cluster = new SlowCluster(2_000)
     const sums = { answered: 0, refused: 0, slowestMs: 0 }
     const began = now()
     const isMeasured = (): boolean => now() - began > 10_000
@@ -79,7 +80,8 @@ describe('Admission', () => {
   })
 
   it('admission control does not let clients that write heavily starve a client that sends a single write', async () => {
-    const [admission, cluster] = [new Admission({ now }), new SlowCluster(2_000)]
+    const admission = new Admission({ now })
+    const cluster = new SlowCluster(2_000)
     const greedy = async (): Promise<void> => {
       while (now() < 20_000) {
         const count = Math.min(1_000, admission.share)
@@ -138,7 +140,8 @@ describe('Backlog', () => {
   })
 
   it('load shedding rejects nothing when a long pipeline arrives in one burst, or when only a few clients are connected', async () => {
-    const [burst, one] = [backlogOf(50), backlogOf(3)]
+    const burst = backlogOf(50)
+    const one = backlogOf(3)
     burst.add(1_000_000)
     burst.beginBatch(1_000_000)
     await vi.advanceTimersByTimeAsync(60_000)

@@ -74,7 +74,8 @@ async function run(line: string, address: string, environment: Record<string, st
 
 describe('atlasctl in a cluster with a password', () => {
   it('atlasctl authenticates with a password from a file or the environment, also over TLS', async () => {
-    const [plain, secured] = [await atlas(), await atlas({ tls: true })]
+    const plain = await atlas()
+    const secured = await atlas({ tls: true })
     const saved = 'the state of index 7 is saved'
     expect(await run('snapshot --requirepass-file @password', plain)).toBe(saved)
     expect(await run('snapshot', plain, { ATLAS_REQUIREPASS: 'an older one' })).toBe(saved)

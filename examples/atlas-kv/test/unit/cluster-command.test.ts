@@ -4,7 +4,9 @@ import { clusterView } from '../../src/admin/node-view.js'
 import { CommandRunner, STATUS } from './resp-commands.js'
 
 const member = (id: string, port: number, resp?: string) => ({
-  ...{ id, address: `10.0.0.${port % 10}:${port}`, suffrage: 'voter' as const },
+  id,
+  address: `10.0.0.${port % 10}:${port}`,
+  suffrage: 'voter' as const,
   ...(resp === undefined ? {} : { metadata: { resp } }),
 })
 const MEMBERS = [

@@ -38,8 +38,18 @@ describe.skipIf(!hasRedis)('COMMAND against redis-server', () => {
 
   it('COMMAND GETKEYS and GETKEYSANDFLAGS return the same keys and errors as Redis', async () => {
     for (const line of [
-      ...['get a', 'get a b', 'mset a 1 b 2', 'mget a b c', 'rename a b', 'copy a b', 'set a 1 NX', 'del a b'],
-      ...['ping x y', 'nope a b', 'client id', 'watch a b'],
+      'get a',
+      'get a b',
+      'mset a 1 b 2',
+      'mget a b c',
+      'rename a b',
+      'copy a b',
+      'set a 1 NX',
+      'del a b',
+      'ping x y',
+      'nope a b',
+      'client id',
+      'watch a b',
     ]) {
       for (const subcommand of ['GETKEYS', 'GETKEYSANDFLAGS']) {
         // Redis reports fewer key flags for a SET without GET.

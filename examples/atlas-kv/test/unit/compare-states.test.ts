@@ -26,7 +26,8 @@ it.each([
 })
 
 it('comparing two key-value states ignores a key that one state lacks because the key has already expired there', () => {
-  const [one, other] = [stateOf([0, 'a', entry('1', 2_000)]), stateOf()]
+  const one = stateOf([0, 'a', entry('1', 2_000)])
+  const other = stateOf()
   expect(compareStates(one, other)).toEqual({ keys: 1, differing: ['a'] })
   other.advance(2_000)
   expect(compareStates(one, other)).toEqual({ keys: 0, differing: [] })

@@ -87,7 +87,8 @@ describe('resolveAtlasOptions', () => {
       insecure: true,
     })
     expect(resolve('--listen :8', environment).resp.port).toBe(8)
-    const [flags, other] = [['--print-config'], { ATLAS_LISTEN: ':7' }]
+    const flags = ['--print-config']
+    const other = { ATLAS_LISTEN: ':7' }
     expect((resolveAtlasOptions(flags, other) as { text: string }).text).toMatch(/^listen +:7 +ATLAS_LISTEN$/m)
     expect(() => resolve('', { ATLAS_INSECURE: 'yess' })).toThrow('ATLAS_INSECURE="yess" is neither true nor false')
     for (const yes of ['yes', 'on', 'True', '1']) expect(resolve('', { ATLAS_INSECURE: yes }).insecure).toBe(true)
@@ -105,7 +106,10 @@ describe('resolveAtlasOptions', () => {
     expect(resolve('--listen :1 --http :2').clusterSettings).toEqual([])
     const environment = { ATLAS_RAFT_ADDR: '127.0.0.1:7001', ATLAS_RAFT_PEERS: '', HELIOS_RAFT_PEERS: '' }
     expect(resolve('--raft-node-id n1', environment).clusterSettings).toEqual([
-      ...['--raft-node-id', 'ATLAS_RAFT_ADDR', 'ATLAS_RAFT_PEERS', 'HELIOS_RAFT_PEERS'],
+      '--raft-node-id',
+      'ATLAS_RAFT_ADDR',
+      'ATLAS_RAFT_PEERS',
+      'HELIOS_RAFT_PEERS',
     ])
     expect(resolve('--raft=false', environment).clusterSettings).toEqual([])
     expect(resolve('', { ...environment, ATLAS_RAFT: 'false' }).clusterSettings).toEqual([])

@@ -18,7 +18,8 @@ describe('Places', () => {
   }
 
   it('when unsent HTTP responses fill the memory limit, the connections buffering the most data are closed until a new response fits', () => {
-    const [server, places] = [new EventEmitter(), new ConnectionSlots(10)]
+    const server = new EventEmitter()
+    const places = new ConnectionSlots(10)
     places.watch(server as never)
     for (const [name, held] of Object.entries({ small: 1, large: 80, middle: 40 }))
       connect(server, name, '10.0.0.1', held * MIB)
@@ -29,7 +30,8 @@ describe('Places', () => {
   })
 
   it('at the HTTP connection limit, the server closes the oldest connection of the IP address with the most idle connections', () => {
-    const [server, places] = [new EventEmitter(), new ConnectionSlots(3)]
+    const server = new EventEmitter()
+    const places = new ConnectionSlots(3)
     places.watch(server as never)
     connect(server, 'alone', '10.0.0.1')
     connect(server, 'first of two', '10.0.0.2')

@@ -56,12 +56,32 @@ describe('/admin', () => {
     expect(body).toMatchObject({ leader: 'node-1', term: 3, commitIndex: 8, seenBy: 'node-1' })
     expect(body.nodes).toEqual([
       {
-        ...{ id: 'node-1', address: 'a:1', suffrage: 'voter', isLeader: true, http: 'a:80', resp: 'a:63' },
-        ...{ change: null, matchIndex: 9, replication: null, lag: 0, lastContactMs: 0, roundTripMs: null },
+        id: 'node-1',
+        address: 'a:1',
+        suffrage: 'voter',
+        isLeader: true,
+        http: 'a:80',
+        resp: 'a:63',
+        change: null,
+        matchIndex: 9,
+        replication: null,
+        lag: 0,
+        lastContactMs: 0,
+        roundTripMs: null,
       },
       {
-        ...{ id: 'node-2', address: 'b:1', suffrage: 'learner', isLeader: false, http: null, resp: null },
-        ...{ change: null, matchIndex: 6, replication: 'replicate', lag: 3, lastContactMs: 12, roundTripMs: 0.4 },
+        id: 'node-2',
+        address: 'b:1',
+        suffrage: 'learner',
+        isLeader: false,
+        http: null,
+        resp: null,
+        change: null,
+        matchIndex: 6,
+        replication: 'replicate',
+        lag: 3,
+        lastContactMs: 12,
+        roundTripMs: 0.4,
       },
     ])
   })

@@ -26,16 +26,17 @@ beforeAll(async () => {
   await node.start()
   await node.ready()
   app = createHttpApp({
-    ...{
-      node,
-      writer: new Writer({ node, now: () => 0 }),
-      machine,
-      admin: null as never,
-      access: OPEN,
-      version: '0.1.0',
-      readConsistency: 'linearizable',
-    },
-    ...{ address: { host: '127.0.0.1', port: 8080 }, commandBytes: 1024, report: () => {}, metrics: new Registry() },
+    node,
+    writer: new Writer({ node, now: () => 0 }),
+    machine,
+    admin: null as never,
+    access: OPEN,
+    version: '0.1.0',
+    readConsistency: 'linearizable',
+    address: { host: '127.0.0.1', port: 8080 },
+    commandBytes: 1024,
+    report: () => {},
+    metrics: new Registry(),
   })
 })
 afterAll(() => node.stop({ transferMs: 0 }))

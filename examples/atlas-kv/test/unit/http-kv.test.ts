@@ -187,7 +187,8 @@ describe('ETags', () => {
 describe('HEAD of a key', () => {
   it('HEAD returns the same status and headers as GET, without the body', async () => {
     await put('/kv/a', 'grüße')
-    const [head, get] = [await send('HEAD', '/kv/a'), await send('GET', '/kv/a')]
+    const head = await send('HEAD', '/kv/a')
+    const get = await send('GET', '/kv/a')
     expect([head.status, head.text]).toEqual([200, ''])
     expect(Object.fromEntries(head.headers)).toEqual(Object.fromEntries(get.headers))
     expect(head.headers.get('Content-Length')).toBe(String(Buffer.byteLength(get.text)))

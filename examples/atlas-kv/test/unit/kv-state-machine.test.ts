@@ -226,7 +226,8 @@ describe('many keys', () => {
 it("the key-value state machine copies the values it stores, so overwriting a command's buffer does not change them (H96)", () => {
   const { machine, run } = machineAt()
   const log = Buffer.from('v'.repeat(2 * SHORT_VALUE_BYTES))
-  const [short, long] = [log.subarray(0, SHORT_VALUE_BYTES), log.subarray(0, SHORT_VALUE_BYTES + 1)]
+  const short = log.subarray(0, SHORT_VALUE_BYTES)
+  const long = log.subarray(0, SHORT_VALUE_BYTES + 1)
   run({ ...set('short', ''), value: short }, 1)
   run({ type: 'setMany', pairs: [['long', long]] }, 1)
   const expected = [short.toString(), long.toString()]

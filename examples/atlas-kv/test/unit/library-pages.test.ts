@@ -40,7 +40,8 @@ describe('flags for tuning', () => {
     ({ option, flag }) => {
       const { placeholder = '' } = SETTINGS.find(({ name }) => name === flag) ?? {}
       const value = flag === 'election-timeout' ? '7s' : (VALUES.get(placeholder) ?? '')
-      const [before, after] = [optionsOf([]), optionsOf([`--${flag}`, value])]
+      const before = optionsOf([])
+      const after = optionsOf([`--${flag}`, value])
       expect(Object.keys(after).filter((name) => after[name] !== before[name])).toEqual([option])
     },
   )

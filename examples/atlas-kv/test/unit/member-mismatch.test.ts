@@ -4,7 +4,9 @@ import { expect, it } from 'vitest'
 import { memberMismatchWarner } from '../../src/server/member-mismatch.js'
 
 const member = (id: string, metadata: Record<string, string>): Member => ({
-  ...{ id, address: `${id}:1`, suffrage: 'voter' },
+  id,
+  address: `${id}:1`,
+  suffrage: 'voter',
   metadata,
 })
 
@@ -16,7 +18,9 @@ function observed(followerWrites: 'forward' | 'moved') {
 
 it('one warning is logged when some members require a client password and another member does not', () => {
   const { lines, see } = observed('forward')
-  const [a, b, old] = [member('a', { login: 'password' }), member('b', { login: 'none' }), member('c', {})]
+  const a = member('a', { login: 'password' })
+  const b = member('b', { login: 'none' })
+  const old = member('c', {})
   see(a, old)
   see(b, old)
   expect(lines).toEqual([])

@@ -23,7 +23,8 @@ let respPort: number
 
 beforeAll(async () => {
   const [resp = 0, raft = 0, http = 0, metrics = 0] = await freePorts(4)
-  ;[ownPort, respPort] = [metrics, resp]
+  ownPort = metrics
+  respPort = resp
   const ports = { listen: resp, 'raft-addr': raft, http, metrics }
   const flags = Object.entries(ports).map(([name, port]) => `--${name}=127.0.0.1:${port}`)
   const options = resolveAtlasOptions([...flags, `--data-dir=${directory}`, '--raft-node-id=n1'], {}) as AtlasOptions

@@ -30,8 +30,21 @@ const login = fc.constantFrom(
   'HELLO 2 NOPE',
 )
 const command = fc.constantFrom(
-  ...['GET k', 'GET', 'SET k v', 'SET k', 'DEL k', 'PING', 'ECHO a', 'SELECT 0', 'NOPE', 'FLUSHALL'],
-  ...['CONFIG GET save', 'CLIENT GETNAME', 'CLIENT LIST x', 'BGSAVE x', 'DBSIZE'],
+  'GET k',
+  'GET',
+  'SET k v',
+  'SET k',
+  'DEL k',
+  'PING',
+  'ECHO a',
+  'SELECT 0',
+  'NOPE',
+  'FLUSHALL',
+  'CONFIG GET save',
+  'CLIENT GETNAME',
+  'CLIENT LIST x',
+  'BGSAVE x',
+  'DBSIZE',
 )
 
 describe.skipIf(!hasRedis).each([

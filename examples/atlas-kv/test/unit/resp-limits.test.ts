@@ -43,7 +43,9 @@ describe('the RESP server', () => {
     let clock = 0
     await listen({ now: () => clock++ })
     const client = await connect()
-    let [seen, most, isOver] = [0, 0, false]
+    let seen = 0
+    let most = 0
+    let isOver = false
     const look = (): void => {
       most = Math.max(most, server.host.counters.commandsProcessed - seen)
       seen = server.host.counters.commandsProcessed
@@ -62,7 +64,8 @@ describe('the RESP server', () => {
     const pairs = Array.from({ length: 20_000 }, (_, i) => [`key:${i}`, Buffer.from('v')] as const)
     await node.machine.apply({ type: 'setMany', pairs }, { index: 1, term: 1, timestamp: 1 })
     const client = await connect()
-    let [turns, isOver] = [0, false]
+    let turns = 0
+    let isOver = false
     const look = (): void => {
       turns += 1
       void node.machine.apply(set(`later:${turns}`, 'v'), { index: 1 + turns, term: 1, timestamp: 1 })
@@ -119,7 +122,8 @@ describe('the RESP server', () => {
     'with a limit of %d open file descriptors, INFO and CONFIG GET report the maxclients value derived from that limit',
     async (limit, most) => {
       await listen({ descriptors: new ClientDescriptors({ logger: { warn: () => {} }, now: () => 0, limit }) })
-      const [one, other] = [await connect(), await connect()]
+      const one = await connect()
+      const other = await connect()
       expect(await one.exchange('INFO clients\n', '\r\n')).toContain(`maxclients:${most}\r\n`)
       expect(await other.exchange('CONFIG GET maxclients\n', '\r\n')).toContain(`\r\n${most}\r\n`)
     },
@@ -148,7 +152,8 @@ describe('the RESP server', () => {
   it('at the connection limit, the server makes room for a new client by disconnecting an idle client that has never sent a command', async () => {
     let clock = 0
     await listen({ maxConnections: 2, now: () => clock })
-    const [busy, silent] = [await connect(), await connect()]
+    const busy = await connect()
+    const silent = await connect()
     await busy.exchange('PING\n', '\r\n')
     const early = await connect()
     expect(await early.until((text) => text.endsWith('\n'))).toBe('-ERR max number of clients reached\r\n')

@@ -13,7 +13,11 @@ let answers: Promise<string>[]
 let turns: SharedTurns
 
 beforeEach(() => {
-  ;[now, looks, begun, ends, answers] = [0, [], [], new Map(), []]
+  now = 0
+  looks = []
+  begun = []
+  ends = new Map()
+  answers = []
   turns = new SharedTurns({ now: () => now, nextTurn: (look) => looks.push(look) })
 })
 

@@ -29,8 +29,14 @@ afterEach(async () => {
 })
 
 const shared = () => ({
-  ...{ node: node as never, writer: node.writer, machine: node.machine, admin: node.admin, access },
-  ...{ version: '0.1.0', readConsistency: 'linearizable' as const, report: () => {} },
+  node: node as never,
+  writer: node.writer,
+  machine: node.machine,
+  admin: node.admin,
+  access,
+  version: '0.1.0',
+  readConsistency: 'linearizable' as const,
+  report: () => {},
 })
 
 async function httpNode(): Promise<number> {
@@ -56,7 +62,9 @@ const clientOf = (own: Access) => new NodeClient({ trust: () => null, key: () =>
 const at = (port: number, id: string | null = null) => ({ address: { host: '127.0.0.1', port }, id })
 const SNAPSHOT = { method: 'POST', path: '/admin/snapshot', signal: AbortSignal.timeout(20_000) }
 const joinerOf = (own: Access) => ({
-  ...{ id: 'node-4', address: 'h:4', addresses: { resp: '', http: '' } },
+  id: 'node-4',
+  address: 'h:4',
+  addresses: { resp: '', http: '' },
   key: () => own.ownKey(),
 })
 
@@ -187,7 +195,8 @@ describe('Challenges', () => {
   it('an authentication challenge is valid for one minute, for one use, and only in the process that issued it', () => {
     let now = 1_000
     const challenges = new Challenges(() => now)
-    const [first, second] = [challenges.issue(), challenges.issue()]
+    const first = challenges.issue()
+    const second = challenges.issue()
     expect([first, second, 'x', `${first}0`].map((each) => challenges.isValid(each))).toEqual([
       true,
       true,

@@ -93,7 +93,9 @@ describe('machine-readable log formats', () => {
     const strange = { level: 'error', cycle, big: 1n, endless: Number.POSITIVE_INFINITY }
     expect(JSON.parse(lineOf('json', 'm', strange))).toMatchObject({
       level: 'info',
-      ...{ cycle: '[object]', big: '1', endless: 'Infinity' },
+      cycle: '[object]',
+      big: '1',
+      endless: 'Infinity',
     })
   })
 

@@ -263,7 +263,8 @@ describe('Certificates', () => {
     await fillDirectory({ directory: soon, nodes: ['node-1'], days: 30, newKeys: false })
     const read = (file: string) => readFileSync(file, 'utf8')
     const endOf = (pem: string) => Date.parse(new X509Certificate(pem).validTo)
-    const [own, later] = [read(files.cert), read(join(soon, 'node-1.crt'))]
+    const own = read(files.cert)
+    const later = read(join(soon, 'node-1.crt'))
     const broken = '-----BEGIN CERTIFICATE-----\nMA==\n-----END CERTIFICATE-----\n'
     const pems = { cert: later + own, key: '', ca: own + later + broken }
     expect(certificateExpiry(pems)).toEqual({ cert: endOf(own), ca: endOf(later) })

@@ -81,7 +81,9 @@ it("leaveCluster reports that a node whose store has no cluster is free to join 
 }, async () => {
   const storage = await storageFor(join(directory, 'raft'), 'wal', '--data-dir')
   const node = new RaftNode({
-    ...{ id: self.id, logStore: storage.logStore, snapshotStore: storage.snapshotStore },
+    id: self.id,
+    logStore: storage.logStore,
+    snapshotStore: storage.snapshotStore,
     stateMachine: new KvStateMachine(),
     transport: new MemoryNetwork().transport(self.id),
   })

@@ -218,11 +218,14 @@ describe('watch events', () => {
     await fc.assert(
       fc.asyncProperty(arbLongLog, fc.nat(), async (log, place) => {
         const cut = place % (log.length + 1)
-        const [machine, history, known] = [new KvStateMachine(), new ChangeHistory(), new Map<string, unknown>()]
+        const machine = new KvStateMachine()
+        const history = new ChangeHistory()
+        const known = new Map<string, unknown>()
         machine.follow(history)
         applyAll(log.slice(0, cut), machine)
         follow(history, 0, known)
-        const [later, laterHistory] = [new KvStateMachine(), new ChangeHistory()]
+        const later = new KvStateMachine()
+        const laterHistory = new ChangeHistory()
         later.follow(laterHistory)
         await later.restore(machine.snapshot({ signal: new AbortController().signal } as never), META)
         applyAll(log.slice(cut), machine, cut + 1)
@@ -240,7 +243,8 @@ describe('watch events', () => {
 
 describe('ChangeHistory', () => {
   it('the change history behind GET /watch omits the writes of a Lua script that was rolled back', () => {
-    const [state, history] = [new KvState(), new ChangeHistory()]
+    const state = new KvState()
+    const history = new ChangeHistory()
     state.follow(history)
     const write = (key: string, isKept: boolean): void =>
       state.attempt(

@@ -30,7 +30,10 @@ expect(results, [1, 2, 3])
 
 const id = 'stranger'
 const stranger = new RaftNode({
-  ...{ id, stateMachine: new Counter(), transport: transportOf(id), join: addresses[0] },
+  id,
+  stateMachine: new Counter(),
+  transport: transportOf(id),
+  join: addresses[0],
   ...memoryStorage(),
 })
 await stranger.start()

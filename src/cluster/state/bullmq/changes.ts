@@ -97,7 +97,8 @@ export function limit(store: Store, table: BullTable, forMs: number): number {
 function log(store: Store, job: BullJob, { row, keep }: Asked<'log'>): Outcome {
   const all = row === undefined ? job.logs : [...job.logs, row]
   const least = Math.max(0, all.length - Math.min(keep, BULL_LIMITS.logRows))
-  let [first, logSize] = [all.length, 0]
+  let first = all.length
+  let logSize = 0
   for (; first > least; first--) {
     const size = ROW_SIZE + (all[first - 1]?.length ?? 0)
     // Always keep the latest row, whatever its length; the command size limit bounds it.

@@ -97,12 +97,16 @@ class Fifo {
   shift(): BullEvent {
     const event = this.first as BullEvent
     this.#events[this.#first++] = undefined
-    if (this.#first > this.size) [this.#events, this.#first] = [this.#events.slice(this.#first), 0]
+    if (this.#first > this.size) {
+      this.#events = this.#events.slice(this.#first)
+      this.#first = 0
+    }
     return event
   }
 
   after(number: number, count: number): readonly BullEvent[] {
-    let [low, high] = [this.#first, this.#events.length]
+    let low = this.#first
+    let high = this.#events.length
     while (low < high) {
       const middle = (low + high) >> 1
       if ((this.#events[middle] as BullEvent).number <= number) low = middle + 1

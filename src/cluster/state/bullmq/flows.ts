@@ -34,7 +34,8 @@ export function kindOf(store: Store, child: BullJob): Kind | undefined {
 export function list(store: Store, child: BullJob, kind: Kind | null, value = ''): void {
   const parent = store.job(child.parent)
   if (parent === undefined) return
-  const [family, key] = [ensureFamily(store.touch(parent.queue), parent.id), keyOf(child)]
+  const family = ensureFamily(store.touch(parent.queue), parent.id)
+  const key = keyOf(child)
   let familySize = parent.familySize - unlist(family, key)
   if (kind !== null) family[kind].set(key, { queue: child.queue, id: child.id, value })
   familySize += kind === null ? 0 : sizeOfRecord(key) + value.length

@@ -131,7 +131,10 @@ export class StoreIndex {
       // snapshot.
       const isLarger = segment.bytes > most || (segment.bytes === most && map.number < (victim?.map.number ?? 0))
       const first = isLarger ? segment.firstBut(spared) : undefined
-      if (first !== undefined) [victim, most] = [first, segment.bytes]
+      if (first !== undefined) {
+        victim = first
+        most = segment.bytes
+      }
     }
     return victim
   }

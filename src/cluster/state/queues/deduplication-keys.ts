@@ -65,7 +65,8 @@ export class DeduplicationKeys {
 }
 
 function firstOf({ unstarted, retries }: Holders): Job | undefined {
-  const [job, retry] = [unstarted?.first, retries?.first]
+  const job = unstarted?.first
+  const retry = retries?.first
   return job === undefined || (retry !== undefined && waitingFirst(retry, job) < 0) ? retry : job
 }
 

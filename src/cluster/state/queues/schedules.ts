@@ -46,7 +46,12 @@ export class Schedules {
     const after = before !== undefined && (isOverdue || everyMs > 0) ? before.after : now
     const others = before?.knownTo.filter((each) => each !== process) ?? []
     this.put(table, {
-      ...{ queue, name, everyMs, after, question: number, lastJob: before?.lastJob ?? '' },
+      queue,
+      name,
+      everyMs,
+      after,
+      question: number,
+      lastJob: before?.lastJob ?? '',
       template: { data: new Uint8Array(data), attempts, retryMs, timeoutMs, priority, group },
       dueAt: everyMs > 0 ? after + everyMs : 0,
       knownTo: everyMs > 0 ? [] : [process, ...others],
@@ -74,7 +79,8 @@ export class Schedules {
    */
   skipReasonOf(table: QueueTable, { name, lastJob }: Schedule, { version }: PartContext): SkipReason | null {
     const { scheduledRuns: runs, jobs } = table
-    const [last, isRunning] = [jobs.get(lastJob), runs.of(name) > 0]
+    const last = jobs.get(lastJob)
+    const isRunning = runs.of(name) > 0
     const isQueued = last?.state === 'waiting' || last?.state === 'delayed'
     if (isRunning && version >= FEATURES.scheduleShares.version && runs.hasUsedShare(table, name)) return 'running'
     if (isQueued && last.failures === 0) return isRunning ? 'running' : 'waiting'

@@ -9,7 +9,8 @@ const AHEAD_MS = 14 * DAY_MS
  * Returns why a certificate is not valid at wall-clock time `nowMs`, as the end of a sentence, or null if it is valid.
  */
 export function problemOfTime(certificate: X509Certificate, nowMs: number): string | null {
-  const [from, to] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)]
+  const from = Date.parse(certificate.validFrom)
+  const to = Date.parse(certificate.validTo)
   if (nowMs >= from && nowMs <= to) return null
   const when =
     nowMs < from ? `is not valid before ${new Date(from).toISOString()}` : `expired on ${new Date(to).toISOString()}`
@@ -21,7 +22,8 @@ export class ExpiryWarner {
 
   /** Returns an expiry warning if one is due, at most once a day, or null. `nowMs` is wall-clock time. */
   warning(certificate: X509Certificate, nowMs: number): string | null {
-    const [from, to] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)]
+    const from = Date.parse(certificate.validFrom)
+    const to = Date.parse(certificate.validTo)
     if (nowMs < to - Math.min(AHEAD_MS, (to - from) / 10) || nowMs - this.#warnedAtMs < DAY_MS) return null
     this.#warnedAtMs = nowMs
     const when = `${nowMs < to ? 'expires' : 'expired'} on ${new Date(to).toISOString()}`

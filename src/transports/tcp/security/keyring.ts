@@ -71,7 +71,8 @@ export class Keyring {
    * @throws RaftError RAFT_INVALID_OPTION when this node can't use the new credentials, or all peers would reject them
    */
   #change(credentials: Credentials): void {
-    const [old, certificate] = [this.#credentials?.certificate, credentials.certificate]
+    const old = this.#credentials?.certificate
+    const certificate = credentials.certificate
     const isNew = certificate !== null && certificate.fingerprint256 !== old?.fingerprint256
     const problem = isNew ? problemOfTime(certificate, Date.now()) : null
     if (problem !== null)

@@ -41,7 +41,9 @@ export async function fuzzTarget(target: FuzzTarget, run: FuzzRun): Promise<Fuzz
   const endsAt = performance.now() + run.forMs
   const faults = new Map<string, FoundFault>()
   const unwatch = watchRejections()
-  let [inputs, taken, peakBytes] = [0, 0, usedBytes()]
+  let inputs = 0
+  let taken = 0
+  let peakBytes = usedBytes()
   try {
     while (inputs < run.inputs && faults.size < MAX_FAULTS) {
       const seed = (run.firstSeed + BigInt(inputs)) & MAX_SEED

@@ -15,12 +15,23 @@ import { expectRoundTrip, expect, type FuzzTarget } from '../harness/target.js'
 const MEMBERS = [{ id: 'a', address: 'a:1', suffrage: 'voter' as const }]
 const START: CoreStart = {
   options: {
-    ...{ id: 'a', electionTimeoutMs: 300, heartbeatIntervalMs: 100, seed: 7, boot: 1 },
-    ...{ maxClockDriftRatio: 0.1, appendEntries: 100, inflightMessages: 8 },
+    id: 'a',
+    electionTimeoutMs: 300,
+    heartbeatIntervalMs: 100,
+    seed: 7,
+    boot: 1,
+    maxClockDriftRatio: 0.1,
+    appendEntries: 100,
+    inflightMessages: 8,
   },
   restored: {
-    ...{ hardState: { currentTerm: 0, votedFor: null }, firstIndex: 1, lastIndex: 0, previousTerm: 0, termRuns: [] },
-    ...{ logTime: 0, configuration: { index: 0, configuration: { members: MEMBERS, votersOutgoing: [] } } },
+    hardState: { currentTerm: 0, votedFor: null },
+    firstIndex: 1,
+    lastIndex: 0,
+    previousTerm: 0,
+    termRuns: [],
+    logTime: 0,
+    configuration: { index: 0, configuration: { members: MEMBERS, votersOutgoing: [] } },
   },
   now: 1_000,
 }

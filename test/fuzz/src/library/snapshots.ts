@@ -25,8 +25,14 @@ const STATE = Buffer.from('the state of the machine')
 
 const ANSWER = { sequence: 4, index: 20, term: 2, type: 'value', data: Uint8Array.of(1, 2, 3) } as const
 const SESSION: SessionRecord = {
-  ...{ id: 'one', openedAt: 12, ttlMs: 60_000, activeAt: 1_700_000_000_000, acknowledged: 3, lastSequence: 5 },
-  ...{ answers: [ANSWER, { ...ANSWER, sequence: 5, type: 'none', data: new Uint8Array(0) }], answersBytes: 131 },
+  id: 'one',
+  openedAt: 12,
+  ttlMs: 60_000,
+  activeAt: 1_700_000_000_000,
+  acknowledged: 3,
+  lastSequence: 5,
+  answers: [ANSWER, { ...ANSWER, sequence: 5, type: 'none', data: new Uint8Array(0) }],
+  answersBytes: 131,
 }
 
 const sessionSnapshots: FuzzTarget = {
@@ -38,7 +44,8 @@ const sessionSnapshots: FuzzTarget = {
     await bytesIn(prependSessions([], inChunks(STATE, 9))),
   ],
   async feed(input) {
-    const [whole, cut] = [await sessionsIn(input, input.length), await sessionsIn(input, 7)]
+    const whole = await sessionsIn(input, input.length)
+    const cut = await sessionsIn(input, 7)
     expect(JSON.stringify(whole) === JSON.stringify(cut), 'smaller chunks make other sessions')
   },
   isRefusal: isErrorWithCode('RAFT_CORRUPTION', 'RAFT_VERSION'),

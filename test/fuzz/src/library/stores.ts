@@ -22,8 +22,13 @@ import { MemoryFiles } from './memory-files.js'
 import { samples } from './message-samples.js'
 
 const IDENTITY: StoreIdentity = {
-  ...{ clusterId: 'orders', nonce: '0a1b', storeId: '018f00aa', bootCount: 3, leasePromiseMs: 12.5 },
-  ...{ nodeId: 'node-1', bootstrapDigest: 'cbf29ce484222325' },
+  clusterId: 'orders',
+  nonce: '0a1b',
+  storeId: '018f00aa',
+  bootCount: 3,
+  leasePromiseMs: 12.5,
+  nodeId: 'node-1',
+  bootstrapDigest: 'cbf29ce484222325',
 }
 const HARD_STATE: HardState = { currentTerm: 7, votedFor: 'node-2' }
 

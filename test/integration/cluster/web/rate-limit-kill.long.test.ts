@@ -3,7 +3,9 @@
 import { expect, it } from 'vitest'
 import { IDS, Processes } from './processes.js'
 
-const [LIMIT, REQUESTS, AT_ONCE] = [100, 1_000, 8]
+const LIMIT = 100
+const REQUESTS = 1_000
+const AT_ONCE = 8
 
 it.each(['the leader', 'a follower'])(
   'a cluster-wide rate limit of 100 admits at most 100 of 1,000 requests, even if %s is killed partway through',

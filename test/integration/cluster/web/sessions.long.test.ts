@@ -27,7 +27,8 @@ let sites = 0
 
 /** Blocks a request until the test releases it. */
 function gate(): { reached: Promise<void>; pass(): Promise<void>; open(): void } {
-  let [reach, open] = [(): void => {}, (): void => {}]
+  let reach = (): void => {}
+  let open = (): void => {}
   const reached = new Promise<void>((resolve) => (reach = resolve))
   const opened = new Promise<void>((resolve) => (open = resolve))
   const pass = (): Promise<void> => {
@@ -38,7 +39,8 @@ function gate(): { reached: Promise<void>; pass(): Promise<void>; open(): void }
 }
 
 async function expressSite(options: Partial<session.SessionOptions> = {}) {
-  const [map, slow] = [`sessions ${++sites}`, gate()]
+  const map = `sessions ${++sites}`
+  const slow = gate()
   const urls = members.map((cluster) => {
     const store = sessionStore(cluster, { Store: session.Store, map })
     const app = express().use(session({ secret, resave: false, saveUninitialized: false, store, ...options }))
@@ -75,7 +77,8 @@ async function expressSite(options: Partial<session.SessionOptions> = {}) {
 }
 
 async function fastifySite(options: Partial<FastifySessionOptions> = {}) {
-  const [map, slow] = [`sessions ${++sites}`, gate()]
+  const map = `sessions ${++sites}`
+  const slow = gate()
   const urls = members.map(async (cluster) => {
     const app = fastify()
     await app.register(fastifyCookie)

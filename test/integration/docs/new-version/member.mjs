@@ -22,7 +22,8 @@ const handlers = {
       return orders.apply(command, context)
     }
     const stateMachine = {
-      ...{ apply, version: orders.version },
+      apply,
+      version: orders.version,
       snapshot: () => orders.snapshot(),
       restore: (chunks) => orders.restore(chunks),
     }

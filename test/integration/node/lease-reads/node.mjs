@@ -30,7 +30,10 @@ const handlers = {
   },
   async start({ id, directory, bootstrap, timings, isSuspendable }) {
     node = new RaftNode({
-      ...{ id, bootstrap, transport, stateMachine: machine },
+      id,
+      bootstrap,
+      transport,
+      stateMachine: machine,
       ...levelStorage({ directory }),
       ...timings,
       ...(isSuspendable ? { clock: new SuspendableClock() } : {}),

@@ -29,8 +29,12 @@ async function start() {
     },
   }
   const node = new RaftNode({
-    ...{ id: 'a', bootstrap: [{ id: 'a', address: 'a' }], transport: new MemoryNetwork().transport('a') },
-    ...{ codec: bytesCodec, stateMachine: machine, snapshot: { trailingEntries: 0 } },
+    id: 'a',
+    bootstrap: [{ id: 'a', address: 'a' }],
+    transport: new MemoryNetwork().transport('a'),
+    codec: bytesCodec,
+    stateMachine: machine,
+    snapshot: { trailingEntries: 0 },
     ...(isLevel ? levelStorage({ directory }) : walStorage({ directory, segmentBytes: 512 * 1024 })),
   })
   await node.start()

@@ -74,7 +74,8 @@ export function markdownTable(rows: readonly BugRow[], origin: string): string {
 
 /** Returns `text` with the table between its markers replaced, or null if it has no markers. */
 export function withTable(text: string, table: string): string | null {
-  const [begin, end] = [text.indexOf(TABLE_BEGIN), text.indexOf(TABLE_END)]
+  const begin = text.indexOf(TABLE_BEGIN)
+  const end = text.indexOf(TABLE_END)
   if (begin === -1 || end < begin) return null
   return `${text.slice(0, begin + TABLE_BEGIN.length)}\n${table}\n${text.slice(end)}`
 }

@@ -39,7 +39,12 @@ export class Application {
     this.#options = options
     this.#fairness = new FairnessChecker(invariants)
     this.world = {
-      ...{ timeline, trace, coverage, invariants, aliveMs, replace },
+      timeline,
+      trace,
+      coverage,
+      invariants,
+      aliveMs,
+      replace,
       held: new ExclusionChecker(timeline, invariants, coverage),
       map: new MapChecker('settings', invariants),
       queue: hasQueue ? new QueueChecker(invariants, coverage) : null,

@@ -126,7 +126,8 @@ export class ExclusionChecker {
     const { committed } = this.#invariants
     let leapsMs = 0
     for (let index = committed.lastIndexAt(atMs); index < committed.lastIndex; index++) {
-      const [last, next] = [committed.at(index), committed.at(index + 1)]
+      const last = committed.at(index)
+      const next = committed.at(index + 1)
       if (last === undefined || next === undefined) continue
       const leapMs = next.entry.timestamp - last.entry.timestamp - (next.committedAtMs - last.committedAtMs)
       if (leapMs <= WALL_SKEW_MS) continue

@@ -79,7 +79,11 @@ export class Member {
     this.#restoredAt = state.logTime > 0 ? world.timeline.nowMs : Number.NEGATIVE_INFINITY
     state.events.on('restored', () => (this.#restoredAt = world.timeline.nowMs))
     this.#roleUser = new RoleUser({
-      ...{ cluster, random, coverage: world.coverage, hasMovingRoles: world.hasMovingRoles, isOver: world.isOver },
+      cluster,
+      random,
+      coverage: world.coverage,
+      hasMovingRoles: world.hasMovingRoles,
+      isOver: world.isOver,
       begins: (role, held) => this.#begins(`role ${role}`, held),
       work: () => this.#work(),
     })
@@ -190,14 +194,18 @@ export class Member {
 
   #writeSteps(): void {
     const key = `${this.id}.${this.#incarnation.number}`
-    const [map, random] = [this.cluster.map<number>(ORDER_MAP), this.#random.fork('order')]
+    const map = this.cluster.map<number>(ORDER_MAP)
+    const random = this.#random.fork('order')
     writeSteps({ engine: this.#engine, map, key, random, isOver: this.#world.isOver })
   }
 
   #userOf(checker: QueueChecker): QueueUser {
     const { held, isOver, replace } = this.#world
     return new QueueUser({
-      ...{ engine: this.#engine, queue: this.cluster.queue(checker.name), checker, isOver },
+      engine: this.#engine,
+      queue: this.cluster.queue(checker.name),
+      checker,
+      isOver,
       random: this.#random.fork('queue'),
       holds: (job) => {
         const given = this.#recordGrant(`queued ${job.id}`, job)

@@ -21,7 +21,8 @@ export class OrderChecker {
   /** Checks that no key's value has fallen. Called once for each entry, in log order. */
   applied({ state }: AppliedEntry): void {
     for (const { key, value } of state.parts.maps.table(ORDER_MAP)?.entries.values() ?? []) {
-      const [before, step] = [this.#steps.get(key) ?? 0, value as number]
+      const before = this.#steps.get(key) ?? 0
+      const step = value as number
       if (step < before)
         this.#invariants.fail('call-order', `call ${step} of ${key} took effect after its call ${before}`)
       this.#steps.set(key, step)

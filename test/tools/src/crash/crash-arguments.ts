@@ -51,7 +51,13 @@ export function parseCrashArguments(argv: readonly string[]): CrashArguments {
 function parse(argv: readonly string[]) {
   const text = { type: 'string' } as const
   return parseOptions(argv, {
-    ...{ store: text, kills: text, flips: text, 'put-backs': text, 'state-kills': text, seed: text, directory: text },
+    store: text,
+    kills: text,
+    flips: text,
+    'put-backs': text,
+    'state-kills': text,
+    seed: text,
+    directory: text,
     'level-faults': text,
     damage: { type: 'boolean' },
     help: { type: 'boolean' },

@@ -36,7 +36,8 @@ export class BullLedger {
   /** Accounts for the BullMQ jobs that an entry added or removed. Called once for each entry, in log order. */
   applied(entry: AppliedEntry): void {
     const { command, answer, state } = entry
-    const [before, children] = [this.#jobs, this.#children]
+    const before = this.#jobs
+    const children = this.#children
     const after = new Map<string, BullJob>()
     for (const { jobs } of state.parts.bullmq.store.tables.values())
       for (const job of jobs.values()) after.set(keyOf(job), job)

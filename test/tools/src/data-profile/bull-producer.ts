@@ -80,7 +80,8 @@ export class BullProducer {
   #newJob(options: JobJson['opts']): JobJson {
     const { random, engine } = this.#process
     const opts = {
-      ...{ attempts: random.pick([1, 1, 2]), priority: random.pick([0, 0, 0, 1]) },
+      attempts: random.pick([1, 1, 2]),
+      priority: random.pick([0, 0, 0, 1]),
       delay: random.pick([0, 0, 0, engine.aliveMs / 2]),
       ...options,
     }
@@ -101,7 +102,12 @@ export class BullProducer {
     const schedule = (): Promise<unknown> => backend.addJobScheduler(SCHEDULER, 0, '{}', {}, rule, {})
     const clean = (stage: string) => () => backend.cleanJobsByState(stage, Date.now(), random.pick([0, 2]))
     return random.pick<() => Promise<unknown>>([
-      ...[schedule, schedule, schedule, clean('failed'), clean('failed'), clean('completed')],
+      schedule,
+      schedule,
+      schedule,
+      clean('failed'),
+      clean('failed'),
+      clean('completed'),
       () => backend.removeJobScheduler(SCHEDULER),
       () => backend.remove(id, random.chance(0.5)),
       () => backend.remove(id, true),

@@ -21,8 +21,11 @@ export class BullWorker {
     this.#concurrency = random.integer(1, 3)
     const keep = () => random.pick([undefined, undefined, { count: 0 }, { count: 1 }, { count: 2 }, { age: 1 }])
     const options = {
-      ...{ concurrency: this.#concurrency, lockDuration: engine.aliveMs, maxStalledCount: random.pick([0, 1, 1]) },
-      ...{ removeOnComplete: keep(), removeOnFail: keep() },
+      concurrency: this.#concurrency,
+      lockDuration: engine.aliveMs,
+      maxStalledCount: random.pick([0, 1, 1]),
+      removeOnComplete: keep(),
+      removeOnFail: keep(),
       limiter: random.chance(0.15) ? { max: 2, duration: engine.aliveMs / 8 } : undefined,
     }
     this.#backend = factory(queue, options, { withBlockingConnection: true })
@@ -64,7 +67,8 @@ export class BullWorker {
   /** Runs a job. Finishing a job can also fetch the next job, which is then returned. */
   async #run(json: JobJson, token: string): Promise<JobJson | null> {
     const { random, engine, world } = this.#process
-    const [backend, job] = [this.#backend, json as unknown as Job]
+    const backend = this.#backend
+    const job = json as unknown as Job
     const nextOf = (result: unknown): JobJson | null => (result as (JobJson | null)[])[0] ?? null
     const fail = async (reason: string): Promise<JobJson | null> =>
       nextOf((await backend.moveToFailed(job, reason, undefined as never, token, true)).result)

@@ -46,11 +46,11 @@ export class QueueClient {
     const add = async (): Promise<void> => {
       const naming = engine.versions.has('deduplicationKeys') ? random.pick(['id', 'deduplicationKey']) : 'id'
       const { id } = await queue.add(this.#newData(), {
-        ...{
-          [naming]: random.chance(0.3) ? random.pick(IDS) : undefined,
-          delayMs: random.pick([0, 0, engine.aliveMs / 2]),
-        },
-        ...{ attempts: random.pick([1, 1, 2]), retryMs: engine.aliveMs / 10, group: random.pick([undefined, 'g']) },
+        [naming]: random.chance(0.3) ? random.pick(IDS) : undefined,
+        delayMs: random.pick([0, 0, engine.aliveMs / 2]),
+        attempts: random.pick([1, 1, 2]),
+        retryMs: engine.aliveMs / 10,
+        group: random.pick([undefined, 'g']),
       })
       checkers.queues.acknowledged(queue.name, id)
     }

@@ -70,7 +70,10 @@ class DataRun {
     this.#options = options
     this.#startsOld = oldVersion !== undefined
     this.cluster = new Cluster({
-      ...{ shape, random, internals: options.internals, wrappers: options.wrappers },
+      shape,
+      random,
+      internals: options.internals,
+      wrappers: options.wrappers,
       stateMachine: () =>
         new LayerMachine((entry) => this.#checkers.applied(entry), this.#startsOld ? oldVersion : undefined),
       onIncarnation: (incarnation) => this.#onIncarnation(incarnation),
@@ -139,7 +142,10 @@ class DataRun {
     const { node, stateMachine, number } = incarnation
     const engine = createEngine(this.cluster, incarnation, { aliveMs: this.#settings.aliveMs, bug: this.#options.bug })
     const process = {
-      ...{ world: this.cluster, engine, cluster: new LocalCluster(engine), checkers: this.#checkers },
+      world: this.cluster,
+      engine,
+      cluster: new LocalCluster(engine),
+      checkers: this.#checkers,
       random: this.#random.fork(`member ${node.id} ${number}`),
       isOver: () => this.#isOver,
     }

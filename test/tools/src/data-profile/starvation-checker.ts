@@ -77,7 +77,8 @@ export class StarvationChecker {
 
   #expectNotShutOut(entry: AppliedEntry, kind: 'jobs' | 'bullmqJobs', queue: string): void {
     const held = heldJobsOf(entry.state, kind)
-    const [own, limit] = [held.get(queue) ?? 0, entry.state.limits.jobs]
+    const own = held.get(queue) ?? 0
+    const limit = entry.state.limits.jobs
     const isReserveUnused = [...held.values()].reduce((sum, count) => sum + count, 0) <= limit
     if (kind === 'jobs' && isReserveUnused && own + 1 <= limit * QUEUE_RESERVE)
       this.#fail(entry, `${queue} is refused a job, although it has only ${own} and the reserve is unused`)

@@ -55,7 +55,8 @@ export class Visitors {
 
   #write(): Promise<unknown> {
     const { random, cluster } = this.#process
-    const [settings, key] = [cluster.map<string>('settings'), random.pick(KEYS)]
+    const settings = cluster.map<string>('settings')
+    const key = random.pick(KEYS)
     return random.chance(0.2) ? settings.delete(key) : settings.set(key, this.#text())
   }
 

@@ -51,8 +51,12 @@ export class Clone implements Transport {
     const disk = new VirtualDisk({ timeline, random })
     disk.putBack(content)
     const options = {
-      ...{ id, transport: this, ...settings.shape.options, ...this.#fleet.discoveryOf(id) },
-      ...{ logStore: disk.attach(this.#gate), snapshotStore: disk.attachSnapshots(this.#gate) },
+      id,
+      transport: this,
+      ...settings.shape.options,
+      ...this.#fleet.discoveryOf(id),
+      logStore: disk.attach(this.#gate),
+      snapshotStore: disk.attachSnapshots(this.#gate),
       stateMachine: new LayerMachine(() => {}),
       clock: cluster.process(id)?.clocks.create(timeline, this.#gate, random),
       seed: random.uint32(),

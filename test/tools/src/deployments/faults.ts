@@ -54,12 +54,14 @@ export class DeploymentFaults {
    * zone.
    */
   async loseZone(): Promise<void> {
-    const [fleet, random] = [this.#fleet, this.#random]
+    const fleet = this.#fleet
+    const random = this.#random
     if (!(await fleet.poll(TURN, () => this.areOver && this.#budget.isCalm))) return
     const voters = fleet.running.filter((pod) => fleet.votes(pod))
     const zones = zonesOf(fleet.running).filter((zone) => survivesZone(voters, zone))
     if (zones.length === 0 || voters.length < 3 || fleet.settings.voters === 1) return
-    const [zone, isCut] = [random.pick(zones), random.chance(0.3)]
+    const zone = random.pick(zones)
+    const isCut = random.chance(0.3)
     for (const pod of fleet.running.filter(({ tags }) => tags.zone === zone)) {
       if (isCut) fleet.isolate(pod, 'cut')
       else fleet.kill(pod)
@@ -89,7 +91,8 @@ export class DeploymentFaults {
    * while the original is down is just the member on a new machine.
    */
   async startClone(): Promise<void> {
-    const [fleet, random] = [this.#fleet, this.#random]
+    const fleet = this.#fleet
+    const random = this.#random
     if (!(await fleet.poll(TURN, () => this.areOver && this.#budget.isCalm))) return
     const { id, tags } = random.pick(fleet.running)
     const disk = tags.votes === 'diskless' ? undefined : fleet.cluster.process(id)?.disk

@@ -72,11 +72,16 @@ export class LoneNode {
 
   #start(): Incarnation {
     const { cluster, settings, internals } = this.#fleet
-    const [disk, random, gate] = [this.#disk, this.#random, new ProcessGate(cluster.timeline)]
+    const disk = this.#disk
+    const random = this.#random
+    const gate = new ProcessGate(cluster.timeline)
     const start = async (local: TransportLocal): Promise<void> => void (this.local = local)
     const options = {
-      ...{ id: CREATOR, bootstrap: [{ id: CREATOR, address: VirtualNetwork.addressOf(CREATOR) }] },
-      ...{ logStore: disk.attach(gate), snapshotStore: disk.attachSnapshots(gate), ...settings.shape.options },
+      id: CREATOR,
+      bootstrap: [{ id: CREATOR, address: VirtualNetwork.addressOf(CREATOR) }],
+      logStore: disk.attach(gate),
+      snapshotStore: disk.attachSnapshots(gate),
+      ...settings.shape.options,
       clusterId: this.#clusterId,
       transport: { maxMessageBytes: 16 * 1024 * 1024, start, send: () => {}, stop: async () => {} },
       stateMachine: createStateMachine({ initialState: { count: 0 }, apply: (state, _: null) => (state.count += 1) }),

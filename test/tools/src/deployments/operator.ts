@@ -57,7 +57,8 @@ export class Operator {
 
   /** Simulates an aborted rollout: closes the new processes just as they join. */
   async abortRollout(): Promise<void> {
-    const [fleet, random] = [this.#fleet, this.#random]
+    const fleet = this.#fleet
+    const random = this.#random
     if (!(await this.#isSound())) return
     const added = await this.#add(random.integer(1, 3))
     const isThere = random.chance(0.8)
@@ -107,7 +108,8 @@ export class Operator {
    * unless `shrinkOnClose` left that process as the only voter. The `shrink-is-due` check verifies that exception.
    */
   async outage(): Promise<void> {
-    const [fleet, random] = [this.#fleet, this.#random]
+    const fleet = this.#fleet
+    const random = this.#random
     if (!(await this.#isSound())) return
     const all = random.shuffle(fleet.running)
     const isOrderly = random.chance(0.6)
@@ -131,7 +133,8 @@ export class Operator {
    * that kept running then loses its disk. No confirmed write may be lost.
    */
   async restartInOutage(): Promise<void> {
-    const [fleet, random] = [this.#fleet, this.#random]
+    const fleet = this.#fleet
+    const random = this.#random
     if (!(await this.#isSound())) return
     const voters = random.shuffle(fleet.running.filter((pod) => fleet.votes(pod)))
     const [rebooted, wiped, ...others] = voters

@@ -45,7 +45,8 @@ export async function meetSecondCluster(fleet: Fleet, random: SimulationRandom):
 
 /** Makes two new single-node clusters meet. Exactly one of the two must stop. */
 async function meetNewClusters(fleet: Fleet, clusterId: string, random: SimulationRandom): Promise<void> {
-  const [one, other] = [new LoneNode(fleet, clusterId, random), new LoneNode(fleet, clusterId, random)]
+  const one = new LoneNode(fleet, clusterId, random)
+  const other = new LoneNode(fleet, clusterId, random)
   for (const each of [one, other]) await each.write()
   dial({ from: one.local, to: other.local })
   await fleet.run(1)

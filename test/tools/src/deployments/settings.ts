@@ -19,12 +19,35 @@ export const LONG_GONE = 60
 
 /** Coverage buckets that a batch of runs must hit. */
 export const DEPLOYMENT_BUCKETS: readonly string[] = [
-  ...['closedAtOnce', 'done', 'forgotten', 'joined', 'joinedAfterWipe', 'outage', 'votersChanged'],
-  ...['excluded', 'hungApply', 'hungDisk', 'stalledReplaced', 'zoneOutage'],
-  ...['small.grown', 'small.replaced', 'small.restarted', 'small.shrunk'],
-  ...['small.failedRollout', 'restartInOutage', 'misconfigured'],
-  ...['copy.ended', 'copy.refused', 'damagedAgain', 'setAside', 'totalLoss'],
-  ...['bystander', 'logRepaired', 'secondCluster', 'oldMembers.aged', 'oldMembers.restarted'],
+  'closedAtOnce',
+  'done',
+  'forgotten',
+  'joined',
+  'joinedAfterWipe',
+  'outage',
+  'votersChanged',
+  'excluded',
+  'hungApply',
+  'hungDisk',
+  'stalledReplaced',
+  'zoneOutage',
+  'small.grown',
+  'small.replaced',
+  'small.restarted',
+  'small.shrunk',
+  'small.failedRollout',
+  'restartInOutage',
+  'misconfigured',
+  'copy.ended',
+  'copy.refused',
+  'damagedAgain',
+  'setAside',
+  'totalLoss',
+  'bystander',
+  'logRepaired',
+  'secondCluster',
+  'oldMembers.aged',
+  'oldMembers.restarted',
   ...['failingDns', 'rejoined', 'slowCluster', 'withoutJoin'].map((name) => `emptyFounders.${name}`),
 ].map((name) => `deployments.${name}`)
 
@@ -113,7 +136,8 @@ const MISTAKE_RATIO = 0.08
 
 export function drawDeployments(random: SimulationRandom): DeploymentSettings {
   const electionTimeoutMs = random.pick([500, 1_000])
-  const [latencyMs, writeMs] = [random.pick([2, 10, 30]), random.pick([1, 5, 25])]
+  const latencyMs = random.pick([2, 10, 30])
+  const writeMs = random.pick([1, 5, 25])
   const snapshot = { everyEntries: random.pick([20, 60]), trailingEntries: random.pick([0, 5]) }
   const timings = { electionTimeoutMs, heartbeatIntervalMs: Math.floor(electionTimeoutMs / 3) }
   const founders = random.pick([1, 1, 1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 5, random.pick([4, 5, 5, 7])])

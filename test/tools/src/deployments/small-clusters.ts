@@ -48,7 +48,8 @@ export class SmallClusters {
   /** Restarts one of two processes, after adding the second if necessary. */
   async restart(): Promise<void> {
     if (this.#able.length === 1 && !(await this.#addOne())) return
-    const [fleet, able] = [this.#fleet, this.#able]
+    const fleet = this.#fleet
+    const able = this.#able
     const voters = fleet.configuration.members.filter(({ suffrage }) => suffrage === 'voter')
     if (able.length !== 2 || (voters.length > 1 && !fleet.settings.shrinkOnClose) || !this.#mayShrink) return
     const pod = this.#random.pick(able)

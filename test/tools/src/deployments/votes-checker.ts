@@ -59,7 +59,8 @@ export class VotesChecker {
   #checkConfiguration(before: Configuration, held: IndexedConfiguration): void {
     const { coverage, invariants } = this.#fleet.cluster
     const { index, configuration: after } = held
-    const [old, next] = [this.#votersOf(before), this.#votersOf(after)]
+    const old = this.#votersOf(before)
+    const next = this.#votersOf(after)
     const moved = [...old, ...next].filter((pod) => old.includes(pod) !== next.includes(pod))
     const removed = this.#podsOf(before.members.filter(({ id }) => !after.members.some((member) => member.id === id)))
     this.#fleet.recordEvent(

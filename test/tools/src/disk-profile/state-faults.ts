@@ -112,7 +112,8 @@ export class StateFaults {
   }
 
   #strike(fault: StateFault, process: Process): void {
-    const [random, states] = [this.#random, this.#states.get(process.id)]
+    const random = this.#random
+    const states = this.#states.get(process.id)
     if (states === undefined) return
     this.#cluster.coverage.count(`fault.state.${fault}`)
     switch (fault) {

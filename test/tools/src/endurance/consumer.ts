@@ -38,7 +38,8 @@ export class Consumer {
       const subject = `the feed of ${this.name} on ${member.id}`
       if (index <= this.index) throw new Error(`${subject} has index ${index} after ${this.index}`)
       for (const writer of writers) {
-        const [previous, next] = [this.#versionOf(writer), writes.find(([key]) => key === writer.counterKey)?.[1]]
+        const previous = this.#versionOf(writer)
+        const next = writes.find(([key]) => key === writer.counterKey)?.[1]
         if (next !== undefined && next !== previous + 1)
           throw new Error(`${subject} has batch ${next} of '${writer.prefix}' after batch ${previous}`)
       }

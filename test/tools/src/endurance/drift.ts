@@ -43,10 +43,12 @@ const MAX_IDLE_LOAD = 0.25
 export function driftOf(samples: readonly Sample[], durationMs: number, tolerance: Tolerance): Drift | null {
   const samplesIn = ({ from, to }: typeof EARLY): Sample[] =>
     samples.filter(({ atMs }) => atMs >= from * durationMs && atMs <= to * durationMs)
-  const [earlySamples, lateSamples] = [samplesIn(EARLY), samplesIn(LATE)]
+  const earlySamples = samplesIn(EARLY)
+  const lateSamples = samplesIn(LATE)
   if (Math.min(earlySamples.length, lateSamples.length) < MIN_SAMPLES) return null
   const valuesOf = (part: readonly Sample[]): number[] => part.map(({ value }) => value)
-  const [early, late] = [quantile(valuesOf(earlySamples), 0.5), quantile(valuesOf(lateSamples), LATE_QUANTILE)]
+  const early = quantile(valuesOf(earlySamples), 0.5)
+  const late = quantile(valuesOf(lateSamples), LATE_QUANTILE)
   const machine = machineOf(lateSamples, tolerance)
   const limit = early * (machine ?? tolerance).factor + tolerance.slack
   return { early, late, limit, hasDrifted: late > limit, ...(machine && { machine }) }

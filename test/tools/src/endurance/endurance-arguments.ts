@@ -34,7 +34,12 @@ export const ENDURANCE_USAGE: string = `usage: npm run endurance -- [--minutes N
 export function parseEnduranceArguments(argv: readonly string[]): EnduranceArguments {
   const text = { type: 'string' } as const
   const given = parseOptions(argv, {
-    ...{ minutes: text, 'state-mib': text, 'volume-mib': text, seed: text, library: text, directory: text },
+    minutes: text,
+    'state-mib': text,
+    'volume-mib': text,
+    seed: text,
+    library: text,
+    directory: text,
     help: { type: 'boolean' },
   })
   const stateMib = parseCount('--state-mib', given['state-mib'] ?? '1024', { least: 8, most: 65_536 })

@@ -85,7 +85,8 @@ export function checkSame(
   { found, expected }: Readonly<Record<'found' | 'expected', ReadonlyMap<string, number>>>,
 ): void {
   for (const key of [...expected.keys(), ...found.keys()]) {
-    const [actual, wanted] = [found.get(key) ?? MISSING, expected.get(key) ?? MISSING]
+    const actual = found.get(key) ?? MISSING
+    const wanted = expected.get(key) ?? MISSING
     if (actual !== wanted)
       throw new Error(`${subject} has ${describeVersion(actual)} for '${key}', instead of ${describeVersion(wanted)}`)
   }

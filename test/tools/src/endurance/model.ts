@@ -152,7 +152,8 @@ export class ViewChecker {
     const versions = new Map(page)
     return this.#writers.map(({ id }) => {
       const counter = versions.get(counterKey(id)) ?? MISSING
-      const [oldest, newest] = [this.#oldest[id] as number, this.#newest?.[id] as number]
+      const oldest = this.#oldest[id] as number
+      const newest = this.#newest?.[id] as number
       if (counter >= oldest && counter <= newest) return counter
       const found = `${describeVersion(counter)} for '${counterKey(id)}'`
       throw new Error(`${this.#name} has ${found}, but was opened between batches ${oldest} and ${newest}`)

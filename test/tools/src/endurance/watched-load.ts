@@ -103,7 +103,8 @@ export class WatchedLoad {
     const first = random.integer(0, SMALL_KEY_COUNT - 1)
     const keyAt = (offset: number): string => this.#small.prefix + String((first + offset) % SMALL_KEY_COUNT)
     const expiring = this.#isDraining ? [] : [sizedKey(EXPIRING + String(this.#small.version), EXPIRING_BYTES)]
-    const [ttlMs, startMs] = [random.integer(1, maxTtlMs), Date.now()]
+    const ttlMs = random.integer(1, maxTtlMs)
+    const startMs = Date.now()
     await this.#small.write({ puts: [keyAt(0), keyAt(1), ...expiring], dels: [keyAt(2)], ttlMs })
     this.#expiries.add(expiring, { startMs, endMs: Date.now() }, ttlMs)
   }
@@ -125,7 +126,8 @@ export class WatchedLoad {
   async #readExpiring(): Promise<void> {
     const { cluster, random } = this.#options
     await cluster.retry(async () => {
-      const [member, startMs] = [cluster.anyServing(random), Date.now()]
+      const member = cluster.anyServing(random)
+      const startMs = Date.now()
       const keys = (await member.call('range', EXPIRING)).map(([key]) => key)
       this.#expiries.check(`a range on ${member.id}`, keys, { startMs, endMs: Date.now() })
     })

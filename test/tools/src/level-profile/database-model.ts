@@ -24,8 +24,9 @@ export interface CommittedUpload {
   readonly sizeBytes: number
 }
 
-/** Upper bounds on what a history stores for a change and for a write, besides keys and values. */
-const [CHANGE_BYTES, WRITE_BYTES] = [140, 24]
+// Upper bounds on what a history stores for a change and for a write, besides keys and values.
+const CHANGE_BYTES = 140
+const WRITE_BYTES = 24
 
 export class DatabaseModel {
   readonly changes: Change[] = []

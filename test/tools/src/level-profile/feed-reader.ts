@@ -41,7 +41,8 @@ export class FeedReader {
   constructor(process: LevelProcess, { database, random, cursors }: FeedReaderOptions) {
     const spaces = process.keyspacesOf(database)
     const space = random.pick(spaces)
-    const [key, range] = [random.pick(space.keys), space.drawRange(random)]
+    const key = random.pick(space.keys)
+    const range = space.drawRange(random)
     const kind = random.pick(['all', 'all', 'range', 'key'] as const)
     this.#process = process
     this.#root = spaces[0] as Keyspace
@@ -118,7 +119,8 @@ export class FeedReader {
   }
 
   async #follow(signal: AbortSignal): Promise<void> {
-    const [process, random] = [this.#process, this.#random]
+    const process = this.#process
+    const random = this.#random
     const options = { ...this.#selection, after: this.#cursor, progress: this.#progress, signal }
     const openedAt = process.context.ledger.log.lastIndex
     const isAhead = this.#after > process.incarnation.stateMachine.lastChangeIndex
@@ -139,7 +141,8 @@ export class FeedReader {
   }
 
   #check({ index, cursor, operations }: LevelChange<string, string>): void {
-    const [process, { prefix }] = [this.#process, this.#space]
+    const process = this.#process
+    const { prefix } = this.#space
     const due = this.#model.changeAfter(this.#after, this.#range)
     const writes = operations.map((done): Pair => [prefix + done.key, done.type === 'put' ? done.value : null])
     const isDue =
@@ -147,7 +150,8 @@ export class FeedReader {
         ? this.#progress && this.#after < index && index < (due?.index ?? Infinity)
         : index === due?.index && isSame(writes.toSorted(byKey), due.writes.toSorted(byKey))
     if (!isDue || Number.parseInt(cursor, 10) !== index) {
-      const [got, wanted] = [brief([index, writes]), brief([due?.index, due?.writes])]
+      const got = brief([index, writes])
+      const wanted = brief([due?.index, due?.writes])
       process.fail('watch-complete', `after ${this.#cursor}, its feed gave ${got}, not ${wanted}`)
     }
     if (writes.length === 0) return process.count('feed.progress')
@@ -156,7 +160,8 @@ export class FeedReader {
   }
 
   #checkGap({ message }: Error, openedAt: LogIndex): void {
-    const [process, after] = [this.#process, this.#after]
+    const process = this.#process
+    const after = this.#after
     const isInMemory =
       after >= process.incarnation.stateMachine.resetIndex &&
       process.context.settings.feedBytes === AMPLE_FEED_BYTES &&

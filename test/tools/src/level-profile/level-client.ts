@@ -151,7 +151,8 @@ export class LevelClient {
 
   #update(): Promise<void> {
     const { level, local } = this.#space
-    const [key, ttlMs] = [this.#edits.key(), this.#edits.ttlMs()]
+    const key = this.#edits.key()
+    const ttlMs = this.#edits.ttlMs()
     return this.#retrying('update', (onAttempt) => {
       const change = (old: string | undefined): string => {
         const value = this.#edits.value()
@@ -179,7 +180,8 @@ export class LevelClient {
    * the values that were read, so agreeing with the model means being serializable.
    */
   async #retrying(name: string, run: (onAttempt: OnAttempt) => Promise<unknown>): Promise<void> {
-    const [process, { database }] = [this.#process, this.#space]
+    const process = this.#process
+    const { database } = this.#space
     const { ledger } = process.context
     const first = ledger.observedIndex
     let attempt: Call | undefined
@@ -201,7 +203,8 @@ export class LevelClient {
   }
 
   #listKeys(): Promise<unknown> {
-    const [space, range] = [this.#space, this.#range()]
+    const space = this.#space
+    const range = this.#range()
     return this.#process.call(this.#number, { type: 'keys', database: space.database, range }, async () => {
       const keys = await space.level.keys(space.localRange(range)).all()
       return keys.map((key): Pair => [space.prefix + key, null])
@@ -209,7 +212,8 @@ export class LevelClient {
   }
 
   #clear(): Promise<unknown> {
-    const [space, range] = [this.#space, this.#range()]
+    const space = this.#space
+    const range = this.#range()
     const input = { type: 'clear', database: space.database, range } as const
     return this.#process.call(this.#number, input, () => space.level.clear(space.localRange(range)).then(() => true))
   }
@@ -236,7 +240,8 @@ export class LevelClient {
   }
 
   async #readRange(range: KeyRange, pauseMs: number, onStarted: () => void): Promise<void> {
-    const [process, random] = [this.#process, this.#random]
+    const process = this.#process
+    const random = this.#random
     const machine = process.incarnation.stateMachine
     const { level, database, prefix } = this.#space
     const iterator = level.iterator(this.#space.localRange(range))

@@ -84,7 +84,10 @@ export function drawLevel(random: SimulationRandom): LevelSettings {
   const commandBytes = random.pick([1, 1, 1, 1, 1, 1_024]) * SMALL_COMMAND_BYTES
   const options = { ...shape.options, snapshot, limits: { commandBytes } }
   return {
-    ...{ links, disk, unitMs, commandBytes },
+    links,
+    disk,
+    unitMs,
+    commandBytes,
     maxEvents: MAX_EVENTS,
     shape: { voters: random.pick([1, 2, 3, 3, 3, 3, 3, 3, 3, 5]), options },
     nemesis: {

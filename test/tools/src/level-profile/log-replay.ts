@@ -89,7 +89,8 @@ export class LogReplay {
         'applied-in-order',
         `one node applied the command at ${index}, and another skipped it`,
       )
-    ;[this.lastIndex, this.now] = [index, entry.timestamp]
+    this.lastIndex = index
+    this.now = entry.timestamp
     for (const model of this.databases.values()) model.expire(entry)
     const expected = isWriteCommand(command)
       ? this.#replayAction(command, entry)

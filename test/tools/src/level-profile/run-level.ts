@@ -83,7 +83,9 @@ class LevelRun {
     this.#random = random
     this.#cuts = random.fork('power cuts')
     this.cluster = new Cluster({
-      ...{ shape, random, wrappers: options.wrappers },
+      shape,
+      random,
+      wrappers: options.wrappers,
       internals: { ...internals, nodeRules: { ...rules, ...internals?.nodeRules } },
       stateMachine: (_host, process) => new LevelMachine(process, this.#levelsOf(process), this.#context),
       onIncarnation: (incarnation) => () => this.#onStarted(incarnation),

@@ -17,7 +17,8 @@ export function watchSnapshots(database: Database, fail: (problem: string) => vo
     return () => void open.delete(snapshot)
   }
   const untilClosed = <T extends { close(): Promise<void> }>(resource: T): T => {
-    const [release, close] = [take(), resource.close.bind(resource)]
+    const release = take()
+    const close = resource.close.bind(resource)
     resource.close = () => close().finally(release)
     return resource
   }

@@ -41,6 +41,7 @@ function modelNamed(name: string): Model {
 }
 
 function parse(argv: readonly string[]) {
-  const [flag, text] = [{ type: 'boolean' }, { type: 'string' }] as const
+  const flag = { type: 'boolean' } as const
+  const text = { type: 'string' } as const
   return parseOptions(argv, { deep: flag, model: { ...text, multiple: true }, bug: text, help: flag })
 }

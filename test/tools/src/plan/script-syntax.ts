@@ -117,7 +117,8 @@ export function parseCall(words: readonly string[], atMs: number): PlannedCall {
   const number = (name: string): number => readField(name, given.get(name), 'number') as number
   const on = readField('on', given.get('on'), 'node') as string
   const common = { atMs, client: number('client'), on, timeoutMs: number('timeoutMs') }
-  const [propose, read] = [given.get('propose'), given.get('read')]
+  const propose = given.get('propose')
+  const read = given.get('read')
   if ((propose === undefined) === (read === undefined)) throw new ScriptWordError('either propose=… or read=…')
   if (propose !== undefined) {
     return { ...common, action: { type: 'propose', commands: propose.split(',').map(commandOf) } }

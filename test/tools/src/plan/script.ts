@@ -75,7 +75,8 @@ class Script {
   plan(): SimulationPlan {
     if (this.#seed === null) throw new ScriptError('expected a line with the seed, as: seed 1')
     const settings = unflatten(this.#settings) as PlanSettings
-    const [faults, calls] = [byTime(this.#faults), byTime(this.#calls)]
+    const faults = byTime(this.#faults)
+    const calls = byTime(this.#calls)
     return { seed: this.#seed, settings, faults, calls, found: this.#found }
   }
 

@@ -67,7 +67,8 @@ export class FarMember {
 
   /** Writes to a map with a plain `propose`, which is never resent. */
   async propose(sizeBytes: number, timeoutMs: number): Promise<void> {
-    const [key, process] = [this.#newName(), this.engine.liveness.registration?.process]
+    const key = this.#newName()
+    const process = this.engine.liveness.registration?.process
     const command =
       process === undefined ? (['tick'] as const) : (['maps', process, this.#setOf(key, sizeBytes)] as const)
     const { result } = await this.incarnation.node.propose(command, { timeoutMs })

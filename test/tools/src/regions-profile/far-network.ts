@@ -72,7 +72,9 @@ export class FarNetwork extends VirtualNetwork {
     if (wire === undefined) return watch?.onFault?.('noConnection')
     if (this.drops(message)) return watch?.onFault?.('loss')
     const { oneWayMs, bytesPerMs } = this.#linkOf(wire)
-    const [sentAtMs, copy, lane] = [timeline.nowMs, copyMessage(message), `${from.id} ${messageLane(message)}`]
+    const sentAtMs = timeline.nowMs
+    const copy = copyMessage(message)
+    const lane = `${from.id} ${messageLane(message)}`
     const leftAtMs = Math.max(sentAtMs, wire.busyUntilMs.get(lane) ?? 0) + encodedSize(message) / bytesPerMs
     wire.busyUntilMs.set(lane, leftAtMs)
     timeline.schedule(leftAtMs + oneWayMs, () => {
@@ -88,7 +90,8 @@ export class FarNetwork extends VirtualNetwork {
 
   /** Resets a connection. Both ends see it immediately, and everything in flight is lost. */
   override reset(one: NodeId, other: NodeId): void {
-    const [from, target] = [this.listenerAt(one), this.listenerAt(other)]
+    const from = this.listenerAt(one)
+    const target = this.listenerAt(other)
     const wire = from === null || target === null ? undefined : this.#wireOf(from, target)
     if (wire?.isOpen !== true) return
     this.#close(wire, Number.NEGATIVE_INFINITY)
@@ -118,7 +121,8 @@ export class FarNetwork extends VirtualNetwork {
   #hangUp(transport: VirtualTransport, flushMs: number): void {
     const { timeline } = this.#options
     for (const wire of this.#wiresOf(transport)) {
-      const [peer, wasOpen] = [peerOf(wire, transport), wire.isOpen]
+      const peer = peerOf(wire, transport)
+      const wasOpen = wire.isOpen
       const queuedUntilMs = ['control', 'bulk'].map((lane) => wire.busyUntilMs.get(`${transport.id} ${lane}`) ?? 0)
       const closedAtMs = Math.min(timeline.nowMs + flushMs, Math.max(timeline.nowMs, ...queuedUntilMs))
       this.#close(wire, wasOpen ? closedAtMs : Number.NEGATIVE_INFINITY)

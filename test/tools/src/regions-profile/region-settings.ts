@@ -47,7 +47,11 @@ export function drawRegions(random: SimulationRandom): RegionSettings {
   const timings = { electionTimeoutMs, heartbeatIntervalMs: electionTimeoutMs / 5 }
   const largeBytes = random.pick([100_000, 300_000, 600_000])
   return {
-    ...{ ...timings, sites, maxRoundTripMs, minBytesPerMs, largeBytes },
+    ...timings,
+    sites,
+    maxRoundTripMs,
+    minBytesPerMs,
+    largeBytes,
     shape: { ...members, options: timings },
     followsGuide: electionTimeoutMs >= guideMs,
     aliveMs: Math.max(DEFAULT_ALIVE_MS, 10 * electionTimeoutMs) + Math.ceil((6 * largeBytes) / minBytesPerMs),

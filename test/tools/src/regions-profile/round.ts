@@ -70,7 +70,8 @@ export class Round {
 
   async play(): Promise<void> {
     const { cluster, network, world, members, settings } = this.#stage
-    const [lostRoles, hadHolder] = [world.lostRoles, world.held.hasHolder(ROLE)]
+    const lostRoles = world.lostRoles
+    const hadHolder = world.held.hasHolder(ROLE)
     const burstMs = 4 * settings.maxRoundTripMs + 2 * settings.heartbeatIntervalMs
     this.#scheduleCalls(burstMs)
     cluster.timeline.after(this.#random.between(0, burstMs / 3), () => this.#injectFault())
@@ -85,7 +86,8 @@ export class Round {
   }
 
   #scheduleCalls(burstMs: number): void {
-    const [{ cluster, settings }, random] = [this.#stage, this.#random]
+    const { cluster, settings } = this.#stage
+    const random = this.#random
     for (const id of cluster.ids) {
       for (const kind of ['write', 'read', 'propose'] as const) this.#callWithin(burstMs, id, kind)
     }
@@ -96,7 +98,8 @@ export class Round {
   }
 
   #injectFault(): void {
-    const [{ cluster, network, world }, random] = [this.#stage, this.#random]
+    const { cluster, network, world } = this.#stage
+    const random = this.#random
     const leader = cluster.leader?.id ?? random.pick(cluster.ids)
     const follower = random.pick(cluster.ids.filter((id) => id !== leader))
     if (this.#fault === 'stop' || this.#fault === 'kill') {
@@ -118,7 +121,8 @@ export class Round {
 
   async #restart(id: NodeId): Promise<void> {
     const { cluster, settings, world, members } = this.#stage
-    const [member, faultAtMs] = [members.get(id) as FarMember, cluster.nowMs]
+    const member = members.get(id) as FarMember
+    const faultAtMs = cluster.nowMs
     // The old connections must have closed at the peers before the next incarnation dials.
     const pauseMs = 500 + settings.maxRoundTripMs + this.#random.between(0, 2 * settings.electionTimeoutMs)
     this.#isFaultOver = false

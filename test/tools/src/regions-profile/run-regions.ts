@@ -37,7 +37,10 @@ function createStage(random: SimulationRandom, { bug, internals, wrappers, write
   const { shape, aliveMs, electionTimeoutMs } = settings
   const members = new Map<NodeId, FarMember>()
   const cluster: LayerCluster = new Cluster({
-    ...{ shape, internals, wrappers, random },
+    shape,
+    internals,
+    wrappers,
+    random,
     network: FarNetwork,
     stateMachine: () => new LayerMachine(() => {}),
     onIncarnation: (incarnation) => {
@@ -52,10 +55,8 @@ function createStage(random: SimulationRandom, { bug, internals, wrappers, write
     traceWriter: writerOf(shape),
   })
   const { timeline, invariants, coverage } = cluster
-  const [held, payloads] = [
-    new ExclusionChecker(timeline, invariants, coverage),
-    new Payloads(cluster, electionTimeoutMs),
-  ]
+  const held = new ExclusionChecker(timeline, invariants, coverage)
+  const payloads = new Payloads(cluster, electionTimeoutMs)
   const world: FarWorld = { invariants, held, payloads, lastKey: null, lostRoles: 0 }
   const network = cluster.network as FarNetwork
   network.onCrossing = (crossing) => {

@@ -45,7 +45,8 @@ export async function expectWritesDespiteSmallMtu<Result, SM extends StateMachin
   const writer = narrow === leader && random.chance(0.5) ? random.pick(followers) : leader
   const { escape = null, testedAt = 0 } = leader.current?.observer.coreState ?? {}
   const boundMs = SMALL_MTU_TIMEOUTS * electionTimeoutMs + (escape !== null || testedAt > 0 ? 2 * COOLDOWN_MS : 0)
-  const [changes, untilMs] = [invariants.leaderChanges, cluster.nowMs + boundMs]
+  const changes = invariants.leaderChanges
+  const untilMs = cluster.nowMs + boundMs
   cluster.coverage.count('point.narrowPort')
   cluster.inject({ type: 'narrowPort', node: narrow.id, maxBytes: MTU_BYTES })
   let isWritten = false

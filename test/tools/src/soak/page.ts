@@ -76,7 +76,8 @@ function withCurrentMarkers(page: string): string {
 }
 
 function linesOf(page: string): readonly Line[] {
-  const [begin, end] = [page.indexOf(BEGIN), page.indexOf(END)]
+  const begin = page.indexOf(BEGIN)
+  const end = page.indexOf(END)
   if (begin === -1 || end < begin) throw new UsageError(`the page has no lines ${BEGIN} and ${END} to write between`)
   const rows = page.slice(begin, end).split(/\r?\n/)
   return rows

@@ -95,7 +95,8 @@ function recordCoverage(part: Part, { seed, profile, like = seed }: SeedRequest,
   let runsLeft = RUNS_FOR_RECORD
   for (const [bucket, count] of Object.entries(coverage)) {
     const name = `${profile} ${bucket}`
-    const [before, digits] = [part.reached[name] ?? 0, count.toString(2).length]
+    const before = part.reached[name] ?? 0
+    const digits = count.toString(2).length
     if (digits <= before) continue
     if (before === 0) runsLeft = RUNS_FOR_BUCKET
     part.reached[name] = digits

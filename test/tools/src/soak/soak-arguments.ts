@@ -41,7 +41,8 @@ export const SOAK_USAGE: string = `usage: npm run soak -- --part N [--minutes M 
 
 /** @throws UsageError that names the argument and the value */
 export function parseSoakArguments(argv: readonly string[]): SoakArguments {
-  const [text, flag] = [{ type: 'string' }, { type: 'boolean' }] as const
+  const text = { type: 'string' } as const
+  const flag = { type: 'boolean' } as const
   const ofSearch = { part: text, minutes: text, hours: text, runs: text, threads: text, bug: text }
   const given = parseOptions(argv, { ...ofSearch, directory: text, page: text, sum: flag, help: flag })
   const { part, runs = String(SEEDS_PER_PART), bug = null, help: wantsHelp = false } = given

@@ -80,7 +80,10 @@ const servers = (options?: ConstructorParameters<typeof Server>[1]): [Server, Se
 
 /** Returns the process's cluster with some methods replaced. */
 function changed({ cluster }: Process, calls: Partial<Parameters<typeof runCoordinator>[0]>) {
-  const [once, runOf, map, lock] = [cluster.once, cluster.runOf, cluster.map, cluster.lock]
+  const once = cluster.once
+  const runOf = cluster.runOf
+  const map = cluster.map
+  const lock = cluster.lock
   const own = { once: once.bind(cluster), runOf: runOf.bind(cluster), map: map.bind(cluster), lock: lock.bind(cluster) }
   return { ...own, ...calls }
 }

@@ -32,7 +32,8 @@ function storeIn({ cluster }: Process, options = {}) {
 describe.each([3, 4])('a logout under state version %i', (version) => {
   async function twoStores(options = {}) {
     if (version < 4) await sim.stop().then(() => start(version))
-    const [here, there] = [storeIn(sim.followers[0]!, options), storeIn(sim.leader, options)]
+    const here = storeIn(sim.followers[0]!, options)
+    const there = storeIn(sim.leader, options)
     await sim.run(3_000)
     expect(sim.leader.state.versionInForce >= 4).toBe(version === 4)
     await there('set', 'id', { user: 'ada' })
@@ -85,7 +86,8 @@ describe.each([3, 4])('a logout under state version %i', (version) => {
 
 describe('sessions', () => {
   it("a session can't be saved again if the process learned of its logout from a snapshot", async () => {
-    const [process, store] = [sim.leader, storeIn(sim.leader)]
+    const process = sim.leader
+    const store = storeIn(sim.leader)
     const chunks = []
     for await (const chunk of process.state.snapshot()) chunks.push(chunk)
     await store('set', 'id', { user: 'ada' })
@@ -111,7 +113,8 @@ describe('sessions', () => {
     tags: 'slow',
   }, async () => {
     const isolated = sim.followers[0]!
-    const [here, there] = [storeIn(isolated), storeIn(sim.leader)]
+    const here = storeIn(isolated)
+    const there = storeIn(sim.leader)
     for (const id of ['known', 'ended']) await here('set', id, { id })
     await here('destroy', 'ended')
     sim.cutOff(isolated)
@@ -142,7 +145,8 @@ describe('Keyv with useKeyPrefix: false', () => {
     sim.settled(sim.leader.cluster.map('cache').set(key, JSON.stringify({ value })))
 
   it('Keyvs with useKeyPrefix: false keep their namespaces apart, list their keys unprefixed, and clear only their own keys', async () => {
-    const [users, orders] = [keyvOf('users'), keyvOf('orders')]
+    const users = keyvOf('users')
+    const orders = keyvOf('orders')
     await sim.settled(Promise.all([users.set('7', 'Ada'), orders.set('7', 'a book')]))
     const listed = []
     for await (const entry of users.iterator!('users')) listed.push(entry)
@@ -169,7 +173,8 @@ describe('Keyv namespaces', () => {
   const storeOld = (key: string, value: string) => sim.settled(mapIn().set(key, JSON.stringify({ value })))
 
   it("clearing the Keyv namespace 'users' keeps 'users:archive', which only another process has opened", async () => {
-    const [users, archive] = [keyvOf('users'), keyvOf('users:archive', 1)]
+    const users = keyvOf('users')
+    const archive = keyvOf('users:archive', 1)
     await storeOld('users:archive:6', 'old')
     await sim.settled(Promise.all([users.set('7', 'Ada'), archive.set('7', 'Bob')]))
     await sim.settled(users.clear())
@@ -186,7 +191,8 @@ describe('Keyv namespaces', () => {
   ])(
     "a key that two nested Keyv namespaces may own is hidden when '%s' is cleared, and deleted after both are",
     async (first, left) => {
-      const [users, archive] = [keyvOf('users'), keyvOf('users:archive')]
+      const users = keyvOf('users')
+      const archive = keyvOf('users:archive')
       await storeOld('users:archive:7', 'old')
       await sim.settled(keyvOf(first).clear())
       expect([await users.get('archive:7'), await archive.get('7')]).toEqual(left)

@@ -288,7 +288,8 @@ describe('sessionStore', () => {
 
   it('without a quorum, the HTTP session store still serves reads after an initial timeout, but fails to save a modified session', async () => {
     const [a, b, c] = all
-    const [store, strict] = [storeOf(a!), storeOf(a!, { failOpen: false })]
+    const store = storeOf(a!)
+    const strict = storeOf(a!, { failOpen: false })
     await sim.settled(store.set('id', withEnd('bolt')))
     for (const process of [b!, c!]) sim.cutOff(process)
     expect(await timed(store.get('id'))).toMatchObject([{ basket: 'bolt' }, 3_000])
@@ -318,7 +319,8 @@ it("the Keyv storage adapter reads from the local replica by default, and sees a
   const map = late!.cluster.map('codes')
   sim.delay(late!, 60)
   await sim.settled(keyvStore(sim.leader.cluster.map('codes')).set('ada', '4711'))
-  const [usual, fresh] = [keyvStore(map), keyvStore(map, { fresh: true })]
+  const usual = keyvStore(map)
+  const fresh = keyvStore(map, { fresh: true })
   const reads = Promise.all([usual.get('ada'), fresh.get('ada'), fresh.has('ada'), fresh.iterator().next()])
   expect(await sim.settled(reads)).toMatchObject([undefined, '4711', true, { value: ['ada', '4711'] }])
   expect(() => keyvStore(map, { fresh: 1 as never })).toThrow('fresh is 1')

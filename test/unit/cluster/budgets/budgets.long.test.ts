@@ -126,7 +126,8 @@ describe('the budgets of stores and jobs', () => {
   )
 
   it('a full Keyv cache evicts old entries without blocking logins, while a full store with evict: false refuses writes', async () => {
-    const [cache, tokens] = [keyvStore(cluster.map('cache')), keyvStore(cluster.map('tokens'), { evict: false })]
+    const cache = keyvStore(cluster.map('cache'))
+    const tokens = keyvStore(cluster.map('tokens'), { evict: false })
     await inTurn(namesOf('page', 100), (key) => cache.set(key, TEXT))
     await all.settled(sessionsOf(cluster).save('login'))
     await inTurn(namesOf('token', 3), (key) => tokens.set(key, TEXT))

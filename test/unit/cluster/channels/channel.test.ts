@@ -55,7 +55,8 @@ describe('channels', () => {
     tags: 'slow',
   }, async () => {
     const { stage: sim, a, b, c, news } = await three()
-    const [heard, other] = [[a, b, c].map((each) => receivedBy(each)), receivedBy(b, 'other')]
+    const heard = [a, b, c].map((each) => receivedBy(each))
+    const other = receivedBy(b, 'other')
     news.send({ stale: '/prices' })
     news.send(1, { to: 'a' })
     news.send(Uint8Array.of(2), { to: 'b' })
@@ -70,7 +71,8 @@ describe('channels', () => {
     tags: 'slow',
   }, async () => {
     const { stage: sim, a, news } = await three()
-    const [one, other] = [receivedBy(a), receivedBy(a)]
+    const one = receivedBy(a)
+    const other = receivedBy(a)
     const message = { list: [1] }
     news.send(message)
     message.list.push(2)
@@ -102,7 +104,8 @@ describe('channels', () => {
 
   it('stopping the node flushes pending messages, ends listen loops, and makes send throw RAFT_STOPPED', async () => {
     const { stage: sim, a, b, news } = await three()
-    const [heard, own] = [receivedBy(b), a.cluster.channel('other').listen()[Symbol.asyncIterator]().next()]
+    const heard = receivedBy(b)
+    const own = a.cluster.channel('other').listen()[Symbol.asyncIterator]().next()
     news.send('bye')
     await sim.settled(a.node.stop({ transferMs: 0 }))
     await sim.run(10)
@@ -145,7 +148,8 @@ describe('channels', () => {
     tags: 'slow',
   }, async () => {
     const { stage: sim, a, b, news } = await three()
-    const [heard, last] = [receivedBy(b), receivedBy(b, `${10 * names}`)]
+    const heard = receivedBy(b)
+    const last = receivedBy(b, `${10 * names}`)
     news.send(1)
     for (let at = 1; at <= 10 * names; at++) a.cluster.channel(`${at}`).send(at, { to: 'b' })
     news.send(2)
@@ -157,7 +161,8 @@ describe('channels', () => {
     tags: 'slow',
   }, async () => {
     const { stage: sim, a, b, news } = await three()
-    const [heard, last] = [receivedBy(b), receivedBy(b, `${names}`)]
+    const heard = receivedBy(b)
+    const last = receivedBy(b, `${names}`)
     loseBatches(sim)
     news.send(1)
     for (let at = 1; at <= names; at++) a.cluster.channel(`${at}`).send(at, { to: 'b' })
@@ -173,7 +178,8 @@ describe('channels', () => {
 describe('lost messages', () => {
   it("a listener learns of lost messages with the channel's next message, or in a separate notice if no message follows", async () => {
     const { stage: sim, a, b, news } = await three()
-    const [heard, other] = [receivedBy(b), receivedBy(b, 'other')]
+    const heard = receivedBy(b)
+    const other = receivedBy(b, 'other')
     loseBatches(sim)
     news.send(1)
     news.send(2)
@@ -247,7 +253,8 @@ describe('flow control per peer', () => {
     tags: 'slow',
   }, async () => {
     const { stage: sim, a, b, c, news } = await three()
-    const [atB, atC] = [receivedBy(b), receivedBy(c)]
+    const atB = receivedBy(b)
+    const atC = receivedBy(c)
     sim.network.isLost = ({ to, message }) => to === 'b' && message.type === 'channelBatch'
     a.cluster.channel('other').send(1)
     for (let at = 0; at < 100; at++) news.send(ofSize(100_000, at))
@@ -334,7 +341,8 @@ describe('channel listeners', () => {
     tags: 'slow',
   }, async () => {
     const { stage: sim, a, c, news } = await three()
-    const [slow, quick] = [news.listen(), receivedBy(a)]
+    const slow = news.listen()
+    const quick = receivedBy(a)
     c.cluster.channel('news').send('of c')
     await sim.run(10)
     for (let at = 0; at < 20; at++) {

@@ -26,7 +26,8 @@ const sets = ({ cluster: own }: Process, count: number) =>
 describe('concurrent calls of a process', () => {
   it('concurrent map and queue calls of one process share a log entry, and each gets its own result or error', async () => {
     const process = await startFollower()
-    const [map, queue] = [process.cluster.map('m'), process.cluster.queue('q')]
+    const map = process.cluster.map('m')
+    const queue = process.cluster.queue('q')
     await cluster.settled(queue.add(0))
     await cluster.runUntil(() => process.state.versionInForce >= 4)
     const calls = [

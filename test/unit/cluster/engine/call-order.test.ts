@@ -102,7 +102,9 @@ describe("commands for the application's state machine", () => {
     const map = own.cluster.map('status')
     sim.cutOff(own)
     await sim.runUntil(() => sim.leader.state.processes.of(own.id) === undefined)
-    const [first, second, third] = [map.set('first', 1), proposeAsUser('second', 50), map.set('third', 1)]
+    const first = map.set('first', 1)
+    const second = proposeAsUser('second', 50)
+    const third = map.set('third', 1)
     const message = expect.stringContaining('the earlier calls of this process')
     await expect(sim.settled(second)).rejects.toMatchObject({ code: 'RAFT_TIMEOUT', outcome: 'rejected', message })
     sim.heal(own)
@@ -135,7 +137,10 @@ describe('calls that wait', () => {
     const { engine } = own
     const send = (key: string) =>
       engine.proposeUntilApplied(engine.liveness.registration!.process, 'maps', {
-        ...{ type: 'set', map: 'status', key, value: Uint8Array.of(1) },
+        type: 'set',
+        map: 'status',
+        key,
+        value: Uint8Array.of(1),
       })
     refuseWhile(() => new RaftError('RAFT_OVERLOADED', 'too many proposals wait'))
     const first = send('first')
@@ -190,7 +195,8 @@ describe('calls that wait', () => {
   })
 
   it("a map.set that waits for an earlier update isn't overtaken by a later set on another map", async () => {
-    const [data, flags] = [own.cluster.map('data'), own.cluster.map('flags')]
+    const data = own.cluster.map('data')
+    const flags = own.cluster.map('flags')
     const order: string[] = []
     const updated = data.update('page', () => 'draft')
     const sets = [data.set('page', 'final'), flags.set('published', true)]
@@ -208,7 +214,8 @@ describe('calls that wait', () => {
   it("map.set doesn't overtake an earlier cluster.write of the same key that is queued after a burst of jobs", {
     tags: 'slow',
   }, async () => {
-    const [queue, map] = [own.cluster.queue('mails'), own.cluster.map('status')]
+    const queue = own.cluster.queue('mails')
+    const map = own.cluster.map('status')
     await sim.settled(queue.add(null))
     const burst = Array.from({ length: 30 }, () => queue.add(new Uint8Array(100_000)))
     const written = own.cluster.write((writes) => writes.map('status').set('step', 'older'))
@@ -218,7 +225,8 @@ describe('calls that wait', () => {
   })
 
   it('cluster.write waits for an earlier update of its key, and later jobs wait for that write', async () => {
-    const [queue, map] = [own.cluster.queue('mails'), own.cluster.map<number>('status')]
+    const queue = own.cluster.queue('mails')
+    const map = own.cluster.map<number>('status')
     await sim.settled(own.cluster.queue('first').add(null))
     const calls = [map.set('step', 1), map.update('step', (value = 0) => value + 1)]
     const written = own.cluster.write((writes) => {

@@ -161,7 +161,8 @@ describe('a holder with a blocked event loop', () => {
   it("on cluster.close(), an abort listener on a lock's signal already sees the process's other signals aborted with RAFT_STOPPED", {
     tags: 'slow',
   }, async () => {
-    const [first, second] = [await signalOf(lock), await signalOf(job)]
+    const first = await signalOf(lock)
+    const second = await signalOf(job)
     let reason: unknown
     first.addEventListener('abort', () => (reason = second.reason))
     await sim.settled(holder.cluster.close())

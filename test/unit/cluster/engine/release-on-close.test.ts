@@ -5,7 +5,8 @@ import type { Grant } from '../../../../src/cluster/types.js'
 import { type Process, EngineCluster } from '../engine-cluster.js'
 
 let sim: EngineCluster
-let [closing, other]: Process[] = []
+let closing: Process | undefined
+let other: Process | undefined
 beforeEach(async () => {
   sim = new EngineCluster()
   await sim.startAll()

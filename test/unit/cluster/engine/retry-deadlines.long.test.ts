@@ -35,7 +35,9 @@ it('map.update rejects after 30 seconds of conflicts, and a later update keeps i
   await sim.run(20_000)
   const second = map.update('k', (value) => `${value} and second`)
   expect(await sim.settled(first, 11_000)).toMatchObject({
-    ...{ code: 'RAFT_TIMEOUT', outcome: 'rejected', retryable: true },
+    code: 'RAFT_TIMEOUT',
+    outcome: 'rejected',
+    retryable: true,
     message: expect.stringContaining("update of 'k' failed: other writes kept changing the key"),
   })
   expect(await sim.settled(second)).toBe('other and second')

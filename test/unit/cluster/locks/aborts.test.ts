@@ -79,7 +79,8 @@ describe('a lost lease', () => {
   it('a lock.run task that outlasts an outage keeps the next task out until it returns, and health names its lock', {
     tags: 'slow',
   }, async () => {
-    const [first, second] = [slowTask(), slowTask()]
+    const first = slowTask()
+    const second = slowTask()
     void a.cluster.lock('door').run(first.task)
     await sim.runUntil(() => first.grants.length === 1)
     await outage()
@@ -92,7 +93,8 @@ describe('a lost lease', () => {
   })
 
   it("closing doesn't release a role before its task has had a second to end", async () => {
-    const [first, second] = [slowTask(), slowTask()]
+    const first = slowTask()
+    const second = slowTask()
     a.cluster.lead('mailer', first.task)
     await sim.runUntil(() => first.grants.length === 1)
     b.cluster.lead('mailer', second.task)
@@ -109,7 +111,8 @@ describe('stopping a role', () => {
   it('a stopped role whose task hangs stays put, is named in health and the log, and moves when the task returns', {
     tags: 'slow',
   }, async () => {
-    const [first, second] = [slowTask(), slowTask()]
+    const first = slowTask()
+    const second = slowTask()
     const role = a.cluster.lead('mail\ner', first.task)
     await sim.runUntil(() => first.grants.length === 1)
     b.cluster.lead('mail\ner', second.task)
@@ -130,7 +133,8 @@ describe('stopping a role', () => {
   it("a task can await its own role's stop, and the role moves only after the task has returned", {
     tags: 'slow',
   }, async () => {
-    const [rest, next] = [slowTask(), slowTask()]
+    const rest = slowTask()
+    const next = slowTask()
     const role: RoleHandle = a.cluster.lead('mailer', async (held) => {
       await a.cluster.map('mails').set('sent', 1)
       await role.stop()

@@ -5,7 +5,9 @@ import type { Grant } from '../../../../src/cluster/types.js'
 import { type Process, EngineCluster } from '../engine-cluster.js'
 
 let sim: EngineCluster
-let [a, b, c]: Process[] = []
+let a: Process | undefined
+let b: Process | undefined
+let c: Process | undefined
 beforeEach(async () => {
   sim = new EngineCluster()
   ;[a, b, c] = await sim.startAll()

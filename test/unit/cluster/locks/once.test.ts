@@ -200,7 +200,8 @@ describe('once, when log time jumps', () => {
     await asked(all[0]!)
     for (const process of all) await sim.kill(process)
     sim.clock.wallOffset += HOUR_MS
-    const [first] = [await sim.start('a'), await sim.start('b')]
+    const first = await sim.start('a')
+    await sim.start('b')
     const startedAt = sim.clock.now()
     expect(await asked(first)).toBe(true)
     expect(sim.clock.now() - startedAt).toBeLessThan(3_000)

@@ -20,10 +20,12 @@ it.each(['map', 'cache'])(
   'a long burst of writes to a %s succeeds in order, and a login overtakes it',
   { tags: 'slow' },
   async (kind) => {
-    const [map, sessions] = [own.cluster.map('data'), sessionStore(own.cluster)]
+    const map = own.cluster.map('data')
+    const sessions = sessionStore(own.cluster)
     const target = kind === 'map' ? map : keyvStore(map)
     sim.delay(own, 250)
-    const [beganAt, count] = [sim.clock.now(), 3 * COUNT]
+    const beganAt = sim.clock.now()
+    const count = 3 * COUNT
     const burst = Promise.all(Array.from({ length: count }, (_, at) => target.set(`${at}`, LARGE)))
     expect(await sim.settled(new Promise((done) => sessions.set('id', { user: 'ada' }, done)))).toBeNull()
     expect(map.size).toBeLessThan(COUNT / 4)
@@ -34,7 +36,8 @@ it.each(['map', 'cache'])(
 )
 
 it("an update, a job and a newly opened cache don't overtake an earlier burst of map writes", async () => {
-  const [map, queue] = [own.cluster.map('data'), own.cluster.queue('mails')]
+  const map = own.cluster.map('data')
+  const queue = own.cluster.queue('mails')
   await sim.settled(queue.add(null))
   const sets = Array.from({ length: 20 }, (_, at) => map.set(`${at}`, LARGE))
   const others = [map.update('19', (value) => value !== undefined), keyvStore(map).set('18', 'newer')]
@@ -67,7 +70,8 @@ it("cluster.write on a cache's map follows an earlier burst of the cache", { tag
 })
 
 it("a cache's set doesn't overtake a cluster.write of its key that waits for a burst", { tags: 'slow' }, async () => {
-  const [map, other] = [own.cluster.map('data'), own.cluster.map('other')]
+  const map = own.cluster.map('data')
+  const other = own.cluster.map('other')
   const cache = keyvStore(map)
   const sets = Array.from({ length: 20 }, (_, at) => other.set(`${at}`, LARGE))
   const write = own.cluster.write((writes) => writes.map('data').set('key', 'older'))

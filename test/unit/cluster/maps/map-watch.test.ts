@@ -76,7 +76,8 @@ describe('watch', () => {
     expect(await next(map.watch({ from: 0 }), 3)).toHaveLength(3)
     expect(await next(map.watch({ from: first, prefix: 'a/' }), 1)).toEqual([['set', 'a/2', undefined, 3]])
     const ending = new AbortController()
-    const [aborted, closed] = [next(map.watch({ signal: ending.signal }), 1), next(map.watch(), 1)]
+    const aborted = next(map.watch({ signal: ending.signal }), 1)
+    const closed = next(map.watch(), 1)
     const returned = map.watch()[Symbol.asyncIterator]()
     const waiting = returned.next()
     await returned.return?.()
@@ -137,7 +138,8 @@ describe('watch', () => {
     const [away, ...others] = [...all].sort((one, other) => Number(one.node.isLeader) - Number(other.node.isLeader))
     const [writer] = others
     if (away === undefined || writer === undefined) throw new Error('there are three')
-    const [map, watched] = [writer.maps.map<number>('counts'), away.maps.map<number>('counts')]
+    const map = writer.maps.map<number>('counts')
+    const watched = away.maps.map<number>('counts')
     const copy = new Map<string, number>()
     const seen: (readonly [string, number])[] = []
     const watching = (async () => {
@@ -219,7 +221,8 @@ describe('watch', () => {
     const all = await sim.startAll()
     const { leader } = sim
     const away = all.find((each) => each !== leader) ?? leader
-    const [map, watched] = [leader.cluster.map('settings'), away.cluster.map('settings')]
+    const map = leader.cluster.map('settings')
+    const watched = away.cluster.map('settings')
     const version = (await sim.settled(map.set('key', 1))) ?? 0
     await sim.runUntil(() => watched.has('key'))
     sim.cutOff(away)
@@ -280,7 +283,8 @@ describe('a map whose name was freed', () => {
   it("a watcher that missed changes before its map's name was freed gets a reset, whose version never goes back", async () => {
     const { map, drop } = await withOneName()
     await drop()
-    const [absent, recreated] = [map.watch({ from: 1 }), map.watch({ from: 1 })]
+    const absent = map.watch({ from: 1 })
+    const recreated = map.watch({ from: 1 })
     expect((await absent[Symbol.asyncIterator]().next()).value).toMatchObject({ type: 'reset', version: 2 })
     await map.set('k', 2)
     expect(await next(recreated, 1)).toEqual([['reset', ['k', 2]]])

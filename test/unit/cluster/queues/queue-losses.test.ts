@@ -63,7 +63,8 @@ describe('a change during a run', () => {
     queue.work(({ data }) => released.then(() => data))
     await sim.settled(add('first'))
     await sim.runUntil(() => queue.counts.running === 1)
-    const [second, third] = [await sim.settled(add('second')), await sim.settled(add('third'))]
+    const second = await sim.settled(add('second'))
+    const third = await sim.settled(add('third'))
     expect([second?.added, third?.added, third?.id, queue.counts.running]).toEqual([true, false, second?.id, 1])
     release()
     expect(await sim.settled(third!.result())).toBe('second')

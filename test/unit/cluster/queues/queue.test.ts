@@ -243,7 +243,8 @@ describe('when a worker process stops', () => {
   it('a partitioned worker aborts its job before another worker starts it, and resumes after healing', {
     tags: 'slow',
   }, async () => {
-    const [first, second] = [manualHandler(), manualHandler()]
+    const first = manualHandler()
+    const second = manualHandler()
     b.work(first.run)
     const job = await sim.settled(a.add(1))
     await sim.runUntil(() => first.runs.length === 1)
@@ -265,7 +266,8 @@ describe('when a worker process stops', () => {
     tags: 'slow',
   }, async () => {
     await sim.settled(Promise.all(['good', 'poison', 'fine'].map((id) => a.add(id, { id }))))
-    let [process, kills] = [all[1]!, 0]
+    let process = all[1]!
+    let kills = 0
     while (a.counts.waiting + a.counts.running > 0) {
       let isPoisoned = false
       process.cluster.queue('mails').work(({ data }) => {

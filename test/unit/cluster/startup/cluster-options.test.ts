@@ -115,7 +115,8 @@ describe('resolveClusterOptions', () => {
         spy.mockRestore()
         syncBuiltinESMExports()
       })
-      const [one, other] = [await resolved({ join }), await resolved({ join })]
+      const one = await resolved({ join })
+      const other = await resolved({ join })
       expect(one.id).toMatch(id)
       expect(other.id).not.toBe(one.id)
       expect((await resolved({ join, id: 'given' })).id).toBe('given')

@@ -11,7 +11,8 @@ import { freeAddresses } from '../../../support/free-addresses.js'
 import { tempDirectory } from '../../../support/temp-directory.js'
 
 it('a running process warns of a peer without TLS, a certificate that expires soon, and a failed reload', async () => {
-  const [directory, [address = '']] = [tempDirectory(), await freeAddresses(1)]
+  const directory = tempDirectory()
+  const [address = ''] = await freeAddresses(1)
   const authority = await makeAuthority()
   const { key, cert } = await issueCertificate(authority, 'a')
   const file = join(directory, 'a.crt')

@@ -13,11 +13,10 @@ import { platformOf, TCP_PLATFORM, type TcpPlatform } from '../../../../src/tran
 import { TcpTransport } from '../../../../src/transports/tcp/transport.js'
 import { poll } from '../../../support/poll.mjs'
 
-/**
- * `HERE` is the address of the worker's machine, whose own name resolves to 127.0.1.1. `THERE` is the other machine's
- * address.
- */
-const [HERE, THERE] = ['192.0.2.1', '192.0.2.2']
+// `HERE` is the address of the worker's machine, whose own name resolves to 127.0.1.1. `THERE` is the other machine's
+// address.
+const HERE = '192.0.2.1'
+const THERE = '192.0.2.2'
 const SECRET = { secret: 'a secret that is long enough for the tests' }
 
 /** For each listening port, the mock machine that owns it and the host that it is bound to. */

@@ -20,7 +20,8 @@ it.each([-1, 0, 1])(
 )
 
 it('a version announcement does not change the state digest, so that digests still match those of older releases', () => {
-  const [newer, older] = [new ClusterState(), new ClusterState()]
+  const newer = new ClusterState()
+  const older = new ClusterState()
   hello(newer, { supports })
   hello(older, {})
   expect([newer.processes.announcements.of('a')?.parts, newer.digest()]).toEqual([supports.parts, older.digest()])

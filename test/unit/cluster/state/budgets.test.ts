@@ -3,12 +3,12 @@ import fc from 'fast-check'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { BudgetReplica } from './budget-replica.js'
 
-/**
- * The bytes that count toward a budget: `ENTRY` for a session or cache entry with a three-character key, and `COUNTER`
- * for a rate-limit counter.
- */
-const [ENTRY, COUNTER] = [400, 335]
-const [SESSION, CACHE] = [{ budget: 'sessions' }, { budget: 'cache' }]
+// The bytes that count toward a budget: `ENTRY` for a session or cache entry with a three-character key, and `COUNTER`
+// for a rate-limit counter.
+const ENTRY = 400
+const COUNTER = 335
+const SESSION = { budget: 'sessions' }
+const CACHE = { budget: 'cache' }
 const keysOf = (letter: string, count: number): string[] =>
   Array.from({ length: count }, (_, at) => letter + String(at).padStart(2, '0'))
 
@@ -198,7 +198,8 @@ describe('a full rate limiter', () => {
 })
 
 it('a replica that is restored from a snapshot evicts and refuses like the original, and both stay within the budgets', async () => {
-  const [map, key] = [fc.constantFrom('a', 'b', 'c'), fc.constantFrom(...keysOf('k', 12))]
+  const map = fc.constantFrom('a', 'b', 'c')
+  const key = fc.constantFrom(...keysOf('k', 12))
   const budget = fc.constantFrom({}, SESSION, { ...SESSION, maxKeys: 3 }, CACHE)
   const kind = fc.constantFrom('own', 'session')
   const step = fc.oneof(

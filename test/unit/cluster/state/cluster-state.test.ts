@@ -69,7 +69,8 @@ it('ClusterState emits an event when a process registers, sends a heartbeat, die
 })
 
 it('an error thrown by a listener is reported, and the entry is still applied', () => {
-  const [errors, error] = [[] as unknown[], new Error('of a listener')]
+  const errors = [] as unknown[]
+  const error = new Error('of a listener')
   replica.state.events.report = (thrown) => void errors.push(thrown)
   replica.state.events.on('heard', () => {
     throw error

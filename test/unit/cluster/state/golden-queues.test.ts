@@ -10,7 +10,8 @@ const STARTED = 1_700_000_000_000
 const LIMITS = { ...DEFAULT_LIMITS, jobs: 4, jobBytes: 1_000, doneJobBytes: 900, memoryBytes: 30_000 }
 const GOLDEN = fileURLToPath(new URL('../../../golden/cluster-state-4-queues.txt', import.meta.url))
 
-const [queue, data] = ['mails', Uint8Array.of(0xa2, 0x68, 0x69)]
+const queue = 'mails'
+const data = Uint8Array.of(0xa2, 0x68, 0x69)
 const add = { type: 'add', queue, data } as const
 const failure = { how: 'failed', error: 'no', stack: 'at', isFinal: true } as const
 

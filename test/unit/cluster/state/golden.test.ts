@@ -44,7 +44,8 @@ const OF_VERSION_1: readonly ClusterCommand[] = [
   ['processes', { ...hello, id: 'a', after: 1, foundingId: 'g' }],
 ]
 
-const [queue, data] = ['mails', set.value]
+const queue = 'mails'
+const data = set.value
 const add = { type: 'add', queue, data } as const
 /** Returns the first sequence number issued by the entry at this position. */
 const numberAt = (place: number): number => Math.floor(STARTED + 100 * place) * 1_000

@@ -14,13 +14,19 @@ it.each([
   const empty = locks.digest
   let token = 0
   const context = {
-    ...{ index: 1, term: 1, timestamp: 1, version: NEWEST_VERSION, limits: DEFAULT_LIMITS },
-    ...{ nextToken: () => (token += 1), fitsInMemory: () => true },
+    index: 1,
+    term: 1,
+    timestamp: 1,
+    version: NEWEST_VERSION,
+    limits: DEFAULT_LIMITS,
+    nextToken: () => (token += 1),
+    fitsInMemory: () => true,
   }
   const ask = (process: number, ticket: number): string =>
     locks.apply({ type: 'ask', lock: `lock ${process >> 1} ${ticket}`, ticket, waits: true }, process, context).type
   for (let round = 1; round <= 10; round++) {
-    const [holder, waiter] = [2 * round, 2 * round + 1]
+    const holder = 2 * round
+    const waiter = 2 * round + 1
     const answers = new Set<string>()
     for (let ticket = 0; ticket < LIMIT / 2; ticket++) answers.add(ask(holder, ticket)).add(ask(waiter, ticket))
     expect([...answers, ask(holder, LIMIT)]).toEqual(['held', 'waiting', 'full'])

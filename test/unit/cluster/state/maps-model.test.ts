@@ -165,7 +165,8 @@ test('replicated maps behave like a simple reference model under random commands
       fc.array(fc.tuple(steps, fc.nat({ max: 20 })), { maxLength: 40 }),
       fc.nat({ max: 40 }),
       (all, copiedAt) => {
-        const [plain, maps] = [new PlainMaps(), new Maps(() => {})]
+        const plain = new PlainMaps()
+        const maps = new Maps(() => {})
         let copy = copyOf(maps)
         let now = 1_000
         for (const [at, [given, passed]] of all.entries()) {

@@ -141,7 +141,8 @@ it('MapHistory evicts its oldest changes beyond its size limit', () => {
 })
 
 it('a map value is frozen and shared between reads, unless it contains bytes', () => {
-  const [plain, withBytes] = [entryOf({ list: [null, Number.NaN] }), entryOf({ bytes: bytes(2), last: 1 })]
+  const plain = entryOf({ list: [null, Number.NaN] })
+  const withBytes = entryOf({ bytes: bytes(2), last: 1 })
   expect([plain.value, withBytes.value]).toEqual([{ list: [null, Number.NaN] }, { bytes: bytes(2), last: 1 }])
   expect([plain.value === plain.value, Object.isFrozen((plain.value as any).list)]).toEqual([true, true])
   expect(withBytes.value === withBytes.value).toBe(false)

@@ -202,7 +202,8 @@ describe('done jobs and memory', () => {
     q.limit({ memoryBytes: 100_000 })
     const count = q.fill('q', { group: 'g' })
     q.room(1)
-    let [ended, peak] = [0, 0]
+    let ended = 0
+    let peak = 0
     for (; q.running() !== ''; ended++) {
       q.do('finish', { id: q.running(), token: q.get(q.running())?.run?.token, ...end })
       peak = Math.max(peak, q.state.heapBytes)

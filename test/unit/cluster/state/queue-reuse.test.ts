@@ -5,7 +5,8 @@ import { RECLAIM_VERSION } from '../../../../src/cluster/state/versions.js'
 import { QueueReplica } from './queue-replica.js'
 import { bytes, withLimits } from './state-replica.js'
 
-const [YES, NO] = [{ type: 'yes' }, { type: 'no' }]
+const YES = { type: 'yes' }
+const NO = { type: 'no' }
 
 let q: QueueReplica
 beforeEach(() => void (q = new QueueReplica(RECLAIM_VERSION)))
@@ -41,7 +42,8 @@ describe('deduplication keys', () => {
 
   it('a job added during a run with the same key starts after that run, also after a restart, and delays no other job', async () => {
     q.room(9)
-    const [first, second] = [put(), put()]
+    const first = put()
+    const second = put()
     await q.restart()
     q.put('other')
     expect([second.isNew, put().id, q.running()]).toEqual([true, second.id, `${first.id},other`])
@@ -53,7 +55,8 @@ describe('deduplication keys', () => {
 
   it('a retried job and a later job with the same key both run, one at a time', () => {
     q.room(9)
-    const [first, second] = [put(), put()]
+    const first = put()
+    const second = put()
     q.end(first.id, 'failed')
     q.advance(1_000)
     expect([q.running(), q.get(first.id)?.state]).toEqual([second.id, 'waiting'])

@@ -120,7 +120,9 @@ it('at state machine version 1, job queue commands are rejected and snapshots co
 })
 
 it('queue state restored from a snapshot behaves identically to the original', async () => {
-  const [id, name, small] = [fc.constantFrom('x', 'y', 'z', 'u', 'v'), fc.constantFrom('s', 't'), fc.nat(2)]
+  const id = fc.constantFrom('x', 'y', 'z', 'u', 'v')
+  const name = fc.constantFrom('s', 't')
+  const small = fc.nat(2)
   const some = (fields: Record<string, fc.Arbitrary<unknown>>, ...types: string[]) =>
     fc.record({ type: fc.constantFrom(...types), queue: fc.constantFrom('q', 'q', 'r'), ...fields })
   const command = fc.oneof(
@@ -155,16 +157,15 @@ it('queue state restored from a snapshot behaves identically to the original', a
     if (given.type === 'restart')
       return log.apply(['processes', { type: 'hello', id: by, after: process, aliveMs: 1, foundingId: 'f' }])
     const table = parts.queues.table(given.queue)
-    const [token, question] = [
-      table?.jobs.get(given.id)?.run?.token ?? 0,
-      table?.schedules.get(given.name)?.question ?? 0,
-    ]
+    const token = table?.jobs.get(given.id)?.run?.token ?? 0
+    const question = table?.schedules.get(given.name)?.question ?? 0
     return log.ask({ ...given, data, progress: data, token, question }, process)
   }
   const jobsOf = ({ state }: Log) => ['q', 'r'].map((queue) => state.parts.queues.table(queue)?.jobs)
   const steps = fc.array(fc.tuple(command, fc.constantFrom('a', 'b')), { minLength: 10, maxLength: 50, size: 'max' })
   const property = fc.asyncProperty(steps, steps, async (before, after) => {
-    const [original, restored] = [new Log(), new Log()]
+    const original = new Log()
+    const restored = new Log()
     for (const [given, by] of before) step(original, given, by)
     const chunks = original.state.snapshot()
     restored.timestamp = original.timestamp

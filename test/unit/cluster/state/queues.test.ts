@@ -5,7 +5,8 @@ import { QUEUE_LIMITS } from '../../../../src/cluster/state/queues/limits.js'
 import { QueueReplica } from './queue-replica.js'
 import { bytes, STARTED, withLimits } from './state-replica.js'
 
-const [YES, NO] = [{ type: 'yes' }, { type: 'no' }]
+const YES = { type: 'yes' }
+const NO = { type: 'no' }
 const full = (limit: string) => ({ type: 'full', limit })
 
 let q: QueueReplica

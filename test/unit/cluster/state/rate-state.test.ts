@@ -127,7 +127,8 @@ describe('rate limit counters', () => {
     const log = fc.array(fc.tuple(command, fc.constantFrom(0, 0.5, 300)), { minLength: 20 })
     await fc.assert(
       fc.asyncProperty(log, fc.nat(19), async (entries, cut) => {
-        const [one, other] = [new Replica(), new Replica()]
+        const one = new Replica()
+        const other = new Replica()
         for (const [at, [asked, afterMs]] of entries.entries()) {
           for (const replica of [one, other]) replica.timestamp += afterMs
           expect(other.apply(asked)).toEqual(one.apply(asked))

@@ -3,7 +3,8 @@ import { beforeEach, expect, it } from 'vitest'
 import { QueueReplica } from './queue-replica.js'
 import { bytes, STARTED } from './state-replica.js'
 
-const [YES, NO] = [{ type: 'yes' }, { type: 'no' }]
+const YES = { type: 'yes' }
+const NO = { type: 'no' }
 
 let q: QueueReplica
 beforeEach(() => void (q = new QueueReplica()))

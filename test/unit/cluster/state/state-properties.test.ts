@@ -59,17 +59,16 @@ describe('ClusterState', () => {
   it('ClusterState agrees with the reference model of locks on random commands', () => {
     fc.assert(
       fc.property(log(ofModel), (entries) => {
-        const [state, model] = [new ClusterState(), new LockModel()]
+        const state = new ClusterState()
+        const model = new LockModel()
         let timestamp = STARTED
         entries.forEach(({ command: drawn, afterMs }, at) => {
           timestamp += afterMs
           const command = alive(drawn, state)
           const answer = state.apply(command, { index: at + 1, term: 1, timestamp })
           // Calling `expect` at every step would dominate the run time.
-          const [expected, holders] = [
-            model.apply(command, timestamp),
-            PLACES.map(([part, lock]) => model.holderOf(part, lock)),
-          ]
+          const expected = model.apply(command, timestamp)
+          const holders = PLACES.map(([part, lock]) => model.holderOf(part, lock))
           const given = PLACES.map(([part, lock]) => state.parts[part].holderOf(lock)?.token)
           const wanted = holders.map((holder) => holder?.token)
           if (!isDeepStrictEqual([answer, given], [expected, wanted]))

@@ -36,11 +36,15 @@ function runOnce(replica: StateReplica, key: string, forMs: number): unknown {
 const LIMITS: Readonly<Record<string, Limit>> = {
   'map names': { count: 1_000, take: (replica, map) => set(replica, { map, ttlMs: 1_000 }) },
   'map bytes': {
-    ...{ limits: { mapBytes: 10_000 }, count: 1_000, release: deleteKey },
+    limits: { mapBytes: 10_000 },
+    count: 1_000,
+    release: deleteKey,
     take: (replica, key) => set(replica, { key }),
   },
   'memory bytes': {
-    ...{ limits: { memoryBytes: 340_000 }, count: 1_000, release: deleteKey },
+    limits: { memoryBytes: 340_000 },
+    count: 1_000,
+    release: deleteKey,
     take: (replica, key) => set(replica, { key }),
   },
   'ephemeral keys': {
@@ -56,7 +60,8 @@ const LIMITS: Readonly<Record<string, Limit>> = {
   },
   'once keys': { count: 2_000, take: (replica, key) => runOnce(replica, key, 1_000) },
   'once keys that never expire': {
-    ...{ limits: { memoryBytes: 318_000 }, count: 1_000 },
+    limits: { memoryBytes: 318_000 },
+    count: 1_000,
     take: (replica, key) => runOnce(replica, key, 1e14),
     release: (replica, prefix) => send(replica, 'orders', { type: 'delete', prefix, olderThanMs: 0 }),
   },

@@ -13,7 +13,11 @@ const ROUTED = { answersAt: async () => false }
 function createAlone(traits: Partial<Transport>, clock: TestClock | undefined, storage = memoryStorage()) {
   const seen: { local?: TransportLocal } = {}
   const node = new RaftNode({
-    ...{ id: 'a', bootstrap: [{ id: 'a', address: 'a' }], clock, logger: SILENT, ...storage },
+    id: 'a',
+    bootstrap: [{ id: 'a', address: 'a' }],
+    clock,
+    logger: SILENT,
+    ...storage,
     stateMachine: { apply: () => null, async *snapshot() {}, async restore() {} },
     transport: { ...NO_TRANSPORT, ...traits, start: async (local) => void (seen.local = local) },
   })
@@ -23,7 +27,8 @@ function createAlone(traits: Partial<Transport>, clock: TestClock | undefined, s
 
 describe('the only initial member, with an empty store', () => {
   it('a lone initial member creates its cluster after 1.5 s if it has a fixed address, and does not wait at its next start', async () => {
-    const [clock, storage] = [new TestClock(), memoryStorage()]
+    const clock = new TestClock()
+    const storage = memoryStorage()
     const { node, hasCluster } = createAlone(ROUTED, clock, storage)
     await node.start()
     await clock.run(LISTEN_MS - 1)

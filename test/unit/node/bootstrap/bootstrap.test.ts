@@ -19,10 +19,13 @@ const LIST = bootstrapConfiguration(['a', 'b', 'c'].map((id) => ({ id, address: 
 function createBootstrap(id: string, initial: typeof LIST | null = LIST) {
   const clock = new TestClock()
   const heard = new Map<string, Pick<PeerHello, 'nonce' | 'storeId' | 'hasList' | 'offeredNonce'>>()
-  const [said, created]: [string[], (readonly { id: string; storeId?: string | undefined }[])[]] = [[], []]
+  const said: string[] = []
+  const created: (readonly { id: string; storeId?: string | undefined }[])[] = []
   const sent: { to: string; address: string | undefined; message: Message }[] = []
   const runtime = new FakeRuntime({
-    ...{ id, clock, heartbeatIntervalMs: 50 },
+    id,
+    clock,
+    heartbeatIntervalMs: 50,
     logger: { ...SILENT, info: (_fields, message) => void said.push(message) },
     transport: { ...NO_TRANSPORT, send: (to, message) => void sent.push({ to: to.id, address: to.address, message }) },
   })
@@ -133,7 +136,8 @@ describe('the bootstrapping node', () => {
   ])(
     "the bootstrapping node creates the cluster when a member %s a bootstrap list answers its probe messages, even if the transport last reported that member's connection as reset",
     async (_, list) => {
-      const [a, b] = [createBootstrap('a'), createBootstrap('b', list)]
+      const a = createBootstrap('a')
+      const b = createBootstrap('b', list)
       for (const { bootstrap } of [a, b]) bootstrap.begin()
       b.up('a')
       a.up('b')

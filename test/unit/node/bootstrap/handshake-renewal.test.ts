@@ -31,7 +31,8 @@ it('a leader that withdrew its offer to create a cluster retries the handshake w
 })
 
 it('neither a follower nor a leader that never withdrew an offer to create a cluster repeats a handshake', async () => {
-  const [follower, leader] = [leaderWith(10), leaderWith(null)]
+  const follower = leaderWith(10)
+  const leader = leaderWith(null)
   follower.send('heartbeatResponse')
   leader.send('heartbeat')
   await nextTurn()

@@ -35,7 +35,11 @@ const peersOf = (...nodes: RaftNode<null, number>[]) => nodes.map((node) => node
 
 async function start(id: string, storage: RaftStorage, options: Partial<RaftNodeOptions<null, number>>) {
   const node = new RaftNode<null, number>({
-    ...{ id, clock, ...storage, ...options, transport: options.transport ?? network.transport(id) },
+    id,
+    clock,
+    ...storage,
+    ...options,
+    transport: options.transport ?? network.transport(id),
     stateMachine: createStateMachine({ initialState: { count: 0 }, apply: (state, _: null) => (state.count += 1) }),
     logger: { ...SILENT, error: (_, text) => void (text.startsWith('Detected another cluster') && logged.push(id)) },
   })
@@ -78,7 +82,8 @@ it("a restored copy of a running member is reported as another cluster, and does
     [...transports].map(([id, transport]) => start(id, memoryStorage(), { bootstrap, transport })),
   )
   await settled(Promise.all(nodes.map((node) => node.ready({ timeoutMs: 30_000 }))))
-  const [leader, { id }] = [nodes.find((node) => node.isLeader)!, nodes.find((node) => !node.isLeader)!]
+  const leader = nodes.find((node) => node.isLeader)!
+  const { id } = nodes.find((node) => !node.isLeader)!
   const storage = memoryStorage()
   await settled(restoreBackup({ ...storage, member: { id, address: 'spare' }, backup: leader.backup() }))
   // A MemoryNetwork has one address per id, so the copy's hello is delivered by hand.

@@ -24,8 +24,13 @@ async function startAlone(storage = memoryStorage(), join?: string) {
   const probed: string[] = []
   let local!: TransportLocal
   const node = new RaftNode({
-    ...{ id: 'a', bootstrap: [{ id: 'a', address: 'a' }], join, clock, ...storage },
-    ...{ electionTimeoutMs: 20_000, heartbeatIntervalMs: 5_000 },
+    id: 'a',
+    bootstrap: [{ id: 'a', address: 'a' }],
+    join,
+    clock,
+    ...storage,
+    electionTimeoutMs: 20_000,
+    heartbeatIntervalMs: 5_000,
     stateMachine: createStateMachine({ initialState: { count: 0 }, apply: (state, _: null) => (state.count += 1) }),
     logger: {
       ...SILENT,
@@ -103,7 +108,8 @@ describe('SplitBrainGuard', () => {
   })
 
   it('when two clusters with the same id and creation time connect, exactly one is abandoned', async () => {
-    const [one, other] = [await startAlone(), await startAlone()]
+    const one = await startAlone()
+    const other = await startAlone()
     one.local.receiveRefusalHint?.(other.greet(one.local.hello)?.hint ?? '')
     await clock.run(0)
     expect([...one.failures, ...other.failures]).toHaveLength(1)

@@ -157,7 +157,8 @@ describe('a voter that lacks committed entries', () => {
 
   test("diagnose() reports a single 'standstill' error when no leader can be elected because every running voter is missing committed entries", async () => {
     const { cluster } = await standingStill()
-    const [b, c] = [cluster.node('b').status(), cluster.node('c').status()]
+    const b = cluster.node('b').status()
+    const c = cluster.node('c').status()
     const connected = [
       { ...b, connected: ['c'] },
       { ...c, connected: ['b'] },

@@ -35,7 +35,8 @@ describe('a long snapshot', () => {
     const cluster = await startSlowCluster()
     await cluster.receiveHalfway()
 
-    const [leader, own] = [cluster.node('a').status(), cluster.node('c').status()]
+    const leader = cluster.node('a').status()
+    const own = cluster.node('c').status()
     const { doneBytes, totalBytes } = own.snapshotProgress!
     expect(peerOf(leader).snapshotTransfer).toEqual({ activity: 'sending', doneBytes, totalBytes })
     expect(peerOf(leader).lagBytes).toBe(totalBytes! - doneBytes)

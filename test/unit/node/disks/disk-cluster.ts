@@ -131,8 +131,11 @@ export class DiskCluster {
     const parts = { x: new DiskCounter(disk.x), y: new DiskCounter(disk.y), memory: new Counter() }
     const log = (_fields: object, text: string): void => void this.lines.push(text)
     const node = new RaftNode<any, any>({
-      ...{ ...memberOptions(id, this.#ids, this.clock), codec: undefined, ...disk.storage },
-      ...{ transport: this.network.transport(id), stateMachine: combine(parts) },
+      ...memberOptions(id, this.#ids, this.clock),
+      codec: undefined,
+      ...disk.storage,
+      transport: this.network.transport(id),
+      stateMachine: combine(parts),
       logger: { debug() {}, info() {}, warn: log, error: log },
       ...this.#options,
       ...options,

@@ -82,7 +82,8 @@ describe('a restart with states on disk', () => {
     await cluster.settled(before.node.takeSnapshot())
     await cluster.stop(before)
     const medium = new Medium()
-    const [first, second] = [new DiskCounter(medium), new DiskCounter(medium)]
+    const first = new DiskCounter(medium)
+    const second = new DiskCounter(medium)
     const upgraded = await cluster.start('a', { stateMachine: first })
     expect([first.calls, medium.total]).toEqual([['open', 'restore', 'commit'], 7])
     await cluster.until(() => upgraded.node.status().snapshotBytes < first.snapshotBytes)
@@ -192,7 +193,8 @@ describe('a state on disk that does not match its log', () => {
   })
 
   it("a node refuses to start with another cluster's state on disk, even if index and term match", async () => {
-    const [{ cluster }, other] = [await stoppedAfterCheckpoint(), await stoppedAfterCheckpoint()]
+    const { cluster } = await stoppedAfterCheckpoint()
+    const other = await stoppedAfterCheckpoint()
     cluster.disk().x = other.cluster.disk().x
     await expect(cluster.start()).rejects.toMatchObject(
       refusal('RAFT_IDENTITY', /written next to another log.*or else remove the member/),
@@ -241,7 +243,8 @@ describe('recoverCluster with states on disk', () => {
     const { cluster, early } = await stoppedAfterCheckpoint()
     const { storage, x } = cluster.disk()
     const recover = (state: DiskCounter) => recoverCluster({ ...storage, member, stateMachine: combine({ x: state }) })
-    const [old, current] = [new DiskCounter(early), new DiskCounter(x)]
+    const old = new DiskCounter(early)
+    const current = new DiskCounter(x)
     await expect(recover(old)).rejects.toMatchObject(
       refusal('RAFT_CORRUPTION', /can't continue alone.*'x' on disk ends/),
     )

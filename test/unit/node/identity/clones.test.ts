@@ -20,7 +20,8 @@ function createNodeWithPeer(transport: object = {}) {
   const answersAt = async (id: string, address: string) => asked.push(`${id} ${address}`) < 0
   const whoIsAt = () => new Promise<string>(() => {})
   const runtime = runtimeOf({
-    ...{ clock, electionTimeoutMs: TIMEOUT_MS },
+    clock,
+    electionTimeoutMs: TIMEOUT_MS,
     transport: { ...NO_TRANSPORT, answersAt, whoIsAt, ...transport },
   })
   runtime.configuration = voters('a', 'b')
@@ -35,15 +36,17 @@ function createNodeWithPeer(transport: object = {}) {
   const identity = new Identity(runtime, memberIdentity, table)
   const handshakes = { accept: (hello: Uint8Array) => identity.accept(hello), onRefused: () => {} }
   const { local: node } = new Inbound(runtime, {
-    ...{ addresses: nobody, bootstrap: nobody, joining: nobody, claims: nobody, traced: null },
-    ...{
-      identity,
-      table,
-      handshakes,
-      adoption: { nonceOf: () => '' },
-      guard: nobody,
-      log: { writeIdentity: () => {} },
-    },
+    addresses: nobody,
+    bootstrap: nobody,
+    joining: nobody,
+    claims: nobody,
+    traced: null,
+    identity,
+    table,
+    handshakes,
+    adoption: { nonceOf: () => '' },
+    guard: nobody,
+    log: { writeIdentity: () => {} },
   })
   const check = new CloneCheck(runtime.options, node)
   const { local } = check

@@ -141,7 +141,8 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
   })
 
   test("after a member's data store has been replaced, a handshake from that member using the old store is refused", () => {
-    const [older, newer] = ['00000000000aold', '00000000000bnew']
+    const older = '00000000000aold'
+    const newer = '00000000000bnew'
     const inForce = {
       ...voters('a', 'b'),
       members: [{ id: 'b', address: 'b:1', suffrage: 'voter', storeId: newer }],
@@ -158,7 +159,8 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
   })
 
   test('a node without a leader accepts a peer whose store id looks older than the configured one (its clock may be behind), unless the configured store is connected', async () => {
-    const [listed, replacement] = ['00000000000bold', '00000000000anew']
+    const listed = '00000000000bold'
+    const replacement = '00000000000anew'
     const runtime = runtimeOf({})
     runtime.configuration = {
       members: [{ id: 'b', address: 'b:1', suffrage: 'voter', storeId: listed }],
@@ -175,7 +177,8 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
   })
 
   test("a peer's store that was empty when it first connected counts as replacing the configured store once it has joined the cluster, even if its id looks older", () => {
-    const [listed, replacement] = ['00000000000bold', '00000000000anew']
+    const listed = '00000000000bold'
+    const replacement = '00000000000anew'
     const runtime = runtimeOf({})
     runtime.configuration = null
     const own = identityOn(runtime, memberIdentity)

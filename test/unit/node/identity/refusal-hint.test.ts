@@ -4,8 +4,13 @@ import { expect, test } from 'vitest'
 import { decodeHint, encodeHint, type RefusalHint } from '../../../../src/node/identity/refusal-hint.js'
 
 const longest: RefusalHint = {
-  ...{ type: 'otherCluster', nodeId: 'n'.repeat(64), storeId: 's'.repeat(64), nonce: 'x'.repeat(64) },
-  ...{ hasSameClusterId: false, isDiskless: false, hasLeader: true },
+  type: 'otherCluster',
+  nodeId: 'n'.repeat(64),
+  storeId: 's'.repeat(64),
+  nonce: 'x'.repeat(64),
+  hasSameClusterId: false,
+  isDiskless: false,
+  hasLeader: true,
 }
 
 test.each<RefusalHint>([longest, { type: 'join', address: `${'h'.repeat(253)}:65535` }])(

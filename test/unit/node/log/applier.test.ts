@@ -35,7 +35,8 @@ async function makeApplier(apply: (value: number) => unknown, cachedFrom = 1, ap
   runtime.onApplied = (index, term, result) => log.push(`entry ${index}/${term} ${String(result)}`)
   runtime.onAppliedBatch = (index) => log.push(`batch ${index}`)
   runtime.wake = () => log.push('yield')
-  const [budget, watch] = [new LogBudget(runtime.settings), new ApplyWatch(runtime)]
+  const budget = new LogBudget(runtime.settings)
+  const watch = new ApplyWatch(runtime)
   const applier = new Applier(runtime, { cache, reader: new LogReader(store), budget, watch }, 0)
   const read = (name: string, query: () => unknown = () => undefined, minIndex = 0) => {
     const common = {

@@ -112,7 +112,10 @@ describe('LogBudget', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const budget = new LogBudget({ limits: { uncommittedBytes: 1e9 } })
-        let [last, durable, committed, applied] = [0, 0, 0, 0]
+        let last = 0
+        let durable = 0
+        let committed = 0
+        let applied = 0
         for (const { back, count, persist, commit } of steps) {
           const first = Math.max(committed + 1, last + 1 - back)
           durable = Math.min(durable, first - 1)

@@ -10,7 +10,8 @@ import { FakeRuntime } from '../../../support/fake-runtime.js'
 const heartbeat = { type: 'heartbeat', term: 1 } as Message
 
 function createInbound(identity: Partial<Identity>, leaderNonce = '') {
-  const [pushed, adopted]: [string[], unknown[]] = [[], []]
+  const pushed: string[] = []
+  const adopted: unknown[] = []
   const told = { isUnattached: false, isFromOtherCluster: () => false, hasOtherStore: () => false }
   const runtime = new FakeRuntime()
   runtime.push = (item) => void pushed.push(item.type === 'receive' ? item.message.type : item.type)
@@ -22,9 +23,14 @@ function createInbound(identity: Partial<Identity>, leaderNonce = '') {
     intercepts: () => false,
   }
   const { local } = new Inbound(runtime, {
-    ...{ addresses: nobody, bootstrap: nobody, joining: nobody, claims: nobody, traced: null },
+    addresses: nobody,
+    bootstrap: nobody,
+    joining: nobody,
+    claims: nobody,
+    traced: null,
     identity: { ...told, cloneGuard: nobody, ...identity } as Identity,
-    ...{ handshakes: { accept: () => 'b', onRefused: () => {} }, guard: { onPeerUp: () => {} } },
+    handshakes: { accept: () => 'b', onRefused: () => {} },
+    guard: { onPeerUp: () => {} },
     table: new PeerTable(runtime.clock),
     adoption: { nonceOf: () => leaderNonce },
     log: { writeIdentity: (each) => void adopted.push(each) },

@@ -53,7 +53,10 @@ describe('RoundTrip', () => {
     (workMs) => {
       const roundTrip = new RoundTrip()
       const inflight: { readonly end: number; readonly doneMs: number }[] = []
-      let [nowMs, end, freeMs, widest] = [0, 0, 0, 0]
+      let nowMs = 0
+      let end = 0
+      let freeMs = 0
+      let widest = 0
       while (nowMs < 300_000) {
         while (inflight.length < roundTrip.window(nowMs)) {
           end += 1

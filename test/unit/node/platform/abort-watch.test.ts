@@ -36,7 +36,8 @@ describe('unlessAborted', () => {
 
 describe('withAnySignal', () => {
   it('withAnySignal aborts with the reason of the first aborted signal, even if that was aborted before the call', async () => {
-    const [one, other] = [new AbortController(), new AbortController()]
+    const one = new AbortController()
+    const other = new AbortController()
     const work = () => withAnySignal([one.signal, undefined, other.signal], (signal) => unlessAborted(never(), signal))
     const during = work()
     other.abort('other')

@@ -23,7 +23,10 @@ function createTracedLeader() {
   )
   const runtime = new FakeRuntime()
   runtime.state = {
-    ...{ role: 'leader', currentTerm: 1, leaderId: 'a', progress },
+    role: 'leader',
+    currentTerm: 1,
+    leaderId: 'a',
+    progress,
     get persistedIndex() {
       return now.index
     },

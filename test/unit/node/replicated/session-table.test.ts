@@ -173,7 +173,8 @@ describe('SessionTable limits', () => {
   })
 
   it('a client session table restored from a snapshot accepts and rejects the same commands as the original table', () => {
-    const [whole, restored] = [new Log(), new Log()]
+    const whole = new Log()
+    const restored = new Log()
     for (const log of [whole, restored]) {
       for (let at = 0; at < 20; at++) log.open(`${at}`, 10 * at)
       for (let at = 0; at < 5; at++) log.command(at + 1, { id: `${at}`, openedAt: at + 1 })

@@ -17,7 +17,8 @@ describe('a node after a process pause', () => {
   it('after its process was paused, a node logs one warning about the pause, and none about a slow disk or unreachable peers', async () => {
     const { cluster, warnings } = await started()
     const { leader, clock, network } = cluster
-    const [store, peer] = [cluster.store(leader.id), cluster.followers[0]!.id]
+    const store = cluster.store(leader.id)
+    const peer = cluster.followers[0]!.id
     store.isHeld = true
     const proposal = leader.propose(bytes(1), { timeoutMs: 60_000 })
     await clock.run(10)

@@ -24,7 +24,8 @@ function onMemoryNetwork(): ReturnType<typeof started> {
 
 it.each(['leader', 'follower'])('when a %s stops gracefully, its peers log that without a warning', async (role) => {
   const { cluster, lines } = await onMemoryNetwork()
-  const [leader, follower] = [cluster.leader, cluster.followers[0]!]
+  const leader = cluster.leader
+  const follower = cluster.followers[0]!
   const [stopping, other] = role === 'leader' ? [leader, follower] : [follower, leader]
   await cluster.settled(stopping.stop())
   await cluster.runUntil(() => lines.includes(`${other.id} info: Peer stopped ${stopping.id}`))
@@ -33,7 +34,8 @@ it.each(['leader', 'follower'])('when a %s stops gracefully, its peers log that 
 
 it('when a node stops because its disk has failed, the leader warns', async () => {
   const { cluster, lines } = await onMemoryNetwork()
-  const [leader, follower] = [cluster.leader, cluster.followers[0]!]
+  const leader = cluster.leader
+  const follower = cluster.followers[0]!
   follower.on('fatal', () => void follower.stop())
   vi.spyOn(cluster.store(follower.id), 'write').mockRejectedValue(new Error('EIO'))
   await cluster.settled(leader.propose(bytes(1)))
@@ -43,7 +45,8 @@ it('when a node stops because its disk has failed, the leader warns', async () =
 
 it('stop({ transferMs: 0 }) waits for no peer, so the leader warns as after a crash', async () => {
   const { cluster, lines } = await onMemoryNetwork()
-  const [leader, follower] = [cluster.leader, cluster.followers[0]!]
+  const leader = cluster.leader
+  const follower = cluster.followers[0]!
   await follower.stop({ transferMs: 0 })
   await cluster.runUntil(() => lines.some((line) => line.startsWith(leader.id)))
   expect(lines).toContain(`${leader.id} warn: Peer unreachable ${follower.id}`)
@@ -51,7 +54,8 @@ it('stop({ transferMs: 0 }) waits for no peer, so the leader warns as after a cr
 
 it('the leader warns once about a member that stopped gracefully and has stayed away for a minute', async () => {
   const { cluster, lines } = await started()
-  const [leader, follower] = [cluster.leader, cluster.followers[0]!]
+  const leader = cluster.leader
+  const follower = cluster.followers[0]!
   await cluster.settled(follower.stop())
   cluster.network.local(leader.id).peerStatus(follower.id, 'reset', true)
   await cluster.clock.run(59_000)

@@ -122,7 +122,8 @@ describe('disks that differ', () => {
   it('entries that still wait for a slow disk count as written', async () => {
     const cluster = await SpaceCluster.start(IDS)
     const { logStore } = cluster.disk('c').storage
-    const [write, { wait }] = [logStore.write.bind(logStore), gate()]
+    const write = logStore.write.bind(logStore)
+    const { wait } = gate()
     logStore.write = (batch) => wait().then(() => write(batch))
     await cluster.propose('a', 'x', new Uint8Array(MIB / 2))
     await cluster.clock.run(1_500)

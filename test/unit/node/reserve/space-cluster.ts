@@ -7,8 +7,9 @@ import { Counter, DiskCluster, DiskCounter, type Run } from '../disks/disk-clust
 export const MIB = 1024 * 1024
 /** The default reserve of a `Volume`. */
 export const RESERVE = 20 * MIB
-/** Commands of the counters: a positive number adds data, and a negative one deletes. */
-export const [ADD, DELETE] = [1, -1]
+// Commands of the counters: a positive number adds data, and a negative one deletes.
+export const ADD = 1
+export const DELETE = -1
 
 /** A volume of 100 MiB. Snapshots that are being written reduce its free space. */
 export class Volume {
@@ -114,7 +115,8 @@ export class SpaceCluster extends DiskCluster {
         [other, id],
       ] as const) {
         const { hello } = this.network.local(from)
-        const [sender, receiver] = [this.network.local(from), this.network.local(to)]
+        const sender = this.network.local(from)
+        const receiver = this.network.local(to)
         receiver.accept(this.older.has(from) ? asOlder(hello) : hello)
         receiver.peerStatus(sender.id, 'up')
       }

@@ -203,7 +203,9 @@ describe('a call of a batch that ends early', () => {
     await openOnFollower()
     cluster.network.isolate(follower.id)
     await cluster.runUntil(() => follower.leader === null)
-    const [first, short, last] = [call(1), errorOf(call(2, { timeoutMs: 20 })), call(3)]
+    const first = call(1)
+    const short = errorOf(call(2, { timeoutMs: 20 }))
+    const last = call(3)
     expect(await cluster.settled(short)).toMatchObject({ code: 'RAFT_NO_LEADER', outcome: 'rejected' })
     cluster.network.heal()
     expect(await cluster.settled(Promise.all([first, last]))).toEqual([1, 4])
@@ -212,7 +214,9 @@ describe('a call of a batch that ends early', () => {
   it('a batched call that times out after the batch was sent has an unknown outcome, and the other calls still get their results', async () => {
     await openOnFollower()
     cluster.network.isLost = ({ message }) => message.type === 'proposeResponse'
-    const [short, second, third] = [errorOf(call(1, { timeoutMs: 20 })), call(2), call(3)]
+    const short = errorOf(call(1, { timeoutMs: 20 }))
+    const second = call(2)
+    const third = call(3)
     expect(await cluster.settled(short)).toMatchObject({ code: 'RAFT_TIMEOUT', outcome: 'unknown' })
     cluster.network.heal()
     expect(await cluster.settled(Promise.all([second, third]))).toEqual([3, 6])

@@ -28,7 +28,8 @@ describe('session limits', () => {
 
   it("session.proposeMany fails with outcome 'unknown' if any of its commands was applied", async () => {
     await started()
-    const [session, other] = [await open(cluster.leader, { id: 's' }), await open(cluster.leader, { id: 's' })]
+    const session = await open(cluster.leader, { id: 's' })
+    const other = await open(cluster.leader, { id: 's' })
     await cluster.settled(session.propose(bytes(1), { sequence: 3 }))
     const list = other.proposeMany([bytes(1), bytes(1), bytes(1), bytes(1), bytes(1)], { sequence: 1 })
     expect(await errorOf(cluster.settled(list))).toMatchObject({ outcome: 'unknown' })
@@ -63,7 +64,8 @@ describe('session limits', () => {
     await clock.run(10)
     const session = await opening
     const abort = new AbortController()
-    const [one, two] = [session.propose(bytes(1)), session.propose(bytes(2))]
+    const one = session.propose(bytes(1))
+    const two = session.propose(bytes(2))
     const failed = errorOf(session.proposeMany([bytes(10), bytes(100)], { signal: abort.signal }))
     // By then acknowledgements have freed space, and the batch is about to be resent.
     void two.then(() => abort.abort())

@@ -133,7 +133,8 @@ describe('session.propose', () => {
     cluster.network.isolate(follower!.id)
     await cluster.runUntil(() => follower!.leader === null)
     // The first command is sent alone. The others are batched once it has settled.
-    const [head, abort] = [new AbortController(), new AbortController()]
+    const head = new AbortController()
+    const abort = new AbortController()
     const gone = errorOf(session.propose(bytes(40), { signal: head.signal }))
     const first = session.propose(bytes(1), { timeoutMs: 60_000 })
     const rejected = errorOf(session.propose(bytes(10), { timeoutMs: 50 }))
@@ -203,7 +204,8 @@ describe('session.propose', () => {
 
   it('a session command is rejected and not applied if a higher sequence number already ran', async () => {
     await started()
-    const [session, other] = [await open(cluster.leader, { id: 's' }), await open(cluster.leader, { id: 's' })]
+    const session = await open(cluster.leader, { id: 's' })
+    const other = await open(cluster.leader, { id: 's' })
     await cluster.settled(session.propose(bytes(1), { sequence: 9 }))
     const error = await errorOf(cluster.settled(other.propose(bytes(2), { sequence: 4 })))
     expect(error).toMatchObject({ code: 'RAFT_SESSION_EXPIRED', outcome: 'rejected' })

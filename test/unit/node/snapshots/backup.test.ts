@@ -114,7 +114,8 @@ describe('a backup that ends early', () => {
       await all.clock.run(1_000)
       const backup = iterate(follower!.backup(options))
       expect(await all.settled(errorOf(backup.next()))).toMatchObject({
-        ...{ code, outcome: 'rejected' },
+        code,
+        outcome: 'rejected',
         message: expect.stringMatching(message),
       })
       expect(await backup.next()).toEqual({ done: true, value: undefined })

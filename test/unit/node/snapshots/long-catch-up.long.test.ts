@@ -10,7 +10,9 @@ describe('a new voter whose snapshot takes minutes', { timeout: 180_000 }, () =>
   test.each(['addMember', 'join'])(
     'adding a voter with %s neither times out nor restarts the snapshot transfer if the snapshot takes minutes to write and to restore',
     async (how) => {
-      const [clock, network, warnings] = [new TestClock(), new MemoryNetwork(), new Set<string>()]
+      const clock = new TestClock()
+      const network = new MemoryNetwork()
+      const warnings = new Set<string>()
       const settled = <T>(promise: Promise<T>) => clock.settled(promise, { stepMs: 100, withinMs: 3 * LONG_MS })
       const warn = (_: object, text: string): void => void warnings.add(text)
       const logger: Logger = { debug() {}, info() {}, warn, error: warn }

@@ -68,7 +68,8 @@ describe('a snapshot given as bytes', () => {
       const session = await settled(node.openSession())
       await settled(session.propose(isPart ? { part: 'part', command: 7 } : 7))
 
-      const [storage, restored] = [memoryStorage(), filler(extra)]
+      const storage = memoryStorage()
+      const restored = filler(extra)
       await settled(restoreBackup({ backup: node.backup(), member, ...storage }))
       await start(wrap(restored), storage)
       expect(restored.ends()).toEqual([7, 7])

@@ -257,7 +257,8 @@ describe('a corrupt snapshot in a transfer', () => {
     const id = await cluster.compactPastFollower()
     const { leader } = cluster
     const store = cluster.snapshotStores.get(leader.id)!
-    const [latest, create] = [store.latest.bind(store), store.create.bind(store)]
+    const latest = store.latest.bind(store)
+    const create = store.create.bind(store)
     let isDamaged = true
     store.latest = async () => {
       if (isDamaged) throw new RaftError('RAFT_CORRUPTION', 'a sector is gone')

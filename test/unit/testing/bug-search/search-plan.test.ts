@@ -62,7 +62,8 @@ describe('SearchPlan', () => {
 
   it('the parallel search for injected bugs gives an idle thread the next seed for a bug that another thread is already working on', () => {
     const plan = new SearchPlan([{ bug: 'slow', firstSeed: 5n }], 10, () => {})
-    const [one, other] = [plan.take(0), plan.take(1)]
+    const one = plan.take(0)
+    const other = plan.take(1)
     expect([one?.attempt, other?.attempt]).toEqual([0, 1])
     expect(plan.seedOf(other ?? { search: 0, attempt: 0 })).toBe(6n)
   })
@@ -70,7 +71,8 @@ describe('SearchPlan', () => {
   it('the parallel search for injected bugs waits for all lower seeds to finish before it reports a seed as the first to expose a bug', () => {
     const results: SearchResult[] = []
     const plan = new SearchPlan([{ bug: 'one', firstSeed: 1n }], 10, (result) => results.push(result))
-    const [early, late] = [plan.take(0) as SearchTask, plan.take(1) as SearchTask]
+    const early = plan.take(0) as SearchTask
+    const late = plan.take(1) as SearchTask
     plan.done(late, VIOLATION)
     expect(results).toEqual([])
     plan.done(early, NOTHING)

@@ -13,7 +13,8 @@ const inner: StateMachine<string, string> = {
 
 function checked(wrapped: StateMachine<string, string, Uint8Array | AsyncIterable<Uint8Array>>) {
   const timeline = new Timeline()
-  const [invariants, gate] = [new Invariants(timeline, new Map()), new ProcessGate(timeline)]
+  const invariants = new Invariants(timeline, new Map())
+  const gate = new ProcessGate(timeline)
   const machine = new CheckedStateMachine({ id: 'a', inner: wrapped, invariants, gate, onApplied: () => {} })
   return { machine, invariants, gate }
 }

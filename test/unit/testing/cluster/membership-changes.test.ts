@@ -142,7 +142,8 @@ describe('a slow membership change', () => {
       { deadline: {}, passes: 2_000 },
       { deadline: { timeoutMs: 300 }, passes: 300 },
     ]) {
-      const [inTime, late] = [new FakeMembershipNode('a b'), new FakeMembershipNode('a b')]
+      const inTime = new FakeMembershipNode('a b')
+      const late = new FakeMembershipNode('a b')
       for (const fixture of [inTime, late]) fixture.ask({ type: 'demote', node: 'b', ...deadline })
       await inTime.pass(passes)
       await late.pass(passes + 51)

@@ -33,7 +33,8 @@ function scan(checker: ViewChecker, entries: readonly Versioned[]): void {
 describe('ViewChecker', () => {
   it('a view that is read after later writes passes if it shows the time at which it was opened', () => {
     const { writers, writeBatches, view } = setUp()
-    const [checker, entries] = [new ViewChecker('the view', writers), view()]
+    const checker = new ViewChecker('the view', writers)
+    const entries = view()
     checker.opened()
     writeBatches(5)
     expect(() => scan(checker, entries)).not.toThrow()

@@ -39,7 +39,8 @@ test('the flight recording reader backs all redacted payloads with one shared bu
   const reader = new PlainReader()
   const count = [0x80, 0x80, 0x40] // 1 MiB as a varint
   reader.open(Uint8Array.of(TAG.zeros, ...count, TAG.zeros, ...count))
-  const [one, other] = [reader.value(), reader.value()] as Uint8Array[]
+  const one = reader.value() as Uint8Array
+  const other = reader.value() as Uint8Array
   expect(one).toHaveLength(1024 * 1024)
   expect(one?.buffer).toBe(other?.buffer)
   reader.open(Uint8Array.of(TAG.zeros, 0xff, 0xff, 0xff, 0xff, 0x07))

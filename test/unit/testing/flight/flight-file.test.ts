@@ -9,7 +9,8 @@ import { tempDirectory } from '../../../support/temp-directory.js'
 import { recordSolo, soloStart, WatchedCore } from './recordings.js'
 
 const maxBytes = 64 * 1024
-const [HALF, nothing] = [maxBytes / 2, (): void => {}]
+const HALF = maxBytes / 2
+const nothing = (): void => {}
 let directory = ''
 let file = ''
 
@@ -125,7 +126,9 @@ describe('flightRecorder with a file', () => {
     writeFileSync(join(directory, 'deeper'), 'a file where a directory is needed')
     const warnings: unknown[] = []
     const logger: Logger = {
-      ...{ debug: nothing, info: nothing, error: nothing },
+      debug: nothing,
+      info: nothing,
+      error: nothing,
       warn: (fields, message) => void warnings.push([message, fields]),
     }
     const watched = new WatchedCore(flightRecorder({ file }), soloStart(), logger)

@@ -82,7 +82,8 @@ describe('flightRecorder', () => {
     const redacted = flightRecorder({ redactPayloads: true })
     recordSolo(redacted, 3, secret)
     expect(Buffer.from(redacted.dump()).includes('hunter2')).toBe(false)
-    const [{ steps, divergedAt }, whole] = [await replay(redacted.dump()), await replay(plain.dump())]
+    const { steps, divergedAt } = await replay(redacted.dump())
+    const whole = await replay(plain.dump())
     expect({ steps, divergedAt }).toEqual(whole)
   })
 

@@ -19,10 +19,8 @@ function roundTrip(values: readonly unknown[], isRedacting = false): unknown[] {
 
 describe('PlainWriter and PlainReader', () => {
   it("the flight recorder's serializer round-trips primitives, arrays, objects, Maps and Sets, preserving types and key order", () => {
-    const [leaf, key] = [
-      fc.oneof(fc.string({ unit: 'binary' }), fc.double(), fc.integer(), fc.constant(undefined)),
-      fc.string(),
-    ]
+    const leaf = fc.oneof(fc.string({ unit: 'binary' }), fc.double(), fc.integer(), fc.constant(undefined))
+    const key = fc.string()
     const plain = fc.letrec((tie) => ({
       value: fc.oneof(
         { maxDepth: 4 },

@@ -64,16 +64,27 @@ export class WatchedCore {
 }
 
 const OPTIONS: CoreOptions = {
-  ...{ id: 'a', electionTimeoutMs: 300, heartbeatIntervalMs: 100, seed: 7, boot: 1 },
-  ...{ maxClockDriftRatio: 0.1, appendEntries: 100, inflightMessages: 8 },
+  id: 'a',
+  electionTimeoutMs: 300,
+  heartbeatIntervalMs: 100,
+  seed: 7,
+  boot: 1,
+  maxClockDriftRatio: 0.1,
+  appendEntries: 100,
+  inflightMessages: 8,
 }
 
 /** Returns the initial state of a single-voter cluster. */
 export function soloStart(boot = 1): CoreStart {
   const members = [{ id: 'a', address: 'a:1', suffrage: 'voter' as const }]
   const restored = {
-    ...{ hardState: { currentTerm: 0, votedFor: null }, firstIndex: 1, lastIndex: 0, previousTerm: 0, termRuns: [] },
-    ...{ logTime: 0, configuration: { index: 0, configuration: { members, votersOutgoing: [] } } },
+    hardState: { currentTerm: 0, votedFor: null },
+    firstIndex: 1,
+    lastIndex: 0,
+    previousTerm: 0,
+    termRuns: [],
+    logTime: 0,
+    configuration: { index: 0, configuration: { members, votersOutgoing: [] } },
   }
   return { options: { ...OPTIONS, boot }, restored, now: 1_000 }
 }

@@ -119,7 +119,8 @@ describe('cloneModel', () => {
         return this.map.size
       }
     }
-    const [model, map] = [new Model(), new Map([['a', { b: 1 }]])]
+    const model = new Model()
+    const map = new Map([['a', { b: 1 }]])
     const copy = cloneModel(model)
     copy.map.get('a')?.push(2)
     expect([copy.size, model.map.get('a')]).toEqual([1, [1]])

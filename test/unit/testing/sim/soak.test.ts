@@ -66,7 +66,8 @@ describe('a part of the soak run', () => {
   it("when the soak test runs a variation of an earlier seed, it keeps that seed's cluster layout but injects different faults", {
     tags: 'slow',
   }, async () => {
-    const [lead, followUp] = [new PlanRecorder(), new PlanRecorder()]
+    const lead = new PlanRecorder()
+    const followUp = new PlanRecorder()
     await runSeed(2n, { recorder: lead })
     await runSeed(5n, { like: 2n, recorder: followUp })
     expect(followUp.plan?.settings.shape).toEqual(lead.plan?.settings.shape)

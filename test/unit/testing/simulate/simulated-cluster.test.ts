@@ -89,7 +89,8 @@ describe('SimulatedCluster', () => {
   }, async () => {
     await using cluster = start()
     const leader = await elected(cluster)
-    const [one, two] = [leader.propose({ add: 1 }), leader.propose({ add: 2 })]
+    const one = leader.propose({ add: 1 })
+    const two = leader.propose({ add: 2 })
     const results = await Promise.all([cluster.settle(two), cluster.advance(10), cluster.settle(one)])
     expect([results[0].result, results[2].result]).toEqual([3, 1])
   })

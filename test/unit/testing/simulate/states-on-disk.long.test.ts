@@ -72,7 +72,9 @@ describe('simulate with a LevelState', () => {
       invariant: ({ parts: { bank, total, count } }, { index }) => {
         if (bank.balance('ann') + total.total + count.state.count > index) throw new Error('a part is ahead')
       },
-      ...{ cluster, faults, seed: 1 },
+      cluster,
+      faults,
+      seed: 1,
     })
     expect(restored).toEqual({ restarts: 1, installs: 1 })
   })

@@ -38,7 +38,8 @@ describe('testStateMachine on correct state machines with a disk', { timeout: 36
   }, async () => {
     const wrapped = () => {
       const inner = mixed()
-      const [snapshot, restore] = [inner.snapshot.bind(inner), inner.restore.bind(inner)]
+      const snapshot = inner.snapshot.bind(inner)
+      const restore = inner.restore.bind(inner)
       return { apply: inner.apply, snapshot, restore, disk: inner.disk }
     }
     await testStateMachine(wrapped, { command: mixedCommand, numRuns })

@@ -79,7 +79,8 @@ describe('testStateMachine after a failure', () => {
   it('a failed case runs again when it is retried, and later cases run once it has passed', async () => {
     let read = () => Date.now()
     const cases = await casesOf(machineOf(() => read()))
-    const [first, later] = [named(cases, ALL_NODES), named(cases, 'apply reads no clock')]
+    const first = named(cases, ALL_NODES)
+    const later = named(cases, 'apply reads no clock')
     expect(await inTurn([first, first])).toEqual([1, 2].map(() => expect.stringMatching(CLOCK_ADVICE)))
     read = () => 1
     expect(await inTurn([first, later])).toEqual(['passed', 'passed'])

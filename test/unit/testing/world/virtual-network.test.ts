@@ -68,7 +68,8 @@ const messagesOf = (seen: readonly string[]): string[] => seen.filter((line) => 
 describe('VirtualNetwork', () => {
   it('VirtualNetwork performs one handshake per connection, before the first message', () => {
     const fixture = new RecordingNetwork()
-    const [a] = [fixture.join('a'), fixture.join('b')]
+    const a = fixture.join('a')
+    fixture.join('b')
     fixture.send(a as VirtualTransport, 'b', vote(1))
     expect(fixture.run()).toEqual(['b: a up', 'a>b 1', 'a: b up'])
     fixture.send(a as VirtualTransport, 'b', vote(2))
@@ -77,7 +78,8 @@ describe('VirtualNetwork', () => {
 
   it("in the simulated network, making a node's address unreachable blocks new connections but leaves existing connections open", () => {
     const fixture = new RecordingNetwork()
-    const [a, c] = [fixture.join('a'), fixture.join('c')]
+    const a = fixture.join('a')
+    const c = fixture.join('c')
     fixture.join('b')
     fixture.send(a, 'b', vote(1))
     fixture.run()
@@ -114,7 +116,8 @@ describe('VirtualNetwork', () => {
       void transport.start({ id, clusterId: 'lab', storeId: id, hello, accept, receive, peerStatus: () => {} })
       return transport
     }
-    const [a] = [create('a'), create('b')]
+    const a = create('a')
+    create('b')
     const data = Uint8Array.of(1, 2, 3)
     a?.send(
       { id: 'b', address: VirtualNetwork.addressOf('b') },
@@ -127,7 +130,8 @@ describe('VirtualNetwork', () => {
 
   it('the simulated network sends to a peer with no known address over an existing connection, and drops the message if there is no connection', () => {
     const fixture = new RecordingNetwork()
-    const [a, b] = [fixture.join('a'), fixture.join('b')]
+    const a = fixture.join('a')
+    const b = fixture.join('b')
     b.send({ id: 'a' }, vote(1))
     expect(fixture.run()).toEqual([])
     fixture.send(a, 'b', vote(2))
@@ -140,7 +144,8 @@ describe('VirtualNetwork', () => {
     const numbers = Array.from({ length: 30 }, (_, at) => at + 1)
     const orderOf = (keepsOrder: boolean): number[] => {
       const fixture = new RecordingNetwork({ keepsOrder, latencyMs: [1, 50] })
-      const [a] = [fixture.join('a'), fixture.join('b')]
+      const a = fixture.join('a')
+      fixture.join('b')
       for (const number of numbers) fixture.send(a as VirtualTransport, 'b', vote(number))
       return messagesOf(fixture.run()).map((line) => Number(line.split(' ')[1]))
     }
@@ -151,7 +156,8 @@ describe('VirtualNetwork', () => {
 
   it('VirtualNetwork drops and duplicates messages at about the configured ratios', () => {
     const fixture = new RecordingNetwork({ lossRatio: 0.3, duplicateRatio: 0.2 })
-    const [a] = [fixture.join('a'), fixture.join('b')]
+    const a = fixture.join('a')
+    fixture.join('b')
     for (let number = 1; number <= 1_000; number++) fixture.send(a as VirtualTransport, 'b', vote(number))
     const arrived = messagesOf(fixture.run())
     expect(arrived.length).toBeGreaterThan(750)
@@ -161,7 +167,8 @@ describe('VirtualNetwork', () => {
 
   it("the simulated network's bulkLossRatio drops AppendEntries messages that carry entries, but not empty ones", () => {
     const fixture = new RecordingNetwork({ bulkLossRatio: 1 })
-    const [a] = [fixture.join('a'), fixture.join('b')]
+    const a = fixture.join('a')
+    fixture.join('b')
     const entry = { index: 1, term: 1, type: 'noop', timestamp: 0, data: new Uint8Array(0) } as const
     const append = {
       type: 'appendEntries',
@@ -179,7 +186,8 @@ describe('VirtualNetwork', () => {
 
   it('VirtualNetwork.cut blocks one direction only, and messages already in flight still arrive', () => {
     const fixture = new RecordingNetwork()
-    const [a, b] = [fixture.join('a'), fixture.join('b')]
+    const a = fixture.join('a')
+    const b = fixture.join('b')
     fixture.send(a, 'b', vote(1))
     fixture.network.cut('a', 'b')
     fixture.send(a, 'b', vote(2))
@@ -200,7 +208,8 @@ describe('VirtualNetwork', () => {
 
   it('resetting a connection in the simulated network notifies both nodes, and the next message opens a new connection', () => {
     const fixture = new RecordingNetwork()
-    const [a] = [fixture.join('a'), fixture.join('b')]
+    const a = fixture.join('a')
+    fixture.join('b')
     fixture.send(a as VirtualTransport, 'b', vote(1))
     fixture.run()
     fixture.network.reset('a', 'b')
@@ -211,7 +220,9 @@ describe('VirtualNetwork', () => {
 
   it("a crashed process's in-flight packets may arrive over an existing connection, but never open a new connection", () => {
     const fixture = new RecordingNetwork({ latencyMs: [5, 5] })
-    const [a] = [fixture.join('a'), fixture.join('b'), fixture.join('c')]
+    const a = fixture.join('a')
+    fixture.join('b')
+    fixture.join('c')
     fixture.send(a as VirtualTransport, 'b', vote(1))
     fixture.run()
     for (let number = 2; number < 40; number++) {
@@ -229,7 +240,8 @@ describe('VirtualNetwork', () => {
 
   it('a stopped VirtualTransport sends and receives nothing', async () => {
     const fixture = new RecordingNetwork()
-    const [a, b] = [fixture.join('a'), fixture.join('b')]
+    const a = fixture.join('a')
+    const b = fixture.join('b')
     fixture.send(a, 'b', vote(1))
     fixture.run()
     await b.stop()

@@ -110,7 +110,8 @@ function parseCopy(args: Arguments, context: ParseContext): PlainCommand {
     else if (word === 'DB' && at + 1 < args.length) database = databaseAt(args, ++at)
     else throw new CommandError(SYNTAX_ERROR)
   }
-  const [key, to] = [keyAt(args, 1), keyAt(args, 2)]
+  const key = keyAt(args, 1)
+  const to = keyAt(args, 2)
   if (key === to && database === context.database) {
     throw new CommandError('ERR source and destination objects are the same')
   }

@@ -116,7 +116,8 @@ export class TrialCluster {
 
 /** Waits for the next `WRITES` acknowledged writes. Resolves with the time until the first one, in ms. */
 async function waitForWrites({ acknowledged, errors }: Progress, id: string): Promise<number> {
-  const [before, start] = [acknowledged.length, performance.now()]
+  const before = acknowledged.length
+  const start = performance.now()
   let first = 0
   while (acknowledged.length < before + WRITES) {
     if (first === 0 && acknowledged.length > before) first = performance.now() - start

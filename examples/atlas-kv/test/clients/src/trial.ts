@@ -15,6 +15,7 @@ export interface Trial {
 export class NotTried extends Error {}
 
 export function expectEqual(actual: unknown, expected: unknown, what: string): void {
-  const [seen, wanted] = [JSON.stringify(actual), JSON.stringify(expected)]
+  const seen = JSON.stringify(actual)
+  const wanted = JSON.stringify(expected)
   if (seen !== wanted) throw new Error(`${what}: ${seen}, and not ${wanted}`)
 }

@@ -25,7 +25,8 @@ const scripts: FuzzTarget = {
     const may = { mayWrite: true, mayFlush: true, mayGrow: true, maxDataBytes: 0, maxValueBytes: 1_000 }
     const command: ScriptCommand = { type: 'script', text, keys: ['k'], values: [Buffer.from('5')], ...may }
     const context = { index: 7, term: 1, timestamp: 1_000, version: 4 }
-    const [one, other] = [new KvStateMachine(), new KvStateMachine()]
+    const one = new KvStateMachine()
+    const other = new KvStateMachine()
     const results = [await one.apply(command, context), await other.apply(command, context)]
     expect(isDeepStrictEqual(results[0], results[1]), 'a script answers differently on two nodes')
     expect(one.digest() === other.digest(), 'a script leaves two nodes with different data')

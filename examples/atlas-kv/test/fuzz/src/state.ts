@@ -30,8 +30,15 @@ const KV_COMMANDS: readonly KvCommand[] = [
   { type: 'flush' },
   { type: 'within', database: 3, command: { type: 'append', key: 'k', value, maxBytes: 1_000 } },
   {
-    ...{ type: 'script', text: value, keys: ['a', 'b'], values: [value, value], maxValueBytes: 1_000 },
-    ...{ mayWrite: true, mayFlush: false, mayGrow: true, maxDataBytes: 0 },
+    type: 'script',
+    text: value,
+    keys: ['a', 'b'],
+    values: [value, value],
+    maxValueBytes: 1_000,
+    mayWrite: true,
+    mayFlush: false,
+    mayGrow: true,
+    maxDataBytes: 0,
   },
   {
     type: 'transaction',

@@ -202,7 +202,8 @@ it.runIf(hasMachines)(
 
     // With a certificate for one more replica, which joins by the other command line.
     const flags = /`npx helios-certs (.+?)`/.exec(guide)?.[1]?.replace('atlas-2', 'atlas-2,atlas-3').split(' ') ?? []
-    const [made, secrets] = [tempDirectory(), join(network.directory, 'shared/secrets')]
+    const made = tempDirectory()
+    const secrets = join(network.directory, 'shared/secrets')
     const program = join(root, 'examples/certificates/bin/helios-certs.js')
     await promisify(execFile)(process.execPath, [program, ...flags], { cwd: made })
     for (const file of readdirSync(join(made, 'certs')).filter((name) => name !== 'ca.key'))

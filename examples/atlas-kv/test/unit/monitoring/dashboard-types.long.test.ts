@@ -19,8 +19,13 @@ it("the bundled Grafana dashboard files conform to Grafana's TypeScript types", 
 /** Returns the compiler error for each file that has one. */
 function errorsIn(texts: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   const options: ts.CompilerOptions = {
-    ...{ strict: true, noEmit: true, skipLibCheck: true, types: [], target: ts.ScriptTarget.ES2022 },
-    ...{ module: ts.ModuleKind.NodeNext, moduleResolution: ts.ModuleResolutionKind.NodeNext },
+    strict: true,
+    noEmit: true,
+    skipLibCheck: true,
+    types: [],
+    target: ts.ScriptTarget.ES2022,
+    module: ts.ModuleKind.NodeNext,
+    moduleResolution: ts.ModuleResolutionKind.NodeNext,
   }
   const host = ts.createCompilerHost(options)
   const { fileExists, readFile } = host

@@ -73,7 +73,8 @@ describe('failed jobs', () => {
     expect(pressure()).toEqual(['q: evicted 1 bullmqJobs'])
     const before = heap()
     await q.restart()
-    ;[q.version, q.limits] = [4, { jobs: 1 }]
+    q.version = 4
+    q.limits = { jobs: 1 }
     expect([heap(), q.put('d'), q.ids('failed')]).toEqual([before, refused('jobs'), 'b,c'])
   })
 })

@@ -35,7 +35,9 @@ export function bullmqCommand(draw: Draw, process: Incarnation): BullCommand {
  * uploaded earlier. The flow never replaces a job, because the checker for lost jobs can't inspect uploaded data.
  */
 export function stagedFlowCommand(draw: Draw, process: Incarnation): ClusterCommand {
-  const [queue, key, now] = ['p', 'flow', Math.floor(draw.time)]
+  const queue = 'p'
+  const key = 'flow'
+  const now = Math.floor(draw.time)
   if (draw.state.parts.maps.table(STAGING_MAP)?.entries.has(key) && draw.chance(0.8)) {
     const keys = draw.of([key], [key], [key], [key, 'missing'])
     return ['bullmq', process, { type: 'addStaged', queue, now, keys }]
@@ -59,8 +61,14 @@ function newJob(draw: Draw, { queue, now }: Target): NewJob {
   return {
     ...name(),
     ...(draw.flag() && { id: undefined }),
-    ...{ name: 'n', data: draw.text(), opts: '{}', timestamp: now, delay: draw.of(0, 0, 40) },
-    ...{ priority: draw.of(0, 0, 1, -1), isLifo: draw.flag(), hasChildren: draw.chance(0.05) },
+    name: 'n',
+    data: draw.text(),
+    opts: '{}',
+    timestamp: now,
+    delay: draw.of(0, 0, 40),
+    priority: draw.of(0, 0, 1, -1),
+    isLifo: draw.flag(),
+    hasChildren: draw.chance(0.05),
     ...(draw.chance(0.15) && { parent: { ...name(), onFailure: draw.of(...ON_FAILURE) } }),
     ...(draw.chance(0.2) && { deduplication: { id: draw.name('k', 'l'), ttlMs: draw.of(0, 50), ...rule } }),
   }
@@ -78,10 +86,15 @@ function fetch(draw: Draw, { table, client }: Target): BullRequest {
 function endRun(draw: Draw, target: Target): BullRequest {
   const job = draw.among(target.table?.stages.active.slice(0, 9))
   if (job === undefined && draw.chance(0.9)) return fetch(draw, target)
-  const [id, number] = [job?.id ?? 'none', job?.run?.number ?? 0]
+  const id = job?.id ?? 'none'
+  const number = job?.run?.number ?? 0
   const run = {
-    ...{ id, run: draw.maybe(number), next: draw.maybe(target.client), rests: draw.chance(0.2) },
-    ...{ failedReason: draw.maybe(draw.text()), stacktrace: draw.maybe('[]') },
+    id,
+    run: draw.maybe(number),
+    next: draw.maybe(target.client),
+    rests: draw.chance(0.2),
+    failedReason: draw.maybe(draw.text()),
+    stacktrace: draw.maybe('[]'),
   }
   if (draw.chance(0.7)) {
     const keep = { keepCount: draw.of(undefined, undefined, 0, 1, 2), keepMs: draw.of(undefined, undefined, 50) }

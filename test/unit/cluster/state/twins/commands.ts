@@ -37,7 +37,9 @@ const writes: Maker = (draw, process) => {
   ]
 }
 const locks: Maker = (draw, process, ticket) => {
-  const [part, key, earlier] = [draw.of('locks', 'roles'), draw.name('l', 'm'), Math.max(0, ticket - draw.of(1, 5, 20))]
+  const part = draw.of('locks', 'roles')
+  const key = draw.name('l', 'm')
+  const earlier = Math.max(0, ticket - draw.of(1, 5, 20))
   return draw.of<ClusterCommand>(
     [part, process, { type: 'ask', lock: key, ticket, waits: draw.flag() }],
     [part, process, { type: 'leave', ticket: earlier }],
@@ -95,7 +97,8 @@ function mapCommand(draw: Draw, key: string): MapCommand {
 /** Returns a random command for a session or cache entry. The map `shared` mixes entries of all kinds. */
 function visitorCommand(draw: Draw): CommandOf<'maps'> {
   const budget = draw.of('sessions', 'cache')
-  const [map, key] = [draw.of(budget, budget, 'shared'), () => draw.name(...'abcdefghij')]
+  const map = draw.of(budget, budget, 'shared')
+  const key = () => draw.name(...'abcdefghij')
   if (draw.chance(0.3)) {
     const kind =
       map === 'shared' ? draw.of(...ENTRY_KINDS) : budget === 'cache' ? budget : draw.of('session', 'newSession')
@@ -106,7 +109,8 @@ function visitorCommand(draw: Draw): CommandOf<'maps'> {
 }
 
 function rateCommand(draw: Draw): CommandOf<'rates'> {
-  const [name, key] = [draw.name('w', 'w', 'x', 'y', 'z'), draw.name(...'abcdefgh')]
+  const name = draw.name('w', 'w', 'x', 'y', 'z')
+  const key = draw.name(...'abcdefgh')
   const rule = {
     windowMs: draw.of(1, 60, 5_000),
     ...draw.of({}, { limit: 2 }, { limit: 20 }, { limit: 2, blockMs: draw.of(1, 900) }),
@@ -146,7 +150,9 @@ function queueCommand(draw: Draw): QueueCommand {
   const limits = { atOnceInAll: draw.maybe(2), atOncePerGroup: draw.maybe(draw.of(1, 2)), isOrdered: draw.maybe(true) }
   const room = { type: 'room', queue, worker: queue.charCodeAt(0), room: draw.of(0, 1, 3, 9), ...limits } as const
   return draw.of<QueueCommand>(
-    ...[room, room, room],
+    room,
+    room,
+    room,
     { type: 'progress', ...run, progress: draw.bytes() },
     { type: draw.of('cancel', 'remove', 'retry'), queue, id: draw.among(jobs)?.id ?? 'none' },
     { type: draw.of('retryFailed', 'deleteFailed'), queue, upTo: draw.maybe(draw.among(jobs)?.place) },

@@ -97,7 +97,8 @@ class Twins {
     this.#restored = new Replica()
     await this.#restored.state.restore(chunks, meta)
     for (const [entry, outcome] of later) this.#expectSame(entry, outcome)
-    const [one, other] = [await this.#restored.snapshotBytes(), await this.steady.snapshotBytes()]
+    const one = await this.#restored.snapshotBytes()
+    const other = await this.steady.snapshotBytes()
     if (!one.equals(other)) expect(one.toString('latin1'), 'the snapshots').toBe(other.toString('latin1'))
   }
 

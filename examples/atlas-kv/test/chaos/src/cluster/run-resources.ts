@@ -85,7 +85,8 @@ async function localMembers(): Promise<readonly Member[]> {
 
 /** Creates an admin login, a read/write login and, if the nodes have no certificates, a shared peer secret. */
 function passwords(directory: string, hasTls: boolean): Pick<RunResources, 'logins' | 'flags'> {
-  const [operator, application] = [randomBytes(12).toString('hex'), randomBytes(12).toString('hex')]
+  const operator = randomBytes(12).toString('hex')
+  const application = randomBytes(12).toString('hex')
   const secret = hasTls ? {} : { 'raft-secret': `${randomBytes(32).toString('hex')}\n` }
   const files = { requirepass: `${operator}\n`, users: `app write ${application}\n`, ...secret }
   const flags = Object.entries(files).map(([name, text]) => {

@@ -65,6 +65,7 @@ export function planRound(random: SimulationRandom, kinds: readonly FaultKind[])
  */
 function inOrder(shuffled: readonly FaultKind[]): readonly FaultKind[] {
   const kinds = shuffled.toSorted((one, other) => Number(other === 'upgrade') - Number(one === 'upgrade'))
-  const [add, remove] = [kinds.indexOf('add-node'), kinds.indexOf('remove-node')]
+  const add = kinds.indexOf('add-node')
+  const remove = kinds.indexOf('remove-node')
   return remove >= 0 && remove < add ? kinds.with(remove, 'add-node').with(add, 'remove-node') : kinds
 }

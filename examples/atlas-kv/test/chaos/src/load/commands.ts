@@ -45,7 +45,8 @@ export function singleCommand(random: SimulationRandom, keys: RoundKeys, newValu
 /** Returns a random command that performs several steps atomically on the keys of a group. */
 export function groupCommand(random: SimulationRandom, group: KeyGroup, newValue: NewValue): Command {
   const [a, b] = group.values
-  const [value, other] = [newValue(), newValue()]
+  const value = newValue()
+  const other = newValue()
   const on = (...steps: readonly KvInput[]): ChaosInput => inputOf(group, steps)
   return pickWeighted<Command>(random, [
     [4, { args: ['MGET', a, b, group.counter], input: on(get(a), get(b), get(group.counter)), output: list }],

@@ -36,7 +36,8 @@ export async function compareServers(port: number): Promise<Differences> {
   const socket = createConnection(port, '127.0.0.1')
   try {
     await once(socket, 'connect')
-    const [atlas, redis] = [new RedisConnection(socket), await server.connect()]
+    const atlas = new RedisConnection(socket)
+    const redis = await server.connect()
     const comparison = new Comparison(
       (args) => atlas.send(args),
       (args) => redis.send(args),

@@ -93,7 +93,8 @@ export class Comparison {
 
 /** Whether two replies differ only in time values, within the tolerance. */
 function areClose(atlas: string, redis: string): boolean {
-  const [ours, theirs] = [atlas.split('\r\n'), redis.split('\r\n')]
+  const ours = atlas.split('\r\n')
+  const theirs = redis.split('\r\n')
   return (
     ours.length === theirs.length &&
     ours.every((line, i) => {

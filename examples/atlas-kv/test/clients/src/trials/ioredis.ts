@@ -27,7 +27,9 @@ const incr: IncrementStrategy['increment'] = (client, key) => client.incr(key)
 
 function counter(how: string, { options, repeats, increment }: IncrementStrategy): Trial {
   return {
-    ...{ library, version, tried: `Cluster: INCR under kills, ${how}` },
+    library,
+    version,
+    tried: `Cluster: INCR under kills, ${how}`,
     async run(cluster) {
       const nodes = cluster.ports.map((port) => ({ host: '127.0.0.1', port }))
       const client = new Cluster(nodes, options).on('error', () => {})
@@ -91,7 +93,8 @@ export const IOREDIS: readonly Trial[] = [
   counter('by default', { options: {}, repeats: true, increment: incr }),
   counter('retryDelayOnFailover: 0', { options: { retryDelayOnFailover: 0 }, repeats: false, increment: incr }),
   counter('by a script with an id', {
-    ...{ options: {}, repeats: false },
+    options: {},
+    repeats: false,
     increment: (client, key) => client.eval(INCR_ONCE, 2, key, `${key}:${randomUUID()}`),
   }),
 ]

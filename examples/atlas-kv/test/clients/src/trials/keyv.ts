@@ -11,7 +11,8 @@ export const KEYV: readonly Trial[] = [
     tried: 'a cache: values that end, and clear() of one namespace',
     async run(cluster) {
       const uri = `redis://127.0.0.1:${await cluster.followerPort()}`
-      const [mine, theirs] = [createKeyv(uri, { namespace: 'mine' }), createKeyv(uri, { namespace: 'theirs' })]
+      const mine = createKeyv(uri, { namespace: 'mine' })
+      const theirs = createKeyv(uri, { namespace: 'theirs' })
       try {
         await mine.set('object', { n: [1, 2] })
         await mine.set('short', 'v', 50)

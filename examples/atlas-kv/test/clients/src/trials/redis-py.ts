@@ -82,7 +82,8 @@ async function startProgram(
 }
 
 const counter = (repeats: boolean): Trial => ({
-  ...{ library: 'redis-py, RESP3', version: redisPyVersion },
+  library: 'redis-py, RESP3',
+  version: redisPyVersion,
   tried: `RedisCluster: INCR under kills, ${repeats ? 'by default' : 'retry=Retry(NoBackoff(), 0)'}`,
   async run(cluster) {
     const counting = new IncrementChecker()
@@ -100,7 +101,8 @@ const trialsOf = (protocol: 2 | 3): readonly Trial[] => {
   const library = `redis-py, RESP${protocol}`
   return [
     {
-      ...{ library, version: redisPyVersion },
+      library,
+      version: redisPyVersion,
       tried: 'a value, a pipeline, WATCH and SCAN on each node',
       async run({ ports }) {
         await runToCompletion('plain', protocol, ...ports)
@@ -108,7 +110,8 @@ const trialsOf = (protocol: 2 | 3): readonly Trial[] => {
       },
     },
     {
-      ...{ library, version: redisPyVersion },
+      library,
+      version: redisPyVersion,
       tried: 'lock(): one of six threads on three nodes at a time',
       async run({ ports }) {
         await runToCompletion('lock', protocol, ...ports)
@@ -116,7 +119,8 @@ const trialsOf = (protocol: 2 | 3): readonly Trial[] => {
       },
     },
     {
-      ...{ library, version: redisPyVersion },
+      library,
+      version: redisPyVersion,
       tried: 'RedisCluster: each node killed in turn',
       async run(cluster) {
         const writing = await writeWithPython(protocol, cluster)
