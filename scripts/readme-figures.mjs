@@ -169,8 +169,9 @@ function timeOf(measurements, [what, benchmark, row, column, unit, divisor]) {
 /** Returns the cells of the lowest and highest round, or the column's own cell if the rounds weren't recorded. */
 function extremesOf(measurements, benchmark, row, column) {
   const ranged = `lowest..highest ${column}`
-  if (rowsIn(measurements, benchmark, ranged).length > 0)
+  if (rowsIn(measurements, benchmark, ranged).length > 0) {
     return rowIn(measurements, benchmark, row, ranged)[ranged].split('..')
+  }
   const found = rowIn(measurements, benchmark, row, column)
   const columns = Object.keys(found)
   return columns[columns.indexOf(column) + 1] === 'shortest' ? [found.shortest, found.longest] : [found[column]]

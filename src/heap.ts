@@ -48,8 +48,9 @@ function parsedBytesOf(json: Buffer): { objects: number; strings: number } {
     if (json[at] !== QUOTE) continue
     let hash = 0
     let length = 0
-    for (at += 1; at < json.length && json[at] !== QUOTE; at += json[at] === BACKSLASH ? 2 : 1, length += 1)
+    for (at += 1; at < json.length && json[at] !== QUOTE; at += json[at] === BACKSLASH ? 2 : 1, length += 1) {
       hash = (Math.imul(hash, 31) + (json[at] as number)) | 0
+    }
     // V8 shares equal keys and short strings. A key that doesn't repeat also takes an entry in a hash table.
     const isKey = json[at + 1] === COLON
     if (seen[hash & 4_095] === hash && (isKey || length <= 10)) continue

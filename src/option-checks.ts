@@ -78,8 +78,9 @@ export function checkMethods(name: string, value: unknown, methods: readonly str
   const holder = typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : null
   if (holder === null) refuse(`${name} is ${show(value)}: use an object with ${methods.join(', ')}`)
   for (const method of methods) {
-    if (typeof holder[method] !== 'function')
+    if (typeof holder[method] !== 'function') {
       refuse(`${name} has no method '${method}': it needs ${methods.join(', ')}`)
+    }
   }
 }
 
@@ -96,8 +97,9 @@ export function checkMs(name: string, value: unknown): number {
 
 /** Validates a ratio from 0 to 1. @throws RaftError RAFT_INVALID_OPTION */
 export function checkRatio(name: string, value: unknown): void {
-  if (!(typeof value === 'number' && value >= 0 && value <= 1))
+  if (!(typeof value === 'number' && value >= 0 && value <= 1)) {
     refuse(`${name} is ${show(value)}: use a number from 0 to 1`)
+  }
 }
 
 /** Checks that `value` is a safe integer of at least `min`. @throws RaftError RAFT_INVALID_OPTION */

@@ -34,10 +34,11 @@ export function renderResults({ directory, page, sections }: OptionsOf<'render'>
   const fileOf = (name: string) => join(directory, `${name}.json`)
   const names = sections.length > 0 ? sections : NAMES.filter((name) => existsSync(fileOf(name)))
   const missing = names.find((name) => !NAMES.includes(name) || !existsSync(fileOf(name)))
-  if (names.length === 0 || missing !== undefined)
+  if (names.length === 0 || missing !== undefined) {
     throw new UsageError(
       `there are no results${missing ? ` of '${missing}'` : ''} in ${directory}: run a benchmark first`,
     )
+  }
   const before = readFileSync(page, 'utf8')
   const folder = page.replace(/\.md$/, '')
   const charts = new Map<string, string>()

@@ -66,15 +66,17 @@ export async function runTargets(
     const given = { ...BENCHMARKS[benchmark].defaults, ...own, directory, idleSeconds, json }
     const report = await reportOf(() => runBenchmark(benchmark, given as OptionsOf<typeof benchmark>, log), log)
     hasFailed ||= report === null
-    if (position === 0 && report !== null)
+    if (position === 0 && report !== null) {
       for (const line of describeConditions(report.conditions).split('\n')) print(`# ${line.trim()}`)
+    }
     for (const name of targets) {
       const found = report?.targets?.find((each) => each.name === name)
       all.push(found ?? evaluateTarget(libraryTarget(name), Number.NaN, 'it was not measured'))
       print(targetLine(all.at(-1) as TargetResult))
     }
-    for (const [name, figure] of Object.entries(report?.figures ?? {}))
+    for (const [name, figure] of Object.entries(report?.figures ?? {})) {
       if (!isTargetName(name)) print(`# ${name} ${Number(figure.toPrecision(3))}`)
+    }
   }
   writeJson(options.json, { lines: all.map(targetLine) })
   return hasFailed ? 1 : exitCodeOf(all, options.strict)
@@ -84,8 +86,9 @@ export async function runTargets(
 export function chosen({ long, only }: Pick<OptionsOf<'targets'>, 'long' | 'only'>): readonly Part[] {
   const all = [...SHORT, ...LONG]
   const unknownName = only.find((name) => !all.some(({ benchmark }) => benchmark === name))
-  if (unknownName !== undefined)
+  if (unknownName !== undefined) {
     throw new UsageError(`--only has '${unknownName}': use ${all.map((each) => each.benchmark).join(', ')}`)
+  }
   if (only.length > 0) return all.filter(({ benchmark }) => only.includes(benchmark))
   return long ? all : SHORT
 }

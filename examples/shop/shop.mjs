@@ -41,8 +41,9 @@ app.get('/admin/queues', (_, response) => response.json(cluster.queues()))
 const settings = cluster.map('settings')
 if (!settings.has('secret')) await settings.set('secret', randomUUID(), { ifVersion: 0 })
 app.put('/admin/closed', express.json({ strict: false }), async (request, response) => {
-  if (typeof request.body !== 'boolean')
+  if (typeof request.body !== 'boolean') {
     return response.status(400).send('Send true or false with Content-Type: application/json\n')
+  }
   await settings.set('closed', request.body)
   response.sendStatus(204)
 })
@@ -58,8 +59,9 @@ app.use(rateLimit({ store: rateLimitStore(cluster, 'pages'), limit: 100, windowM
 
 // A real shop asks for a password here.
 app.post('/login/:user', (request, response, next) => {
-  if (!/^\w{1,32}$/.test(request.params.user))
+  if (!/^\w{1,32}$/.test(request.params.user)) {
     return response.status(400).json({ error: 'use 1 to 32 letters or digits' })
+  }
   request.session.regenerate((error) => {
     if (error) return next(error)
     request.session.user = request.params.user

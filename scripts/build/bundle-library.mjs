@@ -31,8 +31,9 @@ export function failOnWarning(level, log) {
  */
 export function movedTo(folder) {
   function handler(code, file) {
-    if (code.replaceAll(RELATIVE_URL, '').replaceAll('createRequire(import.meta.url)', '').includes('import.meta'))
+    if (code.replaceAll(RELATIVE_URL, '').replaceAll('createRequire(import.meta.url)', '').includes('import.meta')) {
       throw new Error(`${file} is moved by the bundler: use import.meta only as new URL('./file.js', import.meta.url)`)
+    }
     const expressions = startsOfNew(this.parse(code))
     const moved = code.replaceAll(RELATIVE_URL, (text, path, start) => {
       // The same text also occurs in messages, as advice to users.
@@ -55,8 +56,9 @@ function startsOfNew(node) {
 /** Returns an entry point and its transitive static imports. Dynamic `import()` is not followed. */
 export function filesOf(entry) {
   const files = new Set([entry])
-  for (const file of files)
+  for (const file of files) {
     for (const [, path] of readFileSync(file, 'utf8').matchAll(IMPORT)) files.add(join(dirname(file), path))
+  }
   return files
 }
 
@@ -73,8 +75,9 @@ export async function bundleLibrary(stage) {
    * point loads unneeded code.
    */
   const users = new Map()
-  for (const [at, [, { default: file }]] of entries.entries())
+  for (const [at, [, { default: file }]] of entries.entries()) {
     for (const each of filesOf(join(stage, file))) users.set(each, `${users.get(each) ?? ''}-${at}`)
+  }
   const nameOf = (file) => relative(dist, file).replace(/\.js$/, '').replaceAll(sep, '/')
   const modulesOf = (all) => [...users.keys()].filter((file) => users.get(file) === all).map(nameOf)
   const bundle = await rolldown({

@@ -35,8 +35,9 @@ async function prepareFolder(folder) {
   const certificates = join(root, 'examples/certificates/bin/helios-certs.js')
   run(process.execPath, [certificates, '--nodes', 'a,b,c', '--out', 'certificates'], folder)
   run(process.execPath, [certificates, '--nodes', 'stranger', '--out', 'others'], folder)
-  for (const end of ['key', 'crt'])
+  for (const end of ['key', 'crt']) {
     cpSync(join(folder, `others/stranger.${end}`), join(folder, `certificates/stranger.${end}`))
+  }
 }
 
 const isCheck = process.argv[2] === '--check'

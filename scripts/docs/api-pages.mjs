@@ -13,8 +13,9 @@ mkdirSync(FOLDER, { recursive: true })
 
 const changed = [...pages].filter(([name, text]) => before(name) !== text).map(([name]) => name)
 const gone = readdirSync(FOLDER).filter((name) => !pages.has(name))
-for (const name of [...changed, ...gone])
+for (const name of [...changed, ...gone]) {
   console.log(`docs/reference/api/${name} ${gone.includes(name) ? 'has no subject any more' : 'differs'}`)
+}
 if (!isCheck) {
   for (const name of changed) writeFileSync(join(FOLDER, name), pages.get(name))
   for (const name of gone) rmSync(join(FOLDER, name))

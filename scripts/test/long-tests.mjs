@@ -27,8 +27,9 @@ function partPasses(number) {
   const hasPassed = passes(files)
   const seconds = Math.round((performance.now() - beganAt) / 1_000)
   console.log(`--- ${name} ${hasPassed ? 'passed' : 'FAILED'} in ${seconds} s`)
-  if (seconds > PART_MINUTES * 60)
+  if (seconds > PART_MINUTES * 60) {
     console.log(`That is above ${PART_MINUTES} minutes: on an idle machine, raise PART_COUNT in long-parts.mjs`)
+  }
   return hasPassed
 }
 

@@ -51,8 +51,9 @@ function linesSince(commit) {
 function dropSkipped(file) {
   if (!existsSync(file)) return
   const report = JSON.parse(readFileSync(file, 'utf8'))
-  for (const each of Object.values(report.files))
+  for (const each of Object.values(report.files)) {
     each.mutants = each.mutants.filter(({ status }) => status !== 'RuntimeError')
+  }
   writeFileSync(file, JSON.stringify(report))
 }
 

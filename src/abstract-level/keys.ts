@@ -31,8 +31,9 @@ export class KeySpace {
   constructor(name: unknown) {
     const { nameLength } = LEVEL_LIMITS
     const isValid = typeof name === 'string' && name !== '' && name.length <= nameLength && isWellFormed(name)
-    if (!isValid || name.includes('\0'))
+    if (!isValid || name.includes('\0')) {
       refuse(`the name of the database is ${show(name)}: use 1 to ${nameLength} characters, without NUL`)
+    }
     this.prefix = `${Buffer.from(name).toString('latin1')}\0`
   }
 

@@ -147,8 +147,9 @@ export function writeCommand(encodedBatches: readonly Buffer[], action?: Action)
 export function decodeCommand({ $level }: WriteCommand): DecodedCommand {
   const bytes = Buffer.from($level.buffer, $level.byteOffset, $level.length)
   if (bytes[0] === 1) return { format: 1, action: WRITE, batches: decodeEncodedBatches(bytes.subarray(1)) }
-  if (bytes[0] !== 2)
+  if (bytes[0] !== 2) {
     throw new RaftError('RAFT_VERSION', `a write has format ${bytes[0]}, not 1 or 2: start the release that wrote it`)
+  }
   const end = 5 + bytes.readUInt32BE(1)
   const action = JSON.parse(bytes.toString('utf8', 5, end)) as Action
   if (!ACTIONS.includes(action.type)) throw new RangeError('a write to a LevelState is malformed: unknown action')
@@ -211,8 +212,9 @@ class PairReader {
   }
 
   #skip(length: number): number {
-    if (length < 0 || this.#at + length > this.#bytes.length)
+    if (length < 0 || this.#at + length > this.#bytes.length) {
       throw new RangeError('a write to a LevelState is malformed')
+    }
     this.#at += length
     return this.#at - length
   }

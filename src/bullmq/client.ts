@@ -187,8 +187,9 @@ export class LocalClient implements Listener {
    * aborted wait must return nothing.
    */
   async interrupt(): Promise<void> {
-    if (this.#waitCount > 0 && !this.#isClosed && (this.#offering !== null || this.#inbox.size > 0))
+    if (this.#waitCount > 0 && !this.#isClosed && (this.#offering !== null || this.#inbox.size > 0)) {
       await this.#acceptInFlightJob()
+    }
     this.#interruptions += 1
     if (this.#waitCount > 0) this.#cachedDelayMs = 0
     this.#link.wake(this.#options.queue)

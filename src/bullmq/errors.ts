@@ -78,8 +78,9 @@ function budgetMessageOf(budget: BullBudget, link: Call['link']): string {
       ? `the state of the cluster is too close to ${limit} for this BullMQ queue to grow`
       : `the unfinished and failed jobs of the BullMQ queues would exceed ${limit}`
   let most = { name: '', count: 0 }
-  for (const { name, stages } of link?.store.tables.values() ?? [])
+  for (const { name, stages } of link?.store.tables.values() ?? []) {
     if (stages.failed.size > most.count) most = { name, count: stages.failed.size }
+  }
   const failed = most.count === 0 ? '' : `; '${most.name}' has ${most.count}`
   return (
     `${cause}: try later, or start more workers. Failed jobs are never evicted${failed}. ` +

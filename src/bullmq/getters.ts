@@ -73,8 +73,9 @@ export class Getters extends Connection {
       types.map((type) => {
         if (type === 'repeat') return table.schedulers.size
         const stage = stageOf(type)
-        if (stage !== 'delayed' || delayedBefore === undefined)
+        if (stage !== 'delayed' || delayedBefore === undefined) {
           return stage === undefined ? 0 : table.stages[stage].size
+        }
         return table.stages.delayed.countOf(({ rank }) => rank < delayedBefore)
       }),
     )

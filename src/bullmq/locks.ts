@@ -52,8 +52,9 @@ export class Locks {
     locks.get(id)?.timer.cancel()
     const timer = clock.schedule(clock.now() + durationMs * (1 + GRACE), () => {
       this.release({ queue, id }, run)
-      if (this.#isCurrent({ queue, id }, run))
+      if (this.#isCurrent({ queue, id }, run)) {
         void this.#link.proposeUntilApplied(run.process, queue, { type: 'unlock', id, run: run.number })
+      }
     })
     locks.set(id, { token, run, timer })
   }

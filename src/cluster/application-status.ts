@@ -27,8 +27,9 @@ export function applicationStatusOf(engine: Engine): ApplicationStatus {
   // while there is no leader.
   const now = Math.max(state.logTime, clock.wallTime())
   const oldestWaitingMs = new Map<string, number>()
-  for (const { name, waiting } of queues.tables())
+  for (const { name, waiting } of queues.tables()) {
     if (waiting.first !== undefined) oldestWaitingMs.set(name, Math.max(0, now - waiting.first.place / NUMBERS_PER_MS))
+  }
   const backlogOf = ({ stages }: BullTable): number => stages.wait.size + stages.prioritized.size + stages.failed.size
   const tables = firstOf(
     bullmq.store.tables.values(),
@@ -86,12 +87,14 @@ function* failuresOf({ parts: { queues, bullmq } }: ClusterState, now: number): 
   const latest = <Item>(jobs: SortedBlocks<Item>): readonly Item[] =>
     jobs.slice(Math.max(0, jobs.size - MAX_FAILURES_PER_QUEUE), jobs.size).reverse()
   for (const table of queues.tables()) {
-    for (const { queue, id, at, error } of latest(queues.indexOf(table, 'failed')))
+    for (const { queue, id, at, error } of latest(queues.indexOf(table, 'failed'))) {
       yield { queue, id, isBullmq: false, agoMs: Math.max(0, now - at), message: error?.message ?? '' }
+    }
   }
   for (const { stages } of bullmq.store.tables.values()) {
-    for (const { queue, id, rank, failedReason } of latest(stages.failed))
+    for (const { queue, id, rank, failedReason } of latest(stages.failed)) {
       yield { queue, id, isBullmq: true, agoMs: Math.max(0, now - rank), message: failedReason }
+    }
   }
 }
 

@@ -129,8 +129,9 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
   const onClosed = signals === false ? undefined : closeOnSignals({ finish, close: () => cluster.close(), logger })
   const cluster: Cluster = new LocalCluster(engine, states, members, onClosed)
   const restarting = (): readonly string[] => restartingIds(engine)
-  for (const [name, machine] of Object.entries(states ?? {}))
+  for (const [name, machine] of Object.entries(states ?? {})) {
     hostListeners.get(machine)?.({ node, propose: cluster.state(name).propose, restarting })
+  }
   return cluster
 }
 
@@ -188,8 +189,9 @@ function isTcp(transport: Transport): transport is TcpTransport {
 async function logJoinAddress(node: RaftNode, logger: Logger, signal: AbortSignal): Promise<void> {
   // Wait until a process with an empty disk is ready, because only then is it known whether it created a cluster or
   // rejoined one.
-  if (node.status().configuration.members.length === 0)
+  if (node.status().configuration.members.length === 0) {
     await node.ready({ timeoutMs: Number.POSITIVE_INFINITY, signal })
+  }
   const { configuration, address } = node.status()
   if (configuration.members.length > 1 || configuration.members[0]?.id !== node.id) return
   logger.warn(

@@ -50,16 +50,18 @@ function collected(collect: (writes: Writes) => unknown): { changes: MapCommand[
   const jobs: AddCommand[] = []
   let hasReturned = false
   const checkCanAdd = (): void => {
-    if (hasReturned)
+    if (hasReturned) {
       refuse('the function of write has returned already: make all its calls synchronously, without await')
+    }
     if (changes.size + jobs.length < MAX_PARTS) return
     throw new RaftError('RAFT_TOO_LARGE', `one write takes up to ${MAX_PARTS} changes and jobs: split it`)
   }
   const change = (command: MapCommand): void => {
     checkCanAdd()
     const changeKey = `${command.map.length}/${command.map}/${command.key}`
-    if (changes.has(changeKey))
+    if (changes.has(changeKey)) {
       refuse(`this write changes '${command.key}' of map '${command.map}' twice: leave one out`)
+    }
     changes.set(changeKey, command)
   }
   const returned = collect({

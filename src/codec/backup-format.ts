@@ -118,10 +118,11 @@ export class BackupDecoder {
   /** Validates the first PREAMBLE_BYTES of the backup. */
   preamble(bytes: Uint8Array): void {
     const view = viewOf(bytes)
-    if (view.getUint32(0) !== MAGIC)
+    if (view.getUint32(0) !== MAGIC) {
       throw this.corruptionError(
         'it does not start with the magic number of a backup (if it is compressed or encrypted, undo that first)',
       )
+    }
     const version = view.getUint8(4)
     if (version !== VERSION) {
       throw new RaftError(
@@ -143,8 +144,9 @@ export class BackupDecoder {
     const type = TYPES[view.getUint8(4) - 1]
     if (type === undefined) throw this.corruptionError(`its type is ${view.getUint8(4)}`)
     const payloadBytes = view.getUint32(9)
-    if (payloadBytes > MAX_RECORD_BYTES)
+    if (payloadBytes > MAX_RECORD_BYTES) {
       throw this.corruptionError(`it claims ${payloadBytes} bytes, more than a record can have`)
+    }
     return { type, payloadBytes }
   }
 
@@ -202,7 +204,8 @@ export class BackupDecoder {
       throw this.corruptionError(`it has ${found}, but its trailer says ${chunkCount} with ${sizeBytes}`)
     }
     const found = this.#digest.digest()
-    if (found.some((byte, at) => byte !== announced[at]))
+    if (found.some((byte, at) => byte !== announced[at])) {
       throw this.corruptionError('its content does not match the SHA-256 in its trailer')
+    }
   }
 }

@@ -47,8 +47,9 @@ export function writeEntry(writer: Pick<ByteWriter, 'bytes' | 'offset'>, entry: 
   if (!isCount(index)) refuse('the index of an entry', index, AN_INTEGER)
   if (!isCount(term)) refuse('the term of an entry', term, AN_INTEGER)
   if (!isMilliseconds(timestamp)) refuse('the timestamp of an entry', timestamp, MILLISECONDS)
-  if (type !== 'command' && !ENTRY_TYPES.includes(type))
+  if (type !== 'command' && !ENTRY_TYPES.includes(type)) {
     refuse('the type of an entry', type, `one of ${ENTRY_TYPES.join(', ')}`)
+  }
   writer.offset = putEntry(writer.bytes, writer.offset, entry)
 }
 

@@ -46,8 +46,9 @@ export const TERM_START_BYTES = 24
 export const termHistory: Field<readonly TermStart[]> = {
   sizeOf: (history) => 4 + history.length * TERM_START_BYTES,
   write(writer, history, name) {
-    if (history.length > MAX_TERM_HISTORY)
+    if (history.length > MAX_TERM_HISTORY) {
       refuse(`the length of ${name}`, history.length, `at most ${MAX_TERM_HISTORY}`)
+    }
     writer.uint32(history.length)
     for (const { first, term, timestamp } of history) {
       integer.write(writer, first, name)

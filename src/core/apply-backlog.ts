@@ -64,8 +64,9 @@ export function backlogAfterOffer({ state, options, rules }: Core): ApplyBacklog
   const { backlog, askedAt, askedIn } = state.applyStall
   if (backlog === undefined || backlog.farBehindSince === null) return null
   const { farBehindSince, patienceMs } = backlog
-  if (state.lastApplied < state.termFirstIndex && askedIn !== state.currentTerm)
+  if (state.lastApplied < state.termFirstIndex && askedIn !== state.currentTerm) {
     return rules.isStuck(state.now - farBehindSince, options.electionTimeoutMs) ? backlog : null
+  }
   if (!rules.isStuck(state.now - Math.max(farBehindSince, askedAt), patienceMs)) return null
   return { ...backlog, patienceMs: Math.max(patienceMs, Math.min(2 * patienceMs, MAX_PATIENCE_MS)) }
 }

@@ -35,14 +35,16 @@ export function configurationProblem(configuration: Configuration): string | nul
     if (problem !== null) return problem
   }
   if (!members.some((member) => member.suffrage === 'voter')) return 'there is no voter'
-  if (new Set(votersOutgoing.map((member) => member.id)).size < votersOutgoing.length)
+  if (new Set(votersOutgoing.map((member) => member.id)).size < votersOutgoing.length) {
     return 'an outgoing voter is listed twice'
+  }
   return null
 }
 
 function memberProblem({ id, address, metadata }: Member): string | null {
-  if (address.length > MAX_ADDRESS_LENGTH)
+  if (address.length > MAX_ADDRESS_LENGTH) {
     return `the address of '${id}' has ${address.length} characters: at most ${MAX_ADDRESS_LENGTH} are allowed`
+  }
   let length = 0
   for (const [name, value] of Object.entries(metadata ?? {})) length += name.length + value.length
   return length > MAX_METADATA_LENGTH

@@ -112,8 +112,9 @@ export function recordRejection(
   // Also detect lost entries from this rejection. Heartbeats never check compacted entries, so a peer that was down for
   // a long time can't have reported the loss in a heartbeat response.
   const isLaterThanMatch = progress.state === 'snapshot' && askedIndex > progress.lastIndexAtMatch
-  if (isLaterThanMatch && heldIndex < progress.matchIndex && isSameStore(core.state, peer, progress))
+  if (isLaterThanMatch && heldIndex < progress.matchIndex && isSameStore(core.state, peer, progress)) {
     resetMatch(core, progress)
+  }
   if (heldIndex >= progress.deniedIndex) return
   const lastIndex = Math.max(progress.deniedIndex, progress.lostEntries?.lastIndex ?? 0)
   progress.deniedIndex = 0

@@ -54,8 +54,9 @@ function campaign(core: Core): void {
   const lastLogTerm = lastTerm(state.log)
   const term = state.currentTerm + 1
   const round = state.preVoteRound
-  for (const to of votersExcept(core, core.options.id))
+  for (const to of votersExcept(core, core.options.id)) {
     send(core, to, { type: 'preVote', term, round, lastLogIndex, lastLogTerm })
+  }
 }
 
 function requestVotes(core: Core, leadershipTransfer: boolean): void {
@@ -113,8 +114,9 @@ export function handlePreVoteResponse(core: Core, from: NodeId, message: PreVote
   if (message.round !== state.preVoteRound) {
     // This node's rounds are too short for its links, and it may have the only log that can win. The grant for the next
     // round will follow within the longest timeout, so keep the current round open.
-    if (state.rejectedRivalTerm === state.currentTerm)
+    if (state.rejectedRivalTerm === state.currentTerm) {
       state.electionDeadline = state.now + 2 * options.electionTimeoutMs
+    }
     return
   }
   state.votes.add(from)

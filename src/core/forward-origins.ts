@@ -25,8 +25,9 @@ export const MAX_FORWARD_ORIGINS = 4_096
 export function originOf({ state }: Core, from: NodeId, boot: number): ForwardOrigin | null {
   const held = state.forwardOrigins.get(from)
   if (held?.boot === boot) return held
-  if (held === undefined && state.forwardOrigins.size >= MAX_FORWARD_ORIGINS && !evictDepartedOrigin(state, from))
+  if (held === undefined && state.forwardOrigins.size >= MAX_FORWARD_ORIGINS && !evictDepartedOrigin(state, from)) {
     return null
+  }
   const fresh = (): ForwardOrigin => ({ boot, highestAccepted: 0, highestSeen: 0, silentUpTo: 0, answers: new Map() })
   const origin = recordOf(held, { boot, storeId: state.stores.get(from) }, fresh)
   if (origin === null) return null
@@ -44,8 +45,9 @@ export function originOf({ state }: Core, from: NodeId, boot: number): ForwardOr
  */
 function evictDepartedOrigin({ forwardOrigins, progress }: Core['state'], from: NodeId): boolean {
   if (!progress.has(from)) return false
-  for (const [id, { answers }] of forwardOrigins)
+  for (const [id, { answers }] of forwardOrigins) {
     if (answers.size === 0 && !progress.has(id)) return forwardOrigins.delete(id)
+  }
   return false
 }
 

@@ -120,8 +120,9 @@ export function handleMembershipRequest(core: Core, from: NodeId, message: Membe
  */
 function evictFormerOrigin({ state }: Core): boolean {
   const configuration = currentConfiguration(state)
-  for (const [id, { answer }] of state.changeOrigins)
+  for (const [id, { answer }] of state.changeOrigins) {
     if (answer !== null && findMember(configuration, id) === null) return state.changeOrigins.delete(id)
+  }
   return false
 }
 

@@ -26,8 +26,9 @@ export function wantedMembers(current: Configuration, { type, members: asked }: 
   for (const member of asked) {
     const held = find(members, member.id)
     const changed = applied(type, held, member)
-    if (changed === undefined)
+    if (changed === undefined) {
       return { problem: `'${member.id}' is not a member: add it first, or name one of ${idsOf(members)}` }
+    }
     if (typeof changed === 'string') return { problem: changed }
     members = members.filter(({ id }) => id !== member.id)
     if (changed !== null) members = [...members, changed]
@@ -53,8 +54,9 @@ function applied(
   if (type === 'remove') return null
   if (type === 'add') return held === null ? merged(null, asked) : added(held, asked)
   if (held === null) return undefined
-  if (type === 'update')
+  if (type === 'update') {
     return merged(held, { ...asked, address: asked.address || held.address, suffrage: held.suffrage })
+  }
   return { ...held, suffrage: type === 'promote' ? 'voter' : 'learner' }
 }
 

@@ -59,10 +59,12 @@ export function beginChange(
   const to = { id, origin, boot }
   // The membership change that adds the initial members takes precedence. Clients didn't request it and don't know
   // about it, so they are asked to retry instead of being rejected.
-  if (state.founding !== null || state.change?.id === BOOTSTRAP_CHANGE_ID)
+  if (state.founding !== null || state.change?.id === BOOTSTRAP_CHANGE_ID) {
     return respondToChange(core, to, { type: 'retry', id })
-  if (state.transfer !== null)
+  }
+  if (state.transfer !== null) {
     return respondToChange(core, to, { type: 'refused', id, reason: 'transferring', problem: '' })
+  }
   const removedLearnerId = removedLearner(state.change, asked)
   if (removedLearnerId !== undefined) endChange(core, 'cancelled', removedLearnerId)
   if (state.change !== null) return respondToChange(core, to, { type: 'refused', id, reason: 'pending', problem: '' })

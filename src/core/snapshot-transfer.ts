@@ -37,8 +37,9 @@ export function checkSnapshotTransfers(core: Core): void {
   const { state, options } = core
   for (const progress of state.progress.values()) {
     if (progress.transfer === 0 || progress.transferIndex >= state.log.baseIndex) continue
-    if (state.now - heardAt(state, progress) >= options.electionTimeoutMs)
+    if (state.now - heardAt(state, progress) >= options.electionTimeoutMs) {
       wait(core, progress, options.electionTimeoutMs)
+    }
   }
 }
 

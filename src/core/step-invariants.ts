@@ -38,8 +38,9 @@ export function summarize(state: CoreView): StateSummary {
 export function checkStep(before: StateSummary, state: CoreView): void {
   assert(state.currentTerm >= before.currentTerm, 'currentTerm never falls')
   const sameTerm = state.currentTerm === before.currentTerm
-  if (sameTerm && before.votedFor !== null)
+  if (sameTerm && before.votedFor !== null) {
     assert(state.votedFor === before.votedFor, 'a vote never changes within its term')
+  }
   assert(state.commitIndex >= before.commitIndex, 'commitIndex never falls')
   assert(state.log.baseIndex >= before.baseIndex, 'the base of the log never falls')
   const isCompacted = before.commitIndex < state.log.baseIndex

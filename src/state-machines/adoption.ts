@@ -32,11 +32,12 @@ export class Adoption {
     // The part's own version is no default, because raising it would then change the meaning of the log.
     this.version = version ?? 1
     const isValid = Number.isInteger(this.version) && this.version >= 1 && this.version <= newestVersion
-    if (!isValid || (version === undefined && newestVersion > 1))
+    if (!isValid || (version === undefined && newestVersion > 1)) {
       refuse(
         `adoptedVersion is ${show(version)}, and the part '${name}' has version ${newestVersion}: ` +
           'give the version that it had in your first release with adopt, and never change that number',
       )
+    }
     this.part = part
     this.#others = parts.filter((each) => each !== part)
     part.restored(part.versionInForce)
@@ -62,8 +63,9 @@ export class Adoption {
   /** Returns the form of a command in the log. @throws RaftError RAFT_VERSION */
   encode({ part, ...rest }: PartCommand, version: number): unknown {
     const isAlone = version <= this.version
-    if (part === this.part.name && !isEnvelope(rest.command) && (isAlone || rest.versions === undefined))
+    if (part === this.part.name && !isEnvelope(rest.command) && (isAlone || rest.versions === undefined)) {
       return rest.command
+    }
     if (!isAlone) return { $part: part, ...rest } satisfies Envelope
     const text = `a command with the field $part can't be proposed until every member runs this program and the version has risen`
     throw new RaftError('RAFT_VERSION', `${text}: rename the field, or try again then`, { retryable: true })

@@ -41,8 +41,9 @@ export function combine<Parts extends StateMachineParts>(
   for (const name of names) {
     if (!NAME_PATTERN.test(name)) refuse(`'${name}' can't name a part: use 1 to 64 of A-Z a-z 0-9 . _ -`)
     checkMethods(`the part '${name}'`, parts[name], ['apply', 'snapshot', 'restore'])
-    if (CombinedStateMachine.adopts(parts[name] as object))
+    if (CombinedStateMachine.adopts(parts[name] as object)) {
       refuse(`the part '${name}' uses the option adopt: only the outermost combine can`)
+    }
   }
   checkGivenKeys(options ?? {}, ['adopt', 'adoptedVersion'], 'option of combine')
   const adopt = options?.adopt

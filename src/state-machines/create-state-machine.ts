@@ -116,8 +116,9 @@ function checkOptions<State extends object, Command, Result>(
     'option of createStateMachine',
   )
   const { initialState, apply, beforePropose, addsData, digest } = options
-  if (!isOptions(initialState) || !isPlainObject(initialState))
+  if (!isOptions(initialState) || !isPlainObject(initialState)) {
     refuse(`initialState is ${show(initialState)}: use an object literal, such as { count: 0 } or { users: new Map() }`)
+  }
   checkFunction('apply', apply, 'a function, (state, command) => result')
   if (beforePropose !== undefined) checkFunction('beforePropose', beforePropose, 'a function, (command) => command')
   if (addsData !== undefined) checkFunction('addsData', addsData, 'a function, (command) => boolean')

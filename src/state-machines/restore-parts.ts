@@ -76,8 +76,9 @@ function checkSections(parts: ReadonlyMap<string, Part>, sections: readonly Sect
     if (part !== undefined && version > part.newestVersion) throw part.tooOldError(version, 'the snapshot')
   }
   const names = new Set(sections.map(({ name }) => name))
-  if (names.size < sections.length)
+  if (names.size < sections.length) {
     throw new RaftError('RAFT_CORRUPTION', 'the snapshot has two parts with the same name')
+  }
   for (const part of parts.values()) if (!part.isNew && !names.has(part.name)) throw part.missingError()
 }
 

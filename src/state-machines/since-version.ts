@@ -45,8 +45,9 @@ export function sinceVersion<Command>(
 }
 
 function lookUpIn(versions: unknown): (command: unknown) => number {
-  if (!isOptions(versions))
+  if (!isOptions(versions)) {
     refuse(`sinceVersion is given ${show(versions)}: give the version of each type of command, such as { refund: 2 }`)
+  }
   const byType = new Map<unknown, number>(
     Object.entries(versions as object).map(([type, since]) => [type, checked(since)]),
   )

@@ -72,8 +72,9 @@ class EagerChunks implements AsyncIterator<Uint8Array> {
   #closed: Promise<unknown> | undefined
 
   constructor(chunks: Chunks, signal: AbortSignal) {
-    if (typeof (chunks as Partial<Chunks> | undefined)?.[Symbol.asyncIterator] !== 'function')
+    if (typeof (chunks as Partial<Chunks> | undefined)?.[Symbol.asyncIterator] !== 'function') {
       throw new TypeError(`it gave ${kindOf(chunks)}: give a Uint8Array, or an async iterable of them`)
+    }
     this.#inner = chunks[Symbol.asyncIterator]()
     // Wrap the result in a promise, because some iterators, such as those of arrays, return it synchronously.
     this.#first = Promise.resolve(this.#inner.next())

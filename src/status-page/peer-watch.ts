@@ -64,9 +64,11 @@ export class PeerWatch {
 
   #onSilence({ currentTerm }: RaftStatus, { id, lastContactMs }: PeerStatus, atMs: number): void {
     if (lastContactMs !== null) return this.#add('trouble', `'${id}' stopped answering`, { atMs: atMs - lastContactMs })
-    if (this.#election?.term === currentTerm && this.#isMemberSinceElection(id))
+    if (this.#election?.term === currentTerm && this.#isMemberSinceElection(id)) {
       this.#add('trouble', `'${id}' did not answer the new leader`, { atMs: this.#election.atMs })
-    else this.#add('trouble', `'${id}' did not answer the leader`, this.#by(atMs))
+    } else {
+      this.#add('trouble', `'${id}' did not answer the leader`, this.#by(atMs))
+    }
   }
 
   #isMemberSinceElection(id: NodeId): boolean {

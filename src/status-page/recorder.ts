@@ -98,8 +98,9 @@ export class Recorder {
 
   #onRole({ role, previous, term, reason }: RaftNodeEvents['role'][0]): void {
     const { id } = this.#node
-    if (role === 'candidate')
+    if (role === 'candidate') {
       this.#record('election', `'${id}' started an election for term ${count(term)}`, 'election')
+    }
     if (previous === 'leader' && this.#hadLeader) this.#record('election', `'${id}' stepped down: ${reason}`)
   }
 

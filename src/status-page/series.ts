@@ -30,8 +30,9 @@ export class Series {
   /** Clears the values that are too old for the ring buffer, and returns `nowMs` in whole seconds. */
   #advance(nowMs: number): number {
     const second = Math.floor(nowMs / 1_000)
-    for (let each = Math.max(this.#newest + 1, second - SECONDS + 1); each <= second; each += 1)
+    for (let each = Math.max(this.#newest + 1, second - SECONDS + 1); each <= second; each += 1) {
       this.#values[each % SECONDS] = Number.NaN
+    }
     this.#newest = Math.max(this.#newest, second)
     return second
   }

@@ -41,8 +41,9 @@ export class StatusPoller {
 
   /** Polls the members for their statuses. Never rejects. */
   async ask(members: readonly Member[]): Promise<PollResult> {
-    if (this.#open >= MAX_PENDING)
+    if (this.#open >= MAX_PENDING) {
       return failed(`${this.#open} earlier requests are still pending. Cancel them when their signal aborts.`)
+    }
     const stop = new AbortController()
     const late = Symbol('late')
     let timer: ReturnType<typeof setTimeout> | undefined

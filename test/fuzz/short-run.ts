@@ -26,8 +26,9 @@ export function describeTargets(targets: readonly FuzzTarget[]): void {
     })
 
     test('the parser accepts its unmodified samples', async () => {
-      for (const sample of await target.samples())
+      for (const sample of await target.samples()) {
         expect(await runTrial(target, sample)).toEqual({ isTaken: true, fault: null })
+      }
     })
   })
 }

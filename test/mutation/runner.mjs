@@ -46,8 +46,9 @@ class Runner {
     const { load, tests } = await import('vitest')
     mutants.count()
     await import(pathToFileURL(resolve(folder, 'test/support/same-inputs.ts')))
-    for (const file of globSync(this.#area.judges, { exclude: this.#area.leftOut }).sort())
+    for (const file of globSync(this.#area.judges, { exclude: this.#area.leftOut }).sort()) {
       await load(pathToFileURL(join(folder, file)).href, file)
+    }
     this.#tests = tests
     this.#static = mutants.counted()
   }
@@ -75,8 +76,9 @@ class Runner {
     const { id, fileName, location } = activeMutant
     const file = fileName.replaceAll(sep, '/').replace(/^.*\/src\//, 'src/')
     // Stryker has no status for "skipped". The score leaves these mutants out by the same rule.
-    if (!isChosen(this.#choice, { id, file, line: location.start.line + 1 }))
+    if (!isChosen(this.#choice, { id, file, line: location.start.line + 1 })) {
       return { status: 'error', errorMessage: 'not chosen' }
+    }
     const tests = (testFilter ?? [...this.#tests.keys()]).map((id) => this.#tests.get(id))
     tests.sort((a, b) => worth(b) - worth(a))
     const activate = () => mutants.activate(activeMutant.id, hitLimit)
@@ -84,8 +86,9 @@ class Runner {
     mutants.deactivate()
     if (killer === undefined) return { status: 'survived', nrOfTests }
     // Without the mutant it must pass again, or an earlier mutant has left something: then a new process judges this one.
-    if (this.#judged++ > 0 && (await run(killer, MINUTE_MS)) !== undefined)
+    if (this.#judged++ > 0 && (await run(killer, MINUTE_MS)) !== undefined) {
       throw new Error('mutants left something behind')
+    }
     if (mutants.isEndless() || failure.code === ENDLESS) return { status: 'timeout', reason: String(failure) }
     killer.kills = (killer.kills ?? 0) + 1
     return { status: 'killed', killedBy: [killer.id], failureMessage: String(failure), nrOfTests }

@@ -35,8 +35,9 @@ export function createProject(): string {
     /```ts\n(\/\/ (counter|memory)\.mts\n[^]*?)```/g,
   )
   // The fixture's compiler options need the extension of the compiled file.
-  for (const [, code = '', name] of samples)
+  for (const [, code = '', name] of samples) {
     writeFileSync(join(project, `src/readme-${name}.mts`), code.replace('./counter.mts', './readme-counter.mjs'))
+  }
   return project
 }
 

@@ -123,8 +123,9 @@ describe('§5.2: leader election', () => {
       cluster.settle(ofType('preVote', 'preVoteResponse'))
       const votes = cluster.network.filter(ofType('requestVote'))
       cluster.drop()
-      for (const packet of votes)
+      for (const packet of votes) {
         if (`${packet.from}${packet.to}` === 'ab' || `${packet.from}${packet.to}` === 'dc') cluster.duplicate(packet)
+      }
       cluster.settle()
       expect(cluster.leader).toBeNull()
       cluster.run(1_000)

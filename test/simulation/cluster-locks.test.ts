@@ -58,8 +58,9 @@ function modelOfDoor(): LinearizabilityModel<unknown, ClusterAction, ClusterAnsw
       const [, process, command] = action.command
       const owner = `${process}/${command.ticket}`
       const outcomes = { left: [true, false], held: [true], taken: [false] } as const
-      if (answer === undefined)
+      if (answer === undefined) {
         return lock.step(state, { op: command.type === 'ask' ? 'acquire' : 'release', owner }, undefined)
+      }
       for (const ok of outcomes[answer.type as keyof typeof outcomes] ?? []) {
         const token = 'token' in answer ? answer.token : 0
         const next = lock.step(state, { op: command.type === 'ask' ? 'acquire' : 'release', owner }, { ok, token })

@@ -63,8 +63,9 @@ describe('the deployments profile', () => {
     'the simulation of deployments, in which processes join and leave, detects the injected bug %s',
     async (bug, expected) => {
       let check = null
-      for (let seed = FIRST_SEEDS[bug] ?? 1n; seed <= 200n && check !== expected; seed++)
+      for (let seed = FIRST_SEEDS[bug] ?? 1n; seed <= 200n && check !== expected; seed++) {
         check = (await runSeed(seed, { profile: 'deployments', bug })).check
+      }
       expect(check).toBe(expected)
     },
   )
@@ -73,8 +74,9 @@ describe('the deployments profile', () => {
     let result = await runSeed(1n, { profile: 'deployments' })
     const hasAll = (): boolean =>
       ['done', 'votersChanged', 'write.ok'].every((name) => `deployments.${name}` in result.coverage)
-    while (result.violation === null && !hasAll() && result.seed < 50n)
+    while (result.violation === null && !hasAll() && result.seed < 50n) {
       result = await runSeed(result.seed + 1n, { profile: 'deployments' })
+    }
     expect([result.violation, hasAll()]).toEqual([null, true])
     expect(await runSeed(result.seed, { profile: 'deployments' })).toMatchObject({ traceHash: result.traceHash })
   })

@@ -9,8 +9,9 @@ describe('the descriptors profile', () => {
     const recorder = new PlanRecorder()
     const { violation, coverage } = await runSeed(1n, { profile: 'descriptors', recorder })
     expect(violation).toBeNull()
-    for (const hit of ['failedOpenAtStart', 'failedOpenWhileRunning', 'writeAfterFailedOpen'])
+    for (const hit of ['failedOpenAtStart', 'failedOpenWhileRunning', 'writeAfterFailedOpen']) {
       expect(coverage[`hit.${hit}`], hit).toBeGreaterThan(0)
+    }
     expect(parseScript(printScript(recorder.plan!)).settings.disk.failedOpenRatio).toBeGreaterThan(0)
   })
 })

@@ -50,8 +50,9 @@ describe('the level profile', () => {
     ['level-large-transaction-unchecked', 'same-results'],
   ])('the level profile detects the seeded bug %s with the check %s', async (bug, check) => {
     const found = new Set<string | null>()
-    for (let seed = 1n; !found.has(check) && seed <= MAX_SEED; seed++)
+    for (let seed = 1n; !found.has(check) && seed <= MAX_SEED; seed++) {
       found.add((await runSeed(seed, { profile, bug })).check)
+    }
     expect([...found]).toContain(check)
   })
 })

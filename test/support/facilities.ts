@@ -47,8 +47,9 @@ export type Facility = keyof typeof FACILITIES
 export function has(facility: Facility): boolean {
   const { description, probe } = FACILITIES[facility]
   if (probe()) return true
-  if (process.env['REQUIRE_FACILITIES'] === '1')
+  if (process.env['REQUIRE_FACILITIES'] === '1') {
     throw new Error(`REQUIRE_FACILITIES=1 forbids skipping the checks that need ${description}`)
+  }
   console.log(`skipped: the checks that need ${description}`)
   return false
 }

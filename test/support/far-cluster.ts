@@ -101,8 +101,9 @@ export class FarCluster {
     if (!this.#locals.delete(id)) return
     const isPlanned = this.#stopping.delete(id)
     for (const peer of this.ids) {
-      if (this.#met.delete(pairOf(id, peer)))
+      if (this.#met.delete(pairOf(id, peer))) {
         this.#post(id, peer, 'control', 0, () => this.#locals.get(peer)?.peerStatus(id, 'reset', isPlanned))
+      }
     }
   }
 

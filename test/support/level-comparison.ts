@@ -72,8 +72,9 @@ class Side {
   #lent: Uint8Array[] = []
 
   constructor(db: Loose, encodings: readonly Encodings[]) {
-    for (const [at, level] of LEVELS.entries())
+    for (const [at, level] of LEVELS.entries()) {
       this.levels.push(level === null ? db : this.levels[level[0]].sublevel(level[1], encodings[at]))
+    }
     this.hooks = this.levels.map((_, at) => (operation: Loose, batch: Loose) => {
       this.seen.push(['prewrite', at, operation.type, asBytes(operation.key), asBytes(operation.value)])
       if (asBytes(operation.key) === asBytes('ab') && operation.type === 'del') throw new Error('the hook refuses')
@@ -471,8 +472,9 @@ function received(result: unknown): unknown {
 
 async function readFully(iterator: Loose, size: number): Promise<unknown[]> {
   const items: unknown[] = []
-  for (let more = [null]; items.length < size && more.length > 0; items.push(...more))
+  for (let more = [null]; items.length < size && more.length > 0; items.push(...more)) {
     more = await iterator.nextv(size - items.length)
+  }
   return items
 }
 

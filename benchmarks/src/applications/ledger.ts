@@ -20,8 +20,9 @@ export function ledgerFigures(ledger: string, outages: readonly Outage[]): Reado
   const lines = ledger.split('\n').map((line) => line.split(' '))
   const timesOf = (wanted: JobEvent): ReadonlyMap<string, readonly number[]> => {
     const times = new Map<string, readonly number[]>()
-    for (const [event, job = '', atMs] of lines)
+    for (const [event, job = '', atMs] of lines) {
       if (event === wanted) times.set(job, [...(times.get(job) ?? []), Number(atMs)])
+    }
     return times
   }
   const added = timesOf('added')

@@ -95,8 +95,9 @@ const calls: { readonly [C in keyof QueueCalls]: (request: QueueCalls[C][0]) => 
   drain: (load) => follow().then(() => drain(load)),
   addAndRun: (load) => follow().then(() => addAndRun(load)),
   async fill({ count }) {
-    for (let left = count; left > 0; left -= BULK)
+    for (let left = count; left > 0; left -= BULK) {
       await queue.addMany(Array.from({ length: Math.min(left, BULK) }, () => DATA))
+    }
     globalThis.gc?.()
   },
   async work() {

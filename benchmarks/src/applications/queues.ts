@@ -29,8 +29,9 @@ export async function openQueue(
   if (packages === undefined && cluster !== undefined) return { queue: ownQueue(cluster), cluster }
   const bullmq = createRequire(join(String(packages), 'package.json'))('bullmq') as typeof import('bullmq')
   if ('postgres' in store) bullmq.setDefaultBackendFactory(bullmq.createPostgresBackend)
-  if (cluster !== undefined)
+  if (cluster !== undefined) {
     bullmq.setDefaultBackendFactory((await importFrom(checkout, './bullmq')).bullmqBackend(cluster))
+  }
   const server = 'redis' in store ? store.redis : 'postgres' in store ? store.postgres : {}
   return { queue: bullmqQueue(bullmq, server, onError), cluster }
 }

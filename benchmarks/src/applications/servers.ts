@@ -76,8 +76,9 @@ function serve(sandbox: Sandbox, command: string, flags: readonly string[], user
     pid: child.pid,
     kill() {
       // Suspend the server first, so that it can't fork while its children are being killed.
-      if (child.pid !== undefined && child.kill('SIGSTOP'))
+      if (child.pid !== undefined && child.kill('SIGSTOP')) {
         for (const pid of familyOf([child.pid])) unlessEnded(() => process.kill(pid, 'SIGKILL'), true)
+      }
       return exited
     },
   })

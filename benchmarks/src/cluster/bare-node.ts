@@ -81,8 +81,9 @@ export function lead(followers: readonly [Duplex, Duplex], save: Save): (command
       setImmediate(flush)
     })
   }
-  for (const [at, follower] of followers.entries())
+  for (const [at, follower] of followers.entries()) {
     readFrames(follower, (frames) => frames.forEach((frame) => acknowledge(at + 1, numberOf(frame))))
+  }
   return (command) =>
     new Promise((resolve) => {
       callers.push(resolve)

@@ -32,8 +32,9 @@ export function buildsOf(system: string, others: readonly string[]): readonly Bu
   const folders = [...new Set(others.map((other) => resolve(other)))].filter((folder) => folder !== THIS_CHECKOUT)
   const areDistinct = new Set(folders.map((folder) => basename(folder))).size === folders.length
   const builds = folders.map((checkout) => {
-    if (!existsSync(join(checkout, 'dist', 'index.js')))
+    if (!existsSync(join(checkout, 'dist', 'index.js'))) {
       throw new UsageError(`--checkouts has '${checkout}', which has no dist/index.js: run \`npm run build\` there`)
+    }
     return { name: `${system}@${areDistinct ? basename(checkout) : checkout}`, checkout }
   })
   return [{ name: system, checkout: THIS_CHECKOUT }, ...builds]

@@ -26,8 +26,9 @@ export class Child<All extends { readonly [C in keyof All]: readonly [unknown, u
     })
     this.#exited = new Promise((resolve) => {
       this.#process.once('exit', (code, signal) => {
-        for (const { reject } of this.#pending.values())
+        for (const { reject } of this.#pending.values()) {
           reject(new Error(`a node's process ended with ${code ?? signal} before it answered`))
+        }
         this.#pending.clear()
         resolve()
       })

@@ -125,8 +125,9 @@ export class Cluster implements AsyncDisposable {
   /** Runs an unmeasured load to warm up the JIT. */
   async warmUp(seconds: number, request: Partial<Omit<LoadRequest, 'on'>> = {}): Promise<void> {
     let operations = 0
-    for (let times = 0; times < WARM.mostTimes && operations < WARM.operations && seconds > 0; times += 1)
+    for (let times = 0; times < WARM.mostTimes && operations < WARM.operations && seconds > 0; times += 1) {
       operations += (await this.load({ callers: WARM.callers, seconds, ...request })).operations
+    }
   }
 
   async loadWithUsage(request: Omit<LoadRequest, 'on'>): Promise<LoadUsage> {

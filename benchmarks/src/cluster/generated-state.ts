@@ -15,8 +15,9 @@ export class GeneratedState implements StateMachine<number, void> {
   async *snapshot(): AsyncGenerator<Uint8Array> {
     const { sizeBytes } = this
     // Fill the chunks, because pages that were never written to don't count as resident.
-    for (let offset = 0; offset < sizeBytes; offset += CHUNK_BYTES)
+    for (let offset = 0; offset < sizeBytes; offset += CHUNK_BYTES) {
       yield new Uint8Array(Math.min(CHUNK_BYTES, sizeBytes - offset)).fill(byteAt(offset))
+    }
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {

@@ -226,8 +226,9 @@ async function hold(node: Node, { proposals, commandBytes, profile }: Omit<HoldR
   const sampler = profile === undefined ? null : new Profiler('heap')
   await sampler?.take(null)
   const before = heldBytes()
-  for (let at = 0; at < proposals; at += 1)
+  for (let at = 0; at < proposals; at += 1) {
     calls[at] = node.propose(new Uint8Array(commandBytes), { timeoutMs: READY_MS })
+  }
   await wait(SETTLE_MS)
   collectGarbage()
   const held = heldBytes() - before

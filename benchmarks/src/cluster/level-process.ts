@@ -34,6 +34,7 @@ async function answer(request: LevelRequest): Promise<unknown> {
 }
 
 console.log('ready')
-for await (const line of createInterface({ input: process.stdin }))
+for await (const line of createInterface({ input: process.stdin })) {
   console.log(JSON.stringify(await answer(JSON.parse(line) as LevelRequest)))
+}
 process.exit(0)

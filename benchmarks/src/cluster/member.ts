@@ -41,6 +41,7 @@ export async function reachSteadyState(cluster: Cluster, checkout: string): Prom
     await Promise.all(Array.from({ length: BURST }, () => map.set('key', calls)))
     entries = cluster.node.status().commitIndex - before
   }
-  if (checkout === THIS_CHECKOUT && entries > BURST / 2)
+  if (checkout === THIS_CHECKOUT && entries > BURST / 2) {
     throw new Error(`after ${CALLS} concurrent calls, ${BURST} of them still took ${entries} log entries`)
+  }
 }

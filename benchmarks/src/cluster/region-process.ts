@@ -128,6 +128,7 @@ const options = JSON.parse(process.argv[2] ?? '') as RegionProcessOptions
 const member = await (options.layer === 'RaftNode' ? openNode(options) : openLayer(options))
 
 console.log('ready')
-for await (const line of createInterface({ input: process.stdin }))
+for await (const line of createInterface({ input: process.stdin })) {
   console.log(JSON.stringify((await answer(JSON.parse(line) as RegionRequest)) ?? null))
+}
 process.exit(0)

@@ -120,7 +120,8 @@ function firstAfter(moments: readonly IoEvent[], afterUs: number, kind: Kind, le
     if ((moments[middle] as IoEvent).atUs < afterUs) low = middle + 1
     else high = middle
   }
-  for (let moment = moments[low]; moment !== undefined; moment = moments[++low])
+  for (let moment = moments[low]; moment !== undefined; moment = moments[++low]) {
     if (moment.kind === kind && moment.bytes >= leastBytes) return moment.atUs
+  }
   return Number.POSITIVE_INFINITY
 }

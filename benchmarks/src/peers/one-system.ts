@@ -87,8 +87,9 @@ export async function warmUp(
   const before = readUsage(system.pids)
   const end = began + freshSeconds * 1_000
   let operations = 0
-  for (let now = began; now < end; now = performance.now())
+  for (let now = began; now < end; now = performance.now()) {
     operations += (await system.measure(workload, Math.min(PART_SECONDS, (end - now) / 1_000))).operations
+  }
   const perSecond = (operations / (performance.now() - began)) * 1_000
   const used = usagePerOperation(operations, before, readUsage(system.pids))
   const share = (seconds - freshSeconds) / workloads.length

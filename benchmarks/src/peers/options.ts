@@ -121,7 +121,8 @@ function selectionOf(values: ReturnType<typeof parse>): Selection {
     rows: wordsOf('rows', ROWS),
     checkouts: listOf('checkouts'),
   }
-  if (selected(selection, []).length === 0)
+  if (selected(selection, []).length === 0) {
     throw new UsageError('--only, --systems and --rows leave no two systems to compare: name more, or add --checkouts')
+  }
   return selection
 }

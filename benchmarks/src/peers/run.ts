@@ -63,7 +63,7 @@ export async function runRounds(
     order: readonly BuildName[],
     measure: (system: System, each: WorkloadResults) => Promise<void>,
   ) => {
-    for (const name of order)
+    for (const name of order) {
       await attempts.make(name, () =>
         systems.resume(name, async (system) => {
           for (const each of taken.filter((each) => each.system === name)) {
@@ -72,6 +72,7 @@ export async function runRounds(
           }
         }),
       )
+    }
   }
   for (let round = 1; round <= rounds; round += 1) {
     progress(`round ${round} of ${rounds}; ${left.text()}`)

@@ -99,8 +99,9 @@ async function untilCaughtUp(cluster: Cluster, laggingId: string) {
     const [leader, node] = await Promise.all([cluster.status(cluster.leader), cluster.status(laggingId)])
     leaderBytes = Math.max(leaderBytes, await residentBytes(cluster, cluster.leader))
     nodeBytes = Math.max(nodeBytes, await residentBytes(cluster, laggingId))
-    if (node.lastApplied >= leader.commitIndex - CAUGHT_UP_ENTRIES)
+    if (node.lastApplied >= leader.commitIndex - CAUGHT_UP_ENTRIES) {
       return { snapshotIndex: node.snapshotIndex, leaderBytes, nodeBytes }
+    }
     await wait(POLL_MS)
   }
 }

@@ -15,8 +15,9 @@ export async function coreBenchmark(options: OptionsOf<'core'>, progress: Progre
   for (const batch of batches) measure(cluster, { batch, commandBytes, seconds: warmUpSeconds / batches.length })
   for (let round = 1; round <= rounds; round += 1) {
     progress(`round ${round} of ${rounds}`)
-    for (const batch of orderForRound(batches, round))
+    for (const batch of orderForRound(batches, round)) {
       costs.get(batch)?.push(measure(cluster, { batch, commandBytes, seconds: seconds / batches.length }))
+    }
   }
   const rows = batches.map((batch) => [batch, ...spreadCells(costs.get(batch) ?? [])])
   return {

@@ -63,9 +63,11 @@ export async function costBenchmark(options: OptionsOf<'cost'>, progress: Progre
     }
   }
   progress('system calls are counted')
-  for (const { variant: store, cluster } of clusters.all)
-    for (const callers of proposers)
+  for (const { variant: store, cluster } of clusters.all) {
+    for (const callers of proposers) {
       systemCalls.set(key(store, callers), await systemCallsOf(cluster, { callers, seconds, commandBytes }))
+    }
+  }
   // Profile the store that the targets use, if it was measured.
   const profiled = clusters.all.find(({ variant }) => variant === BEST_STORE) ?? clusters.all.at(-1)
   const callers = proposers.includes(PROPOSERS) ? PROPOSERS : (proposers.at(-1) ?? PROPOSERS)
@@ -103,9 +105,11 @@ function result(options: OptionsOf<'cost'>, { costs, systemCalls, fresh, generat
     }),
   )
   const loads = new Loads('Rates and latencies', ['store', 'proposers'])
-  for (const store of options.stores)
-    for (const proposers of options.proposers)
+  for (const store of options.stores) {
+    for (const proposers of options.proposers) {
       for (const { load } of costs.get(key(store, proposers)) ?? []) loads.add([store, proposers], load)
+    }
+  }
   const columns = [...COLUMNS, ...AMOUNTS, ...FOR_1000]
   const target = (pick: (cost: Cost) => number) => median((costs.get(key(BEST_STORE, PROPOSERS)) ?? []).map(pick))
   const areCounted = [...systemCalls.values()].every((count) => !Number.isNaN(count))

@@ -34,8 +34,9 @@ type Leader = RaftNode<string, number>
 
 export async function instrumentationBenchmark(options: Options, progress: Progress): Promise<Result> {
   const tables: Table[] = []
-  for (const name of new Set(options.instruments))
+  for (const name of new Set(options.instruments)) {
     tables.push(...(await { metrics, traces, recorder }[name](options, progress)))
+  }
   return { notes: ['Three nodes in one process, with stores in memory; processor time is that of all three.'], tables }
 }
 
@@ -53,8 +54,9 @@ function metrics({ proposals }: Options): Promise<readonly Table[]> {
   const real = prometheusInstrumentation({ register: new Registry() })
   const timeOneCall = (): number => {
     const before = ownCpuUs()
-    for (let at = 0; at < OBSERVATIONS; at += 1)
+    for (let at = 0; at < OBSERVATIONS; at += 1) {
       real.observe?.('raft_proposal_stage_seconds', 0.003, { node: 'a', stage: 'commit' })
+    }
     return (ownCpuUs() - before) / OBSERVATIONS
   }
   timeOneCall()

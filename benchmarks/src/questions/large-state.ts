@@ -247,8 +247,9 @@ async function awaitCatchUp({ leader, follower }: Pair, report: Progress): Promi
     largest.leader = Math.max(largest.leader, leader.folderBytes)
     largest.follower = Math.max(largest.follower, follower.folderBytes)
     if (behind.lastApplied >= ahead.commitIndex) return largest
-    if (behind.receivedSnapshots >= MAX_SNAPSHOTS)
+    if (behind.receivedSnapshots >= MAX_SNAPSHOTS) {
       throw new Error(`the follower hasn't caught up after ${MAX_SNAPSHOTS} snapshots: try a lower --rate`)
+    }
     // Report only large snapshots. A persistent state machine also causes tiny, frequent ones (checkpoints).
     const snapshot = [behind, ahead]
       .map((status) => status.snapshotProgress)

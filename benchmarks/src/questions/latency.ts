@@ -35,12 +35,13 @@ export async function latencyBenchmark(options: Options, progress: Progress): Pr
   const names = [...(stores.includes('level') ? [BARE_LEVEL] : []), ...builds.map(({ name }) => name), BARE]
   const lone = { callers: 1, seconds, commandBytes }
   await using systems = new Systems((name: string) => startSystem(name, builds, directory))
-  for (const name of names)
+  for (const name of names) {
     await systems.start(name, options, async ({ cluster }) => {
       progress(`${name} is started and gets its load for ${warmUpSeconds} s`)
       if (cluster instanceof Cluster) await cluster.warmUp(warmUpSeconds, { commandBytes })
       else await cluster.load({ callers: WARM.callers, seconds: warmUpSeconds, commandBytes })
     })
+  }
   const inTurn = (name: string, measure: (cluster: Cluster | BareCluster) => Promise<void>) =>
     systems.resume(name, async ({ cluster }) => {
       await cluster.load({ ...lone, seconds: SETTLE_SECONDS })
@@ -51,20 +52,22 @@ export async function latencyBenchmark(options: Options, progress: Progress): Pr
   const loads = new Loads('One proposer', ['store'])
   for (let round = 1; round <= rounds; round += 1) {
     anchors.push(await measureBaselines({ directory, sizeBytes: commandBytes, seconds: BASELINE_SECONDS }))
-    for (const name of orderForRound(names, round))
+    for (const name of orderForRound(names, round)) {
       await inTurn(name, async (cluster) => loads.add([name], await cluster.load(lone)))
+    }
     const medians = names.map((name) => `${name} ${loads.of(name).at(-1)?.p50Us.toFixed(0)}`)
     progress(`round ${round} of ${rounds}, p50 µs: ${medians.join(', ')}`)
   }
   const hops = new Map<string, Hops>()
   let why = ''
-  for (const name of [...builds.filter(({ store }) => store === BEST_STORE).map((each) => each.name), BARE])
+  for (const name of [...builds.filter(({ store }) => store === BEST_STORE).map((each) => each.name), BARE]) {
     await inTurn(name, async (cluster) => {
       hops.set(name, await traceHops(cluster, options))
       if (name !== BEST_STORE || !(cluster instanceof Cluster)) return
       const file = join(directory, 'profiles/latency.cpuprofile')
       why = await cluster.profile(file, () => cluster.load(lone), { waitsFor: 'the disk and the followers' })
     })
+  }
   const { table, figures } = multiplesOf(names, loads, anchors)
   return {
     notes: [

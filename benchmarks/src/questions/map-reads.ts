@@ -74,8 +74,9 @@ function usedMb(): number {
 function readNs(source: { get(key: string): Setting | undefined }, keys: readonly string[], reads: number): number {
   const times = Math.ceil(reads / keys.length)
   const before = ownCpuUs()
-  for (let at = 0; at < times; at += 1)
+  for (let at = 0; at < times; at += 1) {
     for (const key of keys) if (source.get(key)?.round !== 0) throw new Error(`${key} has lost its first value`)
+  }
   return ((ownCpuUs() - before) * 1_000) / (times * keys.length)
 }
 

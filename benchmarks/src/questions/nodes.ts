@@ -17,8 +17,9 @@ export async function nodesBenchmark(options: OptionsOf<'nodes'>, progress: Prog
   )
   for (let round = 1; round <= rounds; round += 1) {
     progress(`round ${round} of ${rounds}`)
-    for (const { variant: count, cluster } of orderForRound(clusters.all, round))
+    for (const { variant: count, cluster } of orderForRound(clusters.all, round)) {
       loads.add([count], await cluster.load({ callers, seconds, commandBytes }))
+    }
   }
   const rates = (count: number) => loads.of(count).map(({ perSecond }) => perSecond)
   const ratio = (count: number) => medianRatio(rates(count), rates(USUAL))

@@ -334,8 +334,9 @@ export function helpFor([name = '']: readonly string[]): Help {
 export function parseCommandLine(args: readonly string[]): CommandLine {
   const { values, positionals } = parse(args)
   const [benchmark = 'targets', ...rest] = positionals
-  if (!isBenchmark(benchmark))
+  if (!isBenchmark(benchmark)) {
     throw new UsageError(`unknown benchmark '${benchmark}': use ${Object.keys(BENCHMARKS).join(', ')}`)
+  }
   if (rest.length > 0) throw new UsageError(`unexpected argument '${rest.join(' ')}'`)
   const defaults: Readonly<Record<string, unknown>> = BENCHMARKS[benchmark].defaults
   const options: Record<string, unknown> = {}

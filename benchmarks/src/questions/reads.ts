@@ -20,12 +20,14 @@ export async function readsBenchmark(options: OptionsOf<'reads'>, progress: Prog
   const variants = LEVELS.flatMap((read) =>
     places.flatMap(({ name, on }) => readers.map((callers) => ({ read, name, on, callers }))),
   )
-  for (const { on } of places)
+  for (const { on } of places) {
     for (const read of LEVELS) await cluster.load({ callers: 16, seconds: warmUpSeconds / LEVELS.length, read }, on)
+  }
   for (let round = 1; round <= rounds; round += 1) {
     progress(`round ${round} of ${rounds}`)
-    for (const { read, name, on, callers } of orderForRound(variants, round))
+    for (const { read, name, on, callers } of orderForRound(variants, round)) {
       loads.add([read, name, callers], await cluster.load({ callers, seconds, read }, on))
+    }
   }
   const notes = [`Three processes on one machine, nobody writes; medians of ${rounds} rounds of ${seconds} s.`]
   return { notes, tables: [loads.table()] }

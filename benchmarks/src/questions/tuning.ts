@@ -93,8 +93,9 @@ async function starts({ directory, entries }: Options): Promise<Table> {
   for (const count of entries) {
     const optionsOf = withoutSnapshots(join(directory, String(count)))
     await withLocalNodes(['a'], optionsOf, async (node) => {
-      for (let left = count; left > 0; left -= FILL_BATCH)
+      for (let left = count; left > 0; left -= FILL_BATCH) {
         await node.proposeMany(Array.from({ length: Math.min(left, FILL_BATCH) }, () => COMMAND))
+      }
     })
     const timesMs: number[] = []
     while (timesMs.length < STARTS) {

@@ -70,8 +70,9 @@ function axis(values: readonly number[], from: number, to: number): Axis {
 /** Returns ticks at 1, 2 and 5 times each power of ten in range, or the axis endpoints if that gives too few. */
 function ticks({ lowest, highest }: Axis): readonly number[] {
   const found: number[] = []
-  for (let power = Math.floor(Math.log10(lowest)); power <= Math.log10(highest); power += 1)
+  for (let power = Math.floor(Math.log10(lowest)); power <= Math.log10(highest); power += 1) {
     for (const step of [1, 2, 5]) found.push(step * 10 ** power)
+  }
   const seen = found.filter((value) => value >= lowest * 0.999 && value <= highest * 1.001)
   if (seen.length < 2) return [lowest, highest]
   return seen.length <= 8 ? seen : seen.filter((value) => String(value.toExponential()).startsWith('1'))

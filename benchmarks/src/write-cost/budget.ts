@@ -52,8 +52,9 @@ export function violationsOf(measured: Costs, budget: Costs): readonly Violation
  * @throws Error if the releases of Node.js differ, or if nothing was counted for a figure
  */
 export function lowered(measured: Costs, budget: Costs): Costs {
-  if (measured.node !== budget.node)
+  if (measured.node !== budget.node) {
     throw new Error(`the budget is for Node.js ${budget.node} and can't be lowered on ${measured.node}`)
+  }
   const loads = Object.entries(measured.loads).map(([name, cost]) => {
     const lowest = (figure: Figure): number => {
       if (!isCount(cost[figure])) throw new Error(`${name}: ${cost[figure]} ${FIGURE_NAMES[figure]} can't be a budget`)

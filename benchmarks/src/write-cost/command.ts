@@ -49,8 +49,9 @@ export function runWriteCost(args: readonly string[], build: (revision: string) 
   const run = async (): Promise<number> => {
     const { against, lower, revision, budget: file } = parseFlags({ args: [...args], options: OPTIONS }).values
     if (against !== undefined && lower) throw new UsageError('--against and --lower exclude each other')
-    if (against !== undefined)
+    if (against !== undefined) {
       return printComparison(against, { before: measureRevision(against), after: measureRevision(revision) })
+    }
     if (!lower && !existsSync(file)) throw new UsageError(`there is no budget at '${file}': --lower creates one`)
     const budget: Costs = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : costsOf({})
     const measured = costsOf(measureRevision(revision))
@@ -75,8 +76,9 @@ function printComparison(revision: string, { before, after }: Record<'before' | 
 
 function check(file: string, { measured, budget }: Record<'measured' | 'budget', Costs>): number {
   print(costTable(`Cost of a write, compared with ${basename(file)}`, { measured, baseline: budget }))
-  if (measured.node !== budget.node)
+  if (measured.node !== budget.node) {
     console.log(`SKIPPED: bytes are checked only on Node.js ${budget.node}, and this is ${measured.node}.`)
+  }
   const violations = violationsOf(measured, budget)
   for (const { message } of violations) console.log(` FAIL ${message}`)
   for (const type of new Set(violations.map((violation) => violation.type))) console.log(`\n${ADVICE[type]}`)

@@ -103,8 +103,9 @@ function withCommitsBetweenTurns(state: LevelState, clock: StillClock): LevelSta
 /** Concurrent calls share entries only in a state version that a cluster may request as late as after 10,000 of them. */
 async function reachSteadyState({ clock, write }: Writer): Promise<void> {
   const value = new Uint8Array(1)
-  for (let burst = 0; burst < 11; burst++)
+  for (let burst = 0; burst < 11; burst++) {
     await clock.runUntil(Promise.all(Array.from({ length: 1_000 }, () => write(value))), 1)
+  }
   await clock.runFor(3_000)
 }
 

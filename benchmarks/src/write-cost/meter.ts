@@ -71,11 +71,12 @@ export class Meter {
   async #takeCalls(): Promise<ReadonlyMap<string, number>> {
     const { result } = await this.#session.post('Profiler.takePreciseCoverage')
     const calls = new Map<string, number>()
-    for (const { url, functions } of result.filter((script) => script.url.startsWith(this.#libraryUrl)))
+    for (const { url, functions } of result.filter((script) => script.url.startsWith(this.#libraryUrl))) {
       for (const { functionName, ranges } of functions) {
         const key = `${url.slice(this.#libraryUrl.length)} ${functionName || '(anonymous)'}`
         calls.set(key, (calls.get(key) ?? 0) + (ranges[0]?.count ?? 0))
       }
+    }
     return calls
   }
 }

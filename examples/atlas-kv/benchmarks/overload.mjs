@@ -130,8 +130,9 @@ try {
     const [port] = [...roles].find(([, found]) => found === role)
     const usual = await phase(port, withInFlight(20))
     show(`${role}, 20 in flight each`, usual, usual.ok)
-    for (const times of [1, 3, 10])
+    for (const times of [1, 3, 10]) {
       show(`${role}, ${times} times that`, await phase(port, atRate(times * usual.ok)), usual.ok)
+    }
     show(`${role}, 1,000 in flight each`, await phase(port, withInFlight(1_000)), usual.ok)
   }
 } finally {

@@ -45,9 +45,11 @@ async function copyDependencies(from, stage, done = new Set()) {
     if (found === null) throw new Error(`${name} is not installed: run npm ci`)
     if (done.has(found)) continue
     done.add(found)
-    if (found === root) await copyWorkspacePackage(root, join(stage, 'node_modules', LIBRARY), ['dist'])
-    else
+    if (found === root) {
+      await copyWorkspacePackage(root, join(stage, 'node_modules', LIBRARY), ['dist'])
+    } else {
       await cp(found, join(stage, relative(root, found)), { recursive: true, filter: (path) => !isNested(found, path) })
+    }
     await copyDependencies(found, stage, done)
   }
 }

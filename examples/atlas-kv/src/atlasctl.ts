@@ -76,8 +76,9 @@ async function main(): Promise<void> {
 
 async function backUp(command: BackupCommand): Promise<void> {
   const { file } = command
-  if (file === null && process.stdout.isTTY)
+  if (file === null && process.stdout.isTTY) {
     throw new UsageError('cannot write a backup to a terminal: use atlasctl backup - > FILE, or atlasctl backup FILE')
+  }
   const { fetchBackup } = await import('./tools/backup-file.js')
   const summary = summaryText(await fetchBackup(command, untilSignal(), stdout))
   if (file === null) process.stderr.write(`${NAME}: ${summary}\n`)
@@ -134,8 +135,9 @@ async function writeOutput(text: string): Promise<boolean> {
   // A write failure is also emitted as an 'error' event, which must be handled.
   if (stdout.listenerCount('error') === 0) stdout.on('error', () => {})
   const error = await new Promise<NodeJS.ErrnoException | null | undefined>((resolve) => stdout.write(text, resolve))
-  if (error && error.code !== 'EPIPE' && error.code !== 'ECONNRESET')
+  if (error && error.code !== 'EPIPE' && error.code !== 'ECONNRESET') {
     throw new StartError(`cannot write the output: ${error.message}`, { cause: error })
+  }
   return !error
 }
 

@@ -18,8 +18,9 @@ const nodes = QUICK_START.map((spec) => ({ ...spec, process: new BackgroundNode(
 
 async function main(): Promise<void> {
   const [action = '', ...rest] = process.argv.slice(2)
-  if (wantsHelp(process.argv.slice(2)))
+  if (wantsHelp(process.argv.slice(2))) {
     return print(`${NAME}: ${USAGE} three nodes of Atlas KV on this machine, data in ${DIRECTORY}`)
+  }
   if (rest.length > 0) throw new UsageError(`unexpected argument ${quote(rest[0] ?? '')}`)
   if (action === 'start') return start()
   if (action === 'stop') return stop()
@@ -50,8 +51,9 @@ async function status(): Promise<void> {
     return
   }
   const command = resolveAtlasctlOptions(['status', '--addr', `127.0.0.1:${one.http}`], {})
-  if (typeof command === 'string' || command.command !== 'status')
+  if (typeof command === 'string' || command.command !== 'status') {
     throw new Error('atlasctl status did not parse as a command')
+  }
   const { text, isHealthy } = await runOperatorCommand(command)
   print(text)
   if (!isHealthy) process.exitCode = 1

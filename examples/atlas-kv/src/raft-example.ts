@@ -152,8 +152,9 @@ function settingsOf(argv: readonly string[]): readonly string[] | 'help' {
   if (flags.get('help') === 'true') return 'help'
   const config = flags.get('config')
   const level = flags.has('log-level') ? [`--log-level=${flags.get('log-level')}`] : []
-  if (config !== undefined)
+  if (config !== undefined) {
     return [`--config=${config}`, ...level, ...(id === undefined ? [] : [`--raft-node-id=${id}`])]
+  }
   if (id === undefined) throw new UsageError(`which node is this? ${USAGE}`)
   return [...builtIn(id), ...level]
 }

@@ -5,8 +5,9 @@ import { LevelState } from 'helios-raft/abstract-level'
 export class Stock extends LevelState {
   // Runs in the proposing process. Throw to keep a command out of the log.
   validate({ item, count }) {
-    if (typeof item !== 'string' || !Number.isSafeInteger(count) || count < 1)
+    if (typeof item !== 'string' || !Number.isSafeInteger(count) || count < 1) {
       throw new Error('give an item and a count')
+    }
   }
 
   execute({ item, count }, transaction) {

@@ -77,9 +77,11 @@ export class Books {
     } finally {
       await snapshot.close()
     }
-    for await (const { operations } of this.#entries.changes({ after }))
-      for (const operation of operations)
+    for await (const { operations } of this.#entries.changes({ after })) {
+      for (const operation of operations) {
         if (operation.type === 'put' && operation.value.account === account) yield operation.value
+      }
+    }
   }
 
   /**

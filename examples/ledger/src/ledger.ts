@@ -44,9 +44,11 @@ export class Ledger extends LevelState<Command, Result> {
   /** Rejects a malformed command before it reaches the log. */
   protected override validate(command: Command): void {
     const isOpen = command.type === 'open'
-    for (const name of isOpen ? [command.account] : [command.from, command.to])
-      if (typeof name !== 'string' || !/^[a-z]+$/.test(name))
+    for (const name of isOpen ? [command.account] : [command.from, command.to]) {
+      if (typeof name !== 'string' || !/^[a-z]+$/.test(name)) {
         throw new Error(`'${name}' is no account name: use a to z`)
+      }
+    }
     const cents = isOpen ? command.overdraftCents : command.cents
     if (!Number.isSafeInteger(cents) || cents < 0) throw new Error(`${cents} is no amount: use whole cents, 0 or more`)
     if (isOpen) return

@@ -90,8 +90,9 @@ async function payAndKill(payments: readonly Transfer[], victim: Server): Promis
 }
 
 function printStatement(entries: readonly Entry[]): void {
-  for (const { number, transferId, cents, balanceCents } of entries)
+  for (const { number, transferId, cents, balanceCents } of entries) {
     console.log(`  ${number}  ${transferId.padEnd(12)}${money(cents).padStart(7)}${money(balanceCents).padStart(10)}`)
+  }
 }
 
 /** Compares each process's balances with those that result from applying every transfer exactly once. */

@@ -68,8 +68,9 @@ export class SqliteBank implements StateMachine<Command, Result> {
     try {
       reader.exec('BEGIN')
       const page = reader.prepare('SELECT name, balance FROM accounts WHERE name > ? ORDER BY name LIMIT 2000')
-      for (let rows = page.all(''); rows.length > 0; rows = page.all(String(rows.at(-1)?.['name'])))
+      for (let rows = page.all(''); rows.length > 0; rows = page.all(String(rows.at(-1)?.['name']))) {
         yield encodeRecords(rows.map(({ name, balance }) => [Buffer.from(String(name)), Buffer.from(String(balance))]))
+      }
     } finally {
       reader.close()
     }
@@ -82,8 +83,9 @@ export class SqliteBank implements StateMachine<Command, Result> {
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     this.#query('DROP TABLE IF EXISTS incoming')
     this.#query(`CREATE TABLE incoming ${ACCOUNTS}`)
-    for await (const [name, balance] of decodeRecords(chunks))
+    for await (const [name, balance] of decodeRecords(chunks)) {
       this.#query('INSERT INTO incoming VALUES (?, ?)', name.toString(), Number(balance.toString()))
+    }
     this.#query('DROP TABLE accounts')
     this.#query('ALTER TABLE incoming RENAME TO accounts')
   }
@@ -95,8 +97,9 @@ export class SqliteBank implements StateMachine<Command, Result> {
    */
   #query(text: string, ...values: (string | number | Uint8Array)[]): Record<string, unknown>[] {
     if (this.#db === undefined) throw new Error('the bank is not open: start its node first')
-    if (this.#failure !== undefined)
+    if (this.#failure !== undefined) {
       throw new Error(`SQLite failed earlier (${this.#failure}): restart the bank's node`, { cause: this.#failure })
+    }
     try {
       const statement = this.#statements.get(text) ?? this.#db.prepare(text)
       this.#statements.set(text, statement)

@@ -26,8 +26,9 @@ export function restoredEntries(body: StepBody, known: readonly EntryView[]): Pi
   const last = Number(restored['lastIndex'])
   const runs = restored['termRuns'] as readonly { readonly first: number; readonly term: number }[]
   const log: EntryView[] = []
-  if (last - first >= MAX_ENTRIES)
+  if (last - first >= MAX_ENTRIES) {
     throw new RangeError(`a log of ${last - first + 1} entries is too long for this page`)
+  }
   for (let index = first; index <= last; index++) {
     const term = runs.findLast((run) => run.first <= index)?.term ?? 0
     const held = known.find((entry) => entry.index === index && entry.term === term)

@@ -122,8 +122,9 @@ function append({ id, body, before }: StepContext): Narration {
         `${id} opens its term with the empty entry ${first}. Committing it also commits all earlier entries.`,
       )
     }
-    if (entries[0]?.['type'] === 'configuration')
+    if (entries[0]?.['type'] === 'configuration') {
       return major('entry', `${id} appends a new list of members as ${which}.`)
+    }
     const text = entries.map((entry) => textOf(String(entry['data']))).join(', ')
     return major(
       'entry',
@@ -150,8 +151,9 @@ function commit({ id, body, before, nodes, hasBug }: StepContext): Narration | n
   const state = stateOf(body)
   const which = range(first, last)
   const [is, them] = first === last ? ['is', 'it'] : ['are', 'them']
-  if (state?.role !== 'leader')
+  if (state?.role !== 'leader') {
     return detail('commit', `${id} learns that ${which} ${is} committed, and applies ${them}.`)
+  }
   const peers = Object.entries(state.peers).filter(([peer, { matchIndex }]) => peer !== id && matchIndex >= last)
   const holders = [id, ...peers.map(([peer]) => peer)]
   const share = `${holders.length} of ${state.voters.length || nodes.size}`
@@ -195,8 +197,9 @@ function message({ id, body, before, nodes }: StepContext): Narration | null {
   }
   // Don't narrate messages to a node that is down: the reader knows that, although the sender doesn't.
   if (nodes.get(to)?.isUp !== true) return null
-  if (sent['type'] === 'installSnapshot')
+  if (sent['type'] === 'installSnapshot') {
     return major('entry', `${to} needs entries that ${id} has discarded, so ${id} sends its snapshot.`)
+  }
   if (sent['type'] === 'timeoutNow') return major('vote', `${id} asks ${to} to take over at once.`)
   return null
 }

@@ -86,8 +86,9 @@ export class Timeline {
     const node = id === 'world' ? null : id
     const continues =
       last !== undefined && FOLLOWING.has(body.step) && last.atMs === atMs && (node === null || last.node === node)
-    if (continues) this.moments[this.moments.length - 1] = this.#joined(last, told, broken)
-    else
+    if (continues) {
+      this.moments[this.moments.length - 1] = this.#joined(last, told, broken)
+    } else {
       this.moments.push({
         line: number,
         atMs,
@@ -99,6 +100,7 @@ export class Timeline {
         committed,
         steps,
       })
+    }
     this.#recordNarration()
     this.#dropOldMoments()
   }

@@ -30,8 +30,9 @@ export function fragmentOf({ scene, nodes, seed, isRuleBroken }: LiveSettings): 
   const words = new URLSearchParams({ scene: scene.name })
   if (nodes !== scene.nodes) words.set('nodes', String(nodes))
   if (seed !== 1) words.set('seed', String(seed))
-  if (scene.rule !== undefined && isRuleBroken !== scene.rule.isBroken)
+  if (scene.rule !== undefined && isRuleBroken !== scene.rule.isBroken) {
     words.set('rule', isRuleBroken ? 'broken' : 'kept')
+  }
   return `#${words}`
 }
 

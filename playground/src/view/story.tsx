@@ -12,11 +12,13 @@ export function Story({ desk }: { readonly desk: PageState }): VNode {
   let newest: string | null = null
   for (const moment of player.history()) {
     if (lines.length >= MAX_LINES) break
-    if (moment.broken !== null)
+    if (moment.broken !== null) {
       lines.push(<ViolationLine broken={moment.broken} atMs={moment.atMs} key={`${moment.line} !`} />)
+    }
     const told = moment.told.filter(isListed)
-    for (let at = told.length - 1; at >= 0; at--)
+    for (let at = told.length - 1; at >= 0; at--) {
       lines.push(<Line told={told[at] as Narration} moment={moment} key={`${moment.line} ${at}`} />)
+    }
     newest ??=
       moment.broken === null
         ? (told.findLast(({ isMinor }) => !isMinor)?.text ?? null)

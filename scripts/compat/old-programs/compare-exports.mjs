@@ -70,15 +70,17 @@ function checksOf({ entryPoint, name, specifier, declarations, isValue, isType }
   const today = `import('${specifier}').${name}`
   const use = (problem, types) => checks.push({ entryPoint, name, problem, ...types, isOldTarget: true })
   if (isValue) use('Code that uses it breaks', { from: `typeof ${today}`, to: `typeof ${old}$old` })
-  if (isValue && publicConstructors(first).length > 0)
+  if (isValue && publicConstructors(first).length > 0) {
     use('Code that constructs it breaks', { from: `typeof ${today}`, to: `${old}$new` })
+  }
   if (!isType) return checks
   for (const typeArguments of typeArgumentsOf(declarations)) {
     const oldType = `${old}$old${typeArguments}`
     const todaysType = `${today}${typeArguments}`
     use('Code that receives it breaks', { from: todaysType, to: oldType })
-    if (!declarations.some(ts.isClassDeclaration))
+    if (!declarations.some(ts.isClassDeclaration)) {
       checks.push({ entryPoint, name, problem: 'Code that provides it breaks', from: oldType, to: todaysType })
+    }
   }
   return checks
 }

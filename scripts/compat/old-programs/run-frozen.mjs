@@ -52,8 +52,9 @@ function createProject(project, { programs, packageFolder }) {
   const modules = join(project, 'node_modules')
   mkdirSync(modules)
   symlinkSync(packageFolder, join(modules, 'helios-raft'), 'junction')
-  for (const name of ['@types', 'abstract-level', 'fast-check'])
+  for (const name of ['@types', 'abstract-level', 'fast-check']) {
     symlinkSync(join(ROOT, 'node_modules', name), join(modules, name), 'junction')
+  }
 }
 
 function failureOf(title, { status, signal, error, stdout, stderr }) {

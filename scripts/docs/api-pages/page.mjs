@@ -53,8 +53,9 @@ export class Page {
     parts.push(this.fieldsOf(own.filter((member) => !isMethod(member))))
     const methods = own.filter(isMethod)
     const undocumented = methods.filter((method) => commentOf(method, this.#checker).text === '')
-    if (undocumented.length > 0)
+    if (undocumented.length > 0) {
       parts.push(code(undocumented.map((method) => callsOf(method).map(declared).join('\n')).join('\n')))
+    }
     for (const method of methods.filter((each) => !undocumented.includes(each))) {
       parts.push(`#### ${name}.${method.name}()`, ...this.callOf(method, method.name))
     }

@@ -21,8 +21,9 @@ export function linkedType(node, checker, linkTo) {
 function namesIn(node) {
   const names = []
   const visit = (each) => {
-    if (ts.isTypeReferenceNode(each) && ts.isIdentifier(each.typeName))
+    if (ts.isTypeReferenceNode(each) && ts.isIdentifier(each.typeName)) {
       names.push({ name: each.typeName, whole: each.typeName })
+    }
     // The compiler writes import('./log-store.js').LogStore where a file doesn't import the name.
     if (ts.isImportTypeNode(each) && each.qualifier !== undefined) names.push({ name: each.qualifier, whole: each })
     ts.forEachChild(each, visit)

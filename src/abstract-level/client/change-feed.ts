@@ -115,8 +115,9 @@ class Feed<K, V> {
   async #checkStart(): Promise<void> {
     const { after } = this.#options
     const { store } = this.#link
-    if (after.position.index > store.summary.index || this.#lacksChangesAfter(after.position.index))
+    if (after.position.index > store.summary.index || this.#lacksChangesAfter(after.position.index)) {
       await this.#catchUpWithCluster()
+    }
     checkCursor(store, this.#database, after)
   }
 
@@ -269,8 +270,9 @@ function sharedOf({ store, nextTurn }: Link): Shared {
 function* slicesOf(writes: Pair[]): Generator<readonly Pair[]> {
   for (writes.reverse(); writes.length > 0; ) {
     let first = writes.length
-    for (let sizeBytes = 0; first > 0 && sizeBytes < LEVEL_LIMITS.feedTurnBytes; )
+    for (let sizeBytes = 0; first > 0 && sizeBytes < LEVEL_LIMITS.feedTurnBytes; ) {
       sizeBytes += WRITE_OVERHEAD_BYTES + sizeOfPair(writes[--first] as Pair)
+    }
     yield writes.splice(first).reverse()
   }
 }

@@ -87,8 +87,9 @@ export class ChangeReader {
    * @throws LevelError
    */
   async *slicesOf({ content, index }: StoredChange, isWanted: (key: string) => boolean): AsyncGenerator<Pair[]> {
-    if (Buffer.isBuffer(content))
+    if (Buffer.isBuffer(content)) {
       return yield Array.from(writesIn(content), ([key, sealed]): Pair => [key, sealed && valueOf(sealed)])
+    }
     let whole: Buffer | null = null
     for (let part = 0; part < content.partCount; part += 1) {
       const [sealed] = (await this.#store.getMany([partKey(content.id, part)])) as (Sealed | undefined)[]
@@ -98,8 +99,9 @@ export class ChangeReader {
         if (value === null || details === undefined || value.length === details.sizeBytes) slice.push([key, value])
         else {
           if (details.offset === 0) whole = isWanted(key) ? Buffer.allocUnsafeSlow(details.sizeBytes) : null
-          if (whole !== null && details.offset + value.copy(whole, details.offset) === whole.length)
+          if (whole !== null && details.offset + value.copy(whole, details.offset) === whole.length) {
             slice.push([key, whole])
+          }
         }
       }
       yield slice

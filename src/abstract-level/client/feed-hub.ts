@@ -118,8 +118,9 @@ export class FeedHub {
     const reader = new ChangeReader(this.#store, this.#database, from)
     let served = from
     try {
-      for (; !this.#subscriptions.isEmpty && !reader.isAtHead(); served = reader.position)
+      for (; !this.#subscriptions.isEmpty && !reader.isAtHead(); served = reader.position) {
         await this.#serve(reader, served)
+      }
     } catch {
       // Each feed continues by itself, and so reports the error if it affects that feed.
       for (const subscription of this.#subscriptions.all()) this.#detach(subscription, served)
@@ -147,8 +148,9 @@ export class FeedHub {
         await this.#nextTurn()
       }
     }
-    for (const [subscription, writes] of matched)
+    for (const [subscription, writes] of matched) {
       if (!subscription.offer({ change, writes })) this.#detach(subscription, served)
+    }
     this.#served = { index: change.index, hash: change.hash }
   }
 

@@ -90,8 +90,9 @@ export class Feeds {
 
 function rangeOf<K, V>(prefix: string, keys: Coder<K>, options: ChangesOptions<K, V>): Range {
   const { key } = options
-  if (key !== undefined && BOUNDS.some((name) => options[name] !== undefined))
+  if (key !== undefined && BOUNDS.some((name) => options[name] !== undefined)) {
     refuse('changes was given both a key and a range: use `key`, or `gt`, `gte`, `lt` and `lte`')
+  }
   const { gt, gte, lt, lte } = key === undefined ? options : { gt: undefined, gte: key, lt: undefined, lte: key }
   const keyOf = (bound: K): string => {
     if (bound === null) refuse('a key or bound of changes is null: give a key, or leave the option out')

@@ -67,8 +67,9 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
   }
 
   protected async _nextv(size: number): Promise<Item[]> {
-    while (this.#page.length - this.#position < size && !isEmpty(this.#unread) && !this.#holdsFullPage())
+    while (this.#page.length - this.#position < size && !isEmpty(this.#unread) && !this.#holdsFullPage()) {
       await this.#readPage(size - (this.#page.length - this.#position))
+    }
     const items: Item[] = []
     while (items.length < size && this.#position < this.#page.length) items.push(this.#take())
     return items

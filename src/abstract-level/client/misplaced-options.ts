@@ -52,23 +52,29 @@ export function checkOptions(call: Call, given: unknown, link: Link, batch: Opti
   if (typeof given !== 'object' || given === null) return
   const { consistency, timeoutMs, retentionBytes, track, ttlMs, ifUnchanged, snapshot } = given as Options
   const { ifVersion, ephemeral, ttl, prefix } = given as Options
-  if ((ifVersion ?? ephemeral ?? ttl ?? prefix) !== undefined)
-    for (const [name, advice] of Object.entries(OF_MAPS))
+  if ((ifVersion ?? ephemeral ?? ttl ?? prefix) !== undefined) {
+    for (const [name, advice] of Object.entries(OF_MAPS)) {
       if (differs((given as Record<string, unknown>)[name], false)) warnOnce(name, call, link, advice)
+    }
+  }
   if (differs(consistency, link.consistency)) warnOnce('consistency', call, link)
   if (differs(timeoutMs, link.timeoutMs)) warnOnce('timeoutMs', call, link)
-  if (differs(retentionBytes, link.retentionBytes))
+  if (differs(retentionBytes, link.retentionBytes)) {
     refuseOption('retentionBytes', call, 'pass it to new ReplicatedLevel')
+  }
   if (track === true && call !== 'snapshot') refuseOption('track', call, 'pass it to snapshot()')
-  if (differs(ttlMs, batch.ttlMs) && call !== 'put' && call !== 'batch' && call !== 'update')
+  if (differs(ttlMs, batch.ttlMs) && call !== 'put' && call !== 'batch' && call !== 'update') {
     refuseOption('ttlMs', call, 'pass it to put, update, batch or a put operation')
+  }
   if (call === 'put' || call === 'del' || call === 'batch') {
     // A read snapshot without `track` is accepted, as in classic-level: code written for classic-level can't intend it
     // as a condition.
-    if (differs(snapshot, ifUnchanged ?? batch.ifUnchanged) && Snapshot.isTracking(snapshot))
+    if (differs(snapshot, ifUnchanged ?? batch.ifUnchanged) && Snapshot.isTracking(snapshot)) {
       refuseOption('snapshot', call, 'to make the write conditional, pass the snapshot as ifUnchanged')
-  } else if (differs(ifUnchanged, snapshot))
+    }
+  } else if (differs(ifUnchanged, snapshot)) {
     refuseOption('ifUnchanged', call, 'pass it to put, del or batch. A read takes the same snapshot as `snapshot`')
+  }
 }
 
 function differs(given: unknown, inEffect: unknown): boolean {

@@ -15,12 +15,14 @@ export class Pacer {
 
   /** Resolves when the caller may process this many bytes. Callers are admitted in order. */
   async admit(sizeBytes: number): Promise<void> {
-    if (this.#admittedBytes < LEVEL_LIMITS.feedTurnBytes) this.#admittedBytes += sizeBytes
-    else
+    if (this.#admittedBytes < LEVEL_LIMITS.feedTurnBytes) {
+      this.#admittedBytes += sizeBytes
+    } else {
       await new Promise<void>((resolve) => {
         this.#waiting.push({ sizeBytes, resolve })
         if (this.#waiting.size === 1) void this.#drain()
       })
+    }
   }
 
   async #drain(): Promise<void> {

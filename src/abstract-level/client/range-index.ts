@@ -25,8 +25,9 @@ export class RangeIndex<Item extends { readonly range: Range }> {
 
   matching(key: string): Item[] {
     const found: Item[] = []
-    for (const [length, byPrefix] of this.#byLength)
+    for (const [length, byPrefix] of this.#byLength) {
       for (const item of byPrefix.get(key.slice(0, length)) ?? []) if (contains(item.range, key)) found.push(item)
+    }
     return found
   }
 

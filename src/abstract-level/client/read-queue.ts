@@ -172,8 +172,9 @@ export class ReadQueue {
   }
 
   #end(group: ReadGroup): void {
-    for (const { keys } of group.gets)
+    for (const { keys } of group.gets) {
       for (const key of keys) if (this.#lastOfKey.get(key) === group) this.#lastOfKey.delete(key)
+    }
     if (this.#lastWithView === group) this.#lastWithView = null
     if (this.#lastWithGet === group) this.#lastWithGet = null
     group.isPending = false

@@ -171,8 +171,9 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   changes<Key = K, Value = V>(options: ChangesOptions<Key, Value> = {}): AsyncGenerator<LevelChange<Key, Value>, void> {
     checkOptions('changes', options, this.#link)
     checkGivenKeys({ ...options, ...IGNORED }, [...FEED_OPTIONS, ...KEYSPACE_KEYS], 'option of changes')
-    if (this.status === 'closing' || this.status === 'closed')
+    if (this.status === 'closing' || this.status === 'closed') {
       throw new LevelError('LEVEL_DATABASE_NOT_OPEN', 'the database is closed')
+    }
     const sublevelClosed = (options as { readonly [SUBLEVEL_CLOSED]?: AbortSignal })[SUBLEVEL_CLOSED]
     const feed = this.#feeds.open(keyspaceOf(this, options.sublevel), options, sublevelClosed)
     // End the feeds if the database never opens, because abstract-level doesn't call `_close` for a database that is
@@ -248,11 +249,12 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   /** @internal */
   protected _getSync(key: Buffer, options: ReadOptions): Buffer | undefined {
     checkOptions('a read', options, this.#link)
-    if (this.#link.consistency !== 'local')
+    if (this.#link.consistency !== 'local') {
       throw new LevelError(
         'LEVEL_NOT_SUPPORTED',
         "getSync can't wait for the cluster: use get, or the option consistency: 'local'",
       )
+    }
     return copyOf((this.#snapshotIn(options.snapshot) ?? this.#link.store).getSync(this.#space.keyOf(key)))
   }
 
@@ -305,8 +307,9 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
 
   /** @internal */
   protected async _clear(options: IteratorOptions & WriteCondition): Promise<void> {
-    if (options.ifUnchanged !== undefined)
+    if (options.ifUnchanged !== undefined) {
       throw new LevelError('LEVEL_NOT_SUPPORTED', "clear isn't atomic, so it can't be conditional: use a batch")
+    }
     checkOptions('clear', options, this.#link)
     const wanted = {
       range: this.#space.rangeOf(options),
@@ -374,8 +377,9 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   #writeOf(operation: Operation, batch: WriteCondition): Pair {
     const { type, key, value, sublevel } = operation
     checkOptions(type, operation, this.#link, batch)
-    if (sublevel !== undefined && sublevel !== null)
+    if (sublevel !== undefined && sublevel !== null) {
       refuse("an operation's sublevel belongs to another object: a batch writes only to one database and its sublevels")
+    }
     return type === 'put' ? this.#putOf(key, value, operation) : [this.#space.keyOf(key), null]
   }
 

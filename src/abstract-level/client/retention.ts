@@ -39,12 +39,14 @@ export class Retention {
     const hasHistory = (store.catalog.infoOf(this.#database).history?.retentionBytes ?? 0) > 0
     const isDone = this.#link.retentionBytes === undefined ? hasHistory : this.#isApplied
     if (!store.isOpen || (isDone && this.#requesting === null)) return Promise.resolve()
-    if (position !== undefined && position.index < (this.#oldest?.index ?? Number.POSITIVE_INFINITY))
+    if (position !== undefined && position.index < (this.#oldest?.index ?? Number.POSITIVE_INFINITY)) {
       this.#oldest = position
+    }
     this.#requesting ??= this.#request()
       .catch((error: unknown) => {
-        if (!hasCode(error, 'LEVEL_DATABASE_NOT_OPEN'))
+        if (!hasCode(error, 'LEVEL_DATABASE_NOT_OPEN')) {
           store.log({ reason: textOf(error) }, 'Start of a history for change feeds postponed')
+        }
       })
       .finally(() => (this.#requesting = null))
     return this.#requesting

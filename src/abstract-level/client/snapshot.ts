@@ -70,11 +70,12 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
 
   getSync(key: string): Value | undefined {
     const { view } = this.#pinned
-    if (view === null)
+    if (view === null) {
       throw new LevelError(
         'LEVEL_NOT_SUPPORTED',
         'the snapshot is not ready or was refused: await its cursor() before getSync',
       )
+    }
     const sealed = view.getSync(key)
     this.#track(key, sealed)
     return sealed
@@ -119,8 +120,9 @@ export class TrackedRead {
   async getMany(keys: readonly string[], keysOnly: boolean): Promise<readonly (Value | undefined)[]> {
     const values = await this.#reads.getMany(keys, keysOnly)
     this.conditions = [...this.conditions, ...keys.map((key, at): Pair => [key, fingerprintOf(values[at])])]
-    for (const [at, value] of values.entries())
+    for (const [at, value] of values.entries()) {
       if (value instanceof ExtendedValue) this.#expiries.set(keys[at] as string, value.record.expiry)
+    }
     return values
   }
 

@@ -58,8 +58,9 @@ export class Sublevel extends Base {
   }
 
   changes(options: KeyspaceOptions<unknown, unknown> = {}): unknown {
-    if (this.status === 'closing' || this.status === 'closed')
+    if (this.status === 'closing' || this.status === 'closed') {
       throw new LevelError('LEVEL_DATABASE_NOT_OPEN', 'the sublevel is closed')
+    }
     // Leave it to the database to refuse options that aren't an object.
     if (!isOptions(options)) return this.db.changes(options)
     const { signal } = (this.#opened ??= new AbortController())

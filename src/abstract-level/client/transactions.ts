@@ -53,8 +53,9 @@ export class Transactions {
     const attempt = async (): Promise<Conflict | null> => {
       const read = new TrackedRead(this.#reads)
       value = await change(await keyspace.get(key(), { keyEncoding, valueEncoding, snapshot: read as never }))
-      if (value === undefined || value === null)
+      if (value === undefined || value === null) {
         refuse(`the function of update returned ${String(value)}: return the new value; to delete a key, use transact`)
+      }
       return conflictOf(keyspace.put(key(), value, { ...putOptions, ifUnchanged: read } as object))
     }
     await this.#run(keyspace, attempt)
@@ -69,8 +70,9 @@ export class Transactions {
   ): Promise<void> {
     if (typeof prepare !== 'function') refuse(`transact takes a function that returns a batch, not ${show(prepare)}`)
     checkOptions('transact', misplaced, this.#link)
-    if (misplaced?.sublevel !== undefined)
+    if (misplaced?.sublevel !== undefined) {
       refuse("sublevel is not an option of transact: call the sublevel's transact, or name it in each operation")
+    }
     await this.#run(level, () => attemptTransaction(level, prepare))
   }
 
@@ -88,8 +90,9 @@ export class Transactions {
 export function keyspaceOf(level: Keyspace, sublevel: { readonly db: unknown } | undefined): Keyspace {
   if (sublevel === undefined) return level
   const { parent, db } = level as { readonly parent?: unknown; readonly db?: unknown }
-  if (sublevel?.db !== (parent === null ? level : db))
+  if (sublevel?.db !== (parent === null ? level : db)) {
     refuse(`sublevel is ${show(sublevel)}: give a sublevel of this database`)
+  }
   return sublevel as unknown as Keyspace
 }
 
@@ -97,8 +100,9 @@ async function attemptTransaction(level: Keyspace, prepare: Prepare): Promise<Co
   const snapshot = level.snapshot({ track: true }) as ReplicatedSnapshot
   try {
     const operations = await prepare(snapshot)
-    if (!Array.isArray(operations))
+    if (!Array.isArray(operations)) {
       refuse(`the function of transact returned ${show(operations)}: return an array of operations, or an empty one`)
+    }
     return await conflictOf(level.batch(operations, { ifUnchanged: snapshot } as object))
   } finally {
     await snapshot.close()

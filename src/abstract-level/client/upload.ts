@@ -31,8 +31,9 @@ export interface LargeWrite {
 /** Resolves once the write is applied or has conflicted. @throws LevelError */
 export async function upload(link: Link, write: LargeWrite): Promise<Conflicts> {
   let partBytes = Math.min(LEVEL_LIMITS.groupBytes, link.commandBytes() - COMMAND_OVERHEAD_BYTES)
-  if (sizeOfBatch({ conditions: write.conditions, writes: [] }) > link.commandBytes() - COMMAND_OVERHEAD_BYTES)
+  if (sizeOfBatch({ conditions: write.conditions, writes: [] }) > link.commandBytes() - COMMAND_OVERHEAD_BYTES) {
     throw tooLargeError("the keys that the write depends on don't fit in a log entry: read fewer in one transaction")
+  }
   for (let attempt = 1; attempt <= MAX_ATTEMPTS; ) {
     try {
       const conflicts = await send(link, write, partBytes)
@@ -73,8 +74,9 @@ async function send(link: Link, { conditions, writes }: LargeWrite, partBytes: n
     }
   } catch (error) {
     // Without a majority, the upload expires by itself.
-    if (id !== 0 && !hasCode(error, 'LEVEL_CONNECTION_LOST'))
+    if (id !== 0 && !hasCode(error, 'LEVEL_CONNECTION_LOST')) {
       await link.propose(writeCommand([], { type: 'abort', id })).catch(ignore)
+    }
     if (!(error instanceof LevelError) || error.outcome === 'rejected') throw error
     const text = `a large write failed with ${error.code} before its commit, so it is safe to repeat`
     throw new LevelError(error.code, text, { cause: error.cause, retryable: true })
@@ -119,10 +121,12 @@ function* partsOf(writes: Iterable<Pair>, partBytes: number): Generator<Pair[]> 
 function* fragmentsOf([key, value, details]: Pair, partBytes: number): Generator<Pair> {
   const whole = { expiry: details?.expiry ?? 0, sizeBytes: value?.length ?? 0, offset: 0 }
   const fragmentBytes = partBytes - sizeOfPair([key, null, whole])
-  if (value === null || fragmentBytes < partBytes / 2)
+  if (value === null || fragmentBytes < partBytes / 2) {
     throw tooLargeError(`a key of a large write takes ${key.length} bytes, more than half of a part: shorten it`)
-  for (let offset = 0; offset < value.length; offset += fragmentBytes)
+  }
+  for (let offset = 0; offset < value.length; offset += fragmentBytes) {
     yield [key, value.subarray(offset, offset + fragmentBytes), { ...whole, offset }]
+  }
 }
 
 function tooLargeError(text: string): LevelError {

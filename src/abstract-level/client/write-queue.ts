@@ -210,8 +210,9 @@ export class WriteQueue {
 
   #onFailed(group: readonly Write[], error: unknown): void {
     const first = group[0] as Write
-    if (error instanceof LevelError && error.code === 'LEVEL_NO_SPACE' && error.outcome === 'rejected')
+    if (error instanceof LevelError && error.code === 'LEVEL_NO_SPACE' && error.outcome === 'rejected') {
       return this.#onNoSpace(group, error)
+    }
     const isTooLarge = isRefusedAsTooLarge(error)
     if (hasCode(error, 'LEVEL_NOT_SUPPORTED') || (isTooLarge && first.run !== null)) this.#take().reject(error)
     else if (!isTooLarge) this.#fail(group.length, error)

@@ -36,8 +36,9 @@ export function applyWrite({ format, action, batches }: DecodedCommand, draft: D
       return null
     }
     case 'retain':
-      if (action.replaces || draft.catalog.infoOf(action.database).history === null)
+      if (action.replaces || draft.catalog.infoOf(action.database).history === null) {
         retain(draft, action.database, action.sizeBytes, position)
+      }
       abortMismatched(draft, action.database)
       return null
     case 'backfill':

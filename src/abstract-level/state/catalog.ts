@@ -121,8 +121,9 @@ export class Catalog {
   get nextDue(): number {
     if (this.header === null) return Number.POSITIVE_INFINITY
     let due = this.header.trimming.length > 0 ? 0 : this.nextExpiry
-    for (const { stage, at } of this.header.uploads)
+    for (const { stage, at } of this.header.uploads) {
       due = Math.min(due, stage === 'open' ? at + LEVEL_LIMITS.uploadIdleMs : at)
+    }
     return due
   }
 
@@ -144,8 +145,9 @@ export class Catalog {
     if (this.isPlain) return NO_OVERLAYS
     const database = databaseOf(key)
     const overlays = this.infoOf(database).isExtended ? [EXTENDED_OVERLAY] : []
-    for (const { id, stage, at, database: written } of this.header?.uploads ?? [])
+    for (const { id, stage, at, database: written } of this.header?.uploads ?? []) {
       if (stage === 'committed' && written === database) overlays.unshift({ prefix: stagedTable(id), at })
+    }
     return overlays
   }
 

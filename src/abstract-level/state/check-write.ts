@@ -10,9 +10,11 @@ const MAX_EXPIRY = 2 ** 52
 /** @throws RangeError if the command is malformed */
 export function checkWrite(command: DecodedCommand): void {
   if (!hasValidAction(command)) throw malformedError(`its action '${command.action.type}' has an invalid field`)
-  for (const { writes } of command.batches)
-    for (const pair of writes)
+  for (const { writes } of command.batches) {
+    for (const pair of writes) {
       if (!hasValidDetails(pair, command)) throw malformedError('a value has an invalid expiry, size or offset')
+    }
+  }
 }
 
 function hasValidAction({ action, batches }: DecodedCommand): boolean {

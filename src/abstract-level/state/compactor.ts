@@ -143,8 +143,9 @@ export class Compactor {
       this.#hasLoggedFailure = false
     } catch (error) {
       // A disk failure also fails the next commit, which stops the node.
-      if (!this.#hasLoggedFailure && !this.#isStopped)
+      if (!this.#hasLoggedFailure && !this.#isStopped) {
         this.#host.log({ reason: textOf(error) }, 'Compaction of deleted data postponed')
+      }
       this.#hasLoggedFailure = true
       this.#isCheckDue = true
     }

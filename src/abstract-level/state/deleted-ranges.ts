@@ -106,8 +106,9 @@ export class DeletedRanges {
 /** Returns how many bytes a compaction may rewrite to remove the deleted records of these ranges. */
 export function budgetOf(ranges: readonly DeletedRange[]): number {
   let sum = 0
-  for (const { sizeBytes, skipCount, keyCount } of ranges)
+  for (const { sizeBytes, skipCount, keyCount } of ranges) {
     sum += BYTES_PER_DELETED_BYTE * sizeBytes + Math.min(BYTES_PER_SKIP * skipCount, MAX_BYTES_PER_KEY * keyCount)
+  }
   return sum
 }
 

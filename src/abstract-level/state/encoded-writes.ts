@@ -25,8 +25,9 @@ export async function writeEncoded(
   options: object,
 ): Promise<void> {
   requireOpen(level)
-  if (operations.length <= OPERATIONS_PER_TURN)
+  if (operations.length <= OPERATIONS_PER_TURN) {
     return await (level as unknown as NativeLevel)._batch(operations, options)
+  }
   const batch = idleBatches.get(level) ?? (level.batch() as unknown as NativeBatch)
   idleBatches.delete(level)
   let sizeBytes = 0

@@ -18,8 +18,9 @@ export async function expireKeys(draft: Draft): Promise<void> {
     draft.removeChunks(key, decodeRecord(sealed, 0))
     // A committed upload may have replaced the key already.
     const overlays = draft.catalog.overlaysOf(key)
-    if (overlays.every((each) => each === EXTENDED_OVERLAY || draft.read(each.prefix + key) === undefined))
+    if (overlays.every((each) => each === EXTENDED_OVERLAY || draft.read(each.prefix + key) === undefined)) {
       draft.changes.set(key, null)
+    }
   }
   draft.updateHeader({ firstExpiry: isAll ? null : resumePoint(entries.at(-1)?.[0] ?? firstExpiry) })
 }

@@ -30,8 +30,9 @@ export class Generations<Generation extends Pick<Database, 'close' | 'destroy'>>
   async close(): Promise<void> {
     const closing = [...this.#users.keys()].map((database) => database.close())
     this.#users.clear()
-    for (const result of await Promise.allSettled([...closing, ...this.#deletions]))
+    for (const result of await Promise.allSettled([...closing, ...this.#deletions])) {
       if (result.status === 'rejected') throw result.reason
+    }
   }
 }
 

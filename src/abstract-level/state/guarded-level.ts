@@ -116,11 +116,13 @@ export class GuardedLevel implements Database {
       if (this.#mustReopen) await this.#reopen()
       const { level, journal } = this.#opened
       try {
-        if (isBulkLoad) await journal.run(() => writeEncoded(level, operations, { sync: true }))
-        else
+        if (isBulkLoad) {
+          await journal.run(() => writeEncoded(level, operations, { sync: true }))
+        } else {
           await journal.commit((number, options) =>
             writeEncoded(level, [...operations, countOperation(number)], options),
           )
+        }
       } catch (error) {
         this.#mustReopen = lacksFiles(error)
         if (!this.#mustReopen) this.#failure = { error }

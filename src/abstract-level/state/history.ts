@@ -71,8 +71,9 @@ export function backfill(
   const [first] = positions
   if (history === null || first === undefined || positions[batches.length]?.index !== history.floor) return
   let { sizeBytes } = history
-  for (const [at, { writes }] of batches.entries())
+  for (const [at, { writes }] of batches.entries()) {
     sizeBytes += storeChange(draft, database, positions.slice(at, at + 2) as [Summary, Summary], writes)
+  }
   trim(draft, database, { ...history, sizeBytes, oldestBytes: 0, floor: first.index })
 }
 

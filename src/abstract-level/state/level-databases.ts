@@ -43,16 +43,19 @@ export class LevelDatabases implements Databases {
     const databases = names.filter((name) => DATABASE.test(name))
     const isNamed = names.includes(CURRENT)
     const current = isNamed ? await retryOnExhaustion(() => readFile(join(this.#folder, CURRENT), 'latin1')) : FIRST
-    if (databases.length === 0 && !isNamed) this.#refuseForeign(names)
-    else if (!databases.includes(current))
+    if (databases.length === 0 && !isNamed) {
+      this.#refuseForeign(names)
+    } else if (!databases.includes(current)) {
       throw new RaftError(
         'RAFT_CORRUPTION',
         `'${this.#folder}' has lost its current database, or the file '${CURRENT}'`,
       )
+    }
     // Delete all but the current database. The others are left over from an interrupted restore, or still had open
     // views when the node last stopped.
-    for (const name of databases)
+    for (const name of databases) {
       if (name !== current) await retryOnExhaustion(() => rm(join(this.#folder, name), { recursive: true }))
+    }
     this.#newest = Number(DATABASE.exec(current)?.[1])
     return await openRepaired(join(this.#folder, current), this.#options, log)
   }

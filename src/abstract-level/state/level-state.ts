@@ -164,12 +164,13 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
   /** The node calls this before it proposes a command. Subclasses implement `validate` instead. */
   beforePropose(command: Command, context: { readonly version: number }): unknown {
     // Keep a command that can't be applied out of the log, because applying it would stop every node.
-    if (isWriteCommand(command)) checkWrite(decodeCommand(command))
-    else if (this.execute === undefined)
+    if (isWriteCommand(command)) {
+      checkWrite(decodeCommand(command))
+    } else if (this.execute === undefined) {
       refuse(
         'this LevelState has no commands of its own: write through a ReplicatedLevel, or extend the class and implement `execute`',
       )
-    else {
+    } else {
       this.#checkMembers?.()
       this.#validateOnce(command, context)
     }

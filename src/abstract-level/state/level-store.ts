@@ -146,11 +146,14 @@ export class LevelStore {
     const bufferedBytes = buffer.sizeBytes
     for (const [key, sealed] of draft.records) buffer.set(key, sealed)
     if (draft.records !== changes) reportBuffered(buffer.sizeBytes - bufferedBytes)
-    if (draft.catalog.format !== this.catalog.format)
+    if (draft.catalog.format !== this.catalog.format) {
       this.log({ format: draft.catalog.format }, 'LevelState upgraded its format, which earlier releases refuse')
-    for (const [prefix, { history }] of draft.catalog.edits)
-      if (history !== null && this.catalog.infoOf(prefix).history === null)
+    }
+    for (const [prefix, { history }] of draft.catalog.edits) {
+      if (history !== null && this.catalog.infoOf(prefix).history === null) {
         this.log({ database: splitKey(prefix).database, retentionBytes: history.retentionBytes }, HISTORY_STARTED)
+      }
+    }
     this.catalog = draft.catalog.publish()
     this.logTime = draft.timestamp
     this.#summary = summary
@@ -243,8 +246,9 @@ export class LevelStore {
     const opened = this.#required()
     const { database } = opened
     const buffers = buffersOf(opened.layers).filter(({ sizeBytes }) => sizeBytes > 0)
-    while (opened === this.#opened && opened.layers.some(({ buffer }) => buffers.includes(buffer)))
+    while (opened === this.#opened && opened.layers.some(({ buffer }) => buffers.includes(buffer))) {
       await new Promise<void>((resolve) => opened.commitWaiters.push(resolve))
+    }
     try {
       for (const table of first <= last ? this.#tablesOf(first) : []) {
         // The key of a chunk continues after the key of its value.

@@ -156,8 +156,9 @@ export class Maintenance {
     const stopCount = this.#stopCount
     const reason = await this.#tryWork(stopCount).catch(textOf)
     if (stopCount !== this.#stopCount) return
-    if (reason !== null && reason !== this.#loggedReason)
+    if (reason !== null && reason !== this.#loggedReason) {
       this.#store.log({ reason }, 'Maintenance of the state postponed')
+    }
     this.#loggedReason = reason
     if (reason !== null) await this.#wait(RETRY_MS)
   }

@@ -184,6 +184,7 @@ async function assembled(
   readChunk: (key: string) => Promise<Sealed | undefined>,
 ): Promise<Value | undefined> {
   const assembly = assemble(key, found)
-  for (let step = assembly.next(); ; step = assembly.next(await readChunk(step.value)))
+  for (let step = assembly.next(); ; step = assembly.next(await readChunk(step.value))) {
     if (step.done === true) return step.value
+  }
 }

@@ -121,8 +121,9 @@ export function isIntact(key: string, sealed: Buffer): boolean {
 
 /** Returns a key's value if its record is intact and from the same write as its checksum record; otherwise null. */
 export function matching(record: Buffer, { key, checksum, sizeBytes, isBare }: ChecksumRecord): Sealed | null {
-  if (!isBare)
+  if (!isBare) {
     return record.length === sizeBytes && isIntact(key, record) && checksumIn(record) === checksum ? record : null
+  }
   const isRight = CHECKSUM_BYTES + record.length === sizeBytes && checksumOf(key, record) === checksum
   return isRight ? new BareValue(record, checksum) : null
 }
@@ -154,8 +155,9 @@ export function checksumRecordOf(sealed: Sealed, format: StateFormat = 1): Buffe
 
 /** @param record - only an ASCII checksum record may be given as a string */
 export function parseChecksum(key: string, record: Buffer | string): ChecksumRecord {
-  if (typeof record !== 'string' && record.length === CHECKSUM_RECORD_BYTES)
+  if (typeof record !== 'string' && record.length === CHECKSUM_RECORD_BYTES) {
     return { key, checksum: record.readInt32BE(), sizeBytes: record.readUInt32BE(CHECKSUM_BYTES), isBare: false }
+  }
   let checksum = 0
   let sizeBytes = 0
   let allBits = 0

@@ -28,8 +28,9 @@ export function openScratchLevel(location: string, reserveBytes: number | undefi
     const write = async (operations: readonly Operation[]): Promise<void> => {
       const space = await tables.space()
       const sizeBytes = operations.reduce((sum, each) => sum + (each.type === 'put' ? each.value.length : 0), 0)
-      if (space.freeBytes - sizeBytes < space.reserveBytes)
+      if (space.freeBytes - sizeBytes < space.reserveBytes) {
         throw new Error(`${space.freeBytes} bytes are free on the disk, and its reserve is ${space.reserveBytes}`)
+      }
       await writeEncoded(level, operations, {})
     }
     return { reader: level, tables, write, close: destroy, destroy }

@@ -150,8 +150,9 @@ export class UndoStore {
         const operations: Operation[] = []
         for (const [key, sealed] of replaced) {
           const entry = { version, checksum: sealed === undefined ? ABSENT : checksumRecordOf(sealed) }
-          if (sealed !== undefined)
+          if (sealed !== undefined) {
             operations.push({ type: 'put', key: recordKey(key, entry), value: asOneBuffer(sealed) })
+          }
           addList(operations, key, [...this.#prune(operations, key, needed.get(key) as UndoEntry[]), entry])
         }
         await this.#write(operations)
@@ -248,8 +249,9 @@ function decodeList(list: Sealed | undefined): UndoEntry[] {
   const entries: UndoEntry[] = []
   if (list === undefined) return entries
   const bytes = valueOf(list)
-  for (let at = 0; at < bytes.length; at += ENTRY_BYTES)
+  for (let at = 0; at < bytes.length; at += ENTRY_BYTES) {
     entries.push({ version: bytes.readDoubleBE(at), checksum: bytes.subarray(at + VERSION_BYTES, at + ENTRY_BYTES) })
+  }
   return entries
 }
 

@@ -66,9 +66,11 @@ export function abortUpload(draft: Draft, upload: Upload): void {
 /** Aborts the open uploads of a database whose history has begun or ended, because their `isRecorded` is then wrong. */
 export function abortMismatched(draft: Draft, database: string): void {
   const isRecorded = draft.catalog.infoOf(database).history !== null
-  for (const upload of draft.header.uploads)
-    if (upload.stage === 'open' && upload.database === database && upload.isRecorded !== isRecorded)
+  for (const upload of draft.header.uploads) {
+    if (upload.stage === 'open' && upload.database === database && upload.isRecorded !== isRecorded) {
       abortUpload(draft, upload)
+    }
+  }
 }
 
 /** Returns the upload that a tick works on. Committed uploads are merged in order. @param merges - as in `Action` */
@@ -81,8 +83,9 @@ export function nextUpload({ header: { uploads } }: Draft, merges: boolean): Upl
 
 /** Aborts the uploads that have been idle for `uploadIdleMs`, then does one step for an upload that has ended. */
 export async function advanceUploads(draft: Draft, merges: boolean): Promise<void> {
-  for (const upload of draft.header.uploads)
+  for (const upload of draft.header.uploads) {
     if (upload.stage === 'open' && upload.at + LEVEL_LIMITS.uploadIdleMs <= draft.timestamp) abortUpload(draft, upload)
+  }
   const upload = nextUpload(draft, merges)
   if (upload === undefined) return
   const prefix = stagedTable(upload.id)

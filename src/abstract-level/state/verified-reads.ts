@@ -93,8 +93,9 @@ export async function* readDeletions(
     if (keys.length === 0) continue
     const stride = Math.ceil(keys.length / MAX_SAMPLES)
     const samples: string[] = []
-    for (let at = 0; at < keys.length; at += stride)
+    for (let at = 0; at < keys.length; at += stride) {
       samples.push(keys[at + Math.floor(Math.random() * Math.min(stride, keys.length - at))] as string)
+    }
     // A failed read must not fail the write.
     const records = await reader
       .getMany(samples.map((key) => (key < VALUES ? key : CHECKSUMS + key.slice(1))))

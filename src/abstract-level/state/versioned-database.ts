@@ -141,8 +141,9 @@ export class VersionedDatabase implements Lookups {
     const write = async (): Promise<void> => {
       if (compactor === undefined) return await database.write(operations)
       let record: Operation | undefined
-      for await (const deletions of readDeletions(database.reader, operations))
+      for await (const deletions of readDeletions(database.reader, operations)) {
         record = compactor.recordDeletions(deletions)
+      }
       const added = [...(record === undefined ? [] : [record]), ...compactor.boundsOfWrite()]
       await database.write(added.length === 0 ? operations : operations.concat(added))
     }

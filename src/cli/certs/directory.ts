@@ -86,12 +86,14 @@ export async function fillDirectory(
     const until = await makeNode(order, authority, { node, hosts: hosts.get(node) ?? [], warn })
     made.push({ name: node, what: present.includes(node) ? 'renewed' : 'made', until })
   }
-  if (expiryOf(authority.cert).getTime() < Date.now() + order.days * DAY_MS)
+  if (expiryOf(authority.cert).getTime() < Date.now() + order.days * DAY_MS) {
     warn(
       `the authority expires in less than ${order.days} days, and the certificates with it: before then, rotate it with --out`,
     )
-  if (extensionOf(authority.cert, 'nameConstraints') !== undefined)
+  }
+  if (extensionOf(authority.cert, 'nameConstraints') !== undefined) {
     warn('the authority has name constraints, which may exclude these certificates: check them with openssl verify')
+  }
   return made
 }
 
@@ -101,22 +103,25 @@ function readAuthority({ directory, cluster }: CertificateRequest): KeyAndCertif
   const keyFile = fileOf(directory, AUTHORITY, 'key')
   if (!existsSync(certFile) && !existsSync(keyFile)) return null
   for (const file of [certFile, keyFile]) {
-    if (!existsSync(file))
+    if (!existsSync(file)) {
       throw new UsageError(`${file} is missing: put it back, or start over in another directory with --out`)
+    }
   }
   const keyText = readKey(keyFile)
   const key = createPrivateKey(keyText)
   // During a rotation, the file holds two authorities.
   const cert = certificatesIn(readFileSync(certFile, 'utf8')).find((each) => each.checkPrivateKey(key))
-  if (cert === undefined || key.asymmetricKeyDetails?.namedCurve !== 'prime256v1')
+  if (cert === undefined || key.asymmetricKeyDetails?.namedCurve !== 'prime256v1') {
     throw new UsageError(`${keyFile} is not the P-256 key of ${certFile}: use another directory with --out`)
+  }
   const authority = { cert: cert.toString(), key: keyText }
   if (expiryOf(authority.cert).getTime() < Date.now()) {
     throw new UsageError(`the authority in ${certFile} has expired: make a new one in another directory with --out`)
   }
   // OpenSSL accepts a root without basic constraints.
-  if (!cert.ca && extensionOf(authority.cert, 'basicConstraints') !== undefined)
+  if (!cert.ca && extensionOf(authority.cert, 'basicConstraints') !== undefined) {
     throw new UsageError(`${certFile} may not issue certificates: use another directory with --out`)
+  }
   const own = clusterOf(authority.cert)
   if (cluster !== undefined && cluster !== own && OWN_AUTHORITY.test(cert.subject)) {
     const has = own === undefined ? 'names no cluster' : `is for cluster ${own}`
@@ -179,8 +184,9 @@ function nodesIn(
       const [certificate] = certificatesIn(attempt(() => readFileSync(file, 'utf8')) ?? '')
       if (certificate !== undefined && isIssuedTo(name, certificate, authority?.cert)) return true
       const text = `${file} is not a readable certificate for the node '${name}' from this authority`
-      if (nodes.includes(name))
+      if (nodes.includes(name)) {
         throw new UsageError(`${text}: move it and its key aside, or use another directory with --out`)
+      }
       if (nodes.length === 0) warn(`${text}, and was left as it is`)
       return false
     })

@@ -36,12 +36,14 @@ export function resolveOptions(argv: readonly string[]): CertificateRequest & { 
   const nodes = listOf(values.nodes)
   const hosts = values.hosts === undefined ? undefined : listOf(values.hosts)
   for (const node of nodes) {
-    if (!ID.test(node))
+    if (!ID.test(node)) {
       throw new UsageError(`${show(node)} can't be the id of a node: use 1 to 64 of A-Z a-z 0-9 . _ -`)
+    }
     // Reserved ids: localhost is in every certificate, and ca.crt belongs to the authority. Host names and some file
     // systems ignore case.
-    if (['localhost', AUTHORITY].includes(node.toLowerCase()))
+    if (['localhost', AUTHORITY].includes(node.toLowerCase())) {
       throw new UsageError(`a node called ${node} can't have a certificate: use another id`)
+    }
   }
   const host = hosts?.find((name) => (isIP(name) === 0 || name.includes('%')) && !HOST.test(name))
   if (host !== undefined) throw new UsageError(`${show(host)} is not a host: use names and addresses without ports`)

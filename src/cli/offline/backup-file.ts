@@ -55,8 +55,9 @@ export async function readBackup(file: string, terminal: Terminal, onLevel?: Lev
 async function refuseOtherFormat(file: string): Promise<void> {
   const start = (await buffer(createReadStream(file, { end: 3 }))).toString('hex')
   if (COMPRESSED.test(start)) throw new UsageError(`'${file}' is compressed: unpack it first`)
-  if (SNAPSHOT.test(start))
+  if (SNAPSHOT.test(start)) {
     throw new UsageError(`'${file}' is a node's snapshot, not a backup: give verify, export or recover its directory`)
+  }
 }
 
 /** Streams a file, as a step of the command. */

@@ -22,12 +22,14 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
   const { values = false, json = false } = flags
   const from = indexOf('from', flags.from)
   const to = indexOf('to', flags.to)
-  if (from !== null && to !== null && from > to)
+  if (from !== null && to !== null && from > to) {
     throw new UsageError(`--from ${from} is greater than --to ${to}: swap them`)
+  }
   await withNode(await findNode(operands.DIRECTORY), terminal, async (node) => {
     const { firstIndex, lastIndex } = node.log
-    for (const damage of node.skipped)
+    for (const damage of node.skipped) {
       terminal.warn(`skipped damaged entries that the snapshot covers: ${damageText(damage)}`)
+    }
     const held = firstIndex > lastIndex ? 'no entries' : `the entries ${firstIndex}..${lastIndex}`
     const first = Math.max(from ?? firstIndex, firstIndex)
     const last = Math.min(to ?? lastIndex, lastIndex)
@@ -35,8 +37,9 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
       if (from === null && to === null) return terminal.warn(`the log holds no entries; the next one is ${firstIndex}`)
       throw new CommandError(`the log in '${node.directory}' holds ${held}, and none in the requested range`)
     }
-    if (from !== null && first > from)
+    if (from !== null && first > from) {
       terminal.warn(`the log begins at entry ${firstIndex}; a snapshot holds what came before`)
+    }
     if (terminal.isInteractive) terminal.endStep()
     else terminal.begin('printing the log', { unit: 'entries', total: last - first + 1 })
     for await (const page of entriesOf(node, { first, last })) {

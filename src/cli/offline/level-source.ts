@@ -72,8 +72,9 @@ export function choose(
   { flag, given }: { readonly flag: 'state' | 'database'; readonly given: string | undefined },
 ): string {
   const [first] = names
-  if (first === undefined)
+  if (first === undefined) {
     throw new CommandError(flag === 'state' ? 'there is no LevelState here' : 'this LevelState has no keys')
+  }
   if (given === undefined ? names.length === 1 : names.includes(given)) return given ?? first
   const problem = given === undefined ? `Which ${flag}?` : `There is no ${flag} '${given}' with data.`
   throw new UsageError(`${problem} Give --${flag} with one of: ${names.join(', ')}`)
@@ -152,8 +153,9 @@ async function withRestored(
     const { levelStates } = await read(async (found, chunks) => {
       if (found === name) await copy.state.restore(chunks)
     })
-    if (!levelStates.includes(name))
+    if (!levelStates.includes(name)) {
       throw new CommandError(`the snapshot is newer than the state '${name}', and doesn't name it: export a backup`)
+    }
     await use(copy.store)
   } finally {
     await copy.close()

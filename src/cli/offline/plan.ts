@@ -51,10 +51,11 @@ async function warnOfOwner(directory: string, terminal: Terminal): Promise<void>
   if (process.getuid?.() !== 0) return
   const found = await stat(directory).catch(() => null)
   if (found === null) return await warnOfOwner(dirname(resolve(directory)), terminal)
-  if (found.uid !== 0)
+  if (found.uid !== 0) {
     terminal.warn(
       `'${directory}' belongs to user ${found.uid}, and new files to root: run this as the node's user, or chown -R afterwards`,
     )
+  }
 }
 
 /**
@@ -66,12 +67,14 @@ export function soleMember(
   { id, address }: { readonly id: string; readonly address: string | undefined },
 ): MemberSpec {
   const known = findMember(configuration, id)
-  if (known === null && address === undefined)
+  if (known === null && address === undefined) {
     throw new UsageError(`'${id}' is not among the stored members: check the id, or give --address HOST:PORT`)
+  }
   // Other transports have addresses of their own form.
   const usesTcp = configuration?.members.some((member) => parseHostPort(member.address) !== null) === true
-  if (usesTcp && address !== undefined && !parseHostPort(address)?.port)
+  if (usesTcp && address !== undefined && !parseHostPort(address)?.port) {
     throw new UsageError(`--address is '${address}', which no node can dial: write it as 'host:7000' or '[::1]:7000'`)
+  }
   // The library's own tags describe the member's role in the old cluster.
   const own = Object.entries(known?.metadata ?? {}).filter(([name]) => !name.startsWith('helios.'))
   const metadata = own.length === 0 ? undefined : Object.fromEntries(own)

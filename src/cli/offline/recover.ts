@@ -82,18 +82,20 @@ async function examine(
 ): Promise<Survivor> {
   const summary = await summaryOf(node)
   if (summary.configuration === null) {
-    if (node.log.lastIndex > 0)
+    if (node.log.lastIndex > 0) {
       throw unusable(`the members are unknown, because the snapshot in '${node.directory}' is damaged or missing`)
+    }
     throw new CommandError(`'${node.directory}' holds no entries: try another survivor, or restore a backup`)
   }
   const owner = summary.identity?.nodeId
   const id = flags.id ?? owner
   if (id === undefined) throw new UsageError(`'${node.directory}' doesn't record its node's id: give --id`)
   if (id !== (owner ?? id)) throw new UsageError(`'${node.directory}' belongs to node '${owner}': leave --id out`)
-  if (basename(resolve(node.directory)).startsWith(`node-${id}.`))
+  if (basename(resolve(node.directory)).startsWith(`node-${id}.`)) {
     throw new CommandError(
       `'${node.directory}' was set aside, and openCluster ignores it: rename it to node-${id} first`,
     )
+  }
   const member = soleMember(summary.configuration, { id, address: flags.address })
   const unreadable = (await statesIn(node.directory)).find(({ isLevel }) => !isLevel)
   if (unreadable !== undefined) {
@@ -120,14 +122,17 @@ function lossesOf(
   const losses = [
     `any write that only the other nodes had, even an acknowledged one; indexes after ${lastIndex} are used again`,
   ]
-  if (summary.identity?.nonce.startsWith(ABANDONED) === true)
+  if (summary.identity?.nonce.startsWith(ABANDONED) === true) {
     losses.push('all data of the older cluster, because this node belongs to a second one that was created beside it')
-  if (knownCommit !== undefined)
+  }
+  if (knownCommit !== undefined) {
     losses.push(
       `for certain, committed entries up to ${knownCommit.index}, which '${knownCommit.toldBy}' reported and this node lacks`,
     )
-  if (!previous.members.some(({ id, suffrage }) => id === member.id && suffrage === 'voter'))
+  }
+  if (!previous.members.some(({ id, suffrage }) => id === member.id && suffrage === 'voter')) {
     losses.push(`possibly much more than with another survivor, because '${member.id}' was not a voter`)
+  }
   return losses
 }
 

@@ -51,8 +51,9 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
   const member = soleMember(backup.configuration, { id: flags.id ?? onlyIdIn(backup), address: flags.address })
   const folder = `node-${member.id}`
   const isNested = backup.parts.includes(CLUSTER_PART) && flags.exact !== true
-  if (isNested && store !== 'wal')
+  if (isNested && store !== 'wal') {
     throw new UsageError('openCluster uses the store wal: leave --store out, or add --exact if you give it a storage')
+  }
   // A wrong guess would put the backup where the process doesn't look, and it would start an empty cluster.
   if (isNested && basename(resolve(given)) === folder) {
     throw new UsageError(
@@ -108,8 +109,9 @@ async function refuseData(directory: string, terminal: Terminal): Promise<void> 
   }
   // A node that has refused to start after an interrupted restore has created empty states.
   if (store !== null && (await withNode({ directory, store }, terminal, isInterrupted))) return
-  if ((await systemFolders.namesIn(join(directory, 'snapshots'))).some((name) => name.endsWith('.snap')))
+  if ((await systemFolders.namesIn(join(directory, 'snapshots'))).some((name) => name.endsWith('.snap'))) {
     throw refusal('a snapshot')
+  }
   const [state] = await statesIn(directory)
   if (state !== undefined) throw refusal(`the state '${state.name}'`)
 }

@@ -55,8 +55,9 @@ export async function statesIn(directory: string): Promise<readonly StoredState[
 }
 
 export function stateLine({ name, isLevel, index, sizeBytes }: StateSummary): string {
-  if (!isLevel && sizeBytes === 0)
+  if (!isLevel && sizeBytes === 0) {
     return `state '${name}': an empty folder, so its data is lost, unless its \`disk\` stores it elsewhere`
+  }
   if (!isLevel) return `state '${name}': ${sizeBytes} bytes, not checked: only its application can read it`
   return `state '${name}': a LevelState, ${index === null ? 'damaged' : `up to entry ${index}`}, ${sizeBytes} bytes`
 }

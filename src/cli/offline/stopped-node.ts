@@ -47,8 +47,9 @@ export interface NodeSnapshot {
 export async function findNode(given: string, storeIn: typeof logKindIn = logKindIn): Promise<NodeDirectory> {
   const names = await readdir(given).catch((error: unknown) => {
     if (hasCode(error, 'ENOENT')) throw new CommandError(`'${given}': there is no such file or directory`)
-    if (hasCode(error, 'ENOTDIR'))
+    if (hasCode(error, 'ENOTDIR')) {
       throw new UsageError(`'${given}' is not a directory: for a backup, use helios-raft verify`)
+    }
     throw error
   })
   const store = await storeIn(given)
@@ -63,8 +64,9 @@ export async function findNode(given: string, storeIn: typeof logKindIn = logKin
     if (store !== null) found.push({ directory, store })
   }
   const [only] = found
-  if (only === undefined)
+  if (only === undefined) {
     throw new CommandError(`no node has a log in '${given}', or in a folder node-ID there: check the path`)
+  }
   if (found.length === 1) return only
   const paths = found.map(({ directory }) => directory).join(', ')
   throw new UsageError(`'${given}' holds several nodes. Which one? Give one of: ${paths}`)

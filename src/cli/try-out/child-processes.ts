@@ -104,10 +104,11 @@ export class ChildProcesses {
 
   #onClose(id: string, code: number | null, signal: string | null): void {
     this.#running.delete(id)
-    if (!this.#isEnding)
+    if (!this.#isEnding) {
       this.#print(
         `${id} ended ${signal === null ? `with exit code ${code}` : `by ${signal}`}; 'start ${id}' starts it again`,
       )
+    }
     if (code !== null && code !== 0) this.#exitCode = code
     // If the last child process was killed by a signal, keep running, because the user may want to restart it.
     const isOver = this.#isEnding || signal === null

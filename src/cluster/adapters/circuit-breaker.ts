@@ -34,8 +34,9 @@ export class CircuitBreaker {
    */
   constructor(options: OutageOptions, probe: () => Promise<unknown>, onBegin?: (reason: RaftError) => void) {
     const { waitMs = WAIT_MS, failOpen = true } = options
-    if (!(typeof waitMs === 'number' && waitMs >= 1 && waitMs <= MAX_WAIT_MS))
+    if (!(typeof waitMs === 'number' && waitMs >= 1 && waitMs <= MAX_WAIT_MS)) {
       refuse(`waitMs is ${show(waitMs)}: use a number of ms from 1 to ${MAX_WAIT_MS}`)
+    }
     checkBoolean('failOpen', failOpen)
     this.waitMs = waitMs
     this.#failOpen = failOpen

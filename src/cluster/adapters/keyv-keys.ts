@@ -112,8 +112,9 @@ export class KeyvKeys {
       prefixesOf(key).some((other) => other !== prefix && known.has(other) && !this.#isOlder(key, other + CLEARED))
     const own = all.filter((key) => isIn(key, prefix))
     const unshared = own.filter((key) => !isShared(key))
-    if (unshared.length < own.length || all.some((key) => this.#mayBeBare(key, prefix)))
+    if (unshared.length < own.length || all.some((key) => this.#mayBeBare(key, prefix))) {
       await this.#map.set(prefix + CLEARED, true)
+    }
     return unshared
   }
 

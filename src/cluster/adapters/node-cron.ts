@@ -193,8 +193,9 @@ class Coordinator implements RunCoordinator {
     const { broken = [], missed = null, skippedFor = null } = decision ?? {}
     for (const each of broken) void this.#reportLost(each, 'broken')
     if (missed !== null) void this.#reportLost(missed, 'missed')
-    if (skippedFor !== null)
+    if (skippedFor !== null) {
       warn(run, `was skipped: the run at ${new Date(skippedFor.dueAt).toISOString()} is still in progress`)
+    }
     return skippedFor === null
   }
 

@@ -89,8 +89,9 @@ export class ServerDiscovery {
       const check = (): void => {
         cancel()
         const missing = this.#missing(asker, ping)
-        if (missing.length > 0 && monotonicNow() - askedAt < this.#options.timeoutMs)
+        if (missing.length > 0 && monotonicNow() - askedAt < this.#options.timeoutMs) {
           return void (cancel = after(CHECK_MS, check))
+        }
         // Stop waiting for a server that sends messages but ignores pings: it has been rolled back to an older release.
         for (const process of missing) this.#servers.delete(process)
         this.#waiters.delete(check)
@@ -116,8 +117,9 @@ export class ServerDiscovery {
 
   #forgetSilent(): void {
     const now = monotonicNow()
-    for (const [process, { heardAt }] of this.#servers)
+    for (const [process, { heardAt }] of this.#servers) {
       if (now - heardAt >= this.#options.timeoutMs) this.#servers.delete(process)
+    }
   }
 
   #checkAll(): void {

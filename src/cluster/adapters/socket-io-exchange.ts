@@ -119,8 +119,9 @@ export class Exchange {
   #onCrash(process: string): void {
     this.#joiner.drop((sender) => sender === process)
     for (const { adapter } of this.#adapters.values()) {
-      for (const uid of adapter.nodesMap.keys())
+      for (const uid of adapter.nodesMap.keys()) {
         if (processOf(uid) === process) guarded('was not handled', () => adapter.onCrash(uid))
+      }
     }
     this.#discovery.left(process)
   }
@@ -152,8 +153,9 @@ export class Exchange {
 
   #onMissed(from: string, missed: number): void {
     this.#joiner.drop((sender) => sender === from)
-    for (const { adapter } of this.#adapters.values())
+    for (const { adapter } of this.#adapters.values()) {
       guarded('was lost', () => adapter.emit('missed', { from, missed }))
+    }
   }
 
   #handle(from: string, [uid, name, body]: Envelope): void {

@@ -22,8 +22,9 @@ export class PacketJoiner {
 
   /** Adds a received part. Returns the decoded packet if this part completes it, and otherwise undefined. */
   add(from: string, [offset, totalBytes, bytes]: Part): unknown {
-    if (offset === 0 && totalBytes <= MAX_PACKET_BYTES)
+    if (offset === 0 && totalBytes <= MAX_PACKET_BYTES) {
       this.#open.set(from, { whole: new Uint8Array(totalBytes), filled: 0 })
+    }
     const open = this.#open.get(from)
     if (open?.filled !== offset || open.whole.length !== totalBytes) return void this.#open.delete(from)
     open.whole.set(bytes, offset)

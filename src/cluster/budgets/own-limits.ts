@@ -71,8 +71,9 @@ export function resolveLimits(given: ClusterLimits = {}, memory: Memory = memory
 function checkLimit(name: keyof StateLimits, value: number | undefined): void {
   if (value === undefined) return
   checkCount(`limits.${name}`, value, name === 'jobs' ? 1 : MIN_BYTES)
-  if (value > DEFAULT_LIMITS[name] && !RAISABLE.includes(name))
+  if (value > DEFAULT_LIMITS[name] && !RAISABLE.includes(name)) {
     refuse(`limits.${name} is ${value}: this limit can only be lowered, so use at most ${DEFAULT_LIMITS[name]}`)
+  }
 }
 
 /**

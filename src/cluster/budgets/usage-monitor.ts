@@ -128,8 +128,9 @@ export class UsageMonitor {
           { ...fields, ...(maxBytes !== null && { bytes, maxBytes }), ...(maxItems !== null && { items, maxItems }) },
           'A budget of the cluster is at least 80% full. When it is full, it evicts items or refuses writes',
         )
-      } else if (ratio < RECOVERED_RATIO && this.#nearlyFull.delete(budget))
+      } else if (ratio < RECOVERED_RATIO && this.#nearlyFull.delete(budget)) {
         logger.info(fields, 'A budget of the cluster is below 70% again')
+      }
     }
   }
 }

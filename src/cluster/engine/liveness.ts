@@ -238,8 +238,9 @@ export class Liveness {
     const session = this.#session
     // Opening the session applied a new log entry, so the local state already shows whether this process was excluded
     // earlier.
-    if (this.isExcluded)
+    if (this.isExcluded) {
       await this.waiters.until(() => !this.isExcluded || undefined, { ...call, what: 'this process to be readmitted' })
+    }
     this.#process ??= await this.#sendHello(session, call)
     if (this.isExcluded) return this.#withdraw()
     // The cluster may have ended this registration before its confirmation even arrived here.
@@ -259,8 +260,9 @@ export class Liveness {
         this.#onAcknowledged(sendTime)
         return answer.process
       }
-      if (answer.type !== 'other')
+      if (answer.type !== 'other') {
         throw new RaftError('RAFT_OVERLOADED', 'the cluster has reached its limit of processes')
+      }
       after = answer.process
     }
   }

@@ -36,8 +36,9 @@ export class MarkedTextGate {
   /** Returns whether the command has to wait in `pass` before it is proposed. */
   concerns(command: unknown): boolean {
     const { state, liveness } = this.#engine
-    if ((state.versionInForce >= FEATURES.markedText.version && this.#last === null) || !hasMarkedText(command))
+    if ((state.versionInForce >= FEATURES.markedText.version && this.#last === null) || !hasMarkedText(command)) {
       return false
+    }
     // Skip `pass` if all members can store such strings and no command is waiting: `pass` is asynchronous, so later
     // calls could overtake this command.
     return this.#last !== null || liveness.registration === null || !this.#isOpen
@@ -72,8 +73,9 @@ export class MarkedTextGate {
     // Wake the commands that are already waiting. The member with the older release may have been removed, and a
     // removal doesn't wake them by itself.
     liveness.waiters.changed(this)
-    if (!this.#isOpen && left().timeoutMs === Number.POSITIVE_INFINITY)
+    if (!this.#isOpen && left().timeoutMs === Number.POSITIVE_INFINITY) {
       this.#warnOnce(`A command waits until every member has reported that it can store ${RULE}`)
+    }
     try {
       await liveness.waiters.until(() => this.#isOpen || undefined, { ...left(), what: 'the members', topic: this })
     } catch (error) {

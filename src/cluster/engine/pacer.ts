@@ -123,8 +123,13 @@ export class Pacer {
       return result
     } catch (error) {
       // A caller's own timeout may be too short to show an outage.
-      if (isCounted && timeoutMs === undefined && isRaftError(error, 'RAFT_TIMEOUT', 'RAFT_NO_LEADER', 'RAFT_VERSION'))
+      if (
+        isCounted &&
+        timeoutMs === undefined &&
+        isRaftError(error, 'RAFT_TIMEOUT', 'RAFT_NO_LEADER', 'RAFT_VERSION')
+      ) {
         rejectWaiting(lane, error.code, `an earlier call failed: ${error.message}`)
+      }
       throw error
     } finally {
       vacate()
@@ -222,8 +227,9 @@ function newLane(name: string): Lane {
  */
 function rejectWaiting({ waiting }: Lane, code: RaftError['code'], reason: string): void {
   let error: RaftError | undefined
-  for (const { hasTimeout, reject } of waiting)
+  for (const { hasTimeout, reject } of waiting) {
     if (!hasTimeout) reject((error ??= new RaftError(code, `it was not sent, because ${reason}`)))
+  }
 }
 
 function bytesIn(value: unknown, levels: number): number {

@@ -56,8 +56,9 @@ export class AnnouncedKnowledge implements VersionKnowledge {
       const { role, lastIndex } = this.#engine.node.status()
       return role !== 'stopped' && lastIndex === 0
     }
-    if (this.#replayIndex !== null && this.#engine.node.status().lastApplied >= this.#replayIndex)
+    if (this.#replayIndex !== null && this.#engine.node.status().lastApplied >= this.#replayIndex) {
       this.#replayIndex = null
+    }
     return this.#replayIndex === null
   }
 

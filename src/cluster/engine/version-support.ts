@@ -72,8 +72,9 @@ export class VersionSupport {
   explain(version: number): string {
     const reasons = this.#members.flatMap((member) => this.#reasonOf(member, version) ?? [])
     if (reasons.length > 0) return `${reasons.join(', ')}: start or upgrade it, or remove it from the cluster`
-    if (AUTOMATIC_VERSIONS.includes(version) && this.#versionOfRestarting < version)
+    if (AUTOMATIC_VERSIONS.includes(version) && this.#versionOfRestarting < version) {
       return `a process with an older release or maxVersion may be restarting: wait up to ${RESTART * this.#engine.aliveMs} ms`
+    }
     return 'a member has the option maxVersion or an older version of one of your states, or has only just stopped answering'
   }
 

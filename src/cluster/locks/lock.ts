@@ -80,8 +80,9 @@ class ClusterLock implements Lock {
     checkKeys(options, ['waitMs', 'signal'], 'option of run')
     checkFunction('the second argument of run', task, 'the function to run while this process has the lock')
     const { waitMs = Number.POSITIVE_INFINITY, signal } = options
-    if (!(typeof waitMs === 'number' && waitMs >= 0))
+    if (!(typeof waitMs === 'number' && waitMs >= 0)) {
       refuse(`waitMs is ${show(waitMs)}: use a non-negative number of ms`)
+    }
     const held = await this.#take(waitMs, signal)
     try {
       return await this.#engine.run(this.#name, held, task, 'lock')
@@ -123,8 +124,9 @@ class ClusterLock implements Lock {
       const held = await this.#locks.tickets.take(this.#name, options)
       if (held !== null) return held
     } catch (error) {
-      if (!isRaftError(error, 'RAFT_TIMEOUT') || offsetMs === null)
+      if (!isRaftError(error, 'RAFT_TIMEOUT') || offsetMs === null) {
         throw withCallContext(`lock '${this.#name}': run`, error)
+      }
       this.#checkReachable(waitMs)
     } finally {
       timer?.cancel()

@@ -72,10 +72,11 @@ export class Tickets {
         const answer = await this.#engine.proposeIn(process, this.#part, ask, own?.() ?? { signal })
         onAsked?.(answer?.type === 'held')
         if (answer?.type === 'taken') return null
-        if (answer?.type === 'full')
+        if (answer?.type === 'full') {
           throw answer.limit === 'memory'
             ? fullError('memory')
             : new RaftError('RAFT_OVERLOADED', 'too many calls wait for locks already')
+        }
         const held = answer === null ? null : await this.#granted(mine, { ...left(), releasesWhenLost })
         if (held !== null && !held.signal.aborted) return held
         await held?.release()

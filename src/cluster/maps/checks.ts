@@ -42,10 +42,11 @@ function checkSetOptions(options: SetOptions): void {
   checkGivenKeys(options, ['ttlMs', 'ifVersion', 'ephemeral'], 'option of set')
   const { ttlMs, ephemeral } = options
   checkVersion('ifVersion', options.ifVersion)
-  if (ttlMs !== undefined && !(typeof ttlMs === 'number' && ttlMs > 0 && ttlMs <= MAX_SPAN_MS))
+  if (ttlMs !== undefined && !(typeof ttlMs === 'number' && ttlMs > 0 && ttlMs <= MAX_SPAN_MS)) {
     refuse(
       `ttlMs is ${show(ttlMs)}: use a number of ms above 0 and up to ${MAX_SPAN_MS}, or leave it out for a key that stays`,
     )
+  }
   if (ephemeral !== undefined) checkBoolean('ephemeral', ephemeral)
 }
 

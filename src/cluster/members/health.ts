@@ -35,14 +35,16 @@ export function healthOf(membersView: MembersView, own: OwnState): Omit<CurrentH
   const why = status.explanation === null ? '' : `: ${status.explanation}`
   if (own.isExcluded) return { ...counts, faultTolerance: -1, text: exclusionText(status.id) }
   if (!status.quorumOk) return { ...counts, faultTolerance: -1, text: `This process can't reach a majority${why}` }
-  if (own.isStalled)
+  if (own.isStalled) {
     return {
       ...counts,
       faultTolerance: 0,
       text: `This process hears a leader, but applies no entries, or too slowly${why}`,
     }
-  if (!isInside)
+  }
+  if (!isInside) {
     return { ...counts, faultTolerance: 0, text: "This process hears a leader, and doesn't know yet who else answers" }
+  }
   const voters = weakerHalf({ incoming, outgoing }, ({ isResponsive }) => isResponsive)
   // Never report less than 0: this process hears from a leader, so a quorum exists, even if some voters haven't
   // registered yet and so appear unresponsive.
@@ -64,8 +66,9 @@ export function healthOf(membersView: MembersView, own: OwnState): Omit<CurrentH
     const spare = quoteIds(spares.map(({ id }) => id))
     sentences.push(`${spare} is a spare: writes are confirmed by one disk until a third process joins`)
   }
-  if (majorityZone !== undefined)
+  if (majorityZone !== undefined) {
     sentences.push(`Zone '${majorityZone}' holds a majority of the votes: writes stop if it fails`)
+  }
   return {
     ...counts,
     ...(missingNonVoters.length > 0 && { missingNonVoters }),

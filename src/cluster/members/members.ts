@@ -62,8 +62,9 @@ export class Members {
   checkLeave(): void {
     const { id } = this.#monitor.engine.node
     const problem = this.#problemWithout(id)
-    if (problem !== null)
+    if (problem !== null) {
       throw new RaftError('RAFT_INVALID_CONFIGURATION', `'${id}' can't leave: ${problem}, or close without leave`)
+    }
   }
 
   /** See `Cluster.exclude`. */
@@ -104,8 +105,9 @@ export class Members {
       // Don't warn while this process is catching up, because it then replays configuration changes that may have been
       // undone.
       const isCurrent = node.isLeader || liveness.lease.isValid
-      if (isCurrent && voters.length < Math.min(before.length, MIN_VOTERS))
+      if (isCurrent && voters.length < Math.min(before.length, MIN_VOTERS)) {
         logger.warn({ node: node.id, voters: voters.join(), before: before.join() }, fewVotersWarning(voters))
+      }
       before = voters
     })
   }

@@ -160,8 +160,12 @@ export class SelfRegistration {
     while (!signal.aborted) {
       const { status, seen, wanted } = this.#monitor.view('log')
       const isChanging = this.#monitor.isVoterChangePending(status)
-      if (!isChanging && (status.suffrage !== 'voter' || rules.wantedVoters(seen.map(assumeHealthy), wanted) === null))
+      if (
+        !isChanging &&
+        (status.suffrage !== 'voter' || rules.wantedVoters(seen.map(assumeHealthy), wanted) === null)
+      ) {
         return
+      }
       await this.#monitor.nextChange(signal)
     }
   }

@@ -72,8 +72,9 @@ export class StallTracker {
     const { id, matchIndex, snapshotOffset = 0, behindMs = 0, snapshotTransfer: transfer } = peer
     const contactAt = clock.now() - (peer.lastContactMs ?? 0)
     const before = this.#samples.get(id)
-    if (before === undefined || this.#presence.hasClosed(id))
+    if (before === undefined || this.#presence.hasClosed(id)) {
       return { contactAt, matchIndex, snapshotOffset, notStoringMs: 0, notApplyingMs: 0, installingMs: 0 }
+    }
     const hasAdvanced = matchIndex > before.matchIndex || snapshotOffset > before.snapshotOffset
     const isCatchingUp = hasAdvanced && (peer.state === 'snapshot' || behindMs >= BEHIND * aliveMs)
     const stepMs = Math.min(contactAt - before.contactAt, LONGEST_STEP * aliveMs)

@@ -36,8 +36,9 @@ export async function addMany(queues: ClusterQueues, queue: string, given: unkno
 }
 
 async function commandsOf({ link }: ClusterQueues, queue: string, given: unknown): Promise<readonly AddCommand[]> {
-  if (typeof given !== 'object' || given === null || !(Symbol.iterator in given))
+  if (typeof given !== 'object' || given === null || !(Symbol.iterator in given)) {
     refuse(`the jobs are ${show(given)}: use an array such as [{ data }, { data, id }]`)
+  }
   const commands: AddCommand[] = []
   const slices = new TimeSlices(link.engine.clock)
   let bytes = 0
@@ -58,8 +59,9 @@ function commandOf(queue: string, job: unknown, position: number): AddCommand {
   try {
     if (!isOptions(job) || !('data' in job)) refuse(`it is ${show(job)} without data: write { data, ...options }`)
     const { data, ...options } = job
-    if ('name' in options || 'opts' in options)
+    if ('name' in options || 'opts' in options) {
       refuse('it has a name or opts, as in BullMQ: write { data, ...options }')
+    }
     return addCommandOf(queue, data, Object.keys(options).length === 0 ? NO_OPTIONS : options)
   } catch (error) {
     throw isRaftError(error) ? new RaftError(error.code, `job ${position}: ${error.message}. Nothing was added`) : error

@@ -65,10 +65,11 @@ export function addCommandOf(queue: string, data: unknown, given: AddOptions, ..
   const id = options.id === undefined ? undefined : checkName('the id of the job', options.id)
   const { deduplicationKey } = options
   const key = deduplicationKey === undefined ? undefined : checkName('deduplicationKey', deduplicationKey)
-  if (id !== undefined && key !== undefined)
+  if (id !== undefined && key !== undefined) {
     refuse(
       'a job has both id and deduplicationKey: leave out id, which also deduplicates against running and done jobs',
     )
+  }
   const inMs = spanOf('delayMs', options.delayMs, 0)
   return { type: 'add', queue, id, key, inMs, ...templateIn(queue, data, options) }
 }
@@ -102,11 +103,13 @@ export function intervalOf(rule: ScheduleRule): number | undefined {
   const use =
     "{ everyMs }, or for a cron pattern { next: (after) => new Cron('0 9 * * 1').nextRun(after) } with the package croner"
   const { everyMs, next } = checkObject('the rule of the schedule', rule, use)
-  if ((everyMs === undefined) === (next === undefined))
+  if ((everyMs === undefined) === (next === undefined)) {
     refuse(`the rule of the schedule needs everyMs or next: use ${use}`)
+  }
   checkGivenKeys(rule, ['everyMs', 'next'], 'field of the rule')
-  if (next !== undefined)
+  if (next !== undefined) {
     checkFunction('next', next, 'a function that returns the first date after the one it is given')
+  }
   return spanOf('everyMs', everyMs as number | undefined, 1)
 }
 
@@ -118,10 +121,11 @@ export function checkWorkOptions(options: WorkOptions): void {
   }
   const { ordered = false, groupConcurrency = 1 } = options
   checkBoolean('ordered', ordered)
-  if (ordered && groupConcurrency > 1)
+  if (ordered && groupConcurrency > 1) {
     refuse(
       `groupConcurrency is ${groupConcurrency}, but an ordered group runs one job at a time: leave one of them out`,
     )
+  }
   const { jobsOfProcess } = QUEUE_LIMITS
   if ((options.concurrency ?? 0) > jobsOfProcess) {
     refuse(

@@ -88,8 +88,9 @@ export class JobEvents {
     if (job.state === 'done' && error === null) return valueOf(job.result)
     const { message = '', stack = '' } = error ?? {}
     // The job succeeded, so don't throw RAFT_JOB_FAILED, which would lead the caller to add the job again.
-    if (job.state === 'done')
+    if (job.state === 'done') {
       throw new RaftError('RAFT_INVALID_OPTION', `${what} is done, but its result could not be stored: ${message}`)
+    }
     const cause = Object.assign(new Error(message), { stack: stack || message })
     throw new RaftError('RAFT_JOB_FAILED', `${what} has failed: ${message}`, { cause })
   }

@@ -37,8 +37,9 @@ export function pageOf(index: SortedBlocks<Job>, options: ListOptions): { jobs: 
 }
 
 function positionAfter(index: SortedBlocks<Job>, cursor: string): number {
-  if (typeof cursor !== 'string' || !/^\d+_\d+$/.test(cursor))
+  if (typeof cursor !== 'string' || !/^\d+_\d+$/.test(cursor)) {
     refuse(`after is ${show(cursor)}: use next of the previous page`)
+  }
   const [at, place] = cursor.split('_').map(Number) as [number, number]
   return index.countOf((job) => job.at < at || (job.at === at && job.place <= place))
 }
@@ -71,8 +72,9 @@ export function infosOf<Info extends { readonly data: unknown; readonly result?:
     for (const field of ['data', 'result'] as const) {
       const bytes = decodedBytesOf(info[field])
       decodedBytes += bytes
-      if (decodedBytes > MAX_DECODED_BYTES && bytes > GETTER_BYTES)
+      if (decodedBytes > MAX_DECODED_BYTES && bytes > GETTER_BYTES) {
         Object.defineProperty(info, field, getterOf(job[field]))
+      }
     }
     return info
   })

@@ -8,8 +8,9 @@ import type { QueuePressure } from '../state/queues/queue-budget.js'
 export function logLosses({ node, logger, clock, state }: Engine): void {
   const throttle = new LogThrottle(clock)
   state.events.on('job', ({ queue, id, state: stage, stalls, error }) => {
-    if (stage === 'failed' && stalls >= QUEUE_LIMITS.stalls && node.isLeader)
+    if (stage === 'failed' && stalls >= QUEUE_LIMITS.stalls && node.isLeader) {
       logger.warn({ node: node.id, queue, job: id, reason: error?.message }, 'A job has failed')
+    }
   })
   state.events.on('pressure', ({ owner: queue, count, isExpired }: QueuePressure) => {
     if (!node.isLeader || !isExpired || !throttle.allows(queue)) return

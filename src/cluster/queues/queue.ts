@@ -84,8 +84,9 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
   }
 
   async retryFailed(...given: readonly unknown[]): Promise<number> {
-    if (given.length > 0)
+    if (given.length > 0) {
       refuse('retryFailed takes no arguments and retries all failed jobs: for one job, use retry(id)')
+    }
     return await this.#inContext('retryFailed', retryFailed(this.#queues.link, this.name))
   }
 

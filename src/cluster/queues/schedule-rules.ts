@@ -100,20 +100,23 @@ export class ScheduleRules {
       schedule?.dueAt !== 0 ||
       schedule.knownTo[0] !== own ||
       liveness.isClosed
-    )
+    ) {
       return
+    }
     const report = (text: string, error: unknown): void =>
       reportError(logger, { node: node.id, queue, schedule: name }, text, error)
     try {
       const { question, after } = schedule
       const { dueAt, failure } = findDate(next, { after, now: Math.floor(Math.max(state.logTime, clock.wallTime())) })
-      if (failure !== null)
+      if (failure !== null) {
         report("A schedule's rule returned no date: the schedule continues from a later time", failure.error)
+      }
       await this.#link.engine.proposeUntilApplied(own, 'queues', { type: 'date', queue, name, question, dueAt })
     } catch (error) {
       if (this.#retrying.has(key)) return
-      if (retryMs === RULE_RETRY_MS.first || retryMs === RULE_RETRY_MS.last)
+      if (retryMs === RULE_RETRY_MS.first || retryMs === RULE_RETRY_MS.last) {
         report("A schedule's rule returned no date: it is called again within a minute", error)
+      }
       this.#retrying.add(key)
       await liveness.waiters.pause(retryMs)
       this.#retrying.delete(key)

@@ -251,16 +251,18 @@ export class QueueWorker {
   }
 
   #logDropped({ queue, id }: Job, text: string, reason: string): void {
-    if (this.#throttle.allows(text))
+    if (this.#throttle.allows(text)) {
       this.#engine.logger.warn({ node: this.#engine.node.id, queue, job: id, reason }, text)
+    }
   }
 
   #logFailure({ queue, id, failures, attempts }: Job, { error, stack, isFinal }: RunEnd & { how: 'failed' }): void {
     const isLast = isFinal === true || failures + 1 >= attempts
     const text = isLast ? 'A job has failed' : 'A job threw an error, and will be tried again'
     const fields = { node: this.#engine.node.id, queue, job: id, attempt: failures + 1, reason: error }
-    if (this.#throttle.allows(`${text} ${error}`))
+    if (this.#throttle.allows(`${text} ${error}`)) {
       this.#engine.logger.warn({ ...fields, ...(stack && { stack }) }, text)
+    }
   }
 }
 
@@ -271,8 +273,9 @@ function finishOf({ queue, id }: Job, { token }: Run, end: RunEnd): QueueCommand
 
 /** Returns a run's outcome with its result dropped or its error truncated. */
 function shortened(end: RunEnd, reason: string): RunEnd {
-  if (end.how === 'failed')
+  if (end.how === 'failed') {
     return { how: 'failed', error: cut(end.error ?? '', SHORT_ERROR_CHARACTERS), isFinal: end.isFinal === true }
+  }
   if (end.how !== 'done') return end
   return { how: 'done', result: RESULT_NOT_STORED, error: cut(end.error ?? reason, SHORT_ERROR_CHARACTERS) }
 }

@@ -57,8 +57,9 @@ export class LoopbackRelocation implements Relocation {
       )
       return true
     } catch (error) {
-      if (!isRaftError(error, 'RAFT_STOPPED'))
+      if (!isRaftError(error, 'RAFT_STOPPED')) {
         this.#warn(logger, `${problem}. ${textOf(error)} Set listen to an address that the members can reach`)
+      }
       return false
     }
   }

@@ -192,8 +192,9 @@ function membersIn({ members }: ClusterOptions): Readonly<Record<string, string>
   if (ids.length === 0) refuse('members is empty: name each process with its address, or leave members out')
   for (const id of ids) {
     checkId('an id in members', id)
-    if (typeof members[id] !== 'string')
+    if (typeof members[id] !== 'string') {
       refuse(`members: the address of '${id}' is ${show(members[id])}: use 'host:port'`)
+    }
   }
   return members
 }
@@ -211,8 +212,9 @@ function idOf(options: ClusterOptions, members: Readonly<Record<string, string>>
   const named = ids.filter((each) => isNameOf(host, each)).sort((one, other) => other.length - one.length)
   if (named[0] !== undefined) return named[0]
   // Without a disk, each start is a new member, so it needs an id that differs from the previous one.
-  if (join !== undefined && hasNoStore(options))
+  if (join !== undefined && hasNoStore(options)) {
     return `${host.replaceAll(/[^\w.-]/g, '-').slice(0, 55)}-${randomBytes(4).toString('hex')}`
+  }
   const choice = ids.length === 0 ? 'a name that no other process has' : oneOf(ids)
   return refuse(
     `openCluster can't tell which process this is: id is undefined, and the host is named ${show(host)}; set id to ${choice}. ` +
@@ -255,14 +257,17 @@ function tagsIn(
   }
   if (typeof votes !== 'boolean') refuse(`votes is ${show(votes)}: use true or false`)
   if (typeof shrinkOnClose !== 'boolean') refuse(`shrinkOnClose is ${show(shrinkOnClose)}: use true or false`)
-  if (votes && isDiskless)
+  if (votes && isDiskless) {
     refuse('votes is true, and a process without a disk would lose its votes: give it a directory')
-  if (!votes && isInitialMember)
+  }
+  if (!votes && isInitialMember) {
     refuse(
       'votes is false, but a process that creates the cluster must vote: leave this process out of members, and give it join',
     )
-  if (leadership !== undefined && leadership !== 'prefer' && leadership !== 'avoid')
+  }
+  if (leadership !== undefined && leadership !== 'prefer' && leadership !== 'avoid') {
     refuse(`leadership is ${show(leadership)}: use 'prefer' or 'avoid'`)
+  }
   if (zone !== undefined) checkId('zone', zone)
   const states =
     Object.keys(options.states ?? {})

@@ -124,13 +124,15 @@ export class Announcements {
   }
 
   load(saved: readonly Announcement[]): void {
-    for (const each of saved)
+    for (const each of saved) {
       if (each.id !== UNANNOUNCED.id) this.#byId.set(each.id, { ...each, heardAt: each.heardAt ?? 0 })
+    }
     this.requestedVersion = Math.max(0, ...saved.map(({ requests = 0 }) => requests))
     // Trust the placeholder's time only if every announcement has `heardAt`. An older release copies the placeholder
     // into its snapshots without updating the time, and the announcements that such a release records lack `heardAt`.
-    if (saved.every(({ heardAt }) => heardAt !== undefined))
+    if (saved.every(({ heardAt }) => heardAt !== undefined)) {
       this.#unannouncedAt = saved.find(({ id }) => id === UNANNOUNCED.id)?.heardAt ?? null
+    }
   }
 
   /**

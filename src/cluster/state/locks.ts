@@ -119,8 +119,9 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
       command.lock.startsWith(CRON_LOCK_PREFIX) &&
       this.#cronTickets < RESERVE.items
     if (!isReserved && this.#count >= MAX_TICKETS) return this.#refuse(this.#budget, command.lock)
-    if (!isReserved && context.version >= BUDGETS_VERSION && !context.fitsInMemory(heapBytesOf(command.lock)))
+    if (!isReserved && context.version >= BUDGETS_VERSION && !context.fitsInMemory(heapBytesOf(command.lock))) {
       return this.#refuse('memory', command.lock)
+    }
     const token = state === undefined ? context.nextToken() : 0
     this.#add({ lock: command.lock, process, ticket: command.ticket, token })
     return token > 0 ? { type: 'held', token } : { type: 'waiting' }

@@ -209,8 +209,9 @@ export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
       let job = this.#ended.first;
       job !== undefined && job.until <= timestamp && isWanted();
       job = this.#ended.first
-    )
+    ) {
       this.#delete(job)
+    }
   }
 
   #deleteAll(

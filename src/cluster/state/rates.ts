@@ -211,8 +211,9 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
 
   #blockIfOver(draw: Draw & RateCommand, answer: RateAnswer, { version, timestamp }: PartContext): RateAnswer {
     const { name, key, want, limit, blockMs } = draw
-    if (blockMs === undefined || limit === undefined || version < FEATURES.blocks.version || answer.type !== 'drawn')
+    if (blockMs === undefined || limit === undefined || version < FEATURES.blocks.version || answer.type !== 'drawn') {
       return answer
+    }
     const counter = this.#limiters.get(name)?.byKey.get(key)
     if (counter === undefined || answer.first > limit + 1 || answer.first + want <= limit + 1) return answer
     // Replace the counter object instead of updating it, so that each process discards its cached end of the window.

@@ -7,8 +7,9 @@ import { isBytes } from '../../values.js'
 
 /** @throws RaftError RAFT_INVALID_OPTION that names the part which can't be stored */
 export function bytesOfValue(map: string, value: unknown): Uint8Array {
-  if (value === undefined)
+  if (value === undefined) {
     throw new RaftError('RAFT_INVALID_OPTION', `map '${map}' can't hold undefined: delete the key, or use null`)
+  }
   return encodePlain(value, {
     codec: `map '${map}'`,
     bytes: true,

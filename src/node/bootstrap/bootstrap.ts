@@ -156,16 +156,18 @@ export class Bootstrap {
       const belong = members.length === 1 ? 'belongs' : 'belong'
       return `Waiting to be added: the cluster was created without this node's store, and ${members.join(', ')} ${belong} to it. ${rejoinAdvice(this.#runtime.options)}`
     }
-    if (redirect !== null)
+    if (redirect !== null) {
       return `Waiting to be added: the cluster exists already, at ${redirect}. ${rejoinAdvice(this.#runtime.options)}`
+    }
     const doubt = this.#explainDoubt()
     if (doubt !== null) return doubt
     const missing = list.filter(({ id }) => !this.#isPresentAndEmpty(id)).map(({ id }) => id)
     if (missing.length === 0 && this.#identity.heardOf(bootstrapNode)?.hasList === false) {
       return `Waiting for ${bootstrapNode} to create the cluster: it was started without the bootstrap list, start it again with that list`
     }
-    if (missing.length > 0)
+    if (missing.length > 0) {
       return `Waiting for ${missing.join(', ')} to create the cluster (${list.length - missing.length} of ${list.length} members present)`
+    }
     if (list.length === 1) return 'This node has an empty store, and creates a cluster unless it finds an existing one'
     return `All ${list.length} initial members are present: ${bootstrapNode} is creating the cluster`
   }
@@ -271,8 +273,9 @@ export class Bootstrap {
     const list = this.#awaitedMembers
     if (list === null || this.#isClosed) return this.#onListened()
     for (const member of list) {
-      if (member.id !== own && !this.#context.table.isPresent(member.id))
+      if (member.id !== own && !this.#context.table.isPresent(member.id)) {
         sendOrLog(this.#runtime.options, this.#context.addresses.candidatesOf(member), CONNECT_PROBE)
+      }
     }
     if (clock.now() >= this.#nextProbeAt) void this.#probeJoinAddresses()
     if (clock.now() >= this.#nextRecheckAt) this.#recheck(list)
@@ -306,9 +309,11 @@ export class Bootstrap {
   #recheck(list: readonly Member[]): void {
     const { id: own, clock, transport } = this.#runtime.options
     this.#nextRecheckAt = clock.now() + RECHECK_INTERVAL_MS
-    for (const { id, address } of list)
-      if (id !== own && this.#isPresentAndEmpty(id))
+    for (const { id, address } of list) {
+      if (id !== own && this.#isPresentAndEmpty(id)) {
         void probe(transport, { address, expectedId: id }, this.#runtime.options)
+      }
+    }
   }
 
   /**
@@ -379,10 +384,12 @@ export function rejoinAdvice({ id, joinAs }: Pick<FixedOptions, 'id' | 'joinAs'>
   const votes = tagsOf(joinAs)?.votes
   const condition =
     'That takes a majority of voters that still have their disks: without one, use helios-raft recover on a survivor'
-  if (votes === 'may')
+  if (votes === 'may') {
     return `If '${id}' was a member with another disk, the leader replaces the old member automatically. ${condition}`
-  if (votes !== undefined)
+  }
+  if (votes !== undefined) {
     return `If '${id}' is the id of a voter, give this process another one; otherwise see the log of the member that refuses it`
+  }
   return `If '${id}' is a member already, its disk was lost: remove '${id}' from the cluster first, then add it again. ${condition}`
 }
 

@@ -36,8 +36,9 @@ export function explainLost(asked: NodeId, hasRoute: boolean, hello: PeerHello |
       ? `the cluster has not been created yet: '${asked}' is waiting for the other initial members`
       : `'${asked}' belongs to no cluster yet, and is waiting to be added too`
   }
-  if (hasRoute || (hello?.maxVersion ?? 0) >= REDIRECTS_SINCE)
+  if (hasRoute || (hello?.maxVersion ?? 0) >= REDIRECTS_SINCE) {
     return `'${asked}' knows no leader that could add this node`
+  }
   return (
     `'${asked}' does not lead its cluster, and runs a release that is too old to say who does: give the address of the leader, or ` +
     'upgrade the members first'

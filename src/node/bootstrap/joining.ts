@@ -298,8 +298,9 @@ export class Joining {
       if (outcome === null || outcome.source === 'leader' || outcome.source === 'busy') return outcome
       // After a slow join attempt, probe the remaining addresses again. Those nodes may have gone down in the meantime
       // too, and trying each in turn would cost a timeout apiece.
-      if (clock.now() - askedAt > settings.electionTimeoutMs)
+      if (clock.now() - askedAt > settings.electionTimeoutMs) {
         for (const address of probes.keys()) probes.set(address, this.#probe(address))
+      }
       if (failure === null || (failure.source === 'none' && outcome.source === 'member')) failure = outcome
     }
     return failure ?? noResponse(`it knows no other address than its own, ${own}: give join that of a member`)
@@ -322,8 +323,9 @@ export class Joining {
     const { options, configuration } = this.#runtime
     // A transport without `whoIsAt` routes by node id. With such a transport only `rejoin` gets here, and it passes the
     // addresses of known members.
-    if (options.transport.whoIsAt === undefined)
+    if (options.transport.whoIsAt === undefined) {
       return { id: configuration?.members.find((member) => member.address === address)?.id ?? '', address }
+    }
     const found = await probe(options.transport, { address })
     if (found.type === 'node') return { id: found.id, address }
     const reason = `${address}: ${found.reason}`
@@ -354,14 +356,16 @@ export class Joining {
       const storeId = findMember(answer.configuration, this.#runtime.options.id)?.storeId
       if (answer.outcome === 'done' && (storeId === undefined || storeId === this.#identity.storeId)) return null
       // An id is a valid address only for a transport that routes by id.
-      if (answer.outcome === 'unreachable' && own === this.#runtime.options.id && first.address !== first.id)
+      if (answer.outcome === 'unreachable' && own === this.#runtime.options.id && first.address !== first.id) {
         return failure('leader', NO_ADDRESS_TEXT)
-      if (answer.outcome !== 'notLeader')
+      }
+      if (answer.outcome !== 'notLeader') {
         return failure(answer.outcome === 'pending' ? 'busy' : 'leader', explainRefusal(target.id, own, answer))
+      }
       const leader = findMember(answer.configuration, answer.member)
       hasRoute ||= answer.configuration !== null
       const isLost = answer.term === term && (leader === null || leader.id === target.id)
-      if (isLost)
+      if (isLost) {
         return failure(
           'member',
           explainLost(
@@ -371,6 +375,7 @@ export class Joining {
             this.#redirect !== null || this.#earlier.isKnown,
           ),
         )
+      }
       own = await this.#addressFor(answer, own)
       target = leader ?? target
       term = answer.term

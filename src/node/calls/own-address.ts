@@ -64,12 +64,19 @@ export class OwnAddress {
       this.#configuration = configuration
       this.#outdatedMember = member !== null && shouldReplaceAddress(ownAddress, member.address) ? member : null
     }
-    if (this.#outdatedMember === null || this.#request !== null || state.role !== 'follower' || state.leaderId === null)
+    if (
+      this.#outdatedMember === null ||
+      this.#request !== null ||
+      state.role !== 'follower' ||
+      state.leaderId === null
+    ) {
       return
+    }
     // Only one membership change can run at a time, so request the address update only when it won't delay a client's
     // call.
-    if (clock.now() >= this.#nextAtMs && this.#membership.isIdle && !this.#calls.refusesNew)
+    if (clock.now() >= this.#nextAtMs && this.#membership.isIdle && !this.#calls.refusesNew) {
       void this.#requestUpdate(this.#outdatedMember, ownAddress)
+    }
   }
 
   /**

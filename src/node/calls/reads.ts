@@ -159,8 +159,9 @@ export class Reads implements ReadOwner {
 
   #requestIndex(call: ReadCall): void {
     this.#needingIndex.push(call)
-    if (this.#needingIndex.length > MAX_PENDING_READS)
+    if (this.#needingIndex.length > MAX_PENDING_READS) {
       this.#needingIndex = this.#needingIndex.filter((held) => !held.isSettled)
+    }
     this.#runtime.push({ type: 'reads' })
   }
 

@@ -110,8 +110,9 @@ export class ReplicaCounts {
       this.#timer = null
       for (const [id, call] of this.#waiting) {
         call.silentPolls += 1
-        if (call.silentPolls === 1 || call.silentPolls === 4 || call.silentPolls % 16 === 0)
+        if (call.silentPolls === 1 || call.silentPolls === 4 || call.silentPolls % 16 === 0) {
           this.#runtime.push({ type: 'replicas', id, index: call.wanted.index })
+        }
       }
       if (this.#waiting.size > 0) this.#arm()
     })

@@ -133,10 +133,11 @@ export class Transfers {
     const next = mostUpToDate({ state, options: settings }, left)
     const startedAt = (call.insists ? call.startedAt : null) ?? state.now
     const leftMs = startedAt + settings.electionTimeoutMs - state.now
-    if (next !== null && leftMs >= OFFER_HEARTBEATS * settings.heartbeatIntervalMs)
+    if (next !== null && leftMs >= OFFER_HEARTBEATS * settings.heartbeatIntervalMs) {
       this.#runtime.push({ type: 'transfer', id, to: next, isOffer: true, startedAt })
-    else if (call.insists) this.#runtime.push({ type: 'transfer', id, to, startedAt })
-    else {
+    } else if (call.insists) {
+      this.#runtime.push({ type: 'transfer', id, to, startedAt })
+    } else {
       const text = `'${to}' did not accept leadership: check whether its state machine is stalled or behind`
       call.reject(new RaftError('RAFT_TIMEOUT', text, { outcome: 'unknown' }))
       return false

@@ -115,8 +115,9 @@ function silence(evidence: Evidence, silent: SeenPeer): CurrentFinding | null {
   if (own !== undefined && startupRestoreOf(own) !== null) return ownSnapshotFinding(own)
   if (!isRunning(own)) return isAbsenceHarmless(id, evidence) ? null : down(evidence, silent)
   if (hasOtherAddress(own, member)) return wrongAddress(member, `it is at ${own.address}`)
-  if (own.suffrage === 'none' && own.leaderContactMs === null)
+  if (own.suffrage === 'none' && own.leaderContactMs === null) {
     return wrongAddress(member, 'it is running but receives no messages')
+  }
   const isOneWay = own.quorumOk && own.leader?.id === leader && own.role !== 'leader'
   return finding('partition', 'error', {
     cause: isOneWay

@@ -18,8 +18,9 @@ export function otherClusterFindings(evidence: Evidence): readonly CurrentFindin
     const { id, clusterId } = foreign
     const member = members.find((each) => each.id === id)
     // The cluster never reached this member, which bootstrapped its own cluster instead.
-    if (member !== undefined && foreign.configuration.members.length === 1 && hasOtherAddress(foreign, member))
+    if (member !== undefined && foreign.configuration.members.length === 1 && hasOtherAddress(foreign, member)) {
       return wrongAddress(member, `it is at ${foreign.address}, in a cluster of its own`)
+    }
     const hasSameClusterId = clusterId === reference.clusterId
     const [theirs, ours] = hasSameClusterId
       ? [bootstrapIdOf(foreign), bootstrapIdOf(reference)]

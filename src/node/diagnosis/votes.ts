@@ -56,8 +56,9 @@ export function successionText(id: NodeId, evidence: Evidence): string {
   const missing = evidence.members.filter((each) => each.suffrage === 'voter' && isSilent(each.id, evidence))
   const start = `start '${id}' again, or another process with a directory, which then gets its vote`
   if (spares.length === 0) return `No spare can take over: ${start}.`
-  if (spares.length < missing.length)
+  if (spares.length < missing.length) {
     return `Only ${formatIds(spares)} can take over, for ${missing.length} voters: ${start}.`
+  }
   return `If '${id}' stays away, its vote goes to ${spares.length === 1 ? 'the spare' : 'one of the spares'} ${formatIds(spares)} by itself.`
 }
 

@@ -134,13 +134,14 @@ export class DigestCheck {
       if (typeof value === 'string' && value.length <= MAX_DIGEST_LENGTH) return index === minIndex ? value : null
       throw new Error(`digest must return a string of at most ${MAX_DIGEST_LENGTH} characters`)
     } catch (error) {
-      if (!isRaftError(error))
+      if (!isRaftError(error)) {
         this.#runtime.report(
           'warn',
           'Digest failed, so this state is not compared',
           { reason: textOf(error) },
           'digest',
         )
+      }
       return null
     }
   }

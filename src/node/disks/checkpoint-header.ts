@@ -50,8 +50,9 @@ export async function takeCheckpointHeader(pieces: ChunkBuffer): Promise<readonl
   const length = (await pieces.has(FIXED_BYTES))
     ? new ByteReader(pieces.peek(FIXED_BYTES).subarray(MAGIC.length), 'A checkpoint').uint32('length')
     : 0
-  if (length === 0 || length > MAX_NAMES_BYTES || !(await pieces.has(FIXED_BYTES + length)))
+  if (length === 0 || length > MAX_NAMES_BYTES || !(await pieces.has(FIXED_BYTES + length))) {
     throw new RaftError('RAFT_CORRUPTION', 'the header of the checkpoint is damaged')
+  }
   const names = new TextDecoder().decode(pieces.peek(FIXED_BYTES + length).subarray(FIXED_BYTES))
   pieces.drop(FIXED_BYTES + length)
   return names.split(SEPARATOR)

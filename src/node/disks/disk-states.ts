@@ -106,8 +106,9 @@ export class DiskStates implements DiskOwner {
   async open({ storeId, folders }: OwningLog): Promise<void> {
     for (const [name, state] of this.#named) {
       const receipts = await state.open(name, await folders?.folderOf(name), this)
-      if (!receipts.every((receipt) => this.rules.isOwnReceipt(receipt.storeId, storeId)))
+      if (!receipts.every((receipt) => this.rules.isOwnReceipt(receipt.storeId, storeId))) {
         throw foreignStateError(name, state.index, storeId !== null)
+      }
       const misplaced = receipts.find((receipt) => receipt.name !== name)
       if (misplaced !== undefined) throw misplacedStateError(name, misplaced.name)
       this.#receipts.set(name, receipts)
@@ -142,8 +143,9 @@ export class DiskStates implements DiskOwner {
         if (receipt.index <= snapshotIndex || receipt.index === previous) continue
         if (!holds(receipt)) throw new StateCorruption(name, aheadText(receipt, lastIndex))
         const follows = previous === null ? receipt.after <= snapshotIndex : receipt.after === previous
-        if (!follows && this.rules.checksReceiptChain())
+        if (!follows && this.rules.checksReceiptChain()) {
           throw new StateCorruption(name, `has lost the commit of index ${receipt.after}, or its receipt`)
+        }
         previous = receipt.index
       }
     }

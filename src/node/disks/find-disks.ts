@@ -38,8 +38,9 @@ export function findDisks(machine: Machine, name?: string): Found {
     const prefix = name === undefined ? '' : `${name}/`
     return { machine, states: new Map([...nested].map(([path, state]) => [prefix + path, state])) }
   }
-  if (!isStateDisk(disk, name === undefined ? 'stateMachine' : `the part '${name}'`))
+  if (!isStateDisk(disk, name === undefined ? 'stateMachine' : `the part '${name}'`)) {
     return { machine, states: new Map() }
+  }
   const state = new DiskState(machine, disk)
   return { machine: state, states: new Map([[name ?? MAIN, state]]) }
 }
@@ -66,8 +67,9 @@ export function diskOfParts(named: readonly (readonly [string, DiskState])[]): S
 function isStateDisk(disk: unknown, owner: string): disk is StateDisk {
   if (typeof disk !== 'object' || disk === null) return false
   const missing = METHODS.filter((method) => typeof (disk as Partial<StateDisk>)[method] !== 'function')
-  if (missing.length === 1 && Object.getPrototypeOf(disk) === Object.prototype)
+  if (missing.length === 1 && Object.getPrototypeOf(disk) === Object.prototype) {
     refuse(`the disk of ${owner} has no method '${missing[0]}': give an object with ${METHODS.join(', ')}`)
+  }
   return missing.length === 0
 }
 
@@ -76,16 +78,19 @@ function checkFolderNames(names: readonly string[]): void {
   const seen = new Map<string, string>()
   for (const name of names) {
     // Only an adopted part, whose folder isn't named after it, can collide in this way.
-    if (names.filter((other) => `${other}/`.startsWith(`${name}/`)).length > 1)
+    if (names.filter((other) => `${other}/`.startsWith(`${name}/`)).length > 1) {
       refuse(`the adopted part keeps its state in the folder '${name}': give the other part of that name a new one`)
-    if (/\.(\/|$)/.test(name))
+    }
+    if (/\.(\/|$)/.test(name)) {
       refuse(`'${name}' can't name a part with a disk, because it names a folder too: don't end it with a dot`)
+    }
     const [top = ''] = name.split('/')
     const other = seen.get(top.toLowerCase()) ?? top
-    if (other !== top)
+    if (other !== top) {
       refuse(
         `the parts '${other}' and '${top}' have disks, and would share a folder: use names that differ in more than case`,
       )
+    }
     seen.set(top.toLowerCase(), top)
   }
 }

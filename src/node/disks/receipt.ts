@@ -74,11 +74,12 @@ export function decodeReceipt(bytes: Uint8Array): Receipt {
   const checksum = new ByteReader(bytes.subarray(-CHECKSUM_BYTES), 'A receipt').uint32('checksum')
   if (checksum !== portableCrc32(body)) reader.fail('it fails its checksum')
   const format = reader.uint8('format')
-  if (format !== FORMAT)
+  if (format !== FORMAT) {
     throw new RaftError(
       'RAFT_VERSION',
       `a receipt has format ${format}, not ${FORMAT}: start the release that wrote it`,
     )
+  }
   const after = reader.integer('after')
   const index = reader.integer('index')
   const term = reader.integer('term')

@@ -20,8 +20,9 @@ export function watchAccess(machine: object, onAccess: (property: string) => voi
 function propertiesOf(machine: object): string[] {
   const names = new Set<string>()
   let holder: object | null = machine
-  for (; holder !== null && holder !== Object.prototype; holder = Reflect.getPrototypeOf(holder))
+  for (; holder !== null && holder !== Object.prototype; holder = Reflect.getPrototypeOf(holder)) {
     for (const name of Object.getOwnPropertyNames(holder)) names.add(name)
+  }
   return [...names].filter((name) => !NODE_PROPERTIES.includes(name))
 }
 

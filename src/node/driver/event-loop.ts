@@ -254,8 +254,9 @@ export class EventLoop implements Component {
         // Re-read the clocks: the lease must be checked against the current time, even for reads that arrived during
         // this turn.
         this.#readClocks()
-        for (const { id, byLease } of this.#context.reads.next())
+        for (const { id, byLease } of this.#context.reads.next()) {
           this.#step({ type: 'read', now: this.#now, wallTime: this.#wallTime, id, byLease })
+        }
         return
       case 'changeMembership':
       case 'found':
@@ -278,10 +279,12 @@ export class EventLoop implements Component {
   #receive(from: NodeId, message: Message): void {
     const budgetBytes = this.#budgetFor(message)
     this.#step({ type: 'receive', now: this.#now, wallTime: this.#wallTime, from, message, budgetBytes })
-    if (message.type === 'appendEntries')
+    if (message.type === 'appendEntries') {
       for (const entry of message.entries) this.#unaccountedBytes += entry.data.length
-    if (message.type === 'proposeRequest')
+    }
+    if (message.type === 'proposeRequest') {
       for (const command of message.commands) this.#unaccountedBytes += command.length
+    }
   }
 
   /** Returns how much payload this node can accept from a message, in bytes. */

@@ -110,8 +110,9 @@ export class CloneCheck {
     }
     // Refuse the connection to itself with RAFT_TIMEOUT. The application might mistake RAFT_IDENTITY for a connection
     // from another cluster, and act on it.
-    if (this.#probeState === 'late')
+    if (this.#probeState === 'late') {
       throw new RaftError('RAFT_TIMEOUT', 'this node has reached itself, which is harmless')
+    }
     return this.#probeState === 'awaited' ? this.#itself : this.#node.accept(bytes)
   }
 

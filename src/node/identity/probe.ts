@@ -43,8 +43,9 @@ export async function probe(
   // Yield first, because the transport must never be called from inside one of its own callbacks (H99).
   await Promise.resolve()
   try {
-    if (id === undefined && transport.whoIsAt !== undefined)
+    if (id === undefined && transport.whoIsAt !== undefined) {
       return { type: 'node', address, id: await transport.whoIsAt(address) }
+    }
     if (id !== undefined && transport.answersAt !== undefined) {
       const responds = await transport.answersAt(id, address)
       return responds ? { type: 'node', address, id } : { type: 'absent', address, reason: `'${id}' does not respond` }

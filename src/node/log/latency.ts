@@ -54,8 +54,9 @@ export class CommitLatency {
 
   /** Records that the leader has appended up to `index`. */
   appended(index: LogIndex, nowMs: number): void {
-    if (this.#tracked !== null || nowMs < (this.#samples.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY) + MEASURE_EVERY_MS)
+    if (this.#tracked !== null || nowMs < (this.#samples.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY) + MEASURE_EVERY_MS) {
       return
+    }
     this.#tracked = { index, atMs: nowMs }
   }
 

@@ -55,8 +55,9 @@ export function resolveJoin(
       checkAddress(address, 'join')
       const problem = transport.addressProblem?.(address) ?? null
       if (problem !== null) refuse(`join: the address ${show(address)} ${problem}`)
-      if (isUnspecified(address))
+      if (isUnspecified(address)) {
         refuse(`join: ${address} is a wildcard address: give an address at which a member can be reached`)
+      }
       return address
     }),
   )

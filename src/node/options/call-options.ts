@@ -284,8 +284,9 @@ export function checkCounts(counts: Readonly<Record<string, number>>): void {
 function resolveCommon(options: CallOptions, defaultTimeoutMs: number): ResolvedCallOptions {
   const { signal, timeoutMs = defaultTimeoutMs } = options
   checkDuration('timeoutMs', timeoutMs)
-  if (signal !== undefined && typeof (signal as AbortSignal | null)?.addEventListener !== 'function')
+  if (signal !== undefined && typeof (signal as AbortSignal | null)?.addEventListener !== 'function') {
     refuse('signal is not an AbortSignal')
+  }
   return { signal, timeoutMs }
 }
 

@@ -44,8 +44,9 @@ export function resolveInstrumentation<Node>(
   for (const each of list as readonly unknown[]) {
     const { name, attach } = (typeof each === 'object' && each !== null ? each : {}) as Partial<InstrumentFor<Node>>
     if (typeof name !== 'string') refuse(`instrumentation contains ${show(each)}: give objects with a name and attach`)
-    if (attach !== undefined && typeof attach !== 'function')
+    if (attach !== undefined && typeof attach !== 'function') {
       refuse(`attach of '${name}' is ${show(attach)}: give a function`)
+    }
   }
   return Object.freeze([...list])
 }

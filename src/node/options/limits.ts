@@ -94,8 +94,9 @@ export function resolveLimits(
     const value = given[name]
     if (value === undefined) continue
     const min = name === 'diskReserveBytes' ? 0 : 1
-    if (!Number.isSafeInteger(value) || value < min)
+    if (!Number.isSafeInteger(value) || value < min) {
       refuse(`limits.${name} is ${show(value)}: use a whole number from ${min}`)
+    }
     limits[name] = value
   }
   if (!Number.isSafeInteger(maxMessageBytes) || maxMessageBytes < 1) {

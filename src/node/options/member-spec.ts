@@ -14,8 +14,9 @@ const SET_BY_LIBRARY = ['storeId', 'addedAt']
 
 /** @param where - prefix for error messages. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveMember(spec: MemberSpec, where: string): Member {
-  if (typeof spec !== 'object' || spec === null)
+  if (typeof spec !== 'object' || spec === null) {
     refuse(`${where}: ${show(spec)} is not a member: use an object with id and address`)
+  }
   checkKeys(spec, FIELDS, 'field of a member', SET_BY_LIBRARY)
   const { id, address, suffrage = 'voter', metadata } = spec
   if (suffrage !== 'voter' && suffrage !== 'learner') {
@@ -99,8 +100,9 @@ export function checkDialable(
     if (isUnspecified(address)) continue
     const owner = owners.get(address) ?? id
     const isKnown = [owner, id].every((each) => findMember(held, each)?.address === address)
-    if (owner !== id && !isKnown)
+    if (owner !== id && !isKnown) {
       refuse(`'${owner}' and '${id}' have the same address, ${address}: give each of them its own`)
+    }
     owners.set(address, id)
   }
 }
@@ -131,8 +133,9 @@ function resolveMetadata(given: MemberSpec['metadata'], what: string): Pick<Memb
     refuse(`${what} must be an object of strings`)
   }
   const length = Object.entries(given).reduce((sum, [name, value]) => sum + name.length + value.length, 0)
-  if (length > MAX_METADATA_LENGTH)
+  if (length > MAX_METADATA_LENGTH) {
     refuse(`${what} has ${length} characters: at most ${MAX_METADATA_LENGTH} are allowed`)
+  }
   return { metadata: Object.freeze({ ...given }) }
 }
 

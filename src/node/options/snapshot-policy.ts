@@ -135,8 +135,9 @@ export function isDueBySize(policy: ResolvedSnapshotPolicy, since: SinceSnapshot
   const { entries, bytes, ms } = since
   const { isGiven } = policy
   // Thresholds that the user has set apply even if the log is still smaller than the last snapshot.
-  if ((isGiven.everyEntries && entries >= policy.everyEntries) || (isGiven.everyBytes && bytes >= policy.everyBytes))
+  if ((isGiven.everyEntries && entries >= policy.everyEntries) || (isGiven.everyBytes && bytes >= policy.everyBytes)) {
     return true
+  }
   const enough = ms < SOON.ms && !isGiven.everyEntries ? SOON.times * policy.everyEntries : policy.everyEntries
   return isLogAsLarge(since) && (entries >= enough || bytes >= policy.everyBytes)
 }

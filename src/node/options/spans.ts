@@ -41,8 +41,9 @@ export function spansOf(
   const tracers = new Set(instrumentation.filter((each): each is Tracer => typeof each.span === 'function'))
   if (tracers.size === 0) return null
   const drop = (tracer: Tracer, error: unknown): void => {
-    if (tracers.delete(tracer))
+    if (tracers.delete(tracer)) {
       reportError(logger, { node: id, instrumentation: tracer.name }, 'Instrumentation failed', error)
+    }
   }
   return {
     begin(name, attributes, parent) {

@@ -27,8 +27,9 @@ export class AddressClaims {
    */
   intercepts(from: NodeId, message: Message): boolean {
     const { options, state, configuration } = this.#runtime
-    if (message.type !== 'membershipRequest' || state.role !== 'leader' || options.transport.answersAt === undefined)
+    if (message.type !== 'membershipRequest' || state.role !== 'leader' || options.transport.answersAt === undefined) {
       return false
+    }
     const held = findMember(configuration, from)
     if (held === null) return this.#interceptsNewcomer(from, message)
     const asked = claimIn(from, message)

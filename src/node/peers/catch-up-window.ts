@@ -38,8 +38,9 @@ export class CatchUpWindow {
     this.#shortestMs = Math.min(this.#shortestMs, tookMs)
     this.#isSlowStart &&= tookMs < this.#shortestMs + QUEUE_MS / 2
     // Messages in the smallest window can't have queued for long, so the latency itself may have risen.
-    if (!this.#isSlowStart && sent.inflightBytes < 2 * MIN_BYTES && this.#sizeBytes === MIN_BYTES)
+    if (!this.#isSlowStart && sent.inflightBytes < 2 * MIN_BYTES && this.#sizeBytes === MIN_BYTES) {
       this.#shortestMs = tookMs
+    }
     const growth = this.#isSlowStart ? MAX_GROWTH : Math.min(MAX_GROWTH, (this.#shortestMs + QUEUE_MS) / tookMs)
     // A busy process looks like a full link. The peer must gain on the log all the same.
     const neededBytes = MIN_GAIN * (now.appendedBytes - Math.min(sent.appendedBytes, this.#appendedAtAnswer))

@@ -78,7 +78,8 @@ class AbortWatch {
   }
 
   remove(onAbort: OnAbort): void {
-    if (this.#waiting.delete(onAbort) && this.#waiting.size === 0)
+    if (this.#waiting.delete(onAbort) && this.#waiting.size === 0) {
       this.#signal.removeEventListener('abort', this.#notify)
+    }
   }
 }

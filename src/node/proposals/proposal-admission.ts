@@ -26,8 +26,9 @@ export class Admission {
     const { commandBytes } = settings.limits
     let sizeBytes = 0
     for (const { length } of commands) {
-      if (length > commandBytes)
+      if (length > commandBytes) {
         throw tooLarge(`a command has ${length} bytes and limits.commandBytes is ${commandBytes}`)
+      }
       sizeBytes += length
     }
     if (state.role !== 'leader' && commands.length > 1) this.#checkForward(commands.length, sizeBytes)

@@ -59,8 +59,9 @@ export class ProposalMeter {
     this.#call = null
     const times = [taken - this.#calledAt, appended - taken, written - appended, committed - appended]
     times.push(endedAt - committed)
-    for (const [at, stage] of STAGES.entries())
+    for (const [at, stage] of STAGES.entries()) {
       meter.observe('raft_proposal_stage_seconds', Math.max(0, times[at] ?? 0) / 1_000, { stage })
+    }
     meter.observe('raft_proposal_seconds', (endedAt - this.#calledAt) / 1_000)
   }
 

@@ -98,8 +98,9 @@ export class ProposalTrace {
 
   /** Ends the replication spans of members that haven't responded, with a timeout error. */
   giveUpReplicas(why: string): void {
-    for (const [peer, span] of this.#replicas)
+    for (const [peer, span] of this.#replicas) {
       span.end(new RaftError('RAFT_TIMEOUT', `'${peer}' has not answered: ${why}`))
+    }
     this.#replicas.clear()
   }
 

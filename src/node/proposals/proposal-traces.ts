@@ -132,8 +132,9 @@ export class ProposalTraces {
     this.#lateTerm = currentTerm
     this.#late.add(trace)
     // Don't overwrite a peer's recorded matchIndex, or the next check would miss progress that completes older traces.
-    for (const peer of trace.awaited)
+    for (const peer of trace.awaited) {
       if (!this.#awaited.has(peer)) this.#awaited.set(peer, progress.get(peer)?.matchIndex ?? 0)
+    }
     const [oldest] = this.#late
     if (this.#late.size <= MAX_FOLLOWED || oldest === undefined) return
     oldest.giveUpReplicas('later ones wait for it too')
@@ -174,8 +175,9 @@ export class ProposalTraces {
   }
 
   #sendAhead(to: NodeId, { term, boot, number }: ProposeRequest): void {
-    for (const sent of this.#toSend.get(number) ?? [])
+    for (const sent of this.#toSend.get(number) ?? []) {
       this.#runtime.send(to, { type: 'traceContext', term, boot, number, ...sent })
+    }
   }
 
   /**

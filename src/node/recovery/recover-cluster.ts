@@ -92,15 +92,18 @@ export async function recoverInterruptibly(
 ): Promise<RecoveredCluster> {
   checkKeys(options, KEYS, 'option of recoverCluster')
   const { logStore, snapshotStore, dryRun = false } = options
-  if (typeof logStore?.open !== 'function')
+  if (typeof logStore?.open !== 'function') {
     refuse('logStore is missing: spread walStorage({ directory }) or levelStorage({ directory })')
-  if (typeof snapshotStore?.latest !== 'function')
+  }
+  if (typeof snapshotStore?.latest !== 'function') {
     refuse('snapshotStore is missing: spread walStorage({ directory }) or levelStorage({ directory })')
+  }
   if (typeof dryRun !== 'boolean') refuse(`dryRun is ${show(dryRun)}: use true or false`)
   const member = resolveMember(options.member, 'recoverCluster')
   if (member.suffrage !== 'voter') refuse(`member '${member.id}' is a learner: the only member must be a voter`)
-  if (options.stateMachine !== undefined)
+  if (options.stateMachine !== undefined) {
     checkMethods('stateMachine', options.stateMachine, ['apply', 'snapshot', 'restore'])
+  }
   const disks = options.stateMachine && new DiskStates(findDisks(options.stateMachine).states, DISK_RULES)
   const orUnfit = (error: unknown): never => {
     throw isRaftError(error, 'RAFT_CORRUPTION') ? unusableSurvivorError(member.id, error) : error

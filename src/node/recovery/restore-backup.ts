@@ -131,10 +131,12 @@ function beginningOf(backup: BackupHeader, { member, clusterId }: Target): Begin
 function resolveTarget(options: RestoreBackupOptions): Omit<Target, 'isVerified'> {
   checkKeys(options, KEYS, 'option of restoreBackup')
   const { logStore, snapshotStore, member, backup, clusterId } = options
-  if (typeof logStore?.open !== 'function')
+  if (typeof logStore?.open !== 'function') {
     refuse('logStore is missing: spread walStorage({ directory }) or levelStorage({ directory }) into the options')
-  if (typeof snapshotStore?.create !== 'function')
+  }
+  if (typeof snapshotStore?.create !== 'function') {
     refuse('snapshotStore is missing: spread walStorage({ directory }) or levelStorage({ directory })')
+  }
   if (typeof backup?.[Symbol.asyncIterator] !== 'function') {
     refuse('backup is not an async iterable of bytes: give the result of RaftNode.backup(), or a stream of its file')
   }

@@ -96,15 +96,19 @@ function logProblem(log: RestoredLog): string | null {
   const previousTerm = firstIndex === 1 ? Number(log.previousTerm) : log.previousTerm
   const { currentTerm } = log.hardState
   const range = `reports entries ${firstIndex} to ${lastIndex}`
-  if (![firstIndex, lastIndex, previousTerm, currentTerm].every(Number.isSafeInteger))
+  if (![firstIndex, lastIndex, previousTerm, currentTerm].every(Number.isSafeInteger)) {
     return `${range}, with an index or term that is not an integer of type number`
+  }
   if (firstIndex < 1 || lastIndex < firstIndex - 1) return `${range}, which is impossible`
-  if (lastIndex >= firstIndex && !termRuns.some(({ first }) => first <= firstIndex))
+  if (lastIndex >= firstIndex && !termRuns.some(({ first }) => first <= firstIndex)) {
     return `${range}, but no term for the first of them`
-  if (!isSorted([...termRuns.map(({ first }) => first), Math.max(firstIndex, lastIndex)]))
+  }
+  if (!isSorted([...termRuns.map(({ first }) => first), Math.max(firstIndex, lastIndex)])) {
     return `${range}, but termRuns that are out of order or beyond them`
-  if (!isSorted([...configurations.map(({ index }) => index), lastIndex]))
+  }
+  if (!isSorted([...configurations.map(({ index }) => index), lastIndex])) {
     return `${range}, but configurations that are out of order or beyond them`
+  }
   const lastTerm = termRuns.at(-1)?.term ?? previousTerm
   if (lastTerm < previousTerm || !isSorted(termRuns.map(({ term }) => term))) return `${range}, whose terms decrease`
   return lastTerm > currentTerm ? `holds an entry of term ${lastTerm}, and currentTerm is only ${currentTerm}` : null

@@ -27,8 +27,9 @@ export function applyBatch(
   }
   const run = (): unknown => {
     for (let at = results.length; at < commands.length; at++) {
-      if (at > 0 && sliceClock.now() >= sliceEndsAt)
+      if (at > 0 && sliceClock.now() >= sliceEndsAt) {
         return new Promise<void>((resolve) => clock.schedule(clock.now(), resolve)).then(onNextTurn)
+      }
       const result = apply(commands[at] as Uint8Array, at)
       if (isThenable(result)) return Promise.resolve(result).then(onSettled)
       results.push(result)

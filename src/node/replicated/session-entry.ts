@@ -80,8 +80,9 @@ export function encodeSessionEntry(entry: SessionEntry): Uint8Array {
   const id = encodeSessionId(entry.id)
   const numbers = entry.type === 'command' ? [entry.openedAt, entry.sequence, entry.acknowledged] : [entry.openedAt]
   const wrong = numbers.find((value) => !Number.isSafeInteger(value) || value < 0)
-  if (wrong !== undefined)
+  if (wrong !== undefined) {
     throw new RaftError('RAFT_INVALID_OPTION', `the numbers of a session are whole, from 0 to 2^53 - 1, not ${wrong}`)
+  }
   const writer = new ByteWriter(new Uint8Array(HEAD_BYTES + id.length + fieldBytes(entry)), 0)
   const batch = entry.type === 'command' ? entry.batch : undefined
   writer.uint8(batch === undefined ? VERSION : BATCH_VERSION)

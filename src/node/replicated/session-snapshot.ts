@@ -81,8 +81,9 @@ export function prependSessions(
   records: readonly SessionRecord[],
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncIterable<Uint8Array> {
-  if (typeof (chunks as Partial<typeof chunks> | null | undefined)?.[Symbol.asyncIterator] !== 'function')
+  if (typeof (chunks as Partial<typeof chunks> | null | undefined)?.[Symbol.asyncIterator] !== 'function') {
     throw new TypeError(`it gave ${kindOf(chunks)}: give a Uint8Array, or an async iterable of them`)
+  }
   return {
     [Symbol.asyncIterator]() {
       const inner = chunks[Symbol.asyncIterator]()

@@ -135,8 +135,13 @@ class ConfigurationTracker {
     const held = log.configurations.findLast(({ index }) => index <= commitIndex) ?? null
     if (held === null || held === this.#announced || held.index === this.#announced?.index) return null
     // The configuration that was active at startup may not be committed yet. Don't announce the ones before it.
-    if (this.#announced !== null && this.#announced.index > held.index && log.configurations.includes(this.#announced))
+    if (
+      this.#announced !== null &&
+      this.#announced.index > held.index &&
+      log.configurations.includes(this.#announced)
+    ) {
       return null
+    }
     this.#announced = held
     return held
   }

@@ -69,8 +69,9 @@ export class NodeLogger implements StorageLogger, PeerLogger {
 
   /** Implements `NodeRuntime.report`. */
   log(level: keyof Logger, text: string, fields: object, kind?: string): void {
-    if (kind === undefined || this.#throttle.allows(kind))
+    if (kind === undefined || this.#throttle.allows(kind)) {
       this.#logger[level]({ node: this.#options.id, ...fields }, text)
+    }
   }
 
   awakeMs(nowMs: number): number {
@@ -227,8 +228,9 @@ export class NodeLogger implements StorageLogger, PeerLogger {
       if ((type !== 'preVoteResponse' && type !== 'requestVoteResponse') || message.voteGranted) continue
       const { term } = message
       const text = type === 'preVoteResponse' ? 'Pre-vote refused' : 'Vote refused'
-      if (this.#throttle.allows(`${text} ${candidate}`))
+      if (this.#throttle.allows(`${text} ${candidate}`)) {
         this.#logger.debug({ node: this.#options.id, candidate, term }, text)
+      }
     }
   }
 

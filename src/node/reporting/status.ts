@@ -307,8 +307,9 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
   const snapshot = (stall ?? stuck) === null ? explainSnapshot(state, facts, isQuorumOk(state, facts)) : null
   if (snapshot !== null) return snapshot
   if (facts.bootstrapExplanation !== null) return `${facts.bootstrapExplanation}.${hint}`
-  if (configuration === null && state.leaderId !== null)
+  if (configuration === null && state.leaderId !== null) {
     return `This node is being added by the leader '${state.leaderId}', and waits for the entries that name the members.${hint}`
+  }
   if (configuration === null) {
     return `This node has no configuration: it waits to be added to a cluster, or to be given a bootstrap list. ${rejoinAdvice(options)}.${hint}`
   }
@@ -332,11 +333,13 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
 
 /** Explains why a member that is in contact with its cluster can't serve a linearizable read yet. */
 function explainUnready(state: CoreView, { appliedIndex }: StatusFacts, hint: string): string {
-  if (state.role === 'leader' && state.commitIndex < state.termFirstIndex)
+  if (state.role === 'leader' && state.commitIndex < state.termFirstIndex) {
     return `This leader waits for a quorum of ${votersText(state)} to commit the first entry of term ${state.currentTerm}.${hint}`
+  }
   const commitIndex = Math.max(state.commitIndex, state.knownCommitIndex)
-  if (appliedIndex < commitIndex)
+  if (appliedIndex < commitIndex) {
     return `This node is catching up: it has applied ${appliedIndex} of ${commitIndex} entries that it knows to be committed.`
+  }
   return state.role === 'leader'
     ? `This leader has applied every committed entry, and waits for a quorum of ${votersText(state)} to confirm that it still leads.`
     : `This node has applied every entry that it knows to be committed, and waits for the leader '${state.leaderId}' to confirm that it is up to date.`
@@ -345,10 +348,12 @@ function explainUnready(state: CoreView, { appliedIndex }: StatusFacts, hint: st
 function explainLeaderless(state: CoreView, facts: StatusFacts, hint: string): string {
   const { options, standstill } = facts
   if (standstill) return `No leader is known. ${standstillText(standstill)}.${explainUnreached(state, facts)}${hint}`
-  if (!state.quorum.incoming.includes(options.id))
+  if (!state.quorum.incoming.includes(options.id)) {
     return `No leader is known, and ${explainNoVote(state, facts)}${hint}`
-  if (state.role === 'follower')
+  }
+  if (state.role === 'follower') {
     return `No leader is known: this node waits for one, or for its own election timeout.${hint}`
+  }
   // Suggest that this node was removed from the cluster only if it has been a pre-candidate for a long time. Missing
   // votes are normal at the start of an election, and a full candidate has already won the pre-vote.
   const askedMs = state.role === 'preCandidate' ? facts.now - (facts.leaderlessSince ?? facts.now) : 0
@@ -423,8 +428,9 @@ function explainDivergence({ digests: { divergence, outvotedAt }, options }: Sta
 function explainApplyStall(state: CoreView, { applyStall, options }: StatusFacts): string | null {
   if (applyStall === null) return null
   const stall = `${applyStall.charAt(0).toUpperCase()}${applyStall.slice(1)}.`
-  if (state.role !== 'leader')
+  if (state.role !== 'leader') {
     return `${stall} Until that ends this node answers no calls, and leaves elections to others where it can.`
+  }
   const hasOthers = state.quorum.incoming.some((id) => id !== options.id)
   return hasOthers
     ? `${stall} This leader asks the other voters to take over, and remains the leader if they are stuck too.`
@@ -436,8 +442,9 @@ function explainStall(state: CoreView, facts: StallFacts & { readonly now: numbe
   const { since } = state.storageStall
   if (since === null) return null
   const write = `A log write has been in progress for ${Math.round(facts.now - since)} ms: the disk of this node hangs or is slow.`
-  if (state.role !== 'leader')
+  if (state.role !== 'leader') {
     return `${write} Until it ends the node acknowledges nothing and does not start an election.`
+  }
   if (!hasNoSuccessor(state, facts)) return `${write} This leader transfers leadership to a voter whose disk is faster.`
   const why = state.quorum.incoming.some((id) => id !== facts.id)
     ? 'it hears no voter that holds more of the log durably than itself, or no quorum without itself'

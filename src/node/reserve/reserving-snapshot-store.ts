@@ -147,8 +147,9 @@ export class ReservingSnapshotStore implements SnapshotStore {
     if (error === null) return reachedBytes + stepBytes
     if (chunkBytes > 0) demand.onRefused?.(reachedBytes + stepBytes)
     // The retained log then shrinks if that makes the next attempt fit.
-    if (demand.isCheckpoint !== true)
+    if (demand.isCheckpoint !== true) {
       diskSpace.recordRefusedSnapshot(Math.max(sizeBytes, reachedBytes + stepBytes) + restoreBytes)
+    }
     throw error
   }
 

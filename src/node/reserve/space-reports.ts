@@ -59,8 +59,9 @@ export class SpaceReports {
   /** The disk space that commands may still take in this cluster, in bytes. */
   get clusterBytes(): number {
     const { state, diskSpace } = this.#runtime
-    if (state.role === 'leader')
+    if (state.role === 'leader') {
       return Math.min(this.quorumBytes, this.ownBytes + diskSpace.reserveBytes * HANDOVER_SHARE)
+    }
     // An earlier leader's announcement includes its own disk, which may be why it was replaced.
     const isOutdated = state.leaderId !== null && this.#announced?.term !== state.currentTerm
     const announcedBytes = isOutdated ? UNLIMITED : this.#current(this.#announced)

@@ -94,8 +94,9 @@ export class SessionQueue implements SessionStepOwner {
    * @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE, RAFT_STOPPED
    */
   checkCapacity(sizeBytes: number): void {
-    if (this.calls.refusesNew)
+    if (this.calls.refusesNew) {
       throw new RaftError('RAFT_STOPPED', 'the node was stopped: resume the session on another node')
+    }
     if (this.#waitingCalls >= MAX_QUEUED_CALLS) {
       throw new RaftError('RAFT_OVERLOADED', `${MAX_QUEUED_CALLS} calls wait in this session already: call again later`)
     }

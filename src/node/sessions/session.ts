@@ -291,8 +291,9 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     const last = first + count - 1
     if (first === this.#acknowledged + 1 && this.#settled.size === 0) this.#acknowledged = last
     // Skip already acknowledged sequences, which a retry may use, because they would never be removed from the set.
-    for (let sequence = Math.max(first, this.#acknowledged + 1); sequence <= last; sequence++)
+    for (let sequence = Math.max(first, this.#acknowledged + 1); sequence <= last; sequence++) {
       this.#settled.add(sequence)
+    }
     this.#advanceAcknowledged()
   }
 
@@ -315,8 +316,9 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
   }
 
   #proposedOf(reply: SessionReply): Proposed<Result> {
-    if (reply.type !== 'answered')
+    if (reply.type !== 'answered') {
       throw new RaftError('RAFT_INVARIANT', `a command of a session became '${reply.type}'`)
+    }
     const { answer } = reply
     const { index, term } = answer
     return { index, term, result: 'result' in reply ? (reply.result as Result) : this.#resultOf(answer) }

@@ -56,9 +56,11 @@ export class BlockingSnapshots {
       const progress = state.progress.get(id)
       // An incarnation that has answered no heartbeat yet is still starting.
       if (progress === undefined || progress.peerSentMs < 0) continue
-      if (heardAt(state, progress) <= timeoutAgo) this.#silentBoots.set(progress, progress.peerBoot)
-      else if (progress.confirmedAt > timeoutAgo)
+      if (heardAt(state, progress) <= timeoutAgo) {
+        this.#silentBoots.set(progress, progress.peerBoot)
+      } else if (progress.confirmedAt > timeoutAgo) {
         this.hasSeenStall ||= this.#silentBoots.get(progress) === progress.peerBoot
+      }
     }
   }
 

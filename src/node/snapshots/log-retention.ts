@@ -241,8 +241,9 @@ class LogTail {
   /** @param scaleBytes - the byte limit from which the distance between two samples is derived */
   extend({ appliedIndex, appliedBytes }: Applied, limitBytes: number, scaleBytes = limitBytes): void {
     const samples = this.#samples
-    if (appliedBytes - (samples.at(-1) as Applied).appliedBytes > scaleBytes / SAMPLES_PER_LIMIT)
+    if (appliedBytes - (samples.at(-1) as Applied).appliedBytes > scaleBytes / SAMPLES_PER_LIMIT) {
       samples.push({ appliedIndex, appliedBytes })
+    }
     while (appliedBytes - (samples[0] as Applied).appliedBytes > limitBytes) samples.shift()
   }
 }

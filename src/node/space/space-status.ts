@@ -31,7 +31,8 @@ export function spaceText(id: string, status: DiskSpaceStatus): string {
   const figures = `The disk of '${id}' has ${mebibytes(freeBytes)} free, and a reserve of ${mebibytes(reserveBytes)}`
   if (level === 'full') return `${figures}: the node accepts no entries and no commands`
   if (level === 'reserve') return `${figures}: commands that add data are refused unless a majority has more space`
-  if (spareAfterSnapshotBytes < 0)
+  if (spareAfterSnapshotBytes < 0) {
     return `${figures}: a full snapshot, which a backup or a lagging member needs, would probably not fit`
+  }
   return `${figures}: commands that add data will be refused once a majority has reached its reserve`
 }

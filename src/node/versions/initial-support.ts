@@ -88,8 +88,9 @@ export class InitialSupport implements Negotiation {
     const differing = LISTS.filter((list) => new Set(reports.map((report) => report[list])).size > 1)
     for (const [at, { id }] of members.entries()) {
       const lists = Object.fromEntries(differing.map((list) => [list, supports[at]?.report?.[list]]))
-      for (const tag of changedListTags(configuration, { id, ...lists }, entryBytes))
+      for (const tag of changedListTags(configuration, { id, ...lists }, entryBytes)) {
         configuration = withMemberTag(configuration, tag, entryBytes) ?? configuration
+      }
     }
     return configuration.members
   }

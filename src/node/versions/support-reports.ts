@@ -69,8 +69,9 @@ export class SupportReports {
     const isReport = message.type === 'supportReport'
     if (!isReport && message.type !== 'stateVersionResponse') return false
     const { state, clock, configuration } = this.#runtime
-    if (isReport && hasOverflowed(findMember(configuration, from)))
+    if (isReport && hasOverflowed(findMember(configuration, from))) {
       this.#overflows.set(from, message.withoutCommands.split(','))
+    }
     if (state.role !== 'leader' || message.term !== state.currentTerm || !state.progress.has(from)) return isReport
     const lists = isReport ? message : this.#current(from)?.lists
     this.#received.set(from, { at: clock.now(), version: message.version, lists })
@@ -88,8 +89,9 @@ export class SupportReports {
     if (configuration === null || (isUnchanged && this.#hasReplayed && state.now < this.#nextReportAt)) return
     this.#hasReplayed = state.lastApplied > 0 && state.lastApplied >= state.commitIndex && state.leaderId !== null
     if (this.#lists.parts === '') this.#listPartsIfNeeded(configuration)
-    for (const id of this.#overflows.keys())
+    for (const id of this.#overflows.keys()) {
       if (!hasOverflowed(findMember(configuration, id))) this.#overflows.delete(id)
+    }
     if (state.leaderId !== null && state.now >= this.#nextReportAt) this.#report(state.leaderId, configuration)
     if (state.role === 'leader') {
       if (configuration !== this.#compared) this.#compare(configuration)
@@ -145,8 +147,9 @@ export class SupportReports {
       }
     } else if (state.role !== 'leader') {
       const isNewer = report.version > stateVersionOf(configuration)
-      if (isNewer || this.#changedTags(configuration, options.id, report).length > 0)
+      if (isNewer || this.#changedTags(configuration, options.id, report).length > 0) {
         this.#runtime.send(leaderId, report)
+      }
     }
   }
 

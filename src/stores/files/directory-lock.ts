@@ -256,8 +256,9 @@ export class Claim {
       if (id === this.#id || names.includes(HEARTBEAT_PREFIX + id)) continue
       const answer = await socket.ask(SOCKET_PREFIX + id)
       if (answer === 'lives') throw inUse(this.#directory, describeProcess(id))
-      if (answer === 'unknown' && (await files.names()).includes(SOCKET_PREFIX + id))
+      if (answer === 'unknown' && (await files.names()).includes(SOCKET_PREFIX + id)) {
         throw undecided(this.#directory, id)
+      }
       // Removing the abandoned socket is safe: socket names are never reused, so no process can listen on it again.
       await files.remove(SOCKET_PREFIX + id).catch(() => undefined)
     }
@@ -335,8 +336,9 @@ export class Claim {
       return false
     }
     const hasPrecedence = text.includes(STATE_OWNER) || (!this.#isOwner && id < this.#id)
-    if (state === 'lives' && hasPrecedence)
+    if (state === 'lives' && hasPrecedence) {
       throw this.#lose('another process owns the directory', describeProcess(id, text))
+    }
     return true
   }
 

@@ -61,13 +61,16 @@ export function isFileInUse(error: unknown): boolean {
  * clear.
  */
 export function exhaustionAdvice(error: unknown): string | null {
-  if (isFileInUse(error))
+  if (isFileInUse(error)) {
     return 'Another program may hold the file open: exclude its directory from virus scanners, indexers and backups, and check its permissions'
+  }
   if (hasCode(error, 'EMFILE')) return RAISE_LIMIT
-  if (hasCode(error, 'ENFILE'))
+  if (hasCode(error, 'ENFILE')) {
     return 'The whole machine has too many open files: raise its limit (sysctl fs.file-max) or find out what holds them'
-  if (hasCode(error, 'EDQUOT'))
+  }
+  if (hasCode(error, 'EDQUOT')) {
     return 'The quota of this user, for space or for the number of files, is used up: raise it'
+  }
   if (!hasCode(error, 'ENOSPC')) return null
   // The error has a `path` only if it came from creating a file, which is the operation that needs an inode.
   const { path } = error as { path?: unknown }

@@ -198,8 +198,9 @@ export class FileSnapshotStore implements SnapshotStore {
       if (retired) openState.files.delete(name)
     }
     // A transfer from before a restart may never resume. A sink that is open removes its own file.
-    if (!openState.sinks.has('received'))
+    if (!openState.sinks.has('received')) {
       await this.#removeObsoletePartials(openState.namesAtStart, position.index).catch(() => {})
+    }
     return stored
   }
 
@@ -238,8 +239,9 @@ function newestOf(openState: OpenState): SnapshotFile | null {
   let newest: SnapshotFile | null = null
   for (const file of openState.files.values()) {
     const above = newest === null ? 1 : file.position.index - newest.position.index
-    if (newest === null || above > 0 || (above === 0 && file.position.sequence > newest.position.sequence))
+    if (newest === null || above > 0 || (above === 0 && file.position.sequence > newest.position.sequence)) {
       newest = file
+    }
   }
   return newest
 }

@@ -36,10 +36,11 @@ export async function warningsAbout(directory: string): Promise<readonly string[
     return [`${text}, including this node's votes and acknowledged entries. Give it a directory on a disk.`]
   }
   const warnings: string[] = []
-  if (Number.isNaN(await statfs(directory).then(blockBytesOf, () => 0)))
+  if (Number.isNaN(await statfs(directory).then(blockBytesOf, () => 0))) {
     warnings.push(
       `This Node.js can't measure the space of '${directory}', so there is no disk reserve. Use 24.16 or later.`,
     )
+  }
   if (await syncDirectory(directory)) return warnings
   const text = `The file system of '${directory}' can't sync a directory: a power cut may lose the newest file of the log`
   const advice = 'Give it a directory on a disk of this machine.'

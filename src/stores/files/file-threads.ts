@@ -154,8 +154,9 @@ export const FILE_THREADS: FileThreads = new FileThreads()
  * or a later allocation fails.
  */
 function requireUnlimitedAddressSpace(): void {
-  if (process.platform === 'linux' && /^Max address space +\d/m.test(fs.readFileSync('/proc/self/limits', 'utf8')))
+  if (process.platform === 'linux' && /^Max address space +\d/m.test(fs.readFileSync('/proc/self/limits', 'utf8'))) {
     throw new Error('ulimit -v limits the address space')
+  }
 }
 
 /**
@@ -169,8 +170,9 @@ async function requireSharedDescriptors(thread: FileThread): Promise<void> {
     const there = await new Promise<fs.Stats>((resolve, reject) => {
       thread.call<fs.Stats>('fstat', [fd], (error, stats) => (error ? reject(error) : resolve(stats)))
     })
-    if (there.ino !== here.ino || there.rdev !== here.rdev || there.mode !== here.mode)
+    if (there.ino !== here.ino || there.rdev !== here.rdev || there.mode !== here.mode) {
       throw new Error("threads don't share file descriptors")
+    }
   } finally {
     fs.closeSync(fd)
   }

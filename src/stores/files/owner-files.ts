@@ -82,8 +82,9 @@ export class OwnerFiles {
     const file = await retryOnExhaustion(() => openWithoutReserve(path, 'wx+', ALL_READ))
     try {
       await this.#writeHeartbeat(file, text)
-      if (await isLocal(this.#directory))
+      if (await isLocal(this.#directory)) {
         this.#own = { name, file, inode: (await fileCall('fstat', file.fd, EXACT)).ino }
+      }
     } finally {
       if (this.#own === null) await file.close()
     }

@@ -204,8 +204,9 @@ async function checkJournals(
       const isNext = count === null ? damage === null || next === 1 : next === count + 1
       // A durable write also syncs everything before it in the journal, so a completed write after a damaged record
       // proves corruption.
-      if (!isNext || hasWriteAfterDamage || (isAfterDamage && next <= known))
+      if (!isNext || hasWriteAfterDamage || (isAfterDamage && next <= known)) {
         throw damage ?? damaged(path, `write ${next} follows write ${count}`)
+      }
       hasWriteAfterDamage = isAfterDamage
       count = next
     }

@@ -39,11 +39,14 @@ export async function readPage(
     }
     // Read to the end of the range, because the mismatch may come from a table that LevelDB couldn't open. LevelDB
     // skips such a table, and reports the error only at the end.
-    if (taken === 'mismatch') while ((await iterator.nextv(count)).length > 0);
-    // classic-level keeps a copy of an iterator's last batch until a full garbage collection, which V8 puts off because
-    // it can't see that memory. So end a large page with a small batch. Its errors concern entries that weren't taken.
-    else if (records.reduce((sum, [, record]) => sum + record.byteLength, 0) > MAX_HELD_BYTES)
+    if (taken === 'mismatch') {
+      while ((await iterator.nextv(count)).length > 0);
+    } else if (records.reduce((sum, [, record]) => sum + record.byteLength, 0) > MAX_HELD_BYTES) {
+      // classic-level keeps a copy of an iterator's last batch until a full garbage collection, which V8 puts off
+      // because it can't see that memory. So end a large page with a small batch. Its errors concern entries that
+      // weren't taken.
       await iterator.nextv(1).catch(() => undefined)
+    }
     return taken
   } finally {
     await iterator.close()

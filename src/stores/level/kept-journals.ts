@@ -26,11 +26,13 @@ export async function keepJournals(
   const kept = keptJournalsAmong(await namesIn(folder))
   // Reuse the kept journals only if nothing was written since. Any later write makes them obsolete, even a write by an
   // older release that doesn't know about them.
-  if (journals.length === 0 && kept.every((journal) => journal.lastSequence >= lastSequence))
+  if (journals.length === 0 && kept.every((journal) => journal.lastSequence >= lastSequence)) {
     return await Promise.all(kept.map((journal) => readKept(folder, journal)))
+  }
   await releaseJournals(folder)
-  for (const { number, records } of journals.toReversed())
+  for (const { number, records } of journals.toReversed()) {
     await keep(folder, { number, lastSequence, recordCount: records.length })
+  }
   return journals
 }
 
@@ -61,7 +63,8 @@ async function keep(folder: string, journal: KeptJournal): Promise<void> {
 async function readKept(folder: string, journal: KeptJournal): Promise<VerifiedJournal> {
   const path = join(folder, keptJournalName(journal))
   const records = replayable(scanJournal(await retryOnExhaustion(() => readFile(path))))
-  if (records.length !== journal.recordCount)
+  if (records.length !== journal.recordCount) {
     throw new DamagedFile(path, `it has ${records.length} intact writes, not ${journal.recordCount}`)
+  }
   return { number: journal.number, records }
 }

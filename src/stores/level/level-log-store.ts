@@ -161,8 +161,9 @@ export class LevelLogStore implements LogStore {
       this.#replacedFrom = batch.resetTo === undefined ? (batch.entries?.[0]?.index ?? Number.POSITIVE_INFINITY) : 0
       if (this.#replacedFrom <= this.#shape.lastIndex) this.#replacementCount += 1
       try {
-        if (batch.resetTo !== undefined)
+        if (batch.resetTo !== undefined) {
           await retryOnExhaustion(() => this.#deleteAfter(operations, shape.baseIndex), lacksFiles)
+        }
         this.#fill(operations, batch, shape)
         filled = true
         await this.#fence.write(() => operations.write({ sync: true }))

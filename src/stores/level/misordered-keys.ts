@@ -104,8 +104,9 @@ function bySmallestKey(one: Table, other: Table): number {
 async function* versionsIn(run: readonly Table[], onRead: (table: Table) => void): AsyncGenerator<readonly Version[]> {
   for (const table of run) {
     try {
-      for await (const keys of keysInTable(table.path, table.sizeBytes))
+      for await (const keys of keysInTable(table.path, table.sizeBytes)) {
         if (keys.length > 0) yield keys.map((key) => versionOf(key, table))
+      }
     } catch (error) {
       throw isFormatError(error) ? new DamagedFile(table.path, error.message) : error
     }
@@ -123,8 +124,9 @@ function versionOf(tagged: Uint8Array, table: Table): Version {
 
 function lowestKey(cursors: readonly Cursor[]): string | undefined {
   let lowest: string | undefined
-  for (const { version } of cursors)
+  for (const { version } of cursors) {
     if (version !== undefined && (lowest === undefined || version.key < lowest)) lowest = version.key
+  }
   return lowest
 }
 

@@ -150,8 +150,9 @@ class TableReader {
     const { index } = await this.#footer()
     for (const { value } of recordsIn(unpacked(await this.#block(index)))) {
       const { offset, bytes } = handleIn(new LevelReader(value))
-      if (this.#inWindow({ offset, bytes: bytes + TRAILER_BYTES }) === null)
+      if (this.#inWindow({ offset, bytes: bytes + TRAILER_BYTES }) === null) {
         await this.#load({ offset, bytes: Math.min(CHUNK_BYTES, this.#sizeBytes - offset) })
+      }
       // Don't limit the unpacked size: a data block must fit a value of any size, and this block has passed its
       // checksum.
       const block = unpacked(await this.#block({ offset, bytes }), Number.POSITIVE_INFINITY)
@@ -161,16 +162,18 @@ class TableReader {
 
   async #footer(): Promise<{ readonly filters: BlockHandle; readonly index: BlockHandle }> {
     const footer = await this.#read({ offset: this.#sizeBytes - FOOTER_BYTES, bytes: FOOTER_BYTES })
-    if (MAGIC.some((byte, at) => footer[FOOTER_BYTES - 8 + at] !== byte))
+    if (MAGIC.some((byte, at) => footer[FOOTER_BYTES - 8 + at] !== byte)) {
       throw new RangeError('its last bytes are wrong')
+    }
     const reader = new LevelReader(footer)
     return { filters: handleIn(reader), index: handleIn(reader) }
   }
 
   async #verify(): Promise<void> {
     const { filters, index } = await this.#footer()
-    for (const { value } of recordsIn(unpacked(await this.#block(filters))))
+    for (const { value } of recordsIn(unpacked(await this.#block(filters)))) {
       await this.#block(handleIn(new LevelReader(value)))
+    }
     // Blocks are sorted by key, with the small records first. A block's index key is at or after its last key.
     let afterKey: Uint8Array | null = null
     for (const { key, value } of recordsIn(unpacked(await this.#block(index)))) {
@@ -191,8 +194,9 @@ class TableReader {
    * corrupt block.
    */
   async #block({ offset, bytes }: BlockHandle): Promise<Uint8Array> {
-    if (offset + bytes + TRAILER_BYTES > this.#sizeBytes)
+    if (offset + bytes + TRAILER_BYTES > this.#sizeBytes) {
       throw new RangeError(`the block at byte ${offset} ends beyond the file`)
+    }
     const block = await this.#read({ offset, bytes: bytes + TRAILER_BYTES })
     const stored = new DataView(block.buffer, block.byteOffset + bytes + 1, 4).getUint32(0, true)
     if (!hasCrc32c(block, { from: 0, to: bytes + 1, stored })) {

@@ -124,8 +124,9 @@ class MemorySink implements SnapshotSink {
   async write(chunk: Uint8Array): Promise<void> {
     if (this.#ended) throw sinkEndedError('write')
     const sizeBytes = this.#content.sizeBytes + chunk.byteLength
-    if (this.#source !== undefined && sizeBytes > this.#source.sizeBytes)
+    if (this.#source !== undefined && sizeBytes > this.#source.sizeBytes) {
       throw excessBytesError(sizeBytes, this.#source)
+    }
     this.#content.chunks.push(new Uint8Array(chunk))
     this.#content.sizeBytes = sizeBytes
     this.#hash.update(chunk)

@@ -137,8 +137,9 @@ class DirectoryFile implements LogFile {
     return this.#lock.guard(async () => {
       let done = await writeSome(fd, bytes, position)
       // A write is short if it is very large, or the disk is nearly full. The lock may be lost before the next part.
-      while (done < bytes.length)
+      while (done < bytes.length) {
         done += await this.#lock.guard(() => writeSome(fd, bytes.subarray(done), position + done))
+      }
       if (!this.#syncsWrites) await this.#descriptor.datasync()
     })
   }

@@ -274,8 +274,9 @@ export class Journal {
     const spare = this.#spares.find((each) => each.sizeBytes === sizeBytes)
     // Also drop any spare file that already has the new segment's name, because the rename below overwrites it.
     this.#spares = this.#spares.filter((each) => each !== spare && each.name !== name)
-    if (spare === undefined && files.storePlace?.space !== undefined)
+    if (spare === undefined && files.storePlace?.space !== undefined) {
       sizeBytes = Math.max(leastBytes, affordableBytes(sizeBytes, await files.storePlace.space()))
+    }
     if (spare === undefined) await files.create(UNFINISHED, sizeBytes)
     const { header, bytes } = makeSegmentHeader({ segment, seed })
     const unnamed = await files.open(spare?.name ?? UNFINISHED)

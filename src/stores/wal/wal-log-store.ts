@@ -143,8 +143,9 @@ export class WalLogStore implements LogStore {
     try {
       return await journal.read(pieces, { first, last: Math.min(last, shape.lastIndex) }, maxBytes)
     } catch (error) {
-      if (hasCode(error, 'ENOENT'))
+      if (hasCode(error, 'ENOENT')) {
         throw damaged(this.#files.place, 'The log', `a segment with entries of ${first}..${last} is missing`)
+      }
       throw fileFailure(`Reading the entries ${first}..${last} in ${this.#files.place} failed`, error)
     }
   }

@@ -13,8 +13,9 @@ export class ChangeRequestChecker {
   observe({ change, currentTerm }: CoreView, event: CoreEvent | null): string | null {
     const isNew = change !== null && change !== this.#before && this.#before === null
     this.#before = change
-    if (!isNew || change.origin === null || event?.type !== 'receive' || event.message.type !== 'membershipRequest')
+    if (!isNew || change.origin === null || event?.type !== 'receive' || event.message.type !== 'membershipRequest') {
       return null
+    }
     const { boot, number } = event.message
     const key = `${currentTerm} ${change.origin} ${boot} ${number}`
     if (this.#acted.has(key)) return `it acts a second time on change ${number} that ${change.origin} asked for (H37)`

@@ -53,8 +53,9 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     this.version = inner.version
     if (states !== undefined && states.size > 0) this.disk = diskOfParts([...states])
     // The library's own state machines offer the node further members under symbols.
-    for (const key of Object.getOwnPropertySymbols(inner))
+    for (const key of Object.getOwnPropertySymbols(inner)) {
       Object.defineProperty(this, key, { get: (): unknown => Reflect.get(inner, key) })
+    }
     if (inner.digest !== undefined) this.digest = (context) => inner.digest?.(context) ?? ''
     if (inner.beforePropose === undefined) return
     this.beforePropose = (command, context) => {
@@ -95,8 +96,9 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
         invariants.applies(id, this.#lastApplied, context)
         const size = invariants.committed.weightAt(context.index)
         if (size > 1) this.#batch = { size, results: [] }
-      } else if (context.index !== this.#lastApplied)
+      } else if (context.index !== this.#lastApplied) {
         invariants.fail('applied-in-order', `${id}: did not apply all commands at ${this.#lastApplied}`)
+      }
     }
     this.#lastApplied = context.index
     this.#last = { command, version: context.version ?? 1 }
@@ -144,8 +146,9 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     this.#batch = null
     // After a restart, a state on disk skips the commands that it holds, which then have no result.
     const isReplay = this.#isHeldOnDisk(context.index)
-    if (!isReplay || result !== undefined)
+    if (!isReplay || result !== undefined) {
       invariants.applied(id, context.index, batch?.results ?? result, this.describeCommand)
+    }
     if (!isReplay) onApplied(context)
   }
 

@@ -130,8 +130,9 @@ export class CommittedLog {
     const { entry, chain } = chained
     const held = this.#entries[entry.index - 1]
     if (held === undefined) {
-      if (entry.index !== this.#entries.length + 1)
+      if (entry.index !== this.#entries.length + 1) {
         return { check: 'committed-in-order', problem: `entry ${entry.index} was committed before an earlier one` }
+      }
       this.#entries.push({ entry, chain, committedInTerm: at.currentTerm, committedAtMs: at.nowMs })
       const configuration = configurationIn(entry)
       if (configuration !== null) this.#configurations.push(configuration)

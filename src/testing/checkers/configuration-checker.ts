@@ -47,10 +47,12 @@ export class ConfigurationChecker {
     const at = `${id}: the configuration at ${held.index}`
     const problem = stepProblem(before.configuration, held.configuration)
     if (problem !== null) return this.#fail(`${at} ${problem} (§6)`)
-    if (committed.configurationAt(before.index)?.index !== before.index)
+    if (committed.configurationAt(before.index)?.index !== before.index) {
       return this.#fail(`${at} was appended before the one at ${before.index} was committed (H40, H42)`)
-    if ((committed.at(committed.lastIndex)?.entry.term ?? 0) < term)
+    }
+    if ((committed.at(committed.lastIndex)?.entry.term ?? 0) < term) {
       this.#fail(`${at} was appended before an entry of its term ${term} was committed (H39)`)
+    }
   }
 
   /**
@@ -63,8 +65,9 @@ export class ConfigurationChecker {
     const first = committed.at(1)?.entry
     if (first !== undefined && first.term !== term) return this.#fail(`${at}, the committed one in term ${first.term}`)
     const voters = describe(configuration)
-    if (index !== 1 || (this.#bootstrapNode ?? voters) !== voters || voters.includes(','))
+    if (index !== 1 || (this.#bootstrapNode ?? voters) !== voters || voters.includes(',')) {
       return this.#fail(`${at} with the voters ${voters}, founded by ${this.#bootstrapNode ?? 'nobody'}`)
+    }
     this.#bootstrapNode = voters
   }
 
@@ -133,8 +136,9 @@ function stepProblem(previous: Configuration, next: Configuration): string | nul
       isSame(before[0], after[0])
     return isLeft ? null : `${step}, and does not leave the joint one`
   }
-  if (after[1].length > 0)
+  if (after[1].length > 0) {
     return isSame(before[0], after[1]) ? null : `${step}, which does not begin at the voters there are`
+  }
   const differing = [
     ...before[0].filter((id) => !after[0].includes(id)),
     ...after[0].filter((id) => !before[0].includes(id)),

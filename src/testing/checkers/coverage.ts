@@ -74,8 +74,9 @@ export class StepCoverage {
   #countChanges(before: Before, state: CoreView): void {
     const { role, currentTerm, commitIndex, log } = state
     if (role !== before.role) this.#coverage.count(`become.${before.role}.${role}`)
-    if (before.role === 'leader' && role !== 'leader' && currentTerm === before.currentTerm)
+    if (before.role === 'leader' && role !== 'leader' && currentTerm === before.currentTerm) {
       this.#coverage.count('point.checkQuorum.stepsDown')
+    }
     if (role === 'leader' && before.role !== 'leader') {
       this.#coverage.count(commitIndex < before.lastIndex ? 'point.elected.withUncommitted' : 'point.elected.clean')
     }
@@ -89,25 +90,30 @@ export class StepCoverage {
   #countPoints(before: Before, state: CoreView, event: CoreEvent): void {
     if (event.now - before.now > this.#electionTimeoutMs) this.#coverage.count(`point.stalled.${before.role}`)
     if (event.type === 'reconfigure') this.#electionTimeoutMs = event.electionTimeoutMs
-    if (event.type === 'persisted' && event.index > 0 && event.epoch !== state.epoch)
+    if (event.type === 'persisted' && event.index > 0 && event.epoch !== state.epoch) {
       this.#coverage.count('point.persisted.ofOverwritten')
-    if (event.type === 'receive' && event.message.term < before.currentTerm)
+    }
+    if (event.type === 'receive' && event.message.term < before.currentTerm) {
       this.#coverage.count(`point.earlierTerm.${event.message.type}`)
-    if (event.type === 'receive' && event.message.term > before.currentTerm)
+    }
+    if (event.type === 'receive' && event.message.term > before.currentTerm) {
       this.#coverage.count(`point.laterTerm.${before.role}.${event.message.type}`)
+    }
   }
 
   /** Counts coverage for situations in which a node must rely on state restored after a restart or from a snapshot. */
   #countRestoredState(before: Before, state: CoreView, event: CoreEvent): void {
     if (event.type === 'snapshotInstalled') this.#installedIndex = state.log.baseIndex
-    if (state.role === 'leader' && before.role !== 'leader' && before.lastIndex === this.#installedIndex)
+    if (state.role === 'leader' && before.role !== 'leader' && before.lastIndex === this.#installedIndex) {
       this.#coverage.count('point.leadsBehindInstalled')
+    }
     if (event.type !== 'receive' || state.now >= state.promisedUntil) return
     const { message } = event
     const isAsked = message.type === 'preVote' || message.type === 'requestVote'
     if (isAsked && state.promisedUntil === this.#promisedUntil) this.#coverage.count('point.boundByEarlierLife')
-    if (message.type === 'requestVote' && message.leadershipTransfer && state.votedFor === event.from)
+    if (message.type === 'requestVote' && message.leadershipTransfer && state.votedFor === event.from) {
       this.#coverage.count('point.votesInSpiteOfPromise')
+    }
   }
 
   /**

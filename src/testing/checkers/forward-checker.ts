@@ -10,9 +10,11 @@ export class ForwardChecker {
   onSend(to: NodeId, message: Message): string | null {
     if (message.type !== 'proposeResponse') return null
     const key = `${to} ${message.boot} ${message.number}`
-    if (message.refusal === null) this.#accepted.add(key)
-    else if (this.#accepted.has(key))
+    if (message.refusal === null) {
+      this.#accepted.add(key)
+    } else if (this.#accepted.has(key)) {
       return `it refused forward ${message.number} of ${to}, which it had accepted (H115)`
+    }
     return null
   }
 }

@@ -146,10 +146,12 @@ export class History {
     placed.forEach(({ index, term, result }, at) => {
       record.indexes.push(index)
       const first = placed[0]?.index ?? 0
-      if (index !== first + at || term !== record.term)
+      if (index !== first + at || term !== record.term) {
         this.#fail('call-order', record, 'its commands are not in a row in one term')
-      if (index <= record.floor)
+      }
+      if (index <= record.floor) {
         this.#fail('call-real-time', record, `it stands at ${index}, but ${record.floor} was known before it began`)
+      }
       const applied = this.#invariants.resultAt(index)
       if (applied === undefined) this.#fail('call-place', record, `it resolved, but ${index} was applied nowhere`)
       // Skip the comparison for calls made through a session: their results were encoded and decoded, so they may
@@ -173,8 +175,9 @@ export class History {
     record.indexes.push(index)
     record.isLocal = !isLinearizable
     if (!isLinearizable) return
-    if (index < record.floor)
+    if (index < record.floor) {
       this.#fail('stale-read', record, `it is stale: it read ${index}, but ${record.floor} was known before it began`)
+    }
     this.#knownIndex = Math.max(this.#knownIndex, index)
   }
 
@@ -190,10 +193,12 @@ export class History {
     }
     if (!this.#settle(record, error.outcome, nowMs)) return
     record.errorCode = error.code
-    if (UNEXPECTED_CODES.includes(error.code))
+    if (UNEXPECTED_CODES.includes(error.code)) {
       this.#fail('call-error', record, `it rejected with ${error.code}: ${error.message}`)
-    if (error.retryable && error.outcome === 'unknown')
+    }
+    if (error.retryable && error.outcome === 'unknown') {
       this.#fail('call-error', record, 'its outcome is unknown, yet it may be retried')
+    }
   }
 
   /** Marks the open calls of a dead process as unknown, because no client will ever learn their outcome. */
@@ -209,8 +214,9 @@ export class History {
 
   /** Compares every call with the committed log at the end of the run. */
   checkOutcomes(): void {
-    for (const record of this.#records)
+    for (const record of this.#records) {
       if (record.outcome === 'open') this.#fail('call-settles', record, 'it never settled')
+    }
     this.#checkPositions()
     this.#checkCounts()
     this.#checkCallOrder()
@@ -224,14 +230,16 @@ export class History {
       record.indexes.forEach((index, at) => {
         const entry = committed.at(index)?.entry
         const command = record.commands[at]
-        if (entry?.term !== record.term || command === undefined || keyOf(command) !== keyOf(entry.data))
+        if (entry?.term !== record.term || command === undefined || keyOf(command) !== keyOf(entry.data)) {
           this.#fail(
             'call-place',
             record,
             `it resolved at ${index} of term ${record.term}, where the log holds something else (H35)`,
           )
-        if (owners.has(index))
+        }
+        if (owners.has(index)) {
           this.#fail('call-place', record, `it resolved at ${index}, and so did call ${owners.get(index)}`)
+        }
         owners.set(index, record.number)
       })
     }
@@ -276,8 +284,9 @@ export class History {
       }
       const previous = last.get(process) ?? 0
       const first = record.indexes[0] ?? 0
-      if (first <= previous)
+      if (first <= previous) {
         this.#fail('call-order', record, `it stands at ${first}, before an earlier call of its node at ${previous}`)
+      }
       last.set(process, record.indexes.at(-1) ?? previous)
     }
   }

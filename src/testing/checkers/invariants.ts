@@ -101,8 +101,9 @@ export class Invariants {
   /** Records that a node became leader of a term, and checks election safety. */
   leads(id: NodeId, term: Term): void {
     const other = this.#leaders.get(term)
-    if (other !== undefined && other !== id)
+    if (other !== undefined && other !== id) {
       this.fail('election-safety', `${other} and ${id} both lead term ${term} (election safety)`)
+    }
     if (other === undefined) this.#leaderChanges += 1
     const key = this.#keyOf(id, term)
     if (this.#led.has(key)) this.fail('election-safety', `${id} leads term ${term} for the second time (H118)`)
@@ -141,8 +142,9 @@ export class Invariants {
   votes(id: NodeId, term: Term, candidate: NodeId): void {
     const key = this.#keyOf(id, term)
     const other = this.#votes.get(key)
-    if (other !== undefined && other !== candidate)
+    if (other !== undefined && other !== candidate) {
       this.fail('one-vote-a-term', `${id} voted for ${other} and for ${candidate} in term ${term} (H2)`)
+    }
     this.#votes.set(key, candidate)
   }
 
@@ -164,8 +166,9 @@ export class Invariants {
     if ('problem' in verdict) return this.fail(verdict.check, `${id}: ${verdict.problem}`)
     if (!verdict.isNew) return
     const { index, term, timestamp } = chained.entry
-    if (timestamp < (this.committed.at(index - 1)?.entry.timestamp ?? 0))
+    if (timestamp < (this.committed.at(index - 1)?.entry.timestamp ?? 0)) {
       this.fail('log-time', `log time falls at entry ${index}`)
+    }
     const disks = [...this.#disks].filter(([, disk]) => this.durableTerm(disk, index) === term)
     const holders = new Set(disks.map(([holder]) => holder))
     const isHeld =
@@ -239,8 +242,9 @@ export class Invariants {
       )
     }
     for (let skipped = lastApplied + 1; skipped < index; skipped++) {
-      if (this.committed.at(skipped)?.entry.type === 'command')
+      if (this.committed.at(skipped)?.entry.type === 'command') {
         this.fail('applied-in-order', `${id}: did not apply the command at ${skipped}`)
+      }
     }
   }
 

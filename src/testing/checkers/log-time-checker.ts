@@ -37,8 +37,9 @@ export class LogTimeChecker {
     this.#hasNewEntries ||= entry !== undefined || event?.type === 'snapshotInstalled'
     if (role !== 'leader' || event === null || entry?.term !== currentTerm) return null
     const behindMs = event.now + this.#wallAheadMs - entry.timestamp
-    if (isFirst && behindMs > ROUNDED_MS)
+    if (isFirst && behindMs > ROUNDED_MS) {
       return `log time stood still while it was down: its first entry is ${Math.round(behindMs)} ms old (H127)`
+    }
     if (currentTerm !== this.#term) {
       this.#term = currentTerm
       this.#ledSinceMs = event.now

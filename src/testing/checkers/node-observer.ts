@@ -120,8 +120,9 @@ export class NodeObserver {
     if (event?.type === 'snapshotInstalled' && event.outcome === 'installed') this.#resetLog(state.log.baseIndex)
     if (output !== null) this.#follow(output, state)
     const held = this.#log.lastIndex
-    if (held !== state.log.lastIndex)
+    if (held !== state.log.lastIndex) {
       this.#fail('written-as-logged', `its log ends at ${state.log.lastIndex}, but its Outputs made it ${held}`)
+    }
     if (state.commitIndex > (before?.commitIndex ?? 0)) this.#checkCommit(before?.commitIndex ?? 0, state)
     if (state.role === 'leader' && before?.role !== 'leader') this.#checkLeader(state.currentTerm)
     this.#checkConfigurations(state)
@@ -207,11 +208,12 @@ export class NodeObserver {
     }
     // A node without a configuration must not take part in elections. A brand-new store (one without an identity) is
     // exempt, because no leader can have sent it a configuration yet.
-    if (this.#configuration === null && this.#disk.identity !== null && isElectoral(message))
+    if (this.#configuration === null && this.#disk.identity !== null && isElectoral(message)) {
       this.#fail(
         'voter-is-member',
         `it sent ${withArticle(message.type)} while its store knows no configuration (H112)`,
       )
+    }
     if (message.type === 'requestVote') this.#checkVote(message.term, this.id, 'a vote request')
     if (message.type === 'requestVoteResponse' && message.voteGranted) this.#checkVote(message.term, to, 'a grant')
     // Compare the message with the disk only while its term is still the durable term. A later leader may replace
@@ -261,8 +263,9 @@ export class NodeObserver {
     if (message.type === 'heartbeatResponse') {
       this.#checkAcknowledged(message.term, message.index, 'it answered a heartbeat with')
       const longestMs = this.#disk.identity?.leasePromiseMs ?? 0
-      if (message.leaseMs > longestMs)
+      if (message.leaseMs > longestMs) {
         this.#fail('promise-is-durable', `it promised ${message.leaseMs} ms, and its store holds ${longestMs} (H69)`)
+      }
     }
     // A vote request must not claim entries that aren't durable, unless the winner of the same term has since
     // overwritten the candidate's log. That is harmless, because the candidate can no longer win.
@@ -278,8 +281,9 @@ export class NodeObserver {
   /** Checks that the durable entry matches the log, and is not one that an earlier leader left at that index. */
   #checkAcknowledged(term: Term, index: LogIndex, what: string): void {
     const { lastIndex } = this.#disk
-    if (index > lastIndex)
+    if (index > lastIndex) {
       return this.#fail('acknowledged-is-durable', `${what} entry ${index}, but only ${lastIndex} is durable (H26)`)
+    }
     // Compare the entry only if the node is still in the response's term. A later leader may have changed the log while
     // the response was queued.
     const problem = this.#before?.currentTerm === term ? this.#differenceAt(index) : null
@@ -288,10 +292,12 @@ export class NodeObserver {
 
   /** Checks that a starting node has restored the term and vote that are on its disk. */
   #restore(state: CoreView): void {
-    if (state.currentTerm !== this.#disk.hardState.currentTerm)
+    if (state.currentTerm !== this.#disk.hardState.currentTerm) {
       this.#fail('restored-as-stored', 'it forgot its durable term (H2)')
-    if (state.votedFor !== this.#disk.hardState.votedFor)
+    }
+    if (state.votedFor !== this.#disk.hardState.votedFor) {
       this.#fail('restored-as-stored', 'it forgot its durable vote (H2)')
+    }
     this.#resetLog(this.#disk.baseIndex)
     for (const entry of this.#disk.entries) this.#append(entry)
   }
@@ -313,8 +319,9 @@ export class NodeObserver {
     const entries = output.append?.entries ?? []
     const first = entries[this.#outputEntryCount]?.index ?? Number.POSITIVE_INFINITY
     const hasLed = this.#before?.role === 'leader' && this.#before.currentTerm === currentTerm
-    if (hasLed && role === 'leader' && first <= this.#log.lastIndex)
+    if (hasLed && role === 'leader' && first <= this.#log.lastIndex) {
       this.#fail('leader-append-only', `it leads term ${currentTerm} and replaced its own entry ${first}`)
+    }
     for (const entry of entries.slice(this.#outputEntryCount)) this.#append(entry)
     this.#outputEntryCount = entries.length
   }
@@ -358,8 +365,9 @@ export class NodeObserver {
       this.#invariants.commits(this.id, judged, state.currentTerm, this.#quorumConfiguration?.configuration)
     }
     const term = termAt(state.log, state.commitIndex)
-    if (term !== this.#log.at(state.commitIndex)?.entry.term)
+    if (term !== this.#log.at(state.commitIndex)?.entry.term) {
       this.#fail('written-as-logged', 'its terms are not those of its entries')
+    }
   }
 
   /**
@@ -372,8 +380,9 @@ export class NodeObserver {
 
   #checkLeader(term: Term): void {
     const { committed } = this.#invariants
-    if (this.#quorumConfiguration !== null)
+    if (this.#quorumConfiguration !== null) {
       this.#invariants.checkElection(this.id, term, this.#quorumConfiguration.configuration)
+    }
     this.#invariants.leads(this.id, term)
     const index = committed.lastIndexBefore(term)
     if (index > 0 && this.#log.at(index)?.chain !== committed.at(index)?.chain) {

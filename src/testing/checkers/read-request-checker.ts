@@ -26,12 +26,14 @@ export class ReadRequestChecker {
       .slice(earlier)
       .some(({ message }) => message.type === 'readIndexResponse' && message.readIndex >= 0)
     if (!isServed) return null
-    if (request.term !== state.currentTerm)
+    if (request.term !== state.currentTerm) {
       return `a readIndexRequest of term ${request.term} counted in term ${state.currentTerm}`
+    }
     const leader = state.leaderId ?? from
     if (request.byLease || quorums.some((quorum) => isSoleVoter(quorum, leader))) return null
-    if (!quorums.some((quorum) => hasQuorum(quorum, new Set([leader, from]))))
+    if (!quorums.some((quorum) => hasQuorum(quorum, new Set([leader, from])))) {
       return `a readIndexRequest of ${from} confirmed its read, although the two are no quorum (H62)`
+    }
     const expected = findMember(state.log.configurations.at(-1)?.configuration ?? null, from)?.storeId
     if (expected === undefined || expected === state.stores.get(from)) return null
     return `a readIndexRequest of ${from} counted, although it doesn't have the store '${expected}' (H19)`

@@ -35,17 +35,19 @@ export class SnapshotChecker {
    */
   checkRequest(id: NodeId, lastApplied: LogIndex, { index, term }: SnapshotContext): void {
     const { committed } = this.#context
-    if (index < lastApplied)
+    if (index < lastApplied) {
       return this.#fail(
         'snapshot-place',
         `${id}: a snapshot of ${index} was asked of a state that holds ${lastApplied}`,
       )
+    }
     for (let skipped = lastApplied + 1; skipped <= index; skipped++) {
       if (committed.at(skipped)?.entry.type !== 'command') continue
       return this.#fail('snapshot-place', `${id}: a snapshot of ${index} was asked before ${skipped} was applied`)
     }
-    if (committed.at(index)?.entry.term !== term)
+    if (committed.at(index)?.entry.term !== term) {
       this.#fail('snapshot-place', `${id}: a snapshot of ${index} in term ${term} was asked, which is not committed`)
+    }
   }
 
   /** Called when a snapshot has become durable. */
@@ -108,13 +110,15 @@ export class SnapshotChecker {
   observe(id: NodeId, state: CoreView, snapshotIndex: LogIndex): void {
     const { log, lastApplied, commitIndex } = state
     const places = [log.baseIndex, state.snapshotIndex, lastApplied, commitIndex, log.lastIndex]
-    if (places.some((place, at) => place < (places[at - 1] ?? 0)))
+    if (places.some((place, at) => place < (places[at - 1] ?? 0))) {
       this.#fail('snapshot-place', `${id}: base, snapshot, applied, commit and last are ${places.join(', ')}`)
-    if (state.snapshotIndex > snapshotIndex)
+    }
+    if (state.snapshotIndex > snapshotIndex) {
       this.#fail(
         'snapshot-is-durable',
         `${id}: its core has a snapshot of ${state.snapshotIndex}, durable is that of ${snapshotIndex} (H53)`,
       )
+    }
   }
 
   /** Describes how a snapshot's metadata differs from the committed log, or returns null if they match (H59). */
@@ -123,12 +127,14 @@ export class SnapshotChecker {
     const entry = committed.at(meta.lastIncludedIndex)?.entry
     if (entry === undefined) return 'is not committed'
     if (meta.lastIncludedTerm !== entry.term) return `says term ${meta.lastIncludedTerm}, the log ${entry.term}`
-    if (meta.lastIncludedTimestamp !== entry.timestamp)
+    if (meta.lastIncludedTimestamp !== entry.timestamp) {
       return `says log time ${meta.lastIncludedTimestamp}, the log ${entry.timestamp}`
+    }
     const inForce = committed.configurationAt(meta.lastIncludedIndex)
     const configurationIndex = inForce?.index ?? 0
-    if (meta.configurationIndex !== configurationIndex)
+    if (meta.configurationIndex !== configurationIndex) {
       return `has the configuration of ${meta.configurationIndex}, in force was that of ${configurationIndex} (H59)`
+    }
     if (inForce === undefined || isDeepStrictEqual(meta.configuration, inForce.configuration)) return null
     return `has another configuration than the entry at ${configurationIndex} (H59)`
   }

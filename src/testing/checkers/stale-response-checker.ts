@@ -23,8 +23,9 @@ export class StaleResponseChecker {
     }
     const problem = event?.type === 'receive' ? this.#problemOf(event, progress.get(event.from), currentTerm) : null
     this.#known.clear()
-    for (const [id, { session, matchIndex, contactAt, confirmedRound }] of progress)
+    for (const [id, { session, matchIndex, contactAt, confirmedRound }] of progress) {
       this.#known.set(id, { session, matchIndex, contactAt, confirmedRound })
+    }
     return problem
   }
 
@@ -37,8 +38,9 @@ export class StaleResponseChecker {
       now.contactAt === before.contactAt &&
       now.confirmedRound === before.confirmedRound
     if (isSame) return null
-    if (message.term !== currentTerm)
+    if (message.term !== currentTerm) {
       return `${withArticle(message.type)} of term ${message.term} counted in term ${currentTerm}`
+    }
     const sessions = `session ${message.addedAt}, and ${from} is in session ${before.session}`
     return `${withArticle(message.type)} of ${sessions} counted`
   }

@@ -30,8 +30,9 @@ export class StallChecker {
     this.#ledAs = state.role === 'leader' ? state.leaderId : null
     const sinceMs = now - this.#wokeAt
     const isAlone = state.quorum.incoming.length === 1
-    if (event?.type !== 'tick' || isAlone || sinceMs >= this.#electionTimeoutMs || !(campaigns || stepsDown))
+    if (event?.type !== 'tick' || isAlone || sinceMs >= this.#electionTimeoutMs || !(campaigns || stepsDown)) {
       return null
+    }
     const what = campaigns ? 'campaigned' : 'gave its leadership up'
     return `it ${what} ${Math.round(sinceMs)} ms after it had stood still, on what its late timers said (H105)`
   }

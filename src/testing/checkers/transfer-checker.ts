@@ -64,8 +64,9 @@ export class TransferChecker {
   #acceptsOfferWhileBehind(state: CoreView, event: CoreEvent | null): boolean {
     const hasCampaigned = state.role === 'candidate' && state.currentTerm > this.#term
     this.#term = state.currentTerm
-    if (event?.type === 'applied' && event.backlogMs !== undefined)
+    if (event?.type === 'applied' && event.backlogMs !== undefined) {
       this.#isBehind = event.backlogMs >= 2 * this.#electionTimeoutMs
+    }
     if (event?.type !== 'receive' || event.message.type !== 'timeoutNow') return false
     const isOffer = state.now - this.#timeoutNowAt >= this.#electionTimeoutMs
     this.#timeoutNowAt = state.now

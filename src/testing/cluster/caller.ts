@@ -209,8 +209,9 @@ export class Caller<Command, Result, SM extends StateMachine<Command, Result>> {
     if (problem !== null) fail('read-value', problem)
     if (maxStalenessMs === undefined) return
     const due = invariants.committed.lastIndexAt(queriedMs - maxStalenessMs / slowestRate - 1)
-    if (index < due)
+    if (index < due) {
       fail('read-staleness', `it read ${index}, but ${due} was committed more than ${maxStalenessMs} ms before`)
+    }
   }
 
   #checkDeadline(record: CallRecord, { timeoutMs }: Call<Command, Result, SM>): void {

@@ -32,8 +32,10 @@ function checkShape({ voters, learners = 0 }: ClusterShape): void {
   const refuse = (problem: string): never => {
     throw new RaftError('RAFT_INVALID_OPTION', problem)
   }
-  if (!(Number.isInteger(voters) && voters >= 1 && voters <= MAX_VOTERS))
+  if (!(Number.isInteger(voters) && voters >= 1 && voters <= MAX_VOTERS)) {
     refuse(`cluster.voters is ${voters}: use a whole number from 1 to ${MAX_VOTERS}`)
-  if (!(Number.isInteger(learners) && learners >= 0 && voters + learners <= MAX_VOTERS))
+  }
+  if (!(Number.isInteger(learners) && learners >= 0 && voters + learners <= MAX_VOTERS)) {
     refuse(`cluster.learners is ${learners}: use a whole number from 0, at most ${MAX_VOTERS} with the voters`)
+  }
 }

@@ -155,8 +155,9 @@ function checkGroups(name: string, value: unknown): void {
 }
 
 function checkDifference(name: string, value: unknown): void {
-  if (!Number.isSafeInteger(value))
+  if (!Number.isSafeInteger(value)) {
     refuse(`${name} is ${show(value)}: use a whole number of ms, below 0 for a clock that is behind`)
+  }
 }
 
 function checkSpan(name: string, value: unknown): void {

@@ -86,8 +86,9 @@ export class MembershipChanges {
     const settled = (end: string): void => {
       this.#open.delete(open)
       this.#world.coverage.count(`change.${fault.type}.${end}`)
-      if (timeline.nowMs > latestMs && isHeard())
+      if (timeline.nowMs > latestMs && isHeard()) {
         invariants.fail('call-deadline', `${process.id}: ${withArticle(fault.type)} settled after its deadline`)
+      }
     }
     begin(current, fault, { timeoutMs, signal: abort.signal }).then(
       (configuration) => {

@@ -61,8 +61,9 @@ export function memoizeUntilChange<Answer>(cluster: ClusterView, ask: () => Answ
   return () => {
     const { configurations } = cluster.invariants
     const leader = cluster.leader?.id ?? null
-    if (known?.version !== configurations.version || known.leader !== leader)
+    if (known?.version !== configurations.version || known.leader !== leader) {
       known = { version: configurations.version, leader, answer: ask() }
+    }
     return known.answer
   }
 }

@@ -34,8 +34,9 @@ export function checkHelloOutcome(
     return isLost && !belongsToCluster(other) ? `${by.id} let ${other.id} in, whose disk was wiped (H112)` : null
   }
   if (isRaftError(error, 'RAFT_IDENTITY') && (mayBeClone(by, other) || wouldBootstrapAgain(by, other))) return null
-  if (!isLost || !isRaftError(error, 'RAFT_IDENTITY'))
+  if (!isLost || !isRaftError(error, 'RAFT_IDENTITY')) {
     return `${by.id} refused the hello of ${other.id}: ${String(error)}`
+  }
   cluster.coverage.count('point.wipedRefused')
   return null
 }

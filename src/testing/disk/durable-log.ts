@@ -93,8 +93,9 @@ export class DurableLog {
   problemOf(batch: LogWrite, hardState: HardState): string | null {
     const next = batch.hardState
     if (next !== undefined) {
-      if (next.currentTerm < hardState.currentTerm)
+      if (next.currentTerm < hardState.currentTerm) {
         return `currentTerm fell from ${hardState.currentTerm} to ${next.currentTerm}`
+      }
       const isSameTerm = next.currentTerm === hardState.currentTerm
       if (isSameTerm && hardState.votedFor !== null && next.votedFor !== hardState.votedFor) {
         return `the vote of term ${next.currentTerm} changed from ${hardState.votedFor} to ${next.votedFor}`

@@ -20,10 +20,11 @@ export function coreBuild(): string {
 function digestOf(directory: string): string {
   const hash = createHash('sha256')
   const names = readdirSync(directory).filter((name) => /(?<!\.d)\.[jt]s$/.test(name))
-  for (const name of names.sort())
+  for (const name of names.sort()) {
     hash
       .update(`${name}\0`)
       .update(readFileSync(join(directory, name)))
       .update('\0')
+  }
   return hash.digest('hex').slice(0, 16)
 }

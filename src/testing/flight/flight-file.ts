@@ -60,8 +60,9 @@ export class FlightFile implements FlightSink {
   }
 
   append(bytes: Uint8Array<ArrayBuffer>): boolean {
-    if (this.#bytes + bytes.length > this.#capacityBytes || this.#queuedBytes + bytes.length > this.#capacityBytes)
+    if (this.#bytes + bytes.length > this.#capacityBytes || this.#queuedBytes + bytes.length > this.#capacityBytes) {
       return false
+    }
     this.#queue.push({ bytes, position: this.#bytes })
     this.#bytes += bytes.length
     this.#queuedBytes += bytes.length

@@ -90,8 +90,9 @@ function frameBytes(bytes: Uint8Array, offset: number): number {
   if (kind !== FRAME.segment && kind !== FRAME.records) throw damagedAt(offset, `unknown frame kind ${kind}`)
   if (bytes.length < FRAME_HEADER_BYTES) return FRAME_HEADER_BYTES
   const length = viewOf(bytes).getUint32(1)
-  if (length > MAX_FRAME_BYTES)
+  if (length > MAX_FRAME_BYTES) {
     throw damagedAt(offset, `a frame of ${length} bytes exceeds the maximum of ${MAX_FRAME_BYTES}`)
+  }
   return FRAME_HEADER_BYTES + length
 }
 

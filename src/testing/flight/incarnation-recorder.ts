@@ -131,9 +131,11 @@ export class IncarnationRecorder {
     writer.value(event)
     writer.uint32(stepFingerprint(state, output))
     if (this.#steps % CHECK_STEPS === 0) this.#check(state)
-    if (writer.length >= this.#frameBytes) this.flush()
-    else if (this.#options.file !== null)
+    if (writer.length >= this.#frameBytes) {
+      this.flush()
+    } else if (this.#options.file !== null) {
       this.#timer ??= setTimeout(() => this.#guarded(() => this.flush()), FLUSH_MS).unref()
+    }
   }
 
   /** Records a failed assertion. The state can no longer be trusted, so nothing is recorded after it. */

@@ -186,7 +186,8 @@ export class PlainReader {
   }
 
   #need(count: number): void {
-    if (this.#at + count > this.#bytes.length)
+    if (this.#at + count > this.#bytes.length) {
       throw new TypeError(`${count} bytes are needed, but the frame ends first`)
+    }
   }
 }

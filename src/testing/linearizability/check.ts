@@ -54,8 +54,9 @@ export function checkLinearizability<State, Input, Output>(
   const { result, hasVoid } = search(usable, partitions, deadlineMs)
   if (result.verdict === 'undecided') return result
   const ambiguity = ambiguityOf(usable, partitions, { verdict: result.verdict, hasVoid })
-  if (ambiguity !== null && search(ambiguity.otherwise, partitions, deadlineMs).result.verdict !== result.verdict)
+  if (ambiguity !== null && search(ambiguity.otherwise, partitions, deadlineMs).result.verdict !== result.verdict) {
     refuse(ambiguity.advice)
+  }
   return result
 }
 
@@ -81,8 +82,9 @@ function search<State, Input, Output>(
       if (verdict === 'running') undecided.push(trial)
     }
     waiting = undecided
-    if (waiting.length > 0 && performance.now() >= deadlineMs)
+    if (waiting.length > 0 && performance.now() >= deadlineMs) {
       return { result: { verdict: 'undecided', failure: null }, hasVoid: hasVoid() }
+    }
   }
   return { result: { verdict: 'ok', failure: null }, hasVoid: hasVoid() }
 }

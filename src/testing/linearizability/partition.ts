@@ -35,8 +35,9 @@ export function partitionByKey<State, Input, Output>(
     checkTimes(operation)
     const key = model.key === undefined ? '' : model.key(operation.input)
     // Every object would be a distinct key, and a history with a single operation per key would trivially pass.
-    if (typeof key === 'object' || typeof key === 'function')
+    if (typeof key === 'object' || typeof key === 'function') {
       refuse(`key of the model returned ${show(key)}: use a string`)
+    }
     let partition = found.get(key)
     if (partition === undefined) found.set(key, (partition = { key, required: [], optional: [] }))
     if (operation.outcome === 'ok') partition.required.push(operation)

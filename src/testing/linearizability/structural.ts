@@ -41,8 +41,9 @@ export function mix32(value: number): number {
 function hashText(text: string): number {
   let hash = text.length
   const tail = Math.max(0, text.length - HASHED_ITEMS)
-  for (let at = Math.min(HASHED_ITEMS, tail) - 1; at >= 0; at--)
+  for (let at = Math.min(HASHED_ITEMS, tail) - 1; at >= 0; at--) {
     hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193)
+  }
   for (let at = tail; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193)
   return mix32(hash)
 }
@@ -63,8 +64,9 @@ function hashObject(value: object, depth: number): number {
 function hashArray(list: readonly unknown[], depth: number): number {
   let hash = list.length
   const tail = Math.max(0, list.length - HASHED_ITEMS)
-  for (let at = Math.min(HASHED_ITEMS, tail) - 1; at >= 0; at--)
+  for (let at = Math.min(HASHED_ITEMS, tail) - 1; at >= 0; at--) {
     hash = mix32(hash ^ structuralHash(list[at], depth + 1))
+  }
   for (let at = tail; at < list.length; at++) hash = mix32(hash ^ structuralHash(list[at], depth + 1))
   return hash
 }

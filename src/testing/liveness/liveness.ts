@@ -97,8 +97,9 @@ export async function expectLiveness<Command, Result, SM extends StateMachine<Co
   // its event loop, and transfer leadership before its next snapshot. That snapshot shows the node that its snapshots
   // don't block.
   const requested = invariants.transfers.requestersFrom(term + leadersBefore)
-  if (changes > pace.maxLeaderChanges + reconfigured + requested)
+  if (changes > pace.maxLeaderChanges + reconfigured + requested) {
     invariants.fail('leader-changes', `no liveness: ${changes} changes of leader while nothing new went wrong (H14)`)
+  }
   const known = cluster.history.knownIndex
   const catchUp: CallerAction<Command, SM> = { ...read, consistency: 'local', minIndex: known }
   await everyNodeServes(options, { what: `a local read at ${known}`, boundMs, actions: [catchUp] })
@@ -147,8 +148,9 @@ async function expectBootstrapped<Command, Result, SM extends StateMachine<Comma
 ): Promise<void> {
   if (cluster.wasBootstrapped || !cluster.canBootstrap(cluster.soundIds)) return
   await cluster.run(cluster.nowMs + SETTLE_TIMEOUTS * electionTimeoutMs, () => cluster.wasBootstrapped)
-  if (!cluster.wasBootstrapped)
+  if (!cluster.wasBootstrapped) {
     cluster.invariants.fail('liveness', 'no liveness: some of the first members were never brought in')
+  }
 }
 
 interface Expectation<Command, SM> {
@@ -169,8 +171,9 @@ async function everyNodeServes<Command, Result, SM extends StateMachine<Command,
   const waiting = new Set(nodes)
   let isOver = false
   for (const process of cluster.processes) {
-    if (waiting.has(process.id))
+    if (waiting.has(process.id)) {
       serve(options, process, actions, { onServed: () => waiting.delete(process.id), isOver: () => isOver })
+    }
   }
   const members = memoizeUntilChange(cluster, () => nodes.filter((id) => isMember(cluster, id)))
   // Stop waiting if the healed nodes no longer form a quorum, because a pending membership change may have added nodes

@@ -52,8 +52,9 @@ class Walk {
       packets,
     )
     assert(history !== null, 'no disk goes back before the start')
-    if (typeof history !== 'number')
+    if (typeof history !== 'number') {
       throw new Error(`the start of the model breaks ${history.invariant}: ${history.detail}`)
+    }
     this.cluster = { nodes, history, packets }
     return [...transition.sent]
   }

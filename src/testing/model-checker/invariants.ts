@@ -65,8 +65,9 @@ export function checkDurable({ core, disk }: NodeState): BrokenInvariant | null 
   }
   const logTerms = termsHeld(core, disk)
   for (let at = 0; at < persistedIndex; at++) {
-    if (terms[at] !== logTerms[at])
+    if (terms[at] !== logTerms[at]) {
       return { invariant, detail: `entry ${at + 1} of term ${logTerms[at]} is not on disk` }
+    }
   }
   return null
 }
@@ -110,8 +111,9 @@ export function checkVoteRequest(
   if (message.type !== 'preVote' && message.type !== 'requestVote') return null
   const isChanged =
     after.currentTerm !== before.currentTerm || after.votedFor !== before.votedFor || after.role !== before.role
-  if (message.type === 'preVote' && isChanged)
+  if (message.type === 'preVote' && isChanged) {
     return { invariant: 'a pre-vote changes nothing', detail: messageText(message) }
+  }
   const isLed = before.role === 'leader' || before.leaderContactAt > 0
   if (message.type === 'requestVote' && message.leadershipTransfer) return null
   const grants = sent.some(({ message: answer }) => 'voteGranted' in answer && answer.voteGranted)

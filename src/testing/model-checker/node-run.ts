@@ -74,8 +74,9 @@ export class NodeRun {
       else time.expireLeaderContact(this.#state)
     }
     const wasLed = { ...this.#state }
-    if (this.#model.programs.length > 0)
+    if (this.#model.programs.length > 0) {
       this.#reportedVersions = reportedAfter(this.#reportedVersions, packet, this.#state)
+    }
     if (message.type === 'readIndexRequest') this.#state.stores.set(nodeId(from), storeOfBoot(message.boot))
     this.#receive(from, message)
     this.#state.stores.clear()

@@ -156,8 +156,12 @@ export class Search {
         if (CRASHES.has(action) && crashes >= this.#model.crashes) continue
         if (action === READ && asked.length >= this.#model.reads) continue
         if (isChange(action) && changes >= this.#model.maxChanges) continue
-        if (isPutBack(action) && cluster.nodes.some((each) => hasRolledBackDisk(this.tables.nodes[each] as NodeFacts)))
+        if (
+          isPutBack(action) &&
+          cluster.nodes.some((each) => hasRolledBackDisk(this.tables.nodes[each] as NodeFacts))
+        ) {
           continue
+        }
         this.#follow(cluster, number, { node, code: action === READ ? READ + asked.length + 1 : action })
       }
     })

@@ -19,8 +19,9 @@ export function checkRaised(
   if (role !== 'leader') return null
   for (const [at, { index, configuration }] of log.configurations.entries()) {
     const version = stateVersionOf(configuration)
-    if (index <= before.log.lastIndex || version <= stateVersionOf(log.configurations[at - 1]?.configuration ?? null))
+    if (index <= before.log.lastIndex || version <= stateVersionOf(log.configurations[at - 1]?.configuration ?? null)) {
       continue
+    }
     const canApply = (node: number): boolean =>
       (node === own.node ? own.version : (reported.get(node)?.version ?? 0)) >= version
     const unable = configuration.members.map(({ id }) => nodeNumber(id)).find((node) => !canApply(node))

@@ -47,8 +47,9 @@ export class SimulationFailure extends Error {
     this.name = 'SimulationFailure'
     this.seed = seed
     this.command = command
-    for (const [name, value] of Object.entries({ violation, trace, script }))
+    for (const [name, value] of Object.entries({ violation, trace, script })) {
       Object.defineProperty(this, name, { value, enumerable: false, writable: true, configurable: true })
+    }
   }
 
   /**

@@ -55,18 +55,20 @@ export class OpenedMachines {
     const onRefusal = (error: RaftError): void => {
       this.#refusal ??= error
     }
-    for (const [name, state] of states)
+    for (const [name, state] of states) {
       state.wrapDisk((disk) => {
         const redirected = new RedirectedDisk({ name, disk, databases: memoryDatabases, onRefusal })
         this.#disks.push(redirected)
         return redirected
       })
+    }
     return this.#disks.slice(-states.size)
   }
 }
 
 /** Commits each state that hasn't been committed at this position. A lone state machine's changes aren't tracked. */
 async function commit(states: NamedDiskStates, { index, term }: LogPosition): Promise<void> {
-  for (const state of states.values())
+  for (const state of states.values()) {
     if (state.isDirty || state.index < index) await state.commit({ index, term, storeId: 'reapplied', keepAfter: 0 })
+  }
 }

@@ -207,8 +207,9 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     if (!liveness) for (const process of cluster.processes) if (!process.isUp || process.isPaused) process.crash()
     if (cluster.invariants.violation === null) cluster.history.checkOutcomes()
     const { model } = this.#options
-    if (model !== undefined && cluster.invariants.violation === null)
+    if (model !== undefined && cluster.invariants.violation === null) {
       checkHistory(model, this.#operations(), cluster.invariants)
+    }
   }
 
   report(): SimulationReport<SM, Query, Answer> {

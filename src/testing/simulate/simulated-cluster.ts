@@ -189,10 +189,11 @@ export class SimulatedCluster<
    * @throws SimulationFailure if an invariant was violated
    */
   advance(ms: number): Promise<void> {
-    if (!(Number.isFinite(ms) && ms >= 0))
+    if (!(Number.isFinite(ms) && ms >= 0)) {
       return Promise.reject(
         new RaftError('RAFT_INVALID_OPTION', `advance(${show(ms)}): use a non-negative number of ms`),
       )
+    }
     return this.#serialized(() => this.#run(ms))
   }
 
@@ -203,8 +204,9 @@ export class SimulatedCluster<
    * invariant was violated
    */
   async settle<T>(promise: Promise<T>): Promise<T> {
-    if (typeof (promise as Partial<Promise<T>> | null | undefined)?.then !== 'function')
+    if (typeof (promise as Partial<Promise<T>> | null | undefined)?.then !== 'function') {
       refuse(`settle(${show(promise)}): pass a promise returned by a node, such as settle(node.propose(command))`)
+    }
     let isSettled = false
     const settle = (): void => {
       isSettled = true
@@ -304,11 +306,12 @@ export class SimulatedCluster<
     const lastEvent = cluster.eventCount + MAX_EVENTS_PER_CALL
     await cluster.run(cluster.nowMs + ms, () => isDone() || cluster.eventCount >= lastEvent)
     this.#check()
-    if (cluster.eventCount >= lastEvent)
+    if (cluster.eventCount >= lastEvent) {
       throw new RaftError(
         'RAFT_OVERLOADED',
         `more than ${MAX_EVENTS_PER_CALL} events in one call: the cluster appears to be in a livelock`,
       )
+    }
   }
 
   #check(): void {

@@ -75,8 +75,9 @@ export async function findFault(tried: TriedMachine): Promise<StateCheckResult> 
   const trial = new Trial({ ...tried, log: tried.log.slice(0, MAX_COMMANDS) })
   try {
     const fault = await trial.compareTwins()
-    if (fault === null && tried.takesSnapshots === false)
+    if (fault === null && tried.takesSnapshots === false) {
       throw new UntestableError('`restore` was not tried, because `cluster.options.snapshot` turns snapshots off')
+    }
     if (fault === null) return { fault: await trial.compareRestored(), warnings: [...trial.warnings] }
     return { fault, warnings: [...trial.warnings] }
   } catch (error) {
@@ -140,16 +141,18 @@ class Trial {
     // Changing the time zone is slow and affects the whole process, so it needs a reason.
     const others = await (read.size > 0 ? inOtherTimeZone(elsewhere) : elsewhere())
     const error = answers.at(-1)
-    if (error instanceof Thrown)
+    if (error instanceof Thrown) {
       return `\`${method}\` threw '${error.message}', which stops the node: to refuse a command, return a value. The command was ${describe(log[answers.length - 1])}`
+    }
     let difference = resultThatDiffers(log, [answers, others], ON_TWO_NODES)
     // This comes before the states are compared, which runs the queries.
     if (difference === null) await this.#expectPureQueries(one)
     difference ??= await this.stateThatDiffers([one, other], ON_TWO_NODES)
     await this.#release(one, other)
     if (difference === null) return await this.#lateChange(answers)
-    if (read.size === 0)
+    if (read.size === 0) {
       return `two state machines that applied the same commands differ: ${difference}. Do they share something, such as a module-level variable, or does the factory read a clock or random numbers?`
+    }
     return `\`${method}\` reads ${[...read].join(' and ')}, so nodes that applied the same commands differ: ${difference}. Instead, ${adviceFor(read)}`
   }
 
@@ -163,8 +166,9 @@ class Trial {
     for (const [name, ask] of questions) {
       ask(replica.stateMachine)
       const change = await snapshotDifferenceOf('the snapshot', [before, await replica.snapshot()], BEFORE_AND_AFTER)
-      if (change !== null)
+      if (change !== null) {
         throw new ContractViolation(`\`${name}\` changes the state, but runs on one node only: ${change}`)
+      }
     }
   }
 

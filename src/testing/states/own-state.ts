@@ -89,8 +89,9 @@ class StateText {
     if (typeof value === 'bigint') return `${value}n`
     if (typeof value === 'number' || typeof value === 'boolean') return String(value)
     if (typeof value !== 'object' || value === null) return NOTHING
-    if (isBytes(value))
+    if (isBytes(value)) {
       return `bytes ${Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString('base64')}`
+    }
     if (isDate(value)) return `date ${value.getTime()}`
     if (this.#ancestors.has(value)) return 'itself'
     this.#ancestors.add(value)

@@ -82,8 +82,9 @@ export class Replica {
     try {
       const given = (await this.stateMachine.snapshot({ index, term, version, signal })) as SnapshotData
       for await (const chunk of snapshotChunks(given)) {
-        if (!isBytes(chunk))
+        if (!isBytes(chunk)) {
           throw new ContractViolation(`\`snapshot\` must yield Uint8Array, and yielded ${kindOf(chunk)}`)
+        }
         chunks.push(new Uint8Array(chunk))
       }
     } catch (error) {

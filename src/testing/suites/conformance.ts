@@ -157,8 +157,9 @@ function print(value: unknown): string {
 export function canonical(value: unknown): string {
   if (isBytes(value)) return `bytes(${Array.from(value, (byte) => byte.toString(16).padStart(2, '0')).join('')})`
   if (Array.isArray(value)) return `[${value.map(canonical).join(', ')}]`
-  if (typeof value !== 'object' || value === null)
+  if (typeof value !== 'object' || value === null) {
     return Object.is(value, -0) ? '-0' : (JSON.stringify(value) ?? 'undefined')
+  }
   const fields = Object.entries(value).filter(([, field]) => field !== undefined)
   const sorted = fields.sort(([a], [b]) => (a < b ? -1 : 1))
   return `{${sorted.map(([name, field]) => `${name}: ${canonical(field)}`).join(', ')}}`

@@ -119,8 +119,9 @@ const positions: readonly Case[] = [
     name: 'a long prefix is compacted completely',
     body: async (fixture) => {
       await fixture.open()
-      for (let first = 1; first <= 5000; first += 1000)
+      for (let first = 1; first <= 5000; first += 1000) {
         await fixture.store.write({ entries: commands(first, first + 999, 1) })
+      }
       await fixture.store.compact(4990)
       await fixture.expectLog(commands(4991, 5000, 1), 'the log after a long compaction')
       expectEqual((await fixture.restart()).firstIndex, 4991, 'firstIndex after a long compaction')

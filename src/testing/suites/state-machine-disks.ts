@@ -74,12 +74,13 @@ export class DiskDriver implements DiskOwner {
   /** Takes over the states on disk of a new state machine object. Call it only while the previous ones are closed. */
   attach(states: NamedDiskStates): void {
     this.#states = states
-    for (const [name, state] of states)
+    for (const [name, state] of states) {
       state.wrapDisk((disk) => ({
         open: (given) => disk.open(given.folder === undefined ? this.#contextOf(name, given) : given),
         commit: (commit) => disk.commit(commit),
         close: () => disk.close(),
       }))
+    }
   }
 
   omitsFrom(): boolean {
@@ -224,8 +225,9 @@ export class DiskDriver implements DiskOwner {
 
 function openProblemOf(error: unknown): string {
   const reason = reasonOf(error)
-  if (isRaftError(error, 'RAFT_CORRUPTION', 'RAFT_VERSION'))
+  if (isRaftError(error, 'RAFT_CORRUPTION', 'RAFT_VERSION')) {
     return `found damage or returned a changed receipt ('${reason}'): store each receipt as bytes, and return it unchanged`
+  }
   if (isRaftError(error, 'RAFT_STATE_MACHINE')) return `failed: ${reason}`
   return `threw '${reason}': it must open a new folder, and one that was closed before, so release everything in \`close\``
 }
@@ -237,13 +239,15 @@ function openProblemOf(error: unknown): string {
 function receiptProblemOf(receipts: readonly Receipt[], { indexes, keepAfter }: History): string | null {
   const found = receipts.map(({ index }) => index)
   const foreign = found.find((index) => !indexes.includes(index))
-  if (foreign !== undefined)
+  if (foreign !== undefined) {
     return `returned a receipt of index ${foreign}, which this instance never committed: keep the state in the given \`folder\`, and share nothing between instances`
+  }
   const missing = indexes.findLast((index) => index > keepAfter && !found.includes(index))
   if (missing === undefined) return null
   const lack = `did not return the receipt of index ${missing}`
-  if (missing === indexes.at(-1))
+  if (missing === indexes.at(-1)) {
     return `${lack}, the last commit: \`commit\` must store it with the changes in the given \`folder\`, and \`open\` must return all stored receipts`
+  }
   return `${lack}, although \`keepAfter\` was at most ${keepAfter}: store each receipt under its own index, delete only those up to \`keepAfter\` (compare indexes as numbers), and return all others`
 }
 

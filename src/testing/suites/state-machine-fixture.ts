@@ -283,8 +283,9 @@ export class StateMachineFixture {
       const results = [await actual.apply(command), await replica.apply(command)] as const
       this.expectEqual(`${what}: the result of the command ${at + 1} that followed`, ...results)
     }
-    if (next.length > 0)
+    if (next.length > 0) {
       await this.expectObserved(`${what}, after what followed`, [await actual.observe(), await replica.observe()])
+    }
   }
 
   /** Throws unless the actual observation (first) equals the expected one. */
@@ -302,8 +303,9 @@ export class StateMachineFixture {
 
   /** Describes how two results of `Replica.state` differ, or returns null if they are equal. */
   async stateDifference(states: Pair, contrast: Contrast = MUST_BE): Promise<string | null> {
-    if (this.#options.digest === null)
+    if (this.#options.digest === null) {
       return await snapshotDifferenceOf('the state', states as Pair<Uint8Array>, contrast)
+    }
     return isDeepStrictEqual(...states) ? null : `the state's ${exactDifferenceOf('digest', states, contrast)}`
   }
 

@@ -138,11 +138,11 @@ async function warnOfIdleVersion(fixture: Fixture): Promise<void> {
     found.isReached ||= newer.position.version === newestVersion
   })
   const newest = isCombined ? 'the newest version of a part' : `version ${newestVersion}`
-  if (!found.isReached)
+  if (!found.isReached) {
     warnOnce([
       `${newest} may be untested, because \`wantedVersion\` stayed below it: generate the commands that raise it`,
     ])
-  else if (!found.differs) {
+  } else if (!found.differs) {
     const advice =
       'if a rule changed, keep the old one for a lower `context.version`, or replaying a log gives another state'
     const older = `version ${version}`

@@ -115,8 +115,9 @@ export class Instance {
     // find no options in it.
     const context = Object.defineProperty({}, 'folder', { get: () => folder.path }) as { readonly folder: string }
     const given: unknown = await (this.#passesFolder ? create(context) : create())
-    if (typeof (given as Partial<Machine> | null | undefined)?.apply !== 'function')
+    if (typeof (given as Partial<Machine> | null | undefined)?.apply !== 'function') {
       refuse(`the factory returned ${kindOf(given)} without \`apply\`: return a state machine, or a promise of one`)
+    }
     this.#unreleased = given as Machine
     this.#current = null
     this.#current = { given: this.#unreleased, ...findDisks(this.#unreleased) }

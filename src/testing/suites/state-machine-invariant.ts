@@ -65,8 +65,9 @@ async function applyAndCheck(
   await replica.applyProposal(proposal)
   if (proposal.decode === null) return
   try {
-    if ((await detectImpurity(read, () => invariant(replica.instance.stateMachine, context))) === false)
+    if ((await detectImpurity(read, () => invariant(replica.instance.stateMachine, context))) === false) {
       throw new Error('it returned false. Make it throw instead, because `simulate` ignores what it returns')
+    }
   } catch (error) {
     const reason = textOf(error).trimEnd() || 'it threw an error without a message'
     throw new ContractViolation(`the invariant does not hold ${when}: ${reason}`, { cause: error })

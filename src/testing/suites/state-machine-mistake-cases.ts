@@ -71,10 +71,11 @@ async function warnOfReducer(fixture: Fixture): Promise<void> {
         if (isAddressed && result && isSuccessor(result, [...state])) found.returnsState = true
       }
     })
-    if (found.returnsState && !found.isCleared)
+    if (found.returnsState && !found.isCleared) {
       warnOnce([
         `the apply of ${nameOfPart(path)} seems to return a new state, and never changed the real one: change \`state\` in place, because the returned value is only the command's result`,
       ])
+    }
   }
 }
 

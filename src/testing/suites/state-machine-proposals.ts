@@ -83,8 +83,9 @@ export class Proposer {
     const warnings = this.#codecWarning === null ? [] : [this.#codecWarning]
     for (const [path, tally] of this.#tallies) {
       const { proposedCount, acceptedCount, firstRefusal, hasWarned } = tally
-      if (hasWarned || proposedCount < MIN_PROPOSED_COUNT || acceptedCount >= MIN_ACCEPTED_RATIO * proposedCount)
+      if (hasWarned || proposedCount < MIN_PROPOSED_COUNT || acceptedCount >= MIN_ACCEPTED_RATIO * proposedCount) {
         continue
+      }
       tally.hasWarned = true
       warnings.push(
         `testStateMachine hardly tested ${nameOfPart(path)}, which refused ${proposedCount - acceptedCount} of ` +
@@ -107,10 +108,11 @@ export class Proposer {
       const bytes = this.#encode(prepared)
       return () => (this.#codec ?? msgpackCodec).decode(bytes.slice()) as unknown
     } catch (error) {
-      if (prepared === undefined && generated !== undefined)
+      if (prepared === undefined && generated !== undefined) {
         throw new Error(`beforePropose returned undefined for ${print(generated)}: return the command`, {
           cause: error,
         })
+      }
       const problem = `the command ${print(prepared)} can't go into the log (${textOf(error)})`
       if (this.#codec !== null) throw new RaftError('RAFT_INVALID_OPTION', problem, { cause: error })
       const text = `${problem}: give the \`codec\` of the commands, or a node refuses it`

@@ -97,8 +97,9 @@ function releaseCase(
       if (previous === null) return
       const { newestVersion } = await fixture.traits()
       const version = previous.newestVersion
-      if (version > newestVersion)
+      if (version > newestVersion) {
         refuse(`\`previous\` has version ${version}, which is newer than ${newestVersion}: swap the two factories`)
+      }
       const input = fixture.fc.record({ log: fixture.longLog(), next: fixture.log() })
       await fixture.check({ contract: CONTRACT, hasUpgrades: false }, input, async ({ log, next }) => {
         await body(

@@ -287,8 +287,9 @@ export class Replica {
     const { history, method } = this.#options
     let result: unknown = REFUSED
     try {
-      if (proposal.decode !== null)
+      if (proposal.decode !== null) {
         result = await detectImpurity(this.impurities, () => this.#applyIn(context, command))
+      }
     } catch (error) {
       const message = `${method} threw '${textOf(error)}', which stops the node: to refuse a command, return a value`
       throw new Error(`${message}. The command was ${print(proposal.decode?.())}`, { cause: error })

@@ -152,13 +152,16 @@ function brokenRestoreCase(name: string, failure: string | null): StateMachineCa
       const replica = await fixture.applied(old, LAGGING)
       const { chunks, position } = await fixture.snapshotOf(log)
       const stream = new BrokenStream(part(concat(chunks), share), failure === null ? null : new Error(failure))
-      if (await rejectsRestore(replica, stream, position))
+      if (await rejectsRestore(replica, stream, position)) {
         await fixture.expectSame('after a restore that rejected', replica, {
           replica: await fixture.applied(old, LAGGING),
           next,
         })
+      }
       // `restore` may stop reading once it has enough, and may accept a truncated snapshot, which the stores detect.
-      else if (stream.hasThrown) throw new Error('restore resolved although its chunks failed')
+      else if (stream.hasThrown) {
+        throw new Error('restore resolved although its chunks failed')
+      }
     },
   })
 }

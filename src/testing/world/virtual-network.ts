@@ -220,8 +220,9 @@ export class VirtualNetwork {
     const target = [...this.#current.values()].find(({ id }) => VirtualNetwork.addressOf(id) === address)
     if (target === undefined || from.local === null || target.local === null) return null
     const isCut = this.isCut(from.id, target.id) || this.isCut(target.id, from.id)
-    if (isCut || target.gate.isPaused || this.troubleAt(target.id) !== null)
+    if (isCut || target.gate.isPaused || this.troubleAt(target.id) !== null) {
       throw new RaftError('RAFT_TIMEOUT', 'nobody answers there')
+    }
     if (this.#accepts(target, from) && this.#accepts(from, target)) return target.id
     throw new RaftError('RAFT_IDENTITY', 'one of the two nodes refuses the other (RAFT_IDENTITY)')
   }

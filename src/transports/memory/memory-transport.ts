@@ -57,8 +57,9 @@ export class MemoryTransport implements Transport {
       refuse(`The transport of '${this.#id}' was used before: each run needs a new one from the network.`)
     }
     if (local.id !== this.#id) refuse(`The transport of '${this.#id}' was given to node '${local.id}'.`)
-    if (this.#exchange.started.has(this.#id))
+    if (this.#exchange.started.has(this.#id)) {
       refuse(`A node '${this.#id}' runs on this network already: stop it first.`)
+    }
     this.#local = local
     this.#exchange.started.set(this.#id, this)
   }
@@ -74,8 +75,9 @@ export class MemoryTransport implements Transport {
       bytes === null ||
       bytes.byteLength > MAX_MESSAGE_BYTES ||
       link.queuedBytes + bytes.byteLength > MAX_QUEUED_BYTES
-    )
+    ) {
       return
+    }
     link.queuedBytes += bytes.byteLength
     const lane = messageLane(message)
     const delayMs = links.latencyMs()
@@ -96,10 +98,12 @@ export class MemoryTransport implements Transport {
     const { links } = this.#exchange
     const noAnswer = `no node '${address}' answers on this network`
     if (!this.#isRunning || peer === undefined) throw new Error(noAnswer)
-    if (!links.reaches(this.#id, address) || !links.reaches(address, this.#id))
+    if (!links.reaches(this.#id, address) || !links.reaches(address, this.#id)) {
       throw new RaftError('RAFT_TIMEOUT', noAnswer)
-    if (!peer.#accepts(this) || !this.#accepts(peer))
+    }
+    if (!peer.#accepts(this) || !this.#accepts(peer)) {
       throw new RaftError('RAFT_IDENTITY', 'one of the two nodes refuses the other (RAFT_IDENTITY)')
+    }
     return address
   }
 

@@ -46,20 +46,24 @@ describe('ReplicatedLevel', () => {
       let committing: Promise<void> | undefined
       for (const each of steps) {
         if (typeof each === 'string' && each !== 'pin') await committing
-        if (each === 'pin') pinned.push({ snapshot: db.snapshot(), model: new Map(model) })
-        else if (each === 'commit') await driver.commit()
-        else if (each === 'begin commit') committing = driver.commit()
-        else if (each === 'restore')
+        if (each === 'pin') {
+          pinned.push({ snapshot: db.snapshot(), model: new Map(model) })
+        } else if (each === 'commit') {
+          await driver.commit()
+        } else if (each === 'begin commit') {
+          committing = driver.commit()
+        } else if (each === 'restore') {
           await Promise.all(pinned.map((it) => it.snapshot!.cursor())).then(() => driver.restoreFrom(driver))
-        else if (each === 'restart') {
+        } else if (each === 'restart') {
           await Promise.all(pinned.map(({ snapshot }) => snapshot!.cursor().then(() => snapshot!.close())))
           pinned = []
           await driver.commit()
           await driver.reopen()
         } else if ('batch' in each) {
           await db.batch(each.batch.map(([key, value]) => (value ? { type: 'put', key, value } : { type: 'del', key })))
-          for (const [key, value] of each.batch)
+          for (const [key, value] of each.batch) {
             value ? model.set(key.toString('hex'), value) : model.delete(key.toString('hex'))
+          }
         } else if ('clear' in each) {
           await db.clear(each.clear)
           for (const [key] of expected(model, each.clear)) model.delete(key.toString('hex'))

@@ -111,8 +111,9 @@ describe('the database of a LevelState', () => {
       const { commit, close } = await open(folder)
       // Each commit deletes the record (receipt) of the previous one, so the node can't notice a lost commit: the
       // LevelState itself must.
-      for (const index of [1, 2, 3, 4, 5, 6])
+      for (const index of [1, 2, 3, 4, 5, 6]) {
         await commit(index, { values: { [`key ${index}`]: `value ${index}`.padEnd(40_000) }, keepAfter: index - 1 })
+      }
       await close()
       const journal = fileIn(join(folder, 'db-0'), /\.log$/)
       const bytes = readFileSync(journal)
@@ -220,11 +221,12 @@ describe('a folder that does not belong to the LevelState', () => {
     const names = namesIn(directory)
     const contents = contentsOf(folder)
 
-    for (let starts = 0; starts < 2; starts++)
+    for (let starts = 0; starts < 2; starts++) {
       await expect(start(directory)).rejects.toMatchObject({
         code: 'RAFT_VERSION',
         message: expect.stringContaining('which no LevelState has written'),
       })
+    }
     expect([namesIn(directory), contentsOf(folder)]).toEqual([names, contents])
   })
 

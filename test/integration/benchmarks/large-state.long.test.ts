@@ -38,8 +38,9 @@ describe.runIf(process.platform === 'linux')('the large-state benchmark', { time
     const report = JSON.parse(readFileSync(join(directory, 'large-state.json'), 'utf8')) as Report
     expect(column(report, 'variant')).toEqual(['disk', 'disk', 'no-disk', 'no-disk'])
     expect(column(report, 'records verified')).toEqual([384, 384])
-    for (const name of ['ratio', 'log to replay MiB', 'snapshots', 'anonymous MB', 'heap MB', 'folder MiB'])
+    for (const name of ['ratio', 'log to replay MiB', 'snapshots', 'anonymous MB', 'heap MB', 'folder MiB']) {
       for (const cell of column(report, name)) expect(cell, name).toBeGreaterThan(0)
+    }
     expect(readdirSync(directory)).toEqual(['large-state.json'])
   })
 

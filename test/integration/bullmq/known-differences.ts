@@ -98,8 +98,9 @@ export const KNOWN_DIFFERENCES: Readonly<Record<string, (difference: Difference)
 
   "drain spares a scheduler's job": ({ call: { name, queue }, before, redis, cluster, paths }) => {
     const id = `repeat:s:${before[`${queue}.schedulers`][0]?.next}`
-    if (name !== 'drain' || !isSame(cluster[`${queue}.waiting`], [id]) || redis[`${queue}.waiting`].length !== 1)
+    if (name !== 'drain' || !isSame(cluster[`${queue}.waiting`], [id]) || redis[`${queue}.waiting`].length !== 1) {
       return false
+    }
     const [dangling] = redis[`${queue}.waiting`]
     const own = [`${queue}.waiting`, `${queue}:${dangling}.isMissing`]
     return paths.every((path) => own.includes(path) || path.startsWith(`${queue}:${id}.`))

@@ -197,16 +197,17 @@ test.each(['with join', 'without join'])(
     if (how === 'without join') await (await start('a', { listen: at.a })).node.ready()
     const b = await start('b', { listen: at.b, join: [at.a, at.c] })
     await start('c', { listen: at.c, join: [at.a, at.b] })
-    if (how === 'with join')
+    if (how === 'with join') {
       await explains(
         await start('a', { members: { a: at.a }, join: [at.b, at.c] }),
         'has set aside damaged data from an earlier cluster',
       )
-    else
+    } else {
       await poll(
         () => failures.some(({ message }) => message.includes('has set aside damaged data from an older cluster')),
         PATIENT,
       )
+    }
     expect(b.node.status().configuration.members).toEqual([])
     expect(logged.filter((line) => line.includes('too old'))).toEqual([])
   },

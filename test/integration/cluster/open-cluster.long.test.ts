@@ -54,8 +54,9 @@ describe('openCluster', () => {
     const first = await start({ id: 'a', members: { a } })
     const others = [await start({ id: 'b', listen: b, join: a }), await start({ id: 'c', listen: c, join: a })]
     await first.map('any').set('key', 1)
-    for (const { node } of others)
+    for (const { node } of others) {
       await node.waitFor(({ suffrage, configuration }) => suffrage === 'voter' && configuration.members.length === 3)
+    }
     await first.node.waitFor(({ commitIndex, lastIndex }) => commitIndex === lastIndex)
     await stop(first)
     await rm(join(directory, 'node-a'), { recursive: true })

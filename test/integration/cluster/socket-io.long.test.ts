@@ -134,10 +134,11 @@ describe('socketIoAdapter', () => {
     // announce themselves whenever a configuration commits. The last configuration of a startup sets the newest state
     // version, and `status()` shows it before it commits, so also wait until the log is applied. `fetchSockets` then
     // waits for the replies to the announcements.
-    for (const { cluster } of [a, b])
+    for (const { cluster } of [a, b]) {
       await cluster.node.waitFor(
         ({ configuration, lastApplied, lastIndex }) => configuration.stateVersion === 7 && lastApplied === lastIndex,
       )
+    }
     await b.io.fetchSockets()
     network.partition(['a'], ['b'])
     a.io.emit('news', 1)

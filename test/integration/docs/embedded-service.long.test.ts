@@ -47,8 +47,9 @@ it('the TypeScript service of the embedding guide replicates writes, admits a fo
   const { call, start, stop, printed } = await service()
   await start('a', 'b', 'c')
   expect(await call('a', 'POST', '/ann/5')).toEqual({ ok: true, balance: 5 })
-  for (const refused of ['/ann/-7', '/ann/five', '/ann'])
+  for (const refused of ['/ann/-7', '/ann/five', '/ann']) {
     expect(await call('b', 'POST', refused)).toEqual({ ok: false })
+  }
   await start('d')
   expect(await call('d', 'GET', '/ann')).toEqual({ balance: 5 })
 

@@ -81,8 +81,9 @@ function declarationsUsedBy(machine: ts.Node): Set<ts.Node> {
   const visible: ts.Statement[] = []
   for (let inner = machine; !ts.isSourceFile(inner); inner = inner.parent) {
     const { parent } = inner
-    if (ts.isBlock(parent) || ts.isSourceFile(parent))
+    if (ts.isBlock(parent) || ts.isSourceFile(parent)) {
       visible.push(...parent.statements.filter((each) => each !== inner))
+    }
   }
   const used = new Set<ts.Node>([machine])
   for (const user of used) {

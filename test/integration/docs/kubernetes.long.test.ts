@@ -83,8 +83,9 @@ class Pod {
 
   start(): void {
     // Like the downward API, gives an empty value for a label that the pod lacks.
-    for (const { name, valueFrom } of this.#container.env)
+    for (const { name, valueFrom } of this.#container.env) {
       this.#environment[name] = valueFrom.fieldRef.fieldPath === 'status.podIP' ? this.machine.address : ''
+    }
     this.machine.start(this.#container.command)
   }
 

@@ -16,8 +16,9 @@ const page = read('README.md').replace('command: fc.nat(),', '$& seed: 1,')
 async function startServer(cwd: string, id: string) {
   const child = spawn(process.execPath, ['server.mjs', id], { cwd, stdio: ['ignore', 'pipe', 'inherit'] })
   killOnCleanUp(child)
-  for await (const line of createInterface({ input: child.stdout }))
+  for await (const line of createInterface({ input: child.stdout })) {
     if (line.startsWith('count: ')) return { id, child, count: Number(line.slice('count: '.length)) }
+  }
   throw new Error(`${id} ended without a count`)
 }
 
@@ -51,6 +52,7 @@ it("the README's test fails with the README's message if the counter reads the c
 
 it("the guide's custom state machine counts on from its snapshot in LevelDB at each run", async () => {
   const cwd = typedSamplesIn(read('docs/how-to/implement-a-state-machine.md'))
-  for (const printed of ['1\n', '2\n', '3\n'])
+  for (const printed of ['1\n', '2\n', '3\n']) {
     expect(await run(cwd, ['count-a-view.mjs'])).toEqual({ code: 0, printed })
+  }
 }, 180_000)

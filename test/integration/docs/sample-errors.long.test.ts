@@ -198,8 +198,9 @@ describe('the scheduler sample', async () => {
       const runs = [] as number[]
       const onError = vi.fn()
       await cluster.outcome(cluster.leader.propose({ type: 'add', job: 'mail', everyMs: 1_000 }))
-      for (const [at, node] of cluster.nodes.entries())
+      for (const [at, node] of cluster.nodes.entries()) {
         startScheduler({ node, schedule: cluster.machines[at], work: ({ run }: any) => runs.push(run), onError })
+      }
       await cluster.begin()
       await cluster.clock.run(MINUTE_MS)
       expect(onError.mock.calls.length).toBeLessThanOrEqual(63)

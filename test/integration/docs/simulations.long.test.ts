@@ -30,8 +30,9 @@ describe('documentation samples', () => {
     expect([suite.code, Number(/^# pass (\d+)$/m.exec(suite.printed)?.[1])]).toEqual([0, 38])
     const examples = copyOfExamples('testing')
     expect(codeOf(join(examples, 'stock.mjs'))).toBe(codeOf(join(directory, 'stock.mjs')))
-    for (const file of ['faults.mjs', 'model.mjs'].map((name) => join(examples, name)))
+    for (const file of ['faults.mjs', 'model.mjs'].map((name) => join(examples, name))) {
       writeFileSync(file, readFileSync(file, 'utf8').replace('numRuns:', 'seed: 1, numRuns:'))
+    }
     expect((await run(examples, ['faults.mjs'])).printed).toBe('the stock survives\n')
     expect((await run(examples, ['model.mjs'])).printed).toBe('the stock is what the model says\n')
     expect((await run(examples, ['by-hand.mjs'])).printed).toBe('true { ok: false, count: 5 }\n')

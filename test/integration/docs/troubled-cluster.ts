@@ -45,11 +45,12 @@ export class TroubledCluster {
     const cluster = new TroubledCluster(trouble)
     onTestFinished(async () => void (await Promise.all(cluster.nodes.map((node) => node.stop({ transferMs: 0 })))))
     for (const id of IDS) await cluster.#add(id, create())
-    for (const from of IDS)
+    for (const from of IDS) {
       for (const to of IDS.filter((id) => id !== from)) {
         cluster.network.local(to).accept(cluster.network.local(from).hello)
         cluster.network.local(to).peerStatus(from, 'up')
       }
+    }
     await cluster.clock.run(3_000)
     return cluster
   }

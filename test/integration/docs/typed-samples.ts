@@ -11,7 +11,8 @@ import { root } from './samples.js'
  */
 export function typedSamplesIn(text: string): string {
   const directory = tempDirectory('docs-', { parent: join(root, 'data') })
-  for (const [, code = '', name = ''] of text.matchAll(/```ts\n(\/\/ (\S+)\.mts\n[^]*?)```/g))
+  for (const [, code = '', name = ''] of text.matchAll(/```ts\n(\/\/ (\S+)\.mts\n[^]*?)```/g)) {
     writeFileSync(join(directory, `${name}.mjs`), toJavaScript(code))
+  }
   return directory
 }

@@ -62,8 +62,9 @@ it('the TypeScript samples in the guides, the `restore` methods shown in the doc
   const directory = tempDirectory('docs-', { parent: join(root, 'data') })
   for (const [name, code] of samples) writeFileSync(join(directory, name), code)
   for (const [name, body] of restores) writeFileSync(join(directory, name), typedRestore(body))
-  for (const name of ['map-values.ts', 'snapshot-types.ts'])
+  for (const name of ['map-values.ts', 'snapshot-types.ts']) {
     cpSync(join(root, 'test/package/fixture/src', name), join(directory, name))
+  }
   writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
   const compiler = join(root, 'node_modules/typescript-native/bin/tsc')
   expect(await run(directory, [compiler])).toEqual({ code: 0, printed: '' })

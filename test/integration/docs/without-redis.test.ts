@@ -34,14 +34,16 @@ async function sitesWith({ inExpress, inFastify }: Sample): Promise<string[]> {
 }
 
 it("the session code sample in the guide to replacing Redis keeps a visitor's session across requests", async () => {
-  for (const url of await sitesWith((await importExample('web/sessions.mjs')) as Sample))
+  for (const url of await sitesWith((await importExample('web/sessions.mjs')) as Sample)) {
     expect(await new Visitor([url]).read('/', '/')).toEqual(['1', '2'])
+  }
 })
 
 it("the rate limit code sample in the guide to replacing Redis counts requests, and blocks a user's sixth login attempt", async () => {
   const sample = (await importExample('web/limits.mjs')) as Sample
-  for (const url of await sitesWith(sample))
+  for (const url of await sitesWith(sample)) {
     expect((await new Visitor([url]).open('/')).headers.get('x-ratelimit-remaining')).toBe('99')
+  }
   const mayTry = sample.loginGuard(members[2]!)
   expect(await Promise.all(times(6, 'ada').map(mayTry))).toEqual([...times(5, true), false])
 })

@@ -28,8 +28,9 @@ process.stdin
   .unref()
 try {
   await cluster.bootstrap()
-  while (rounds.number < Number(count))
+  while (rounds.number < Number(count)) {
     await rounds.next((description) => console.error(`${rounds.number} of ${count}: ${description}`))
+  }
   await cluster.finish()
 } catch (error) {
   problems.push(`round ${rounds.number}: ${cluster.end(error).message}`)

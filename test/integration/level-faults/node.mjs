@@ -88,8 +88,9 @@ function batchOf({ group, writes }) {
 async function readRange({ group, range: { limit, ...bounds } }, { reverse }) {
   const range = Object.fromEntries(Object.entries(bounds).map(([bound, key]) => [bound, group + key]))
   const entries = []
-  for await (const [key, value] of db.iterator({ ...range, limit, reverse }))
+  for await (const [key, value] of db.iterator({ ...range, limit, reverse })) {
     entries.push([key.replace(group, ''), value])
+  }
   return entries
 }
 

@@ -53,8 +53,9 @@ export class Operations {
     if (type === 'get' || type === 'del') return { ...common, key: random.pick(KEYS) }
     const value = `v${this.#count}`
     if (type === 'expiringGet') return { ...common, key: EXPIRING_KEY }
-    if (type === 'expiringPut')
+    if (type === 'expiringPut') {
       return { ...common, type: 'put', key: EXPIRING_KEY, value, ttlMs: random.integer(1, MAX_SHORT_TTL_MS) }
+    }
     if (type === 'put' && random.chance(0.5)) return { ...common, key: random.pick(KEYS), value, ttlMs: LONG_TTL_MS }
     if (type === 'put' || type === 'update') return { ...common, key: random.pick(KEYS), value }
     if (type === 'batch' || type === 'largeBatch') return { ...common, writes: this.#writes() }

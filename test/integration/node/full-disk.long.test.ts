@@ -260,10 +260,11 @@ describe.skipIf(!canMount).each([
         await other!.node.waitFor(({ diskSpace }) => diskSpace?.refusesAdditions === false)
       })
     }
-    for (let count = 0; count < 20; count++)
+    for (let count = 0; count < 20; count++) {
       await other!.node
         .waitFor(({ diskSpace }) => diskSpace?.refusesAdditions === false)
         .then(() => session.propose(large(++number)))
+    }
     expect(small!.node.status().role).toBe('follower')
     small!.disk.enlarge()
     await small!.node.waitFor(() => small!.counts.applied.has(number))

@@ -85,8 +85,9 @@ export class ExpectedChain {
    * @throws if the position is invalid, or belongs to another command
    */
   record(command, position) {
-    if (!Number.isInteger(position) || position <= lengthOf(this.#store) || this.#commands.has(position))
+    if (!Number.isInteger(position) || position <= lengthOf(this.#store) || this.#commands.has(position)) {
       throw new Error(`${command} was answered with ${position}, which is no free position in '${this.#name}'`)
+    }
     this.#commands.set(position, command)
     this.highest = Math.max(this.highest, position)
   }
@@ -99,8 +100,9 @@ export class ExpectedChain {
   hashAt(length) {
     for (let position = lengthOf(this.#store) + 1; position <= length; position++) {
       const command = this.#commands.get(position)
-      if (command === undefined)
+      if (command === undefined) {
         throw new Error(`no client was given position ${position} of '${this.#name}': a command was applied twice`)
+      }
       this.#commands.delete(position)
       extend(this.#store, command)
     }

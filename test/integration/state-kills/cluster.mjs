@@ -106,10 +106,12 @@ export class Cluster extends ForkedCluster {
     for (const [part, chain] of this.#chains) {
       const states = replicas.map(({ id, parts }) => ({ id, ...parts[part] }))
       for (const { id, length, hash } of states.sort((one, other) => one.length - other.length)) {
-        if (length < least.get(part))
+        if (length < least.get(part)) {
           throw new Error(`'${part}' on ${id} holds ${length} commands, but ${least.get(part)} were acknowledged`)
-        if (hash !== chain.hashAt(length))
+        }
+        if (hash !== chain.hashAt(length)) {
           throw new Error(`'${part}' on ${id} isn't the result of the first ${length} acknowledged commands`)
+        }
       }
     }
   }

@@ -97,8 +97,9 @@ export class Trap {
     const before = this.#writesIn(folder)
     await begin()
     const { synced, unsynced } = this.#writesIn(folder)
-    if (unsynced > 0 || synced === before.synced)
+    if (unsynced > 0 || synced === before.synced) {
       throw new Error('a power cut could undo this commit: a sync is missing')
+    }
   }
 
   async #dieWithin(committing) {

@@ -57,8 +57,9 @@ export class ForkedCluster {
     if (this.hasEnded) throw this.#failure
     const listening = process.listen()
     process.incarnation.once('exit', (code, signal) => {
-      if (this.#options.exitsOnlyByKill && signal !== 'SIGKILL')
+      if (this.#options.exitsOnlyByKill && signal !== 'SIGKILL') {
         this.end(new Error(`${process.id} ended by itself, with ${signal ?? code}`))
+      }
     })
     await listening
   }

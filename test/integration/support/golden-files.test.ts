@@ -28,8 +28,9 @@ it('vitest -u writes a missing or changed golden file in a path with a space and
 }, async () => {
   const checkout = await checkoutWithBadGoldenFiles()
   runTests(checkout, '-u')
-  for (const file of [MISSING, CHANGED])
+  for (const file of [MISSING, CHANGED]) {
     expect(readFileSync(join(checkout, file), 'utf8')).toBe(readFileSync(join(ROOT, file), 'utf8'))
+  }
 })
 
 async function checkoutWithBadGoldenFiles(): Promise<string> {

@@ -29,8 +29,9 @@ it.each(await intrudersOf(authority))(
     const begun = performance.now()
     let knocks = 0
     const hand = async (): Promise<void> => {
-      while (transport.counters[intruder.counter] < COUNT)
+      while (transport.counters[intruder.counter] < COUNT) {
         await attemptConnection(transport.address, intruder, (knocks += 1))
+      }
     }
     await Promise.all(Array.from({ length: CONCURRENCY }, hand))
     await cluster.writes(100)

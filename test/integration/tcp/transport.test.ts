@@ -140,8 +140,9 @@ describe('TcpTransport, connections', () => {
     const server = await RawServer.answering('b')
     const a = await started('a')
     cleanups.push(() => server.close())
-    for (let number = 0; number < 10; number += 1)
+    for (let number = 0; number < 10; number += 1) {
       a.transport.send({ id: 'b', address: server.address }, control(number))
+    }
     await until(() => server.accepted[0]?.kinds.length === 12, 'hello, confirmation and ten messages have come')
     expect(server.accepted).toHaveLength(1)
     a.transport.send({ id: 'b', address: server.address }, bulk(1, 10))
@@ -252,8 +253,9 @@ describe('TcpTransport, connections', () => {
   it('while TcpTransport is still connecting, it drops new entries once maxQueuedBytes is reached, but still queues control messages', async () => {
     const a = await started('a', { maxFrameBytes: 1024 * 1024, maxQueuedBytes: 1024 * 1024 })
     const b = await started('b')
-    for (let number = 1; number <= 20; number += 1)
+    for (let number = 1; number <= 20; number += 1) {
       a.send(b, number <= 10 ? bulk(number, 100 * 1024) : entries(100 * 1024))
+    }
     expect(a.transport.counters.droppedMessages).toBe(10)
     a.send(b, control(99))
     await until(() => b.received.length === 11, 'what was within the budget has come')

@@ -29,8 +29,9 @@ async function readLog(directory) {
   try {
     const log = await logStore.open()
     const entries = []
-    while (log.firstIndex + entries.length <= log.lastIndex)
+    while (log.firstIndex + entries.length <= log.lastIndex) {
       entries.push(...(await logStore.read(log.firstIndex + entries.length, log.lastIndex, 1_000_000)))
+    }
     return { log, entries }
   } finally {
     await logStore.close()

@@ -84,6 +84,7 @@ function git(...args) {
 function run(command, args, options) {
   const { status, error, stdout, stderr } = spawnSync(command, args, options)
   if (error) throw error
-  if (status !== 0)
+  if (status !== 0) {
     throw new Error(`${command} ${args.join(' ')} failed in ${dirname(options.cwd)}: ${stdout}${stderr}`)
+  }
 }

@@ -54,8 +54,9 @@ export async function upgradeToDisk({ directory, earlier, onStep = () => {} }) {
     await upgrade(c)
     await step('the earlier release restored a backup of a', () => restoreBackup(cluster, { directory, earlier }))
     await step('the earlier release refused the folder of c', () => startOnCheckpoint(cluster, c, earlier))
-    for (const process of [c, b, a])
+    for (const process of [c, b, a]) {
       await step(`${process.id} was wiped, and runs the earlier release`, () => rejoin(cluster, process, earlier))
+    }
     await cluster.finish()
     const { writes, lost, doubled, wrongResults } = cluster
     return { writes, lost, doubled, wrongResults, problems }
@@ -159,8 +160,9 @@ async function restoreBackup(cluster, { directory, earlier }) {
     const problems = []
     for (const [client, count] of least) {
       const found = await restored.ask('read', { id: client, timeoutMs: PATIENCE_MS })
-      if (found < count || found > most.get(client) + 1)
+      if (found < count || found > most.get(client) + 1) {
         problems.push(`the backup has ${found} writes of ${client}, who had ${count} to ${most.get(client)}`)
+      }
     }
     return problems
   } finally {

@@ -38,12 +38,14 @@ describe('role transitions', () => {
         cluster.drop(({ message }) => message.type === 'requestVoteResponse' && (at + seed) % 3 === 0)
         cluster.run(70 + seed)
       }
-      for (const { roles } of cluster.nodes.values())
+      for (const { roles } of cluster.nodes.values()) {
         for (const { previous, role } of roles) seen.add(`${previous} ${role}`)
+      }
     }
     expect([...seen].filter((change) => !allowed.has(change))).toEqual([])
-    for (const change of ['follower preCandidate', 'preCandidate candidate', 'candidate leader', 'leader follower'])
+    for (const change of ['follower preCandidate', 'preCandidate candidate', 'candidate leader', 'leader follower']) {
       expect(seen, change).toContain(change)
+    }
   })
 
   it.each([

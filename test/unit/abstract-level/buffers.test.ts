@@ -65,8 +65,9 @@ it('iterators with text encodings allocate no ArrayBuffer for an entry, also on 
   await nested.put('key', 'value')
   const allocations = vi.spyOn(Buffer, 'allocUnsafeSlow')
   onTestFinished(() => allocations.mockRestore())
-  for (const level of [db, nested])
+  for (const level of [db, nested]) {
     await Promise.all([level.iterator().all(), level.keys().all(), level.values().all()])
+  }
   expect(allocations).toHaveBeenCalledTimes(0)
   await nested.values({ valueEncoding: 'buffer' }).all()
   expect(allocations).toHaveBeenCalledTimes(1)

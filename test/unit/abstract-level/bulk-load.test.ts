@@ -9,8 +9,9 @@ import { Driver } from '../../support/level-driver.js'
 
 async function prefixesIn(table: string): Promise<string[]> {
   const prefixes = new Set<string>()
-  for await (const keys of keysInTable(table, statSync(table).size))
+  for await (const keys of keysInTable(table, statSync(table).size)) {
     for (const [prefix] of keys) prefixes.add(String.fromCharCode(prefix!))
+  }
   return [...prefixes]
 }
 

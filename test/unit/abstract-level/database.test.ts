@@ -42,8 +42,9 @@ describe('writes of a ReplicatedLevel', () => {
       const db = driver.level()
       await db.open()
       driver.beforeProposal = () => Promise.reject(new RaftError('RAFT_TOO_LARGE', 'too large', { outcome: 'unknown' }))
-      for (const error of await Promise.all(numbers(count).map(() => errorOf(db.put('key', '')))))
+      for (const error of await Promise.all(numbers(count).map(() => errorOf(db.put('key', ''))))) {
         expect(error).toMatchObject({ code: 'LEVEL_TOO_LARGE', outcome: 'unknown' })
+      }
       expect(driver.proposals).toBe(1)
     },
   )
@@ -304,8 +305,9 @@ describe('reads of a ReplicatedLevel', () => {
     await snapshot.cursor()
     const feed = errorOf(db.changes().next())
     await driver.state.disk.close()
-    for (const error of [await errorOf(db.get('key')), await errorOf(db.keys({ snapshot }).all()), await feed])
+    for (const error of [await errorOf(db.get('key')), await errorOf(db.keys({ snapshot }).all()), await feed]) {
       expect(error).toMatchObject({ code: 'LEVEL_DATABASE_NOT_OPEN' })
+    }
   })
 })
 
@@ -340,8 +342,9 @@ describe('conditional writes', () => {
           .write(),
         db.sublevel('sub').put('other', '1', { ifUnchanged } as never),
       ]
-      for (const error of await Promise.all(attempts.map(errorOf)))
+      for (const error of await Promise.all(attempts.map(errorOf))) {
         expect(error).toMatchObject({ code: 'LEVEL_CONFLICT', outcome: 'rejected' })
+      }
       expect(await db.iterator().all()).toEqual(after === undefined ? [] : [['key', after]])
       await set(before)
       await db.put('other', '1', { ifUnchanged })
@@ -356,8 +359,9 @@ describe('conditional writes', () => {
     const tracking = db.snapshot({ track: true })
     expect(await errorOf(db.keys({ snapshot: tracking }).all())).toMatchObject({ code: 'LEVEL_NOT_SUPPORTED' })
     expect(await errorOf(db.clear({ ifUnchanged: tracking } as never))).toMatchObject({ code: 'LEVEL_NOT_SUPPORTED' })
-    for (const ifUnchanged of [db.snapshot(), foreign.snapshot({ track: true }), null as never])
+    for (const ifUnchanged of [db.snapshot(), foreign.snapshot({ track: true }), null as never]) {
       expect(await errorOf(db.put('key', 'value', { ifUnchanged }))).toMatchObject({ code: 'RAFT_INVALID_OPTION' })
+    }
   })
 
   it('concurrent ReplicatedLevel.update calls lose no increment, and need a linear number of attempts', async () => {

@@ -32,8 +32,9 @@ describe('keys that expire', () => {
     await db.put('kept', '2')
     await driver.drain()
     const deleted: string[] = []
-    for await (const { operations } of feed)
+    for await (const { operations } of feed) {
       if (deleted.push(...operations.flatMap(({ type, key }) => (type === 'del' ? key : []))) === keys.length) break
+    }
     expect(deleted).toEqual(keys)
     expect((await driver.systemKeys()).filter((table) => table !== 'h')).toEqual([])
   })
@@ -41,8 +42,9 @@ describe('keys that expire', () => {
   it('put replaces the expiry of a key, update keeps the expiry unless given ttlMs, and a ttlMs of Infinity removes it', async () => {
     const driver = await smallDriver()
     const db = driver.level()
-    for (const key of ['put', 'renewed', 'updated', 'updated again', 'updated forever'])
+    for (const key of ['put', 'renewed', 'updated', 'updated again', 'updated forever']) {
       await db.put(key, '1', { ttlMs: 1_000 })
+    }
     driver.now += 500
     await db.put('put', '2')
     await db.put('renewed', '1', { ttlMs: 1_000 })
@@ -102,10 +104,11 @@ describe('keys that expire', () => {
     const driver = await smallDriver()
     const db = driver.level()
     const sublevel = db.sublevel('sub')
-    for (const level of [db, sublevel])
+    for (const level of [db, sublevel]) {
       level.hooks.prewrite.add(
         ({ key }: any, batch: any) => key === 'a' && batch.add({ type: 'put', key: 'count', value: '1' }),
       )
+    }
     await db.put('a', '1', { ttlMs: 1 })
     await sublevel.put('a', '1', { ttlMs: 1 })
     for (const level of [db, sublevel]) {
@@ -181,10 +184,11 @@ describe('keys that expire', () => {
     async (size) => {
       const driver = await smallDriver()
       const db = driver.level()
-      for (let round = 0; round < 20; round += 1, driver.now += 10)
+      for (let round = 0; round < 20; round += 1, driver.now += 10) {
         await db.batch(
           Array.from({ length: size }, (_, at) => ({ type: 'put', key: `${round}/${at}`, value: '', ttlMs: 1 })),
         )
+      }
       const storedCount = (await driver.systemKeys()).filter((table) => table === 'e').length
       expect(storedCount).toBeLessThanOrEqual(3 * size + 3)
     },

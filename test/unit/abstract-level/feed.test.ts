@@ -92,8 +92,9 @@ describe('the change feed', () => {
     await driver.restoreFrom(leader)
     expect(await waiting).toMatchObject({ code: 'LEVEL_FEED_GAP' })
     await driver.reopen()
-    for (const after of ['0-0', '99-0'])
+    for (const after of ['0-0', '99-0']) {
       expect(await errorOf(db.changes({ after }).next())).toMatchObject({ code: 'LEVEL_FEED_GAP' })
+    }
     const after = await cursorOf(leader)
     await db.put('b', '2')
     expect((await db.changes({ after }).next()).value).toMatchObject({ operations: [{ key: 'b' }] })

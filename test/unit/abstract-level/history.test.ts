@@ -144,8 +144,9 @@ describe('feeds with a history', () => {
     for (const key of ['new', 'newer', 'newest']) await restored.level().put(key, '')
     await restored.commit()
     await restored.reopen()
-    for (const after of [between, await cursorOf(lost)])
+    for (const after of [between, await cursorOf(lost)]) {
       expect(await errorOf(restored.level().changes({ after }).next())).toMatchObject({ code: 'LEVEL_FEED_GAP' })
+    }
   })
 
   it('a history keeps at least retentionBytes, shrinks when that is lowered, and is deleted at 0', async () => {

@@ -51,8 +51,9 @@ async function open({ reserveBytes = 0 } = {}) {
         const { location } = database as Partial<GuardedLevel>
         const journal = location && newestJournal(location)
         const { done } = await real.startCompaction(first, last)
-        if (location && journal === newestJournal(location))
+        if (location && journal === newestJournal(location)) {
           violations.push('writes continue before the memtable is switched')
+        }
         if (first > '\x08') return { done }
         hooks.pieces += 1
         return { done: done.then(() => hooks.pieceEnd) }
@@ -100,9 +101,11 @@ async function open({ reserveBytes = 0 } = {}) {
   const recordCount = async () => {
     expect(files(/\.log$/).map((path) => statSync(path).size)).toEqual([0])
     let count = 0
-    for (const path of files(/\.ldb$/))
-      for await (const keys of keysInTable(path, statSync(path).size))
+    for (const path of files(/\.ldb$/)) {
+      for await (const keys of keysInTable(path, statSync(path).size)) {
         count += keys.filter(([prefix]) => [VALUES, CHECKSUMS].includes(String.fromCharCode(prefix!))).length
+      }
+    }
     return count
   }
   const expectKeys = (count: number) => eventually(async () => expect(await recordCount()).toBe(2 * count))

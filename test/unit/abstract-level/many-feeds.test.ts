@@ -79,8 +79,13 @@ describe('many change feeds', () => {
     await driver.commit()
     const changes = Promise.all(Array.from({ length: 20 }, () => db.changes({ after, key: 'c' }).next()))
     const openViews = new Set<number>()
-    for (let isDone = false; !isDone; isDone = await Promise.race([changes.then(() => true), turn().then(() => false)]))
+    for (
+      let isDone = false;
+      !isDone;
+      isDone = await Promise.race([changes.then(() => true), turn().then(() => false)])
+    ) {
       openViews.add(driver.state.stats().openViews)
+    }
     expect(Math.max(...openViews)).toBe(1)
   })
 

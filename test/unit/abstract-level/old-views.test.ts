@@ -235,8 +235,9 @@ describe('an old view of a LevelState', () => {
         () => db.get('a', { snapshot }),
         async () => db.getSync('a', { snapshot }),
         () => db.iterator({ snapshot }).all(),
-      ])
+      ]) {
         expect(await errorOf(read())).toMatchObject({ code: 'LEVEL_IO_ERROR', retryable: true })
+      }
       expect([await db.values().all(), driver.corruptions]).toEqual([['third', 'second'], []])
     },
   )

@@ -37,8 +37,9 @@ function commitUnfenced(level: SmallLevel, writes: Record<string, Buffer | null>
     { type: 'put', key: SUMMARY_KEY, value: encodeSummary({ hash: 7, index }) },
     { type: 'put', key: receiptKey(index), value: Buffer.of(index) },
   ]
-  for (const [key, value] of Object.entries(writes))
+  for (const [key, value] of Object.entries(writes)) {
     addRecords(operations, `db\0${key}`, value && seal(`db\0${key}`, value))
+  }
   return level.batch(operations)
 }
 
@@ -114,8 +115,9 @@ describe('a LevelState of an earlier release', () => {
     tags: 'slow',
   }, async () => {
     const folder = await affectedFolder(LONG_KEY, DELETION, dropTombstone)
-    for (let count = 0; count < 2; count++)
+    for (let count = 0; count < 2; count++) {
       expect(await errorOf(start(folder))).toMatchObject({ code: 'LEVEL_CORRUPTION' })
+    }
     expect(readdirSync(folder)).toEqual(['db-0'])
   })
 

@@ -193,8 +193,9 @@ describe('a command of a LevelState', () => {
       writeCommand(put('', { sizeBytes: 2 }), { type: 'stage', id: 0, offset: 0 }),
       writeCommand(put('x', { expiry: Number.NaN }), { type: 'write' }),
       writeCommand(put('x', {})),
-    ])
+    ]) {
       expect(() => new LevelState().beforePropose(command, { version: 1 })).toThrow(/malformed/)
+    }
   })
 
   it('a LevelState whose validate is async still takes commands, and warns once that it cannot refuse them after an await', () => {
@@ -280,8 +281,9 @@ describe('a LevelState', () => {
       flipped(20),
       flipped(9),
       Buffer.concat([bytes, Buffer.of(0)]),
-    ])
+    ]) {
       expect(await errorOf(follower.state.restore(inPieces(damaged, 7)))).toMatchObject({ code: 'RAFT_CORRUPTION' })
+    }
     expect(await errorOf(follower.state.restore(inPieces(Buffer.from('{"other":"format"}'), 7)))).toMatchObject({
       code: 'RAFT_VERSION',
     })

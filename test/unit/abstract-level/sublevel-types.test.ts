@@ -52,8 +52,9 @@ it("TypeScript infers the keys and values of a sublevel's update, transact and c
     // @ts-expect-error -- the values are numbers
     await counts.update('a', () => 'text')
     await counts.transact(async (snapshot) => [{ type: 'put', key: 'b', value: await counts.get('a', { snapshot }) }])
-    for await (const { operations } of counts.changes())
+    for await (const { operations } of counts.changes()) {
       for (const each of operations) if (each.type === 'put') expectTypeOf(each.value).toBeNumber()
+    }
   }
   expect(check).toBeTypeOf('function')
 })

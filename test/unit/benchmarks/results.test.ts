@@ -87,8 +87,9 @@ describe('benchmark statistics', () => {
   it("the latency benchmark divides each store's median by that of its own bare program and of the other checkouts", () => {
     const loads = new Loads('Title', ['store'])
     const rounds = { wal: [2, 8], level: [6, 6], 'level@old': [12, 12], 'bare-node': [1, 2], 'bare-level': [3, 6] }
-    for (const [name, times] of Object.entries(rounds))
+    for (const [name, times] of Object.entries(rounds)) {
       for (const p50Us of times) loads.add([name], { ...load(1), p50Us })
+    }
     const builds = [
       { name: 'wal', store: 'wal' },
       { name: 'level', store: 'level' },

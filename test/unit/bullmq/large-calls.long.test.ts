@@ -105,8 +105,9 @@ describe('a flow above limits.commandBytes', () => {
       for (const [key, value] of [
         ['garbage', Uint8Array.of(0x95)],
         ['other value', Uint8Array.of(0x91, 1)],
-      ])
+      ]) {
         apply(['maps', 1, { type: 'set', map: '', key, value }])
+      }
       expect(apply(['bullmq', 1, { type: 'addStaged', queue: 'q', now: 1, keys }]).outcome).toEqual({
         refused: 'noJob',
       })

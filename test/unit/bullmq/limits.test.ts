@@ -71,9 +71,11 @@ describe('full queues', () => {
     replica.add({ id: 'p', hasChildren: true })
     let answer: unknown = 0
     for (let child = 0; answer === 0; child++) {
-      if (child === 0)
-        for (let at = 0; at < 520; at++)
+      if (child === 0) {
+        for (let at = 0; at < 520; at++) {
           replica.add({ id: `c${at}`, parent: { queue: 'q', id: 'p', onFailure: 'waits' } })
+        }
+      }
       take()
       answer = replica.ask({ ...done, id: `c${child}`, value: MIB })
     }

@@ -89,8 +89,9 @@ function requestOf(random: SeededRandom, replica: Replica, queue: string): BullR
 function commandOf(random: SeededRandom, replica: Replica): ClusterCommand {
   const { processes } = replica.state
   const { id, process } = processes.of(random.of('a', 'a', 'b')) ?? { id: processes.of('a') ? 'b' : 'a', process: 0 }
-  if (process === 0 || random.below(150) === 0)
+  if (process === 0 || random.below(150) === 0) {
     return ['processes', { type: 'hello', id, after: process, aliveMs: 9, foundingId: 'f' }]
+  }
   if (random.below(150) === 0) return ['processes', { type: 'bye', process }]
   const queue = random.of('p', 'q')
   return ['bullmq', process, { ...requestOf(random, replica, queue), queue, now: replica.now }]
@@ -133,11 +134,12 @@ describe('BullMQ queue state', () => {
       for (let step = 0; step < STEPS; step++) {
         // Most seeds upgrade to state version 4 partway through, with storage limits that the existing data may already
         // exceed.
-        if (step === (seed % 4) * 150)
+        if (step === (seed % 4) * 150) {
           for (const each of [steady, restarted]) {
             each.version = 4
             each.limits = LIMITS[seed % 3]!
           }
+        }
         restarted.now = steady.now += random.below(100) === 0 ? 60_000 : random.below(8)
         const command = commandOf(random, steady)
         if (step % 20 === 0) {

@@ -50,8 +50,9 @@ describe('jobs of a BullMQ worker', () => {
     for (const process of again) work(process, async () => 'ran')
     produceIn(again[0]!)
     await sim.run(2_000)
-    for (const job of jobs)
+    for (const job of jobs) {
       expect(await jobOf(job)).toMatchObject({ returnvalue: 'ran', stalledCounter: 1, attemptsStarted: 2 })
+    }
   })
 
   it.each([0, 1])(
@@ -142,8 +143,9 @@ describe('jobs of a BullMQ worker', () => {
     await add(1)
     const worker = work(b, null)
     const job = await sim.settled(worker.getNextJob('mine'))
-    for (const child of [{ id: '\ud83d', queue: 'bull:mails' }, null as never])
+    for (const child of [{ id: '\ud83d', queue: 'bull:mails' }, null as never]) {
       expect(await sim.settled(job.moveToWaitingChildren('mine', { child }))).toBe(false)
+    }
     vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 0.5)
     const fieldsToUpdate = { stacktrace: '["\ud83d"]' }
     await sim.settled(worker.getBackend().retryJob(job.id!, false, 'mine', { fieldsToUpdate }))

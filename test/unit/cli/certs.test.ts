@@ -130,8 +130,9 @@ describe('helios-raft certs', () => {
     expect(renewed.serialNumber).not.toBe(former.serialNumber)
     expect(renewed.subjectAltName).toBe(former.subjectAltName)
     expect(renewed.subjectAltName).toContain('DNS:db.example.com')
-    for (const address of ['10.0.0.1', '::1', 'fd00::a:1', '::ffff:1.2.3.4', '1:2:3:4:5:6:7:8'])
+    for (const address of ['10.0.0.1', '::1', 'fd00::a:1', '::ffff:1.2.3.4', '1:2:3:4:5:6:7:8']) {
       expect(renewed.checkIP(address)).toBe(address)
+    }
     await run('--nodes', 'node-1', '--new-keys')
     expect(read('node-1.key')).not.toBe(key)
   })

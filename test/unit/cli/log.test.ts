@@ -91,8 +91,9 @@ describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
     await logStore.open()
     onTestFinished(() => logStore.close())
     const stderr = expect.stringContaining(`in use by ${LOCK_OWNER}: stop that node`)
-    for (const name of [...READERS, 'export'] as const)
+    for (const name of [...READERS, 'export'] as const) {
       expect(await helios(name, data)).toEqual({ code: 4, stdout: '', stderr })
+    }
   })
 
   it('the commands read what a killed cluster of an earlier release left, and change no byte of it', {

@@ -118,8 +118,9 @@ describe.each(['wal', 'level'] as const)('a node with the %s store', (store) => 
     const before = hashesOf(data)
     const { stdout } = await helios('recover', data)
     expect(stdout).toMatch(/members: a=a, b=b, c=c\n[^]*LOST: for certain, committed entries up to 99[^]*Nothing was/)
-    for (const name of ['inspect', 'verify', 'export'] as const)
+    for (const name of ['inspect', 'verify', 'export'] as const) {
       expect(await helios(name, data)).toMatchObject({ code: 0 })
+    }
     expect(hashesOf(data)).toEqual(before)
     expect(await helios('recover', data, '--yes')).toMatchObject({ code: 0 })
     const { node, db } = await start(data, { store })

@@ -131,12 +131,14 @@ export class EngineCluster {
     for (const other of this.processes.keys()) {
       const here = this.network.local(id)
       const there = this.network.local(other)
-      if (other !== id && there !== undefined)
+      if (other !== id && there !== undefined) {
         for (const [from, to] of [
           [here, there],
           [there, here],
-        ])
+        ]) {
           to!.accept(from!.hello)
+        }
+      }
     }
     engine.begin()
     return process

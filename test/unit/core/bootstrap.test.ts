@@ -33,8 +33,9 @@ describe('a cluster without a configuration', () => {
   it('nodes without a configuration never campaign or grant votes', () => {
     const cluster = empty()
     cluster.run(10_000)
-    for (const node of cluster.up)
+    for (const node of cluster.up) {
       expect(node.state).toMatchObject({ role: 'follower', currentTerm: 0, votedFor: null })
+    }
     const vote = { type: 'requestVote', term: 1, lastLogIndex: 9, lastLogTerm: 1, leadershipTransfer: false } as const
     cluster.node('b').receive('a', vote)
     cluster.node('b').receive('a', { ...vote, type: 'preVote', term: 2, round: 1 })
@@ -180,8 +181,9 @@ describe('during bootstrap', () => {
       cluster.onOutput = (node, output) => void (isFounded ||= node.id === 'a' && output.isFounded)
       // Each step completes one write or delivers one message.
       for (let step = 0; step < delivered; step++) {
-        if (cluster.node('a').persist(1) === 0 && cluster.network[0] !== undefined)
+        if (cluster.node('a').persist(1) === 0 && cluster.network[0] !== undefined) {
           cluster.deliverPacket(cluster.network[0])
+        }
         if (step % 7 === 6) cluster.advance(30)
       }
       cluster.crash('a')

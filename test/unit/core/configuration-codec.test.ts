@@ -25,8 +25,9 @@ describe('the configuration codec', () => {
       fc.property(arbConfiguration, (configuration) => {
         const bytes = encodeConfiguration(configuration)
         expect(decodeConfiguration(bytes)).toEqual(configuration)
-        for (let length = 0; length < bytes.length; length++)
+        for (let length = 0; length < bytes.length; length++) {
           expect(decodeConfiguration(bytes.slice(0, length))).toBeNull()
+        }
         expect(decodeConfiguration(Uint8Array.from([...bytes, 0]))).toBeNull()
       }),
       { numRuns: sampleSize(60) },

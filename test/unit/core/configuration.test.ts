@@ -42,8 +42,9 @@ describe('configurationProblem', () => {
 describe('isNodeId', () => {
   it('isNodeId accepts only 1 to 64 letters, digits, dots, underscores and hyphens', () => {
     for (const id of ['a', 'Node-1.eu_west', 'x'.repeat(64)]) expect(isNodeId(id), id).toBe(true)
-    for (const id of ['', 'x'.repeat(65), 'a/b', ' a', 'a ', 'ä', 7, undefined])
+    for (const id of ['', 'x'.repeat(65), 'a/b', ' a', 'a ', 'ä', 7, undefined]) {
       expect(isNodeId(id), `${id}`).toBe(false)
+    }
   })
 })
 

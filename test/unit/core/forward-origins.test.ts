@@ -17,8 +17,9 @@ function leaderWithFullTable(): SoloCore {
   isAnswered(leader, 'b')
   const { forwardOrigins } = leader.state
   const origin = forwardOrigins.get('b')!
-  for (let at = 1; at < MAX_FORWARD_ORIGINS; at++)
+  for (let at = 1; at < MAX_FORWARD_ORIGINS; at++) {
     forwardOrigins.set(`x${at}`, { ...origin, answers: new Map(origin.answers) })
+  }
   return leader
 }
 

@@ -71,8 +71,9 @@ describe('LogTrail', () => {
 
   it('the in-memory index of log terms (LogTrail) stores one record per term, not one per log entry', () => {
     const trail = emptyTrail(0, 0)
-    for (let index = 1; index <= 1_000; index++)
+    for (let index = 1; index <= 1_000; index++) {
       appendRun(trail, { first: index, last: index, term: Math.ceil(index / 250), timestamp: 0 })
+    }
     expect(trail.runs).toEqual([
       { first: 1, term: 1 },
       { first: 251, term: 2 },

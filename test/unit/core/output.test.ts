@@ -269,8 +269,9 @@ describe('Output', () => {
       isFounded: true,
       leader: { id: null, term: 1 },
     }
-    for (const [name, value] of Object.entries(single))
+    for (const [name, value] of Object.entries(single)) {
       expect(Object.assign(new Output(), { [name]: value }).isEmpty, name).toBe(false)
+    }
   })
 
   it('a batch of Raft core output keeps the highest lease duration and compaction index set on it, and allows only one decision on a received snapshot', () => {

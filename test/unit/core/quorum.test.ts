@@ -9,8 +9,9 @@ import { configurationOf } from '../../support/core-cluster.js'
 const IDS = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
 
 function* subsets(ids: readonly NodeId[]): Generator<ReadonlySet<NodeId>> {
-  for (let bits = 0; bits < 2 ** ids.length; bits++)
+  for (let bits = 0; bits < 2 ** ids.length; bits++) {
     yield new Set(ids.filter((_, at) => Math.floor(bits / 2 ** at) % 2 === 1))
+  }
 }
 
 /** Reference implementation of a majority, by counting. */
@@ -68,8 +69,9 @@ describe('Quorum', () => {
     for (const left of subsets(IDS)) {
       if (!hasQuorum(joint, left)) continue
       for (const right of subsets(IDS)) {
-        if (!hasQuorum({ incoming: old, outgoing: [] }, right) && !hasQuorum({ incoming: next, outgoing: [] }, right))
+        if (!hasQuorum({ incoming: old, outgoing: [] }, right) && !hasQuorum({ incoming: next, outgoing: [] }, right)) {
           continue
+        }
         expect([...left].some((id) => right.has(id))).toBe(true)
       }
     }

@@ -11,8 +11,9 @@ const vote = (core: SoloCore, from: NodeId): void => {
 
 const preVotes = (core: SoloCore, ...from: readonly NodeId[]): void => {
   const { preVoteRound: round, currentTerm } = core.state
-  for (const id of from)
+  for (const id of from) {
     core.receive(id, { type: 'preVoteResponse', term: currentTerm + 1, round, voteGranted: true } satisfies Message)
+  }
 }
 
 /** Creates a candidate of term 1 whose election has timed out, so it is requesting pre-votes for term 2. */

@@ -29,8 +29,9 @@ export function sourceOf(file: string, name: string): string {
   const declared = lines.findIndex((line) => top.test(line))
   const first = declared === -1 ? lines.findLastIndex((line) => member.test(line)) : declared
   const [head] = lines.slice(first, first + 1)
-  if (first === -1 || head === undefined)
+  if (first === -1 || head === undefined) {
     throw new Error(`${file} has no ${name}: say in the page what to quote instead`)
+  }
   const indent = /^ */.exec(head)?.[0] ?? ''
   const length = /[{([]$/.test(head) ? lines.slice(first + 1).findIndex((line) => isEnd(line, indent)) + 2 : 1
   const text = lines.slice(first, first + length).map((line) => line.slice(indent.length))

@@ -60,8 +60,9 @@ describe('a session', () => {
       let lossCount = 1
       world.isLost = (packet) => isForward(packet, 0) && lossCount-- > 0
       const outcomes = []
-      for (let count = 0; count < 100; count++, await world.clock.run(1))
+      for (let count = 0; count < 100; count++, await world.clock.run(1)) {
         outcomes.push(outcomeOf(session.propose(new Uint8Array(size), FOREVER)))
+      }
       expect(new Set(await world.settled(Promise.all(outcomes)))).toEqual(new Set(['applied', 'rejected']))
     }
   })
@@ -88,8 +89,9 @@ describe('latency', () => {
     ['learner', { ids: 'abcd', learners: 'c', roundTrips: { ...FAR, ad: 2 } }, 152],
   ])('a write on a far %s takes one round trip to the leader, and one to its majority', async (_, layout, ms) => {
     const world = await startFarCluster({ roundTrips: FAR, node: GUIDE_TIMINGS, ...layout })
-    for (let count = 0; count < 5; count++, await world.clock.run(170))
+    for (let count = 0; count < 5; count++, await world.clock.run(170)) {
       expect(await world.settled(world.timed(world.node('c').propose(1)))).toBe(ms)
+    }
   })
 
   it('a far member asks for a replica count four times while the first answer is on its way', async () => {

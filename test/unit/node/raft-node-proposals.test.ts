@@ -33,8 +33,9 @@ describe('propose on the leader', () => {
   test('proposeMany names the index of an invalid command and proposes none of them', async () => {
     const { leader } = await begin()
     const commands = [bytes(1), 'text' as unknown as Uint8Array]
-    for (const proposer of [leader, await cluster.settled(leader.openSession())])
+    for (const proposer of [leader, await cluster.settled(leader.openSession())]) {
       expect((await errorOf(proposer.proposeMany(commands))).message).toMatch(/^commands\[1\]: /)
+    }
     expect(cluster.machine(leader.id).total).toBe(0)
   })
 
@@ -234,8 +235,9 @@ describe('propose on a follower', () => {
     const proposals = [1, 2, 3].map((value) => follower!.propose(bytes(value)))
     await cluster.clock.run(1)
     for (const { from, to, message } of cluster.network.sent.slice(seen)) {
-      if (message.type === 'proposeRequest')
+      if (message.type === 'proposeRequest') {
         for (let copy = 0; copy < 3; copy++) cluster.network.inject(from, to, message)
+      }
     }
     await cluster.settled(Promise.all(proposals))
     await cluster.clock.run(500)

@@ -23,8 +23,9 @@ async function codesUntilTimer(clock: Clock, call: Call): Promise<readonly strin
   clock.schedule(clock.now() + 1, () => (hasFired = true))
   const codes = new Set<string>()
   const loop = async (): Promise<void> => {
-    for (let attempt = 0; attempt < MAX_ATTEMPTS && !hasFired; attempt++)
+    for (let attempt = 0; attempt < MAX_ATTEMPTS && !hasFired; attempt++) {
       await call().catch(({ code }: RaftError) => codes.add(code))
+    }
     if (!hasFired) codes.add('starved')
   }
   const loops = Promise.all([loop(), loop(), loop()])
@@ -152,8 +153,9 @@ describe('retry loops on a node', () => {
 
   it('errors that no retry can cure are never delayed', async () => {
     const { leader } = await started()
-    for (let at = 0; at < BURST_ERRORS + 100; at++)
+    for (let at = 0; at < BURST_ERRORS + 100; at++) {
       expect(isRaftError(await errorOf(leader.propose(bytes(1), { timeoutMs: -1 })), 'RAFT_INVALID_OPTION')).toBe(true)
+    }
   })
 
   it('stopping a node delivers its delayed errors, and leaves no timer', async () => {

@@ -105,8 +105,9 @@ describe('state machine versions', () => {
   it('the cluster raises the state machine version even if the last member to become ready catches up by installing a snapshot', async () => {
     const cluster = new TestCluster({ options: { snapshot: { trailingEntries: 0 } } })
     onTestFinished(() => cluster.stop())
-    for (const id of cluster.ids)
+    for (const id of cluster.ids) {
       cluster.make(id, { ...memoryStorage(), stateMachine: new DeferredUpgrade(2) as never })
+    }
     const { leader, followers } = await cluster.start()
     // A node queries the versions only of peers whose hello it has received.
     const locals = cluster.ids.map((id) => cluster.network.local(id))

@@ -6,8 +6,9 @@ import { Application, HOUR_MS, largeBatch, range } from './application.js'
 /** Reads at least `count` operations, as in "put key". */
 async function take(feed: AsyncIterable<LevelChange<string, string>>, count: number): Promise<string[]> {
   const seen: string[] = []
-  for await (const { operations } of feed)
+  for await (const { operations } of feed) {
     if (seen.push(...operations.map(({ type, key }) => `${type} ${key}`)) >= count) break
+  }
   return seen
 }
 

@@ -27,8 +27,9 @@ describe('playground URLs', () => {
 
   it('invalid values in the playground URL fall back to defaults', () => {
     const usual = { scene: 'election', seed: 1, nodes: 5, isRuleBroken: false }
-    for (const hash of ['', '#', '#nodes=99&seed=-1', '#scene=election&nodes=2.5&rule=broken'])
+    for (const hash of ['', '#', '#nodes=99&seed=-1', '#scene=election&nodes=2.5&rule=broken']) {
       expect(settingsIn(hash)).toMatchObject(usual)
+    }
     expect(settingsIn('#scene=diverged-log&nodes=3')).toMatchObject({ nodes: 7 })
     expect(settingsIn('#scene=nowhere')).toMatchObject({ ...usual, unknown: 'nowhere' })
   })

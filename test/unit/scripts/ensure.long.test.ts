@@ -35,8 +35,9 @@ function createTree(): string {
     'build/installed.mjs',
     'build/lock.mjs',
     'build/programs.mjs',
-  ])
+  ]) {
     cpSync(join(scripts, name), join(tree, 'scripts', name))
+  }
   writeFileSync(join(tree, 'package-lock.json'), '{}')
   writeFileSync(join(tree, NPM_PATH), NPM)
   return tree

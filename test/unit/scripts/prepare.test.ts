@@ -14,8 +14,9 @@ let tree = ''
 beforeEach(() => {
   tree = realpathSync(tempDirectory('prepare-test-'))
   mkdirSync(join(tree, 'scripts'))
-  for (const name of ['prepare.mjs', 'build/compiler.mjs', 'build/installed.mjs'])
+  for (const name of ['prepare.mjs', 'build/compiler.mjs', 'build/installed.mjs']) {
     cpSync(join(scripts, name), join(tree, 'scripts', name))
+  }
   writeFileSync(join(tree, 'package-lock.json'), '{}')
 })
 

@@ -126,8 +126,9 @@ describe('combine with adopt', () => {
     expect(fromAdoptingSnapshot.state).toEqual(fromLoneSnapshot.parts.main.state)
     expect(rolledBack.state).toEqual(fromLoneSnapshot.parts.main.state)
     expect(nodes.divergences).toEqual([])
-    for (const command of [LOOKS_COMBINED, { part: 'main', command: LOOKS_ENVELOPED }])
+    for (const command of [LOOKS_COMBINED, { part: 'main', command: LOOKS_ENVELOPED }]) {
       await expect(nodes.propose('c', command)).rejects.toMatchObject({ code: 'RAFT_VERSION', retryable: true })
+    }
   })
 
   it('a later program replays each command of the adopted part by its version of that time, and the lone program is refused', {

@@ -82,8 +82,9 @@ describe('a combined state machine', () => {
       return { machine: combine({ blob, total: new Total() }), pulled: () => pulled }
     }
     const whole = await snapshotOf(cut(bytes.length).machine)
-    for (const size of [1_000, BLOCK_BYTES, BLOCK_BYTES + 1])
+    for (const size of [1_000, BLOCK_BYTES, BLOCK_BYTES + 1]) {
       expect(Buffer.compare(await snapshotOf(cut(size).machine), whole)).toBe(0)
+    }
 
     const { machine, pulled } = cut(1_000)
     const chunks = (await machine.snapshot({ index: 1, term: 1, signal }))[Symbol.asyncIterator]()
@@ -246,8 +247,9 @@ describe('a snapshot of a combined state machine', () => {
       bytes.subarray(0, -1),
       bytes.subarray(0, 20),
       bytes.subarray(0, 0),
-    ])
+    ]) {
       await expect(target.restore(streamOf(damaged), meta)).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
+    }
     expect(target.parts.a.value).toBe(1)
   })
 })

@@ -120,8 +120,9 @@ describe('createStateMachine', () => {
 
   it('a createStateMachine restore keeps the old state if the snapshot has another format or its stream fails at the end', async () => {
     const machine = holding('old')
-    for (const foreign of [Buffer.from('{"count":1}'), Uint8Array.of(0x93, 1, 0x90, 0x91, 0x91, 0)])
+    for (const foreign of [Buffer.from('{"count":1}'), Uint8Array.of(0x93, 1, 0x90, 0x91, 0x91, 0)]) {
       await expect(machine.restore(streamOf(foreign), meta)).rejects.toMatchObject({ code: 'RAFT_VERSION' })
+    }
     async function* failing(): AsyncGenerator<Uint8Array> {
       yield* await holding('new').snapshot(context)
       throw new Error('bad checksum')

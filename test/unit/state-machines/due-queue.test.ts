@@ -58,8 +58,9 @@ describe('DueQueue', () => {
       ['c', 30],
       ['a', 10],
       ['b', 10],
-    ] as const)
+    ] as const) {
       queue.add(name, due)
+    }
     expect([queue.remove('b', 10), queue.remove('never added', 30), queue.remove('a', 11)]).toEqual([
       true,
       false,

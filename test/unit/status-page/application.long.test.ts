@@ -66,8 +66,9 @@ describe('the status page of a cluster', () => {
   })
 
   it("the status page doesn't call a cluster healthy while a budget refuses writes", async () => {
-    for (const { state } of [sim.leader, ...sim.followers])
+    for (const { state } of [sim.leader, ...sim.followers]) {
       Object.defineProperty(state, 'limits', { value: { ...state.limits, mapBytes: 10_000 } })
+    }
     const map = sim.leader.cluster.map('settings')
     await sim.settled(map.set('key', 'x'.repeat(9_000)))
     expect((await pageOf()).words).toContain('The cluster is healthy')

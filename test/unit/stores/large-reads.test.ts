@@ -23,8 +23,9 @@ async function temporaryDirectory(): Promise<string> {
 async function fill(store: LogStore): Promise<void> {
   await store.open()
   onTestFinished(() => store.close())
-  for (let first = 1; first <= ENTRY_COUNT; first += 200)
+  for (let first = 1; first <= ENTRY_COUNT; first += 200) {
     await store.write({ entries: Array.from({ length: 200 }, (_, at) => entry(first + at, 1, ENTRY_BYTES)) })
+  }
 }
 
 const readAll = (store: LogStore) => store.read(1, ENTRY_COUNT, ENTRY_COUNT * ENTRY_BYTES)

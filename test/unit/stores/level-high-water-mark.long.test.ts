@@ -95,8 +95,9 @@ test('opening a LevelDB log fails with RAFT_CORRUPTION if all its files are gone
 test('a LevelDB log opens with all its entries when the marker file that records its last write is missing or truncated', async () => {
   await appendAndClose(ENTRIES)
   expect(await start((folder) => rm(join(folder, 'reached')))).toBe(ENTRIES)
-  for (const bytes of [0, 5, 20])
+  for (const bytes of [0, 5, 20]) {
     expect(await start((folder) => truncate(join(folder, 'reached'), bytes))).toBe(ENTRIES)
+  }
 })
 
 test('a LevelDB log that was reopened several times still detects a truncated journal and fails with RAFT_CORRUPTION', async () => {

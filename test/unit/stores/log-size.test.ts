@@ -61,8 +61,9 @@ it.each([
   const { logStore } = levelStorage({ directory })
   await logStore.open()
   onTestFinished(() => logStore.close())
-  for (const entry of entries(1, 3, { term: 1 }))
+  for (const entry of entries(1, 3, { term: 1 })) {
     await logStore.write({ entries: [{ ...entry, data: randomBytes(MIB) }] })
+  }
   const journals = readdirSync(join(directory, 'log')).filter((name) => /^\d+\.log$/.test(name))
   expect(Math.floor(statSync(join(directory, 'log', journals.sort().at(-1)!)).size / MIB)).toBe(journalMib)
 })

@@ -31,8 +31,9 @@ async function storedSnapshot() {
 
 it('a snapshot file is read correctly from offsets just before, at and after the point where an earlier read saved its partial hash', async () => {
   const { read } = await storedSnapshot()
-  for (const offset of [RESUME_BYTES + 1, RESUME_BYTES - 1, RESUME_BYTES, CONTENT.length - 1, CONTENT.length, 0])
+  for (const offset of [RESUME_BYTES + 1, RESUME_BYTES - 1, RESUME_BYTES, CONTENT.length - 1, CONTENT.length, 0]) {
     expect((await read(offset)).equals(CONTENT.subarray(offset)), `from ${offset}`).toBe(true)
+  }
 })
 
 it('a resumed read of a snapshot file skips the part that was already hashed, while a read from the start still verifies it', async () => {

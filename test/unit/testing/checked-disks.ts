@@ -49,8 +49,9 @@ export class CheckedDisks {
   readonly history = new History(this.invariants)
 
   constructor(...ids: string[]) {
-    for (const id of ids)
+    for (const id of ids) {
       this.disks.set(id, new VirtualDisk({ timeline: this.timeline, random: new SimulationRandom(1n) }))
+    }
   }
 
   /** Writes entries in term 1, with a vote for `a`. */

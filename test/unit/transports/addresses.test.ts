@@ -17,14 +17,16 @@ let openSockets = 0
 
 function lookup(host: string, _: object, done: (error: Error | null, found?: object[]) => void): void {
   const found = names[host]
-  if (found === undefined) queueMicrotask(() => done(new Error('ENOTFOUND')))
-  else if (found !== null)
+  if (found === undefined) {
+    queueMicrotask(() => done(new Error('ENOTFOUND')))
+  } else if (found !== null) {
     queueMicrotask(() =>
       done(
         null,
         found.map((address) => ({ address })),
       ),
     )
+  }
 }
 
 class RouteSocket extends EventEmitter {
@@ -98,8 +100,9 @@ describe('TcpTransport.addressesOf', () => {
     await transport.addressesOf('known:1')
     names = { known: null, new: null }
     const answers: (readonly string[])[] = []
-    for (const address of ['known:1', 'new:1', 'new:2'])
+    for (const address of ['known:1', 'new:1', 'new:2']) {
       void transport.addressesOf(address).then((all) => answers.push(all))
+    }
     await vi.advanceTimersByTimeAsync(500)
     expect(answers).toEqual([['10.0.0.1:1'], ['new:1'], ['new:2']])
     expect(dns.lookup).toHaveBeenCalledTimes(3)

@@ -118,8 +118,9 @@ describe('Backoff', () => {
 describe('HalfOpen', () => {
   it('the TCP listener limits the number of unfinished handshakes, both per remote address and in total', () => {
     const peerAddresses = new HalfOpen()
-    for (let count = 0; count < MAX_HALF_OPEN_PER_ADDRESS; count += 1)
+    for (let count = 0; count < MAX_HALF_OPEN_PER_ADDRESS; count += 1) {
       expect(peerAddresses.admit('10.0.0.1', 0)).toBe(true)
+    }
     expect(peerAddresses.admit('10.0.0.1', 0)).toBe(false)
     for (let count = MAX_HALF_OPEN_PER_ADDRESS; count < MAX_HALF_OPEN; count += 1) {
       expect(peerAddresses.admit(`10.0.1.${count}`, 0)).toBe(true)
@@ -148,8 +149,9 @@ describe('HalfOpen', () => {
       peerAddresses.releaseForMember(`10.0.0.${count}`)
     }
     for (let count = 0; count < MAX_HALF_OPEN; count += 1) expect(peerAddresses.admit(`10.0.1.${count}`, 0)).toBe(true)
-    for (let count = 0; count < MAX_HALF_OPEN_PER_ADDRESS; count += 1)
+    for (let count = 0; count < MAX_HALF_OPEN_PER_ADDRESS; count += 1) {
       expect(peerAddresses.admit('10.0.0.1', 0)).toBe(true)
+    }
     expect(peerAddresses.admit('10.0.0.1', 0)).toBe(false)
     // With more known addresses than a cluster can have, the oldest is evicted.
     expect([peerAddresses.admit('10.0.0.0', 0), peerAddresses.admit('10.0.1.64', 0)]).toEqual([false, false])

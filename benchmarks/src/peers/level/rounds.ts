@@ -57,13 +57,14 @@ export async function runLevelRounds(
   }
   for (let round = 1; round <= rounds; round += 1) {
     progress(`round ${round} of ${rounds}`)
-    for (const name of orderForRound(names, round))
+    for (const name of orderForRound(names, round)) {
       await systems.resume(name, async (system) => {
         const all = orderForRound(takenOf(name), round)
         // Warm up with reads, because writes would leave background work for the first measurement.
         await settle(system, { ...(all[0] as LevelResults).workload, operation: 'get' })
         for (const each of all) each.rounds.push(await measure(system, each.workload, { seconds, progress }))
       })
+    }
   }
   return taken
 }

@@ -34,8 +34,9 @@ export async function measureBareRoundTrips(roundTrips: RoundTrips, directory: s
     const { addresses, delay } = await startRelays(group, members)
     await delay(roundTrips)
     const measuredMs: number[] = []
-    for (const [marker, to] of PAIRS)
+    for (const [marker, to] of PAIRS) {
       measuredMs.push(await echoMs({ address: addresses[MEMBERS.indexOf(to)] ?? '', marker }))
+    }
     return measuredMs
   } finally {
     echo.close()

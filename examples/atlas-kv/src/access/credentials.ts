@@ -43,8 +43,9 @@ export async function readCredentials(
 ): Promise<Credentials> {
   const passwords = passwordFile === null ? null : await readPasswordFile(passwordFile)
   // A template rendered without its secret must not turn its header into the password.
-  if (passwords?.hasOnlyComments === true && previous?.hasOnlyComments === false)
+  if (passwords?.hasOnlyComments === true && previous?.hasOnlyComments === false) {
     throw new StartError(`${passwords.where} has only comments: write a password into it`)
+  }
   const users = usersFile === null ? null : await readSecretFile(usersFile, USERS_FILE_FLAG)
   const files = [passwords, users].filter((file) => file !== null)
   const fileEntries = [
@@ -56,8 +57,9 @@ export async function readCredentials(
   if (password !== null || files.length > 0) validateEntries(entries, files)
   const list = entries.map((entry) => new Credential(entry))
   const comment = passwords?.signingComment ?? null
-  if (comment !== null)
+  if (comment !== null) {
     list.push(new Credential({ name: DEFAULT_USER, right: 'admin', password: comment, isSignatureOnly: true }))
+  }
   return {
     list,
     warnings: [
@@ -80,30 +82,34 @@ function userOf({ text, where }: SecretLine): Entry {
   if (right === undefined) {
     throw new StartError(`${where} is not "name right password", with the right ${RIGHTS.join(', ')}`)
   }
-  if (!NAME.test(name))
+  if (!NAME.test(name)) {
     throw new StartError(`${where} has a name that is longer than 64 characters, or not ASCII, or has a colon`)
+  }
   return { where, name, right, password }
 }
 
 function validateEntries(entries: readonly Entry[], files: readonly SecretFile[]): void {
   const where = files.map((file) => file.where).join(' and ')
-  if (entries.length > MAX_CREDENTIALS)
+  if (entries.length > MAX_CREDENTIALS) {
     throw new StartError(`there are more than ${MAX_CREDENTIALS} passwords in ${where}: remove some`)
+  }
   const byName = new Map<string, Entry>()
   const byPassword = new Map<string, Entry>()
   for (const entry of entries) {
     checkPassword(entry)
     const same = byName.get(entry.name) ?? entry
-    if (same.right !== entry.right)
+    if (same.right !== entry.right) {
       throw new StartError(
         `${entry.where} gives ${entry.name} a different right from ${same.where}: keep one of the two`,
       )
+    }
     // Passwords must be unique, because a bearer token carries no user name.
     const other = byPassword.get(entry.password) ?? entry
-    if (other.name !== entry.name)
+    if (other.name !== entry.name) {
       throw new StartError(
         `${entry.where} has the password of another user, in ${other.where}: each needs one of its own`,
       )
+    }
     byName.set(entry.name, entry)
     byPassword.set(entry.password, entry)
   }

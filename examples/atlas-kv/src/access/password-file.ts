@@ -23,8 +23,9 @@ export async function readPasswordFile(path: string): Promise<PasswordFile> {
   const warnings = lines.filter(({ text }) => text.startsWith('#')).map(passwordWarning)
   const [first] = file.lines
   // Earlier releases didn't start with a line that is an invalid password, so none signs with it.
-  if (first === undefined || first === lines[0] || passwordProblem(first.text) !== null)
+  if (first === undefined || first === lines[0] || passwordProblem(first.text) !== null) {
     return { ...file, lines, hasOnlyComments, signingComment: null, warnings }
+  }
   return { ...file, lines, hasOnlyComments, signingComment: first.text, warnings: [commentWarning(first), ...warnings] }
 }
 

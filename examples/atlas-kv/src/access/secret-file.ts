@@ -34,8 +34,9 @@ export async function readSecretFile(path: string, flag: string): Promise<Secret
   const { bytes, isPublic, isLasting } = await readWhole(path, MAX_BYTES).catch((cause: unknown) => {
     throw new StartError(`cannot read ${where}: ${reasonOf(cause)}`, { cause })
   })
-  if (bytes.length > MAX_BYTES)
+  if (bytes.length > MAX_BYTES) {
     throw new StartError(`${where} is larger than ${MAX_BYTES} bytes: is it the right file?`)
+  }
   const lines = textOf(bytes, where)
     .split(/\r\n|\n|\r/)
     .map((text, at) => ({ where: `line ${at + 1} of ${where}`, text }))
@@ -46,8 +47,9 @@ export async function readSecretFile(path: string, flag: string): Promise<Secret
 
 function textOf(bytes: Buffer, where: string): string {
   // UTF-16 without a byte order mark can be valid UTF-8, with a zero byte in its first character.
-  if (!isUtf8(bytes) || bytes.subarray(0, 2).includes(0))
+  if (!isUtf8(bytes) || bytes.subarray(0, 2).includes(0)) {
     throw new StartError(`${where} is not UTF-8 text: save it as UTF-8`)
+  }
   // TextDecoder strips a byte order mark.
   return new TextDecoder().decode(bytes)
 }

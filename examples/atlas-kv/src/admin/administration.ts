@@ -235,8 +235,9 @@ export class Administration {
     const { id: own, role, configuration } = this.#node.status()
     // A read that is already in flight still completes during shutdown, but by then the status no longer lists the
     // members.
-    if (role === 'stopped' || role === 'failed')
+    if (role === 'stopped' || role === 'failed') {
       throw new RaftError('RAFT_STOPPED', `'${own}' is stopping: ask another node`)
+    }
     return configuration.members.find((member) => member.id === id) ?? null
   }
 }

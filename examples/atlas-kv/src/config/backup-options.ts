@@ -113,8 +113,9 @@ function restoreOf(
   environment: Readonly<Record<string, string | undefined>>,
 ): RestoreCommand {
   const dataDirectory = flags.get('data-dir')
-  if (dataDirectory === undefined)
+  if (dataDirectory === undefined) {
     throw new UsageError('restore needs --data-dir DIR: an empty directory for the new node')
+  }
   const raft = addressOf(flags.get('raft-addr') ?? '127.0.0.1:7000', '--raft-addr')
   return {
     command: 'restore',

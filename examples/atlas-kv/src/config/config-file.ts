@@ -110,11 +110,13 @@ class Reader {
     const written = this.#lines[line - 1] ?? ''
     const space = UNICODE_SPACE.exec(written)
     const cause = written.startsWith('```') ? 'this line is Markdown: remove it' : text
-    if (space === null) this.#problems.push(`${this.#path}:${line}:${column}: ${cause}`)
-    else
+    if (space === null) {
+      this.#problems.push(`${this.#path}:${line}:${column}: ${cause}`)
+    } else {
       this.#problems.push(
         `${this.#path}:${line}:${space.index + 1}: this looks like a space but is another character, ${codeOf(space[0])}, often copied from a web page: retype it`,
       )
+    }
   }
 
   #where(key: string, at: Position): string {
@@ -133,9 +135,11 @@ class Reader {
   }
 
   #subsection(key: string, { at, value }: ConfigEntry): void {
-    if (value.kind === 'map') this.#section(key, value.entries)
-    else if (value.kind !== 'nothing')
+    if (value.kind === 'map') {
+      this.#section(key, value.entries)
+    } else if (value.kind !== 'nothing') {
       this.#addProblem(at, `${key} is a section: indent its settings below it, such as ${exampleIn(key)}`)
+    }
   }
 
   #readKey(key: string, { value }: ConfigEntry): void {
@@ -170,10 +174,13 @@ class Reader {
   #set(name: string, value: FileValue): void {
     const known = this.#values.get(name)
     const amountOf = LOWEST_VALUE_WINS.get(name) ?? (() => Number.NaN)
-    if (known === undefined || known.text === '') this.#values.set(name, value)
-    else if (amountOf(value.text) < amountOf(known.text)) this.#values.set(name, value)
-    else if (known.text !== value.text && value.text !== '' && !(amountOf(value.text) >= amountOf(known.text)))
+    if (known === undefined || known.text === '') {
+      this.#values.set(name, value)
+    } else if (amountOf(value.text) < amountOf(known.text)) {
+      this.#values.set(name, value)
+    } else if (known.text !== value.text && value.text !== '' && !(amountOf(value.text) >= amountOf(known.text))) {
       this.#problems.push(`${known.where} and ${value.where} mean the same, but differ: drop one of the two`)
+    }
   }
 
   /** Returns the node's value as a string, or null after recording a problem. */
@@ -221,16 +228,19 @@ class Reader {
     const written = node.kind === 'text' ? splitMember(node.text.trim()) : null
     const found = new Map<string, string>(Object.entries(written ?? {}))
     for (const { key, at, value } of node.kind === 'map' ? node.entries : []) {
-      if (key !== 'id' && key !== 'address')
+      if (key !== 'id' && key !== 'address') {
         this.#addProblem(at, `${name} has ${quote(key)}, but only id and address are allowed`)
-      else found.set(key, this.#text(undefined, value, this.#where(`the ${key} of ${name}`, value.at)) ?? '')
+      } else {
+        found.set(key, this.#text(undefined, value, this.#where(`the ${key} of ${name}`, value.at)) ?? '')
+      }
     }
     const id = found.get('id')
     const address = found.get('address')
     const where = this.#where(name, node.at)
     try {
-      if (id === undefined || address === undefined)
+      if (id === undefined || address === undefined) {
         throw new UsageError(`${where} needs both: { id: "node-2", address: "127.0.0.1:7001" }`)
+      }
       if (id === '' || address === '') return null
       return {
         id: nodeIdOf(id, `the id of ${where}`),
@@ -247,12 +257,15 @@ class Reader {
 function problemIn(text: string, setting: Setting | undefined): string | null {
   const shown = setting?.isSecret === true ? '' : `, ${quote(text)}`
   if (text.trim() === '') return 'is empty: write a value, or remove the line'
-  if (text.includes(REPLACEMENT_CHARACTER))
+  if (text.includes(REPLACEMENT_CHARACTER)) {
     return `contains a character that is not valid UTF-8${shown}: save the file as UTF-8, and retype the character`
-  if (/^[\u201c\u201d\u201e\u2018\u2019\u00ab\u00bb]/.test(text))
+  }
+  if (/^[\u201c\u201d\u201e\u2018\u2019\u00ab\u00bb]/.test(text)) {
     return `begins with a typographic quote${shown}: use " or '`
-  if (/[\u0000-\u001f\u007f]/.test(text.replace(/\n$/, '')))
+  }
+  if (/[\u0000-\u001f\u007f]/.test(text.replace(/\n$/, ''))) {
     return `contains a line break, tab or other control character${shown}: in double quotes \\n and \\t are escapes, in single quotes they are literal`
+  }
   return null
 }
 

@@ -110,11 +110,15 @@ class Converter {
       const value = this.#node(pair.value, key.at)
       const name = key.kind === 'text' ? key.text : ''
       const known = entries.get(name)
-      if (name === '<<') for (const item of value.kind === 'list' ? value.items : [value]) merged.add(item)
-      else if (name === '') this.#problems.push({ at: key.at, text: 'a name is needed before the colon' })
-      else if (known !== undefined)
+      if (name === '<<') {
+        for (const item of value.kind === 'list' ? value.items : [value]) merged.add(item)
+      } else if (name === '') {
+        this.#problems.push({ at: key.at, text: 'a name is needed before the colon' })
+      } else if (known !== undefined) {
         this.#problems.push({ at: key.at, text: `${name} appears twice, first on line ${known.at.line}: keep one` })
-      else entries.set(name, { key: name, at: key.at, value })
+      } else {
+        entries.set(name, { key: name, at: key.at, value })
+      }
     }
     // Keys written next to `<<` override merged keys, and among merged keys the first wins.
     for (const node of merged) {

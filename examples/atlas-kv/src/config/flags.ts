@@ -109,8 +109,9 @@ export function parseBoolean(text: string): boolean | null {
  * secret
  */
 function unexpected(word: string, previous: FlagSpec | null): UsageError {
-  if (previous?.isSecret === true)
+  if (previous?.isSecret === true) {
     return new UsageError(`unexpected argument after --${previous.name}: put a value with spaces in quotes`)
+  }
   return new UsageError(`unexpected argument ${quote(word)}: every setting is a flag (see --help)`)
 }
 

@@ -42,8 +42,9 @@ export function resolveLogCommand(words: readonly string[], flags: Flags): Verif
       `${action === undefined ? 'log needs an action' : `unknown action ${quote(action)}`}: ${USAGE}`,
     )
   }
-  if (directory === undefined || directory === '')
+  if (directory === undefined || directory === '') {
     throw new UsageError(`log ${action} needs the data directory of a node: ${USAGE}`)
+  }
   if (extra !== undefined) throw new UsageError(`unexpected argument ${quote(extra)}: ${USAGE}`)
   if (action === 'verify') {
     const [given] = flags.keys()
@@ -52,8 +53,9 @@ export function resolveLogCommand(words: readonly string[], flags: Flags): Verif
   }
   const from = indexOf(flags, 'from')
   const to = indexOf(flags, 'to')
-  if (from !== null && to !== null && from > to)
+  if (from !== null && to !== null && from > to) {
     throw new UsageError(`--from ${from} is greater than --to ${to}: swap them`)
+  }
   return { command: 'log dump', directory, from, to, values: flags.get('values') === 'true' }
 }
 

@@ -37,7 +37,8 @@ export function loginOf(flags: Flags, environment: Environment): Login | undefin
   const ports = environment[variableOf('tls-ports')]?.split(',').map((port) => port.trim())
   const ca = flags.get(CA) ?? (ports === undefined || ports.includes('http') ? given(CA) : null)
   const user = flags.get(USER)
-  if (user !== undefined && password === null)
+  if (user !== undefined && password === null) {
     throw new UsageError(`--${USER} ${quote(user)} needs a password: add ${PASSWORD_FILE_FLAG} FILE`)
+  }
   return password === null && ca === null ? undefined : { user: user ?? 'default', password, ca }
 }

@@ -39,10 +39,11 @@ export function applyNodeTable(values: SettingValues, { table }: ConfigFile): vo
 function supplyAddresses({ nodes, where }: NodeTable, values: SettingValues): void {
   const ids = nodes.map(({ id }) => id)
   const id = values.text('raft-node-id') ?? ''
-  if (!values.has('raft-node-id'))
+  if (!values.has('raft-node-id')) {
     throw new UsageError(
       `${where} lists ${ids.join(', ')}: specify which of them this node is with --raft-node-id ${ids[0]}`,
     )
+  }
   const own = nodes.find((node) => node.id === id)
   if (own === undefined) {
     const meant = nearest(id, ids)

@@ -158,11 +158,12 @@ export function resolveAtlasOptions(
   if (flags.get('help') === 'true') return 'help'
   if (flags.get('version') === 'true') return 'version'
   const values = new SettingValues({ settings: SETTINGS, flags, environment, file })
-  if (file !== null)
+  if (file !== null) {
     values.attempt(
       () => applyNodeTable(values, file),
       () => {},
     )
+  }
   const options = optionsFrom(values, [
     ...(file?.warnings ?? []),
     ...unfilledWarnings(SETTINGS, values),
@@ -266,8 +267,9 @@ function timingsOf(values: SettingValues): Pick<AtlasOptions, 'electionTimeoutMs
   const heartbeatIntervalMs = values.read('heartbeat-interval', durationOf)
   return values.attempt(
     () => {
-      if (electionTimeoutMs >= HEARTBEATS_PER_ELECTION * heartbeatIntervalMs)
+      if (electionTimeoutMs >= HEARTBEATS_PER_ELECTION * heartbeatIntervalMs) {
         return { electionTimeoutMs, heartbeatIntervalMs }
+      }
       const [election, heartbeat] = ['election-timeout', 'heartbeat-interval'].map(
         (name) => `${values.where(name)} ${values.text(name)}`,
       )

@@ -38,12 +38,14 @@ export function passwordSourcesOf(values: SettingValues): PasswordSources {
   const passwordFile = values.text(PASSWORD_FILE) ?? null
   // A deployment template with a missing secret must not leave the server without a password.
   const [mention] = values.mentions(PASSWORD)
-  if (password === null && passwordFile === null && mention !== undefined)
+  if (password === null && passwordFile === null && mention !== undefined) {
     throw new UsageError(`${mention} is set but empty: give it a password, or unset it`)
-  if (password !== null && passwordFile !== null)
+  }
+  if (password !== null && passwordFile !== null) {
     throw new UsageError(
       `${values.where(PASSWORD)} and ${values.where(PASSWORD_FILE)} are both given: drop one of the two`,
     )
+  }
   const problem = password === null ? null : passwordProblem(password)
   if (problem !== null) throw new UsageError(`the password of ${values.where(PASSWORD)} ${problem}`)
   return { password, passwordFile, usersFile: values.text(USERS_FILE) ?? null }

@@ -51,15 +51,18 @@ export function resolveRecoverCommand(words: readonly string[], flags: Flags): R
 /** Parses --members, which must name exactly one node, because the logs of two survivors could differ. */
 function survivorOf(members: string): Pick<RecoverCommand, 'nodeId' | 'raft'> {
   if (members === '') throw new UsageError(`recover needs --members ID=HOST:PORT, the survivor: ${USAGE}`)
-  if (members.includes(','))
+  if (members.includes(',')) {
     throw new UsageError(
       `--members ${quote(members)} names several: one survivor continues, the others are wiped and added again`,
     )
+  }
   const member = splitMember(members)
-  if (member === null || !member.address.includes(':'))
+  if (member === null || !member.address.includes(':')) {
     throw new UsageError(`--members ${quote(members)} is not ID=HOST:PORT, such as node-1=10.0.0.1:7000`)
+  }
   const raft = addressOf(member.address, '--members')
-  if (isWildcard(raft))
+  if (isWildcard(raft)) {
     throw new UsageError(`--members ${quote(members)} has no host: other nodes need one to reach the survivor`)
+  }
   return { nodeId: nodeIdOf(member.id, '--members'), raft: formatAddress(raft) }
 }

@@ -52,10 +52,12 @@ export function resolveTls(values: SettingValues): TlsOptions | null {
       `${values.where(lonely)} needs a certificate for this node: add --tls-cert FILE and --tls-key FILE`,
     )
   }
-  if (cert === undefined)
+  if (cert === undefined) {
     throw new UsageError(`${values.where('tls-key')} belongs to a certificate: add --tls-cert FILE`)
-  if (key === undefined)
+  }
+  if (key === undefined) {
     throw new UsageError(`${values.where('tls-cert')} needs the key of that certificate: add --tls-key FILE`)
+  }
   const ports = values.read('tls-ports', portsOf)
   if (ports.has('raft') && ca === null) {
     throw new UsageError(
@@ -69,12 +71,14 @@ export function resolveTls(values: SettingValues): TlsOptions | null {
 export function resolveRaftSecret(values: SettingValues): string | { readonly file: string } | null {
   const secret = values.text(SECRET)
   const file = values.text(SECRET_FILE)
-  if (secret !== undefined && file !== undefined)
+  if (secret !== undefined && file !== undefined) {
     throw new UsageError(`${values.where(SECRET)} and ${values.where(SECRET_FILE)} are both given: drop one of the two`)
+  }
   // A deployment template with a missing secret must not leave Raft traffic unencrypted.
   const [mention] = values.mentions(SECRET)
-  if (secret === undefined && file === undefined && mention !== undefined)
+  if (secret === undefined && file === undefined && mention !== undefined) {
     throw new UsageError(`${mention} is set but empty: give it a secret, or unset it`)
+  }
   return secret ?? (file === undefined ? null : { file })
 }
 

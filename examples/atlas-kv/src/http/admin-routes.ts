@@ -117,8 +117,9 @@ function fieldsOf<Name extends string>(
     throw badRequest(`the body is not a JSON object: send ${example}`)
   }
   const unknown = Object.keys(body).find((name) => !(names as readonly string[]).includes(name))
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     throw badRequest(`the body has an unknown field ${JSON.stringify(unknown)}: send ${example}`)
+  }
   return body as Readonly<Partial<Record<Name, unknown>>>
 }
 

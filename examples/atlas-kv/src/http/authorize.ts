@@ -52,8 +52,9 @@ async function identityOf(c: Context, access: Access): Promise<Identity> {
   if (shown === null) throw challenge(c, 'a password is needed: send it as "Authorization: Bearer PASSWORD"')
   const answer = access.logIn({ address: addressOf(c), ...shown })
   if (!('refused' in answer)) return answer
-  if (answer.refused === 'crowded')
+  if (answer.refused === 'crowded') {
     throw new HttpError(429, 'TOO_MANY_PASSWORDS', 'too many wrong passwords from your address: try again in a second')
+  }
   await answer.delay
   throw challenge(c, 'the password is wrong')
 }

@@ -32,8 +32,9 @@ export class BodyBudget {
     let ownBytes = 0
     try {
       return await work((bytes) => {
-        if (ownBytes + bytes > SMALL_BYTES && this.#heldBytes + bytes > BODIES_BYTES)
+        if (ownBytes + bytes > SMALL_BYTES && this.#heldBytes + bytes > BODIES_BYTES) {
           throw new HttpError(429, 'RAFT_OVERLOADED', 'too many large requests are in progress: retry later')
+        }
         ownBytes += bytes
         this.#heldBytes += bytes
       })

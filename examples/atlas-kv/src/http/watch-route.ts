@@ -47,8 +47,9 @@ export class WatchRoute {
     if (c.req.raw.method !== 'GET') throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'watches support only GET')
     const prefix = prefixIn(new URL(c.req.url).search)
     const asked = resumeIndexOf(c.req.header('Last-Event-ID'), c.req.query('from'))
-    if (this.#watchers.size >= MAX_WATCHERS)
+    if (this.#watchers.size >= MAX_WATCHERS) {
       throw new HttpError(503, 'CROWDED', `this node has ${MAX_WATCHERS} watchers already: ask another one`)
+    }
     const watcher: Watcher = { identity: clientOf(c), ended: new AbortController() }
     this.#watchers.add(watcher)
     endWithClient(c, watcher)
@@ -71,12 +72,13 @@ export class WatchRoute {
     const { index } = await this.#options.node.read(() => undefined, { consistency: 'linearizable' })
     if (asked === null) return index
     const way = 'read the keys again (GET /kv?prefix=), and send the X-Raft-Index of that answer as Last-Event-ID'
-    if (asked > index)
+    if (asked > index) {
       throw new HttpError(
         410,
         'GONE',
         `this cluster has not reached index ${asked}, so it is a different cluster or was restored: ${way}`,
       )
+    }
     const { evictedIndex } = this.#history
     if (asked >= evictedIndex) return asked
     throw new HttpError(

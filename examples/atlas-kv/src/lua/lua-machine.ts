@@ -111,8 +111,9 @@ export class LuaMachine {
       // Install after loading the libraries, so that they keep the faster original functions. Their integers fit in 32
       // bits.
       if (edition > 1) this.#wide.install(this.#state)
-      if (this.#compile(shebang.code, NAME) !== 0)
+      if (this.#compile(shebang.code, NAME) !== 0) {
         return `ERR Error compiling script (new function): ${this.#message()}`
+      }
       lua.lua_rawseti(this.#state, REGISTRY, SCRIPT)
       return { sha: sha1(text), isReadOnly: shebang.isReadOnly, edition, ...this.#capture() }
     } catch (error) {
@@ -160,9 +161,11 @@ export class LuaMachine {
     lua.lua_rawgeti(state, REGISTRY, SCRIPT)
     const status = lua.lua_pcall(state, 0, 1, 1)
     if (status === NO_MEMORY) return lua.lua_error(state)
-    if (status !== 0) this.#answer = this.#values.failure(state)
-    else
+    if (status !== 0) {
+      this.#answer = this.#values.failure(state)
+    } else {
       this.#answer = new ScriptReplyReader(lua, this.#values, { state, maxAnswerBytes, edition: this.#edition }).read()
+    }
     return 0
   }
 

@@ -74,8 +74,9 @@ const LONG_JUMP = Symbol('an error of Lua')
 export function luaInstance(): LuaExports {
   const path = createRequire(import.meta.url).resolve('wasmoon-lua5.1/dist/liblua5.1.wasm')
   const bytes = readFileSync(path)
-  if (createHash('sha256').update(bytes).digest('hex') !== SHA256)
+  if (createHash('sha256').update(bytes).digest('hex') !== SHA256) {
     throw new Error(`${path} is another Lua than this release runs scripts with. Install the packages again: npm ci`)
+  }
   const module = new webAssembly.Module(metered(bytes, MEMORY_PAGES))
   const nothing = (): number => 0
   const env: WasmImports = Object.fromEntries(webAssembly.Module.imports(module).map(({ name }) => [name, nothing]))

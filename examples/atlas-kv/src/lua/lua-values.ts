@@ -149,10 +149,11 @@ function printed(value: number): string {
   const [digits = '', power = '0'] = value.toExponential(16).split('e')
   const exponent = Number(power)
   const shortest = digits.replace(/\.?0+$/, '')
-  if (exponent >= -4 && exponent < 17)
+  if (exponent >= -4 && exponent < 17) {
     return value
       .toFixed(16 - exponent)
       .replace(/(\..*?)0+$/, '$1')
       .replace(/\.$/, '')
+  }
   return `${shortest}e${exponent < 0 ? '-' : '+'}${String(Math.abs(exponent)).padStart(2, '0')}`
 }

@@ -206,15 +206,20 @@ class Rewriter {
     const reader = this.#reader
     if (code === 0x0e) {
       for (let left = reader.number(); left >= 0; left--) reader.skipNumber()
-    } else if (code === 0x43) reader.at += 4
-    else if (code === 0x44) reader.at += 8
-    else if (code === 0xfc && reader.byte() < 8) return
-    else if (code === 0x40 || code > 0xc4 || (code >= 0x1c && code < 0x20) || code === 0x25)
+    } else if (code === 0x43) {
+      reader.at += 4
+    } else if (code === 0x44) {
+      reader.at += 8
+    } else if (code === 0xfc && reader.byte() < 8) {
+      return
+    } else if (code === 0x40 || code > 0xc4 || (code >= 0x1c && code < 0x20) || code === 0x25) {
       throw new RangeError(`the WebAssembly module has an instruction ${code} that isn't counted`)
-    else if (code === 0x11 || (code >= 0x28 && code <= 0x3e)) {
+    } else if (code === 0x11 || (code >= 0x28 && code <= 0x3e)) {
       reader.skipNumber()
       reader.skipNumber()
-    } else if (ONE_NUMBER.has(code)) reader.skipNumber()
+    } else if (ONE_NUMBER.has(code)) {
+      reader.skipNumber()
+    }
   }
 
   /** Emits code that gives a NaN on top of the stack the sign it has on most machines. */

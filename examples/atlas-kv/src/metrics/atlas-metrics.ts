@@ -143,8 +143,9 @@ function addKeys(register: Registry, { machine }: Sources): void {
       registers: [register],
       collect() {
         this.reset()
-        for (const [db, database] of machine.state.databases.entries())
+        for (const [db, database] of machine.state.databases.entries()) {
           if (db === 0 || database.size > 0) this.set({ db }, database[field])
+        }
       },
     })
   }

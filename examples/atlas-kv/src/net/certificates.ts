@@ -111,10 +111,12 @@ export function contextOptions({ cert, key, ca }: Pems): SecureContextOptions {
 /** Describes why the PEM files are unusable, or returns null if the certificate and key are valid and match. */
 function problemOf(pems: Pems, files: CertificateFiles): string | null {
   try {
-    if (pems.ca !== undefined && !pems.ca.includes('-----BEGIN CERTIFICATE-----'))
+    if (pems.ca !== undefined && !pems.ca.includes('-----BEGIN CERTIFICATE-----')) {
       return `the file of --tls-ca holds no certificate: check ${JSON.stringify(files.ca)}`
-    if (pems.key.includes('ENCRYPTED'))
+    }
+    if (pems.key.includes('ENCRYPTED')) {
       return "the key is encrypted with a passphrase: decrypt it with 'openssl pkey -in KEY -out NEW'"
+    }
     createSecureContext(contextOptions(pems))
     return null
   } catch (error) {

@@ -184,8 +184,9 @@ async function bodyOf(response: IncomingMessage): Promise<Buffer> {
   let sizeBytes = 0
   response.on('data', (chunk: Buffer) => {
     sizeBytes += chunk.length
-    if (sizeBytes > MAX_RESPONSE_BYTES)
+    if (sizeBytes > MAX_RESPONSE_BYTES) {
       response.destroy(new Error(`the answer is larger than ${MAX_RESPONSE_BYTES} bytes`))
+    }
   })
   return buffer(response)
 }

@@ -49,12 +49,14 @@ export function isTlsOnly(answer: string): boolean {
 export function tlsReason(error: unknown): string | null {
   if (!(error instanceof Error)) return null
   const code = 'code' in error ? String(error.code) : ''
-  if (isPlainServer(error))
+  if (isPlainServer(error)) {
     return `the server does not use TLS on that port (${code}): omit --tls-ca for a cluster without it`
+  }
   if (UNTRUSTED.test(code)) return `its certificate was not issued by the authority of --tls-ca (${code})`
   if (code === 'CERT_HAS_EXPIRED') return `its certificate has expired (${code}): renew it`
-  if (code === 'CERT_NOT_YET_VALID')
+  if (code === 'CERT_NOT_YET_VALID') {
     return `its certificate is not valid yet (${code}): compare the clocks of both machines`
+  }
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return `${error.message}: renew it with that host among its names`
   return /^the certificate of the server/.test(error.message) ? error.message : null
 }

@@ -35,8 +35,9 @@ const LISTEN_SYSCALLS: readonly unknown[] = ['getaddrinfo', 'bind', 'listen']
  */
 export function listenError(error: unknown, what: string, address: Address, flag: string): StartError {
   // The Raft transport also loads its credentials when it listens. Those errors name the file, and the port is not at fault.
-  if (isRaftError(error) && !LISTEN_SYSCALLS.includes((error.cause as NodeJS.ErrnoException | undefined)?.syscall))
+  if (isRaftError(error) && !LISTEN_SYSCALLS.includes((error.cause as NodeJS.ErrnoException | undefined)?.syscall)) {
     return new StartError(`cannot start: ${error.message}`, { cause: error })
+  }
   return new StartError(`cannot listen for ${what} on ${formatAddress(address)} (${flag}): ${reasonOf(error)}`, {
     cause: error,
   })

@@ -151,8 +151,9 @@ export class Batch {
       bytes += expectedBytes(step.command, this.#client.session.host)
       writesLeft -= 1
       // When memory is full, run writes one at a time, because a write may free memory for the next.
-      if (writesLeft <= 0 || bytes > ANSWERS_BYTES || writer.room.isFull || writer.endsAppend(step.command))
+      if (writesLeft <= 0 || bytes > ANSWERS_BYTES || writer.room.isFull || writer.endsAppend(step.command)) {
         return at + 1
+      }
     }
     return steps.length
   }
@@ -226,8 +227,9 @@ export class Batch {
   /** Accounts for a reply's size, and checks it against the limit, before the reply is encoded. */
   #outcome(value: KvResult | ReadValue): Outcome {
     const bytes = replySize(value)
-    if (bytes > REPLY_BYTES)
+    if (bytes > REPLY_BYTES) {
       return { ok: false, line: `ERR the answer has ${bytes} bytes and the limit is ${REPLY_BYTES}: ask for less` }
+    }
     this.#answersBytes += bytes
     return { ok: true, value }
   }

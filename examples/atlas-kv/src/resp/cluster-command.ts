@@ -210,8 +210,9 @@ function readKeys(
 }
 
 function* keysIn(database: Database, slot: number): Iterable<ByteString> {
-  for (let part = 0; part < PARTS; part++)
+  for (let part = 0; part < PARTS; part++) {
     for (const [key] of database.part(part)) if (hashSlot(key) === slot) yield key
+  }
 }
 
 function firstOf(keys: Iterable<ByteString>, count: bigint): readonly ByteString[] {

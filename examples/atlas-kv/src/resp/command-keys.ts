@@ -43,8 +43,9 @@ export function keysOf(
   const specs = keySpecsOf(spec)
   if (specs.length === 0) throw new CommandError('ERR The command has no key arguments')
   const { arity } = spec
-  if (arity > 0 ? args.length !== arity : args.length < -arity)
+  if (arity > 0 ? args.length !== arity : args.length < -arity) {
     throw new CommandError('ERR Invalid number of arguments specified for command')
+  }
   return specs.flatMap(({ flags, begin, last, step }) => {
     const count = last === null ? Number(argument(args, begin).toString('latin1')) : 0
     const from = last === null ? begin + 1 : begin

@@ -94,7 +94,8 @@ export function keyUsesOf(name: string, flags: readonly string[]): readonly KeyU
 /** Inverts a table of text to command names into a map of command name to texts. */
 function index(texts: Readonly<Record<string, string>>): ReadonlyMap<string, readonly string[]> {
   const found = new Map<string, string[]>()
-  for (const [text, names] of Object.entries(texts))
+  for (const [text, names] of Object.entries(texts)) {
     for (const name of names.split(/\s+/)) found.set(name, [...(found.get(name) ?? []), text])
+  }
   return found
 }

@@ -157,8 +157,9 @@ export class RespConnection implements MemoryHolder {
     if (
       heldBytes === this.#reportedBytes ||
       (heldBytes > 0 && Math.abs(heldBytes - this.#reportedBytes) < ACCOUNTED_BYTES)
-    )
+    ) {
       return
+    }
     this.#reportedBytes = heldBytes
     this.#shared.memory.hold(this, heldBytes)
   }

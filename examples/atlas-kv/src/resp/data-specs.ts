@@ -27,8 +27,9 @@ function stepOf({ name, parse }: DataCommand, args: Arguments, session: Session)
     return writeStep(parsed, session, (writer, result) => writeResult(writer, result, name))
   }
   const { command } = parsed
-  if (!isQuery(command))
+  if (!isQuery(command)) {
     return writeStep(command, session, (writer, result) => writeResult(writer, parsed.answer(result), name))
+  }
   return readStep(command, session, (writer, value) => {
     writeResult(writer, parsed.answer(value), name)
     return undefined

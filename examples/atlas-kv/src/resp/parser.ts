@@ -253,9 +253,11 @@ export class RespParser {
     const { bulkBytes, argumentBytes, skippedBytes } = this.#limits
     this.#argBytes += length + ARGUMENT_COST
     if (this.#argBytes > Math.max(argumentBytes, skippedBytes)) throw new ProtocolError('invalid bulk length')
-    if (length > bulkBytes) this.#refuse(`argument of ${length} bytes is larger than the limit of ${bulkBytes}`)
-    else if (this.#argBytes > argumentBytes)
+    if (length > bulkBytes) {
+      this.#refuse(`argument of ${length} bytes is larger than the limit of ${bulkBytes}`)
+    } else if (this.#argBytes > argumentBytes) {
       this.#refuse(`command is larger than ${argumentBytes} bytes, counting ${ARGUMENT_COST} more for each argument`)
+    }
     this.#bulkLength = length
     this.#bulkLeft = length
   }

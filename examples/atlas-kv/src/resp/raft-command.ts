@@ -264,8 +264,9 @@ function call<T>(
  * rest is usually the library's message, which explains what to do.
  */
 function errorLine(error: unknown): string {
-  if (error instanceof HttpError)
+  if (error instanceof HttpError) {
     return error.outcome === 'unknown' ? `UNKNOWN ${error.message}` : `ERR ${error.message}`
+  }
   if (!isRaftError(error)) return raftErrorLine(error)
   if (error.outcome === 'unknown') return raftErrorLine(error)
   switch (error.code) {

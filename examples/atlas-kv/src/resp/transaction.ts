@@ -148,8 +148,9 @@ export class Transaction {
       kind: 'read',
       query: (state) => keys.map((key) => state.database(database).get(key)?.index ?? 0),
       reply: (writer, indexes) => {
-        for (const [i, key] of watched.entries())
+        for (const [i, key] of watched.entries()) {
           key.index = Array.isArray(indexes) ? Number(indexes[i]) : NEVER_MATCHES
+        }
         writer.simple('OK')
         return undefined
       },

@@ -177,8 +177,9 @@ export class AtlasServer {
     const { store, isFound } = this.#storage
     const paths = { directory: absolute(dataDirectory), log: absolute(raftDirectory), store }
     this.#logger.info(paths, isFound ? 'Data directory' : 'New data directory')
-    if (isFound && store !== DEFAULT_STORE && this.#options.store === null)
+    if (isFound && store !== DEFAULT_STORE && this.#options.store === null) {
       this.#logger.info({ store }, 'The existing log stays in its store')
+    }
     // A new node has no log to load and starts quickly, so its first clients wait instead of getting an error.
     if (!isFound) this.#resp.holdClients()
     await this.#resp.listen(resp).catch((error: unknown) => {

@@ -129,8 +129,9 @@ export class Discovery {
       }
       // A member has no client address until it has announced one.
       const known = (answer ?? []).map(addressesOf).flatMap(({ resp, http }) => http || resp || [])
-      if (known.length > 0 && this.#isSearching)
+      if (known.length > 0 && this.#isSearching) {
         return onDiscovered({ type: 'cluster', join: known.map(parseEndpoint) })
+      }
     }
   }
 

@@ -68,8 +68,9 @@ export function embeddedOptions(config: AtlasConfig, raft: RaftConfig): AtlasOpt
     'tls-key': ['raft.tls.key', raft.tls?.key],
     'tls-ca': ['raft.tls.ca', raft.tls?.ca],
   }
-  if (typeof config.dataDir !== 'string' || config.dataDir === '')
+  if (typeof config.dataDir !== 'string' || config.dataDir === '') {
     throw new UsageError('dataDir is missing: name the directory for the data of this node')
+  }
   const values = Object.entries(given).flatMap(([name, [where, value]]) => {
     return value === undefined ? [] : [[name, { text: String(value), where }] as const]
   })

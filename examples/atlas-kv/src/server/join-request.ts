@@ -54,8 +54,9 @@ async function askOverHttp(member: Address, joiner: Joiner, signal: AbortSignal)
   )
   if (isTlsOnly(text)) throw new Error(TLS_MISSING)
   const answer = jsonIn(text)
-  if (typeof answer !== 'object' || answer === null || Array.isArray(answer))
+  if (typeof answer !== 'object' || answer === null || Array.isArray(answer)) {
     throw new Error(`what answers there is not Atlas KV (HTTP ${status})`)
+  }
   if (status === 201) return 'added'
   if (status === 200) return 'member'
   if (status === 401 && (await key()) === null) throw new Error(PASSWORD_MISSING)
@@ -67,8 +68,9 @@ async function askOverHttp(member: Address, joiner: Joiner, signal: AbortSignal)
 export function joinFailure(error: unknown): string {
   const code = codeOf(error)
   // A Raft port closes connections that don't start with the Raft handshake.
-  if (code === 'UND_ERR_SOCKET' || code === 'ECONNRESET')
+  if (code === 'UND_ERR_SOCKET' || code === 'ECONNRESET') {
     return `it closed the connection (${code}): name the HTTP or RESP port of a member, not its Raft port`
+  }
   const reason = tlsReason(error)
   if (reason !== null) return reason
   if (code !== '') return `no answer (${code})`

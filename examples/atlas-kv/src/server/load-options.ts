@@ -27,7 +27,8 @@ async function readConfigFile(path: string): Promise<ConfigFile> {
   const { bytes, isPublic } = await readWhole(path, MAX_BYTES).catch((cause: unknown) => {
     throw new StartError(`cannot read ${JSON.stringify(path)} (--config): ${reasonOf(cause)}`, { cause })
   })
-  if (bytes.length > MAX_BYTES)
+  if (bytes.length > MAX_BYTES) {
     throw new StartError(`${JSON.stringify(path)} (--config) is larger than ${MAX_BYTES} bytes: is it the right file?`)
+  }
   return parseConfigFile(bytes, path, isPublic)
 }

@@ -239,8 +239,9 @@ export class RaftAtlas {
    * @throws RaftError, whose `outcome` indicates whether the value may have been set anyway
    */
   async set(key: string, value: string | Uint8Array, { ttlMs }: { readonly ttlMs?: number } = {}): Promise<void> {
-    if (ttlMs !== undefined && !(Number.isSafeInteger(ttlMs) && ttlMs > 0))
+    if (ttlMs !== undefined && !(Number.isSafeInteger(ttlMs) && ttlMs > 0)) {
       throw new RangeError(`ttlMs is ${String(ttlMs)}: use whole milliseconds above 0`)
+    }
     const bytes = typeof value === 'string' ? Buffer.from(value) : value
     const expiry = ttlMs === undefined ? null : { inMs: ttlMs }
     await this.#write({
@@ -290,10 +291,12 @@ export class RaftAtlas {
     const { maxValueBytes } = this.#options
     const refuse = (code: 'RAFT_TOO_LARGE' | 'RAFT_OVERLOADED', text: string): RaftError =>
       new RaftError(code, text, { outcome: 'rejected' })
-    if (commandSize(command) > maxValueBytes)
+    if (commandSize(command) > maxValueBytes) {
       throw refuse('RAFT_TOO_LARGE', `key and value are larger than maxValue, ${maxValueBytes} bytes`)
-    if (command.type === 'set' && this.#capacity.isFull)
+    }
+    if (command.type === 'set' && this.#capacity.isFull) {
       throw refuse('RAFT_OVERLOADED', 'the data has reached the memory limit of a member (maxMemory): delete keys')
+    }
     const [written] = await this.writer.write([command])
     return written?.result ?? null
   }

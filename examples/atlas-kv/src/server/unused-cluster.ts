@@ -31,8 +31,9 @@ type NodeSettings = Pick<
 export async function leaveUnusedCluster(settings: NodeSettings, logger: Logger): Promise<void> {
   // Bootstrapping waits until all peers are up with empty stores, so a peer that has data can't lead to a second
   // cluster.
-  if (settings.join.length > 0 ? authenticatesLeaders(settings) : settings.peers.length > 0)
+  if (settings.join.length > 0 ? authenticatesLeaders(settings) : settings.peers.length > 0) {
     await leaveCluster(settings, logger)
+  }
 }
 
 /**

@@ -135,8 +135,9 @@ export class Database {
       const branch = this.#expired.pop()
       if (branch === undefined) return false
       for (const child of branch.children ?? []) if (child !== undefined) this.#expired.push(child)
-      for (const [i, key] of branch.names.entries())
+      for (const [i, key] of branch.names.entries()) {
         if (this.#table.get(key) === branch.items[i]) this.#table.delete(key)
+      }
       left -= branch.names.length
     }
     return this.#expired.length > 0

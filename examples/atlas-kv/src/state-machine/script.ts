@@ -59,8 +59,9 @@ export function prepareScripts(): void {
 type Execute = (command: PlainCommand, context: ExecutionContext) => KvResult | Work
 
 export function* runScript(command: ScriptCommand, context: ExecutionContext, execute: Execute): Work {
-  if (context.steps.luaSteps > ENTRY_STEPS)
+  if (context.steps.luaSteps > ENTRY_STEPS) {
     return { error: `ERR not run: the scripts before it in this transaction took more than ${ENTRY_STEPS} steps` }
+  }
   const program = luaProgram(command.text, editionOf(context.version))
   if (typeof program === 'string') return { error: program }
   context.scripts.add(program.sha, command.text)

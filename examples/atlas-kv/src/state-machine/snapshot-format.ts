@@ -177,8 +177,9 @@ class Restore {
     if (type === RECORD.header) {
       if (reader.text() !== MAGIC) throw corrupt('it is not a snapshot of Atlas KV')
       this.#format = reader.byte()
-      if (this.#format !== ONE_DATABASE && this.#format !== NUMBERED_DATABASES)
+      if (this.#format !== ONE_DATABASE && this.#format !== NUMBERED_DATABASES) {
         throw corrupt(`its format is version ${this.#format}, this program reads up to ${NUMBERED_DATABASES}`)
+      }
       this.#state.advance(reader.varint())
       this.#stage = 'body'
     } else if (type === RECORD.database && this.#format === NUMBERED_DATABASES) {

@@ -165,18 +165,22 @@ export class AdminClient {
     const { error } = (jsonIn(text) ?? {}) as {
       readonly error?: { readonly message?: unknown; readonly outcome?: unknown }
     }
-    if (isTlsOnly(text))
+    if (isTlsOnly(text)) {
       return new StartError(`${this.address} takes TLS only: add --tls-ca FILE, the authority of its certificate`)
-    if (typeof error?.message !== 'string')
+    }
+    if (typeof error?.message !== 'string') {
       return new StartError(
         `what answers at ${this.address} is not an Atlas KV node (HTTP ${status}): name the HTTP port of a node with --addr`,
       )
-    if (status === 401 && this.#key === null)
+    }
+    if (status === 401 && this.#key === null) {
       return new StartError(
         `${this.address} needs a password: add ${PASSWORD_FILE_FLAG} FILE, or set ATLAS_REQUIREPASS`,
       )
-    if (error.outcome === 'unknown')
+    }
+    if (error.outcome === 'unknown') {
       return new StartError(`the outcome is unknown: ${error.message} (check the result with atlasctl members list)`)
+    }
     return new StartError(`${this.address} refused: ${error.message}`)
   }
 

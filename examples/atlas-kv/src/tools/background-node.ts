@@ -48,8 +48,9 @@ export class BackgroundNode {
   async start(): Promise<number> {
     const pid = (await this.runningPid()) ?? this.#spawn()
     while (!(await this.#isReady())) {
-      if (!isAlive(pid))
+      if (!isAlive(pid)) {
         throw new StartError(`${this.#node.id} ended. The last lines of ${this.log}:\n${this.#lastLines()}`)
+      }
       await wait(POLL_MS)
     }
     return pid
@@ -62,8 +63,9 @@ export class BackgroundNode {
     process.kill(pid, 'SIGTERM')
     const deadline = performance.now() + EXIT_TIMEOUT_MS
     while (isAlive(pid)) {
-      if (performance.now() > deadline)
+      if (performance.now() > deadline) {
         throw new StartError(`${this.#node.id}, process ${pid}, doesn't end: see ${this.log}`)
+      }
       await wait(POLL_MS)
     }
     rmSync(this.#pidFile, { force: true })

@@ -192,6 +192,7 @@ function noopStores(): { readonly logStore: LogStore; readonly snapshotStore: Sn
 async function refuseExisting(file: string, force: boolean): Promise<void> {
   if (force) return
   const found = await stat(file).catch(() => null)
-  if (found !== null)
+  if (found !== null) {
     throw new StartError(`${JSON.stringify(file)} exists already: choose another name, or add --force`)
+  }
 }

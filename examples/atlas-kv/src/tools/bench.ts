@@ -45,10 +45,11 @@ export async function bench(command: BenchCommand, signal: AbortSignal): Promise
 async function connect({ node, login, clients }: BenchCommand): Promise<readonly RespClient[]> {
   const { user, password, trust } = await credentialsOf(login)
   const address = node.host === '' ? { ...node, host: '127.0.0.1' } : node
-  if (password !== null && trust === null && !isLoopback(address))
+  if (password !== null && trust === null && !isLoopback(address)) {
     throw new StartError(
       'bench sends the password in plain text, as every Redis client does: add --tls-ca FILE, or run it on the machine of a node',
     )
+  }
   const open = async (): Promise<RespClient> => {
     const client = await RespClient.over(dial(trust, { address, id: null }))
     const answer = password === null ? await client.call('PING') : await client.call('AUTH', user, password)

@@ -155,19 +155,27 @@ async function overResp(
 
 function problemsOf({ leader, nodes, seenBy }: NodesResponse, told: readonly Answer[]): readonly string[] {
   const problems: string[] = []
-  if (nodes.length === 0) problems.push('the node that was asked is in no cluster')
-  else if (!nodes.some(({ id }) => id === seenBy))
+  if (nodes.length === 0) {
+    problems.push('the node that was asked is in no cluster')
+  } else if (!nodes.some(({ id }) => id === seenBy)) {
     problems.push(`${seenBy}, which was asked, is not a member of the cluster (any more): ask another node with --addr`)
-  else if (leader === null) problems.push('there is no leader')
+  } else if (leader === null) {
+    problems.push('there is no leader')
+  }
   for (const [i, { id, isLeader }] of nodes.entries()) {
     const status = told[i] ?? null
     if (status === null) continue
-    if (typeof status === 'string') problems.push(`${id} ${status}`)
-    else if (status.isDiverged) problems.push(`${id} reports that the states of members differ: see its log`)
-    else if (status.otherClusterPeers !== undefined)
+    if (typeof status === 'string') {
+      problems.push(`${id} ${status}`)
+    } else if (status.isDiverged) {
+      problems.push(`${id} reports that the states of members differ: see its log`)
+    } else if (status.otherClusterPeers !== undefined) {
       problems.push(`${id} has met another cluster with the same id: see its log`)
-    else if (!status.ready) problems.push(`${id} is not ready`)
-    else if (isLeader && !status.quorumOk) problems.push(`${id} leads without a quorum`)
+    } else if (!status.ready) {
+      problems.push(`${id} is not ready`)
+    } else if (isLeader && !status.quorumOk) {
+      problems.push(`${id} leads without a quorum`)
+    }
   }
   return problems
 }

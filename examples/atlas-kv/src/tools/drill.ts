@@ -92,8 +92,9 @@ async function serve(file: string, directory: string, again: string, signal: Abo
     const client = await AdminClient.open({ node })
     while (!('answer' in (await client.glance({ address: node, id: null }, '/readyz', START_MS)))) {
       signal.throwIfAborted()
-      if (server.hasExited || performance.now() - start > START_MS)
+      if (server.hasExited || performance.now() - start > START_MS) {
         throw new StartError(`the restored server does not serve: ${oneLine(lastLine)}`)
+      }
       await wait(POLL_MS)
     }
     const servedMs = Math.round(performance.now() - start)

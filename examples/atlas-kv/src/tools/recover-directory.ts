@@ -24,8 +24,9 @@ export async function recoverDirectory(command: RecoverCommand): Promise<string>
   const members = previous.members.map(({ id }) => id).join(', ')
   const held = `last entry ${lastIndex} of term ${lastTerm}, snapshot ${snapshotIndex}`
   const kept = `${oneLine(`${raftDirectory}: cluster ${clusterId}, ${held}, members ${members}`)}\n`
-  if (dryRun)
+  if (dryRun) {
     return `${kept}nothing was changed: recover the survivor with the highest term; if several have it, the one with the highest entry\n`
+  }
   const others = 'recover on one machine only: wipe every other old member, and add it again with --raft-join'
   return `${kept}${nodeId} is the only voter now\n${others}\nstart it: ${startLine(command)}\n`
 }

@@ -40,8 +40,9 @@ export function membersText({ nodes }: NodesResponse, form: OutputFormat): strin
 
 /** Formats each finding as two lines, the cause and the fix. The `simple` format shows only the cause. */
 export function findingsText(findings: readonly DoctorFinding[], form: OutputFormat): string {
-  if (form === 'json')
+  if (form === 'json') {
     return jsonText({ healthy: !findings.some(isProblem), findings: findings.map(findingWithDeprecatedNames) })
+  }
   if (findings.length === 0) return 'nothing is wrong'
   const cause = ({ severity, cause: text }: DoctorFinding): string => oneLine(`${severity}: ${text}`)
   if (form === 'simple') return findings.map(cause).join('\n')

@@ -25,8 +25,9 @@ function isWanted(environment: Environment): boolean {
   const isOff = valueOf('OTEL_SDK_DISABLED').toLowerCase() === 'true' || valueOf('OTEL_TRACES_EXPORTER') === 'none'
   if (endpoint === undefined || isOff) return false
   // Don't print the value, because it may contain a password.
-  if (!/^https?:\/\/[^/]/i.test(valueOf(endpoint)) || !URL.canParse(valueOf(endpoint)))
+  if (!/^https?:\/\/[^/]/i.test(valueOf(endpoint)) || !URL.canParse(valueOf(endpoint))) {
     throw new UsageError(`${endpoint} is not a URL: give one such as http://127.0.0.1:4318`)
+  }
   const protocol = PROTOCOLS.find((name) => valueOf(name) !== '')
   if (protocol !== undefined && valueOf(protocol) !== PROTOCOL) {
     const advice = `collectors usually accept ${PROTOCOL} on port 4318`

@@ -50,11 +50,12 @@ describe('a cluster of three processes', () => {
     const cluster = await AtlasCluster.start()
     for (const { id } of cluster.nodes) {
       const pipeline = connect(cluster, id).pipeline()
-      for (let i = 0; i < 50; i++)
+      for (let i = 0; i < 50; i++) {
         pipeline
           .set(`p-${i % 5}`, String(i))
           .incr('n')
           .get(`p-${i % 5}`)
+      }
       const replies = (await pipeline.exec()) ?? []
       expect(replies.every(([error]) => error === null)).toBe(true)
       expect(replies.filter((_, i) => i % 3 === 2).map(([, value]) => value)).toEqual(

@@ -33,8 +33,9 @@ it('a leader keeps its term and serves writes while misbehaving clients flood al
   await client.call('SET', 'big', 'x'.repeat(1_000_000))
 
   for (let i = 0; i < 60; i++) sendWithoutReading(leader.resp, `MGET${' big'.repeat(60)}\n`)
-  for (let i = 0; i < 300; i++)
+  for (let i = 0; i < 300; i++) {
     sendWithoutReading(leader.http, 'PUT /kv/x HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 9\r\n\r\nhalf')
+  }
   for (let i = 0; i < 100; i++) sendWithoutReading(leader.raft, 'SSH-2.0-what\r\n')
   const pairs = Array.from({ length: 20_000 }, (_, i) => [`k${i}`, 'v']).flat()
   for (let i = 0; i < 5; i++) sendWithoutReading(leader.resp, command('MSET', ...pairs))

@@ -71,8 +71,9 @@ describe('raft-example', () => {
       expect(node.stdout.match(/Shutdown complete/g)).toHaveLength(1)
     }
     const output = nodes.map((node) => node.stdout).join('')
-    for (const text of ['Won election', 'Entering leader state', 'Became leader', 'is the LEADER', 'Leader is node-'])
+    for (const text of ['Won election', 'Entering leader state', 'Became leader', 'is the LEADER', 'Leader is node-']) {
       expect(output).toContain(text)
+    }
   }, 180_000)
 })
 

@@ -13,8 +13,9 @@ const PAGE = 'examples/atlas-kv/docs/secure-a-cluster.md'
 const LIBRARY_PAGE = 'docs/how-to/secure-a-cluster.md'
 const { stdout, stderr } = spawnSync('redis-cli', ['--help'], { encoding: 'utf8' })
 const hasClients = /--tls/.test(`${stdout}${stderr}`) && spawnSync('curl', ['--version']).status === 0
-if (!hasClients)
+if (!hasClients) {
   console.log('skipped in part: redis-cli with TLS and curl are needed (Debian: apt install redis-tools)')
+}
 afterEach(cleanUp)
 
 it('the security guide starts three Atlas KV nodes that clients reach with TLS and a password', async () => {

@@ -40,8 +40,9 @@ describe('passwords', () => {
     const access = await accessOf({ passwordFile: file('\ufeffnew one\r\n\r\nöld\r\n') })
     expect(who(access, 'default', 'new one')).toBe('default admin')
     expect(who(access, null, 'öld')).toBe('default admin')
-    for (const wrong of ['', 'new', 'new one\r', '\ufeffnew one', 'New one'])
+    for (const wrong of ['', 'new', 'new one\r', '\ufeffnew one', 'New one']) {
       expect(who(access, null, wrong)).toBeNull()
+    }
     expect(who(access, 'ann', 'new one')).toBeNull()
   })
 

@@ -144,8 +144,9 @@ describe('resolveAtlasctlOptions', () => {
   })
 
   it('--help and -h work alone or after a command, and the help lists the commands and flags', () => {
-    for (const argv of [['--help'], ['-h'], ['backup', '--help'], ['backup', '-h']])
+    for (const argv of [['--help'], ['-h'], ['backup', '--help'], ['backup', '-h']]) {
       expect(resolveAtlasctlOptions(argv)).toBe('help')
+    }
     expect(resolveAtlasctlOptions(['--version'])).toBe('version')
     for (const word of [
       'backup FILE',

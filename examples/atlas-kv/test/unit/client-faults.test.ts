@@ -75,8 +75,9 @@ it('HTTP requests, TLS handshakes and invalid data sent to the Redis protocol po
 it('the HTTP requests that atlasctl and joining nodes send to the Redis protocol port are not logged or counted as protocol errors', async () => {
   const client = await AdminClient.open({ node: { host: '127.0.0.1', port: resp.port } })
   await expect(askForNodes(client)).rejects.toMatchObject({ cause: { code: expect.stringMatching(/^HPE_/) } })
-  for (const request of ['GET /version', 'POST /admin/nodes'])
+  for (const request of ['GET /version', 'POST /admin/nodes']) {
     expect(await say(resp.port, `${request} HTTP/1.1\r\nHost: x\r\n\r\nSET a b\r\n`)).toMatch(/^-ERR .* not HTTP\r\n$/)
+  }
   expect([lines, resp.host.counters.protocolErrors]).toEqual([[], 0])
 })
 

@@ -81,8 +81,9 @@ describe('HELP', () => {
       const help = runner.send(name, 'HELP')
       const listed = [...runner.send('COMMAND', 'LIST').matchAll(new RegExp(`\n${name.toLowerCase()}\\|([a-z]+)`, 'g'))]
       expect(listed.length).toBeGreaterThan(1)
-      for (const [, subcommand = ''] of listed)
+      for (const [, subcommand = ''] of listed) {
         expect(help).toMatch(new RegExp(`^\\+${subcommand.toUpperCase()}\\b`, 'm'))
+      }
     }
   })
 })

@@ -178,8 +178,9 @@ describe('sample config files in other encodings and styles', () => {
 
 describe('equivalent config notations', () => {
   it('a config file accepts sizes in all common notations', () => {
-    for (const size of ['512mb', '512 MB', '"512MiB"', '536870912', '536_870_912', '0.5gb'])
+    for (const size of ['512mb', '512 MB', '"512MiB"', '536870912', '536_870_912', '0.5gb']) {
       expect(resolve(`atlas: {maxmemory: ${size}}`).maxMemoryBytes).toBe(512 * 1024 ** 2)
+    }
     expect(() => resolve('atlas: {maxmemory: 512 megabytes}')).toThrow('a size like 512kb, 100mb or 2gb is needed')
   })
 

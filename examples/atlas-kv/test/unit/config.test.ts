@@ -45,8 +45,9 @@ describe('resolveAtlasOptions', () => {
   it('--announce accepts only an address that clients can dial', () => {
     expect(resolve('').announced).toBeNull()
     expect(resolve('--announce [fd00::1]:6379').announced).toEqual({ host: 'fd00::1', port: 6379 })
-    for (const address of [':6379', '0.0.0.0:6379', 'host:0', 'host'])
+    for (const address of [':6379', '0.0.0.0:6379', 'host:0', 'host']) {
       expect(() => resolve(`--announce ${address}`), address).toThrow(UsageError)
+    }
   })
 
   it('-h and -help are aliases of --help', () => {
@@ -92,8 +93,9 @@ describe('resolveAtlasOptions', () => {
     expect((resolveAtlasOptions(flags, other) as { text: string }).text).toMatch(/^listen +:7 +ATLAS_LISTEN$/m)
     expect(() => resolve('', { ATLAS_INSECURE: 'yess' })).toThrow('ATLAS_INSECURE="yess" is neither true nor false')
     for (const yes of ['yes', 'on', 'True', '1']) expect(resolve('', { ATLAS_INSECURE: yes }).insecure).toBe(true)
-    for (const no of ['no', 'Off', 'FALSE', '0'])
+    for (const no of ['no', 'Off', 'FALSE', '0']) {
       expect(resolve(`--raft ${no} --raft-node-id a`).clusterSettings).toEqual([])
+    }
   })
 
   it('peers are read from ATLAS_RAFT_PEERS, which takes precedence over HELIOS_RAFT_PEERS', () => {

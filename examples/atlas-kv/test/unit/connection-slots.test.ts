@@ -21,8 +21,9 @@ describe('Places', () => {
     const server = new EventEmitter()
     const places = new ConnectionSlots(10)
     places.watch(server as never)
-    for (const [name, held] of Object.entries({ small: 1, large: 80, middle: 40 }))
+    for (const [name, held] of Object.entries({ small: 1, large: 80, middle: 40 })) {
       connect(server, name, '10.0.0.1', held * MIB)
+    }
     places.evictToFit(7 * MIB)
     expect(closed.splice(0)).toEqual([])
     places.evictToFit(100 * MIB)

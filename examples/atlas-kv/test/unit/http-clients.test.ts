@@ -35,8 +35,9 @@ it.each(['app/db/host', '/root', 'folder/', 'a//b', 'a/b\nc', 'a/%2F', 'admin/st
     const plain = `/kv/${encodeURI(key)}`
     const encoded = `/kv/${encodeURIComponent(key)}`
     expect((await app.request(plain, PUT)).status).toBe(201)
-    for (const path of [plain, encoded])
+    for (const path of [plain, encoded]) {
       expect(await (await app.request(path)).json()).toMatchObject({ key, value: 'one' })
+    }
     expect((await app.request(plain, { method: 'POST' })).status).toBe(405)
     expect(await (await app.request(plain, { method: 'DELETE' })).json()).toEqual({ deleted: true })
   },
@@ -56,10 +57,12 @@ it('a key with slashes needs the same rights as any other', async () => {
 
 it('a dot segment in a key with slashes is refused, instead of naming another key', async () => {
   const port = await listen()
-  for (const key of ['a/./b', 'a/x/../b', 'a/%2E/b', 'a/.?ttl=1s'])
+  for (const key of ['a/./b', 'a/x/../b', 'a/%2E/b', 'a/.?ttl=1s']) {
     expect(await exchange(port, `PUT /kv/${key}`, PUT)).toMatch(/HTTP\/1.1 400.*%2F/s)
-  for (const key of ['a%2F.%2Fb', 'a/.b', 'a/b..', './a'])
+  }
+  for (const key of ['a%2F.%2Fb', 'a/.b', 'a/b..', './a']) {
     expect(await exchange(port, `GET /kv/${key}`)).toContain('there is no such key')
+  }
 })
 
 it('a backslash in a key is refused unless it is encoded, instead of being read as a slash', async () => {

@@ -83,8 +83,9 @@ describe('unsupported parameters and headers', () => {
       const [method = '', path = ''] = route.split(' ')
       expect([route, await statusOf(method, `${path}?nonsense=1`)]).toEqual([route, 400])
       if (method === 'GET' || path.startsWith('/kv/')) continue
-      for (const name of CONDITIONS)
+      for (const name of CONDITIONS) {
         expect([route, name, await statusOf(method, path, { [name]: '*' })]).toEqual([route, name, 400])
+      }
     }
     expect([node.calls, node.adminCalls]).toEqual([[], []])
   })
@@ -178,8 +179,9 @@ describe('ETags', () => {
   })
 
   it('responses carry Cache-Control: no-cache, so caches must revalidate', async () => {
-    for (const path of ['/kv/a', '/kv/none', '/kv', '/healthz', '/admin/status'])
+    for (const path of ['/kv/a', '/kv/none', '/kv', '/healthz', '/admin/status']) {
       expect((await send('GET', path)).headers.get('Cache-Control')).toBe('no-cache')
+    }
     expect((await send('GET', '/kv/a', { 'If-None-Match': '*' })).headers.get('Cache-Control')).toBe('no-cache')
   })
 })
@@ -240,8 +242,9 @@ describe('GET /kv', () => {
   })
 
   it('GET /kv pagination continues after keys with arbitrary bytes', async () => {
-    for (const key of ['a&b=c', 'a+b', 'a/\u00c3\u00bc', 'a\u00ff', 'a\u00ff\u0000'])
+    for (const key of ['a&b=c', 'a+b', 'a/\u00c3\u00bc', 'a\u00ff', 'a\u00ff\u0000']) {
       await node.propose({ type: 'setMany', pairs: [[key, Uint8Array.of(49)]] })
+    }
     const found = await pages('/kv?limit=1&prefix=a')
     expect(found).toEqual([['a&b=c'], ['a+b'], ['a/ü'], ['Yf8='], ['Yf8A']])
     expect((await send('GET', '/kv?prefix=a%FF&limit=1')).json.keys[0]).toMatchObject({ keyEncoding: 'base64' })

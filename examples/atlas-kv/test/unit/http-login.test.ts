@@ -40,8 +40,9 @@ describe('HTTP with a password', () => {
       '/metrics',
       '/none',
       '/%61dmin/status',
-    ])
+    ]) {
       expect(await statusOf('GET', path)).toBe(401)
+    }
     expect(await statusOf('PUT', '/kv/a', {}, '{"value":"1"}')).toBe(401)
     expect(await statusOf('POST', '/admin/snapshot')).toBe(401)
     expect([node.calls, node.adminCalls]).toEqual([[], []])
@@ -61,16 +62,18 @@ describe('HTTP with a password', () => {
       { Authorization: 'bearer geh:eim' },
       basic('default:geh:eim'),
       basic(':geh:eim'),
-    ])
+    ]) {
       expect(await statusOf('GET', '/admin/status', headers)).toBe(200)
+    }
     for (const headers of [
       { Authorization: 'Bearer geh' },
       basic('ann:geh:eim'),
       basic('geh:eim'),
       basic('x'),
       { Authorization: 'geh:eim' },
-    ])
+    ]) {
       expect(await statusOf('GET', '/admin/status', headers)).toBe(401)
+    }
   })
 
   it('each user can make only the HTTP requests allowed by their permission level (read, write or admin)', async () => {
@@ -92,8 +95,9 @@ describe('HTTP with a password', () => {
     for (const [method, path, ...expected] of requests) {
       const body = method === 'PUT' ? '{"value":"1"}' : undefined
       const seen: number[] = []
-      for (const token of ['a', 'b', 'secret'])
+      for (const token of ['a', 'b', 'secret']) {
         seen.push(await statusOf(method, path, { Authorization: `Bearer ${token}` }, body))
+      }
       expect([method, path, ...seen]).toEqual([method, path, ...expected])
     }
   })

@@ -50,8 +50,9 @@ it('GET /openapi.json lists the parameters and conditional headers that each rou
       const isRefused = /unknown query parameter|has no effect/.test(await textOf(response))
       const isListed = parameters.some((parameter) => parameter.name === name)
       // A GET may carry any conditional header that only serves to skip the response body.
-      if (isListed || isQuery || method !== 'GET')
+      if (isListed || isQuery || method !== 'GET') {
         expect([method, path, name, isRefused]).toEqual([method, path, name, !isListed])
+      }
     }
   }
 })

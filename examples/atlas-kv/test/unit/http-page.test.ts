@@ -37,8 +37,9 @@ describe('the status page of Atlas KV', () => {
       404,
       expect.objectContaining({ code: 'NOT_FOUND', message: 'there is nothing at /' }),
     ])
-    for (const headers of [{ Accept: '*/*' }, { Accept: 'application/json' }])
+    for (const headers of [{ Accept: '*/*' }, { Accept: 'application/json' }]) {
       expect(await ask(headers)).toMatchObject({ status: 404, text: nothing.text })
+    }
     expect((await ask(BROWSER, 'POST')).status).toBe(404)
     expect((await ask(BROWSER, 'GET', '/index.html')).status).toBe(404)
   })

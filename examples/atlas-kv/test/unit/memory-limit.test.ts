@@ -77,8 +77,9 @@ describe('a server whose memory is full', () => {
 
   it('at the memory limit, commands that add data are rejected before reaching the Raft log, while reads and deletes still work', async () => {
     const before = node.calls.length
-    for (const line of ['SET a b', 'APPEND k0 x', 'INCR n', 'MSET a b', 'COPY k0 a', '*2\r\n$4\r\nINCR\r\n$1\r\nn\r'])
+    for (const line of ['SET a b', 'APPEND k0 x', 'INCR n', 'MSET a b', 'COPY k0 a', '*2\r\n$4\r\nINCR\r\n$1\r\nn\r']) {
       expect(await client.exchange(`${line}\n`, '\r\n')).toBe(OOM)
+    }
     expect(node.calls).toHaveLength(before)
     expect(await client.exchange('EXPIRE k0 100\n', '\r\n')).toBe(':1\r\n')
     expect(await client.exchange('STRLEN k0\n', '\r\n')).toBe(':200\r\n')

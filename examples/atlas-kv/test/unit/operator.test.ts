@@ -90,10 +90,11 @@ describe('atlasctl when nothing listens', () => {
     const address = await listen(server)
     await new Promise((resolve) => server.close(resolve))
     servers.pop()
-    for (const asked of [address, address.replace('127.0.0.1', 'localhost')])
+    for (const asked of [address, address.replace('127.0.0.1', 'localhost')]) {
       await expect(runOperatorCommand(command('members list', asked))).rejects.toThrow(
         `no answer from ${asked}: nothing listens there; is the node up, and does it have HTTP (--http)?`,
       )
+    }
   })
 })
 

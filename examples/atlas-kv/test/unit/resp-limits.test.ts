@@ -102,8 +102,9 @@ describe('the RESP server', () => {
       client.socket.pause()
       client.socket.write(`MGET${' big'.repeat(60)}\n`)
       const other = await connect()
-      for (let rounds = 0; rounds < 50; rounds = vi.getTimerCount() === 0 ? 0 : rounds + 1)
+      for (let rounds = 0; rounds < 50; rounds = vi.getTimerCount() === 0 ? 0 : rounds + 1) {
         await other.exchange('PING\n', '\r\n')
+      }
       vi.advanceTimersByTime(STALLED_MS - 1)
       expect(server.host.counters.clientsStalled).toBe(0)
       vi.advanceTimersByTime(1)

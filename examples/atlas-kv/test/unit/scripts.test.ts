@@ -189,8 +189,9 @@ describe('script limits', () => {
       const text = `local i = 0 while true do i = i + 1 ${call} if i == 2000 then return 'endless' end end`
       return run(machine, text, at + 1)
     })
-    for (const [i, what] of Object.keys(calls).entries())
+    for (const [i, what] of Object.keys(calls).entries()) {
       expect(await rounds[i], what).toEqual({ error: expect.stringMatching(/more than 5000000 steps/) })
+    }
   })
 
   it('Lua scripts in one transaction share one execution limit, so many endless scripts cannot stall the cluster', {
@@ -234,8 +235,9 @@ describe('script limits', () => {
       "struct.unpack('bc0d', '\\251bcdefghijklmnop')",
       "cmsgpack.unpack_one('aaaaaaaa\\203\\202', -3)",
     ]
-    for (const [i, call] of wrong.entries())
+    for (const [i, call] of wrong.entries()) {
       expect(await run(machine, `return ${call}`, i + 1), call).toEqual({ error: expect.any(String) })
+    }
   })
 
   it('writes made before an ordinary script error are kept, as in Redis', async () => {

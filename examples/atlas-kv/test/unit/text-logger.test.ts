@@ -110,8 +110,9 @@ describe('machine-readable log formats', () => {
         const all = (['text', 'logfmt', 'json'] as const).map((format) => lineOf(format, message, { value }))
         expect(JSON.parse(all[2]!)).toMatchObject(record)
         expect(readLogfmt(all[1]!)).toMatchObject(record)
-        for (const line of all)
+        for (const line of all) {
           expect(line.slice(0, -1)).not.toMatch(/[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/)
+        }
       }),
     )
   })

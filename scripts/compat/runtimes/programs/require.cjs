@@ -6,8 +6,9 @@ async function main() {
     const required = require(`helios-raft${name}`)
     const imported = await import(`helios-raft${name}`)
     for (const key of Object.keys(imported)) {
-      if (isOneCopy ? required[key] !== imported[key] : typeof required[key] !== typeof imported[key])
+      if (isOneCopy ? required[key] !== imported[key] : typeof required[key] !== typeof imported[key]) {
         throw new Error(`helios-raft${name}: ${key} is another one by require`)
+      }
     }
   }
   console.log('ok')

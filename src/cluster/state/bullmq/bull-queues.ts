@@ -131,8 +131,9 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
     store.now = now
     const heapBefore = store.heapBytes
     return (outcome) => {
-      if (isRefused(outcome) && (outcome.refused === 'queues' || outcome.refused === 'schedulers'))
+      if (isRefused(outcome) && (outcome.refused === 'queues' || outcome.refused === 'schedulers')) {
         store.losses.add(queue, 'writes', outcome.refused)
+      }
       // Allow enough evictions to free as much memory as the command added, even if the completed jobs are very small.
       const added = Math.max(0, store.heapBytes - heapBefore)
       if (store.hasBudgets) evictFinished(store, BULL_LIMITS.atOnce + Math.ceil(added / HEAP.job))
@@ -143,8 +144,9 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
 
   #outcomeOf(command: Exclude<BullCommand, FlowCommand>, process: Incarnation): Outcome {
     const { store } = this
-    if (QUEUE_CREATING_COMMANDS.includes(command.type) && !makeSpaceForQueues(store, [command.queue]))
+    if (QUEUE_CREATING_COMMANDS.includes(command.type) && !makeSpaceForQueues(store, [command.queue])) {
       return { refused: 'queues' }
+    }
     const table = store.touch(command.queue)
     switch (command.type) {
       case 'open':

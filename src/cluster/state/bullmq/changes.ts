@@ -74,8 +74,9 @@ export function setMeta(store: Store, table: BullTable, set: Fields, unset: read
   const added = meta.size - table.head.meta.size
   const removed = unset.filter((name) => meta.delete(name)).length
   let size = 0
-  for (const [name, value] of meta)
+  for (const [name, value] of meta) {
     size += name === 'paused' && value === '1' ? 0 : ROW_SIZE + name.length + value.length
+  }
   if (size > BULL_LIMITS.metaSize) return { refused: 'metaSize' }
   store.setHead(table, { meta })
   return added + removed

@@ -13,9 +13,11 @@ export class Clients {
   /** Computed on demand, because clients are few, and each job changes one several times. */
   get digest(): string {
     const fingerprint = new Fingerprint()
-    for (const clients of this.#all.values())
-      for (const own of clients.values())
+    for (const clients of this.#all.values()) {
+      for (const own of clients.values()) {
         fingerprint.add(own.process, own.client, own.room, own.turn, Number(own.isClosed))
+      }
+    }
     return fingerprint.text
   }
 

@@ -82,14 +82,16 @@ export function childCompleted(store: Store, child: BullJob, result: string): vo
 export function childFailed(store: Store, child: BullJob, reason: string): void {
   const onFailure = child.parent?.onFailure ?? 'waits'
   if (onFailure === 'waits' || kindOf(store, child) !== 'unprocessed') return
-  if (onFailure === 'fails') list(store, child, 'failed')
-  else
+  if (onFailure === 'fails') {
+    list(store, child, 'failed')
+  } else {
     list(
       store,
       child,
       onFailure === 'forgets' ? null : 'ignored',
       onFailure === 'forgets' || fits(store, child, reason) ? reason : '',
     )
+  }
   const parent = store.job(child.parent)
   if (parent === undefined) return
   if (onFailure === 'fails') deferFailure(store, parent, `child ${keyOf(child)} failed`)

@@ -18,8 +18,9 @@ export function makeSpaceForQueues(store: Store, names: readonly string[]): bool
   if (!store.evictsQueues) return false
   const named = new Set(names)
   const unused: BullTable[] = []
-  for (const table of store.tables.values())
+  for (const table of store.tables.values()) {
     if (isUnused(table, store.logTime) && !named.has(table.name) && unused.push(table) === excess) break
+  }
   if (unused.length < excess) return false
   for (const table of unused) evict(store, table)
   return true

@@ -101,8 +101,9 @@ export class Eviction {
     if (victims[0] === undefined) return
     const [{ queue: owner }, exceeded] = victims[0]
     // Fast path for the common case with a full budget: all evicted jobs are from one queue, so one event reports them.
-    if (exceeded !== null && victims.every((victim) => victim[0].queue === owner && victim[1] === exceeded))
+    if (exceeded !== null && victims.every((victim) => victim[0].queue === owner && victim[1] === exceeded)) {
       return this.#queueEvent('pressure', { budget: exceeded, action: 'evicted', count: victims.length, owner })
+    }
     const counts = new Map<string, { readonly owner: string; readonly budget: BudgetName | null; count: number }>()
     for (const [{ queue, state }, budget] of victims) {
       if (budget === null && state === 'done') continue

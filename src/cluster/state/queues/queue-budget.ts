@@ -45,8 +45,9 @@ export class QueueBudget {
     const { limits } = budgets
     const held = this.#tables.get(queue)?.held ?? noAmount()
     if (own.jobs > 0 && !this.#fits('jobs', { own: held.jobs + own.jobs, more: all.jobs }, limits.jobs)) return 'jobs'
-    if (own.bytes > 0 && !this.#fits('bytes', { own: held.bytes + own.bytes, more: all.bytes }, limits.jobBytes))
+    if (own.bytes > 0 && !this.#fits('bytes', { own: held.bytes + own.bytes, more: all.bytes }, limits.jobBytes)) {
       return 'jobBytes'
+    }
     if (own.heapBytes <= 0) return null
     // Done jobs count as free memory, because they are evicted to make space.
     const needed = all.heapBytes + reservedMemory(held.heapBytes, limits) - this.done.heapBytes

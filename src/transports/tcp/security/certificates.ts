@@ -112,8 +112,9 @@ function sentWith({ issuerCertificate }: X509Certificate): readonly X509Certific
     let each = issuerCertificate;
     each !== undefined && certificates.length < MAX_CHAIN;
     each = each.issuerCertificate
-  )
+  ) {
     certificates.push(each)
+  }
   return certificates
 }
 

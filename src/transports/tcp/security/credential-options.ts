@@ -110,8 +110,9 @@ function fingerprintOf(text: unknown): string {
 
 function checkSource(option: string, source: unknown): void {
   if (typeof source === 'string' || ArrayBuffer.isView(source)) return
-  if (!isOptions(source))
+  if (!isOptions(source)) {
     invalid(option, `is ${source === undefined ? 'missing' : 'not a string'}: use ${SOURCE_ADVICE}`)
+  }
   checkKeys(source, ['file'], `part of the TcpTransport option ${option}`)
   const { file } = source as { readonly file?: unknown }
   if (typeof file !== 'string' || file === '') invalid(option, `has a wrong file, ${show(file)}: use a path`)

@@ -126,8 +126,9 @@ function encrypt(
     const keyId = credentials.presentedKeyId
     let proof: Proof | null = null
     if (securityMode === 'secret' && keyId !== null) proof = { securityMode, keyId }
-    if (securityMode === 'certificate' && certificate !== undefined && socket.authorized)
+    if (securityMode === 'certificate' && certificate !== undefined && socket.authorized) {
       proof = { securityMode, certificate }
+    }
     const problem = proof === null ? 'it presented no certificate' : credentials.problemOf(proof, null)
     if (proof !== null && problem === null) guarded.open(proof)
     else guarded.refuse(new Refusal('rejectedCertificates', problem ?? ''))

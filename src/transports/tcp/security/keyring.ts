@@ -75,11 +75,12 @@ export class Keyring {
     const certificate = credentials.certificate
     const isNew = certificate !== null && certificate.fingerprint256 !== old?.fingerprint256
     const problem = isNew ? problemOfTime(certificate, Date.now()) : null
-    if (problem !== null)
+    if (problem !== null) {
       throw new RaftError(
         'RAFT_INVALID_OPTION',
         withFiles(`The TcpTransport option tls.cert ${problem}.`, credentials.options),
       )
+    }
     this.#context.onChange(credentials)
   }
 
@@ -89,8 +90,9 @@ export class Keyring {
     this.#expiry.reset()
     this.#warnOfExpiry()
     if (credentials.warning !== null) this.#context.onWarning(credentials.warning)
-    for (const warning of secretWarnings(texts.secrets ?? []))
+    for (const warning of secretWarnings(texts.secrets ?? [])) {
       this.#context.onWarning(withFiles(warning, this.#options))
+    }
     // Plain connections have no credentials that could change or expire.
     if (credentials.isPlainOnly) return
     this.#timer ??= this.#context.platform.every(CREDENTIAL_POLL_MS, () => void this.#poll())

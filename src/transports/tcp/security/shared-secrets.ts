@@ -29,10 +29,11 @@ export async function sharedKeysOf(texts: readonly string[]): Promise<readonly S
   const advice = "make one with 'openssl rand -hex 32'"
   if (secrets.length === 0) invalid(`holds no secret: ${advice}`)
   if (!texts.every(areLongEnough)) {
-    if (texts.some((text) => text.includes('\0')))
+    if (texts.some((text) => text.includes('\0'))) {
       invalid(
         'looks like UTF-16 that was read as UTF-8: save it as UTF-8, or give { file: path } if it has a byte order mark',
       )
+    }
     invalid(
       `has a secret of fewer than ${MIN_SECRET_LENGTH} characters, which can be guessed: ${advice}. Every line counts, even a comment`,
     )

@@ -30,8 +30,9 @@ export class TlsAcceptor {
     const options = credentials.serverOptions((socket, keyId) => this.#keyIds.set(socket, keyId))
     this.#server = createServer(options, (socket) => this.#onSecure(socket))
     this.#server.on('tlsClientError', ({ code }: NodeJS.ErrnoException, socket) => {
-      if (code !== undefined && code !== 'ECONNRESET')
+      if (code !== undefined && code !== 'ECONNRESET') {
         this.#take(socket)?.refuse(refusalOfClient(code, credentials.modes))
+      }
     })
   }
 

@@ -39,8 +39,9 @@ answerCalls({
    * which is on disk if this process runs that release, and otherwise in memory
    */
   async start({ log, hasDisk, directory, diskRelease, snapshot, maxVersion, ...options }) {
-    if (diskRelease !== undefined)
+    if (diskRelease !== undefined) {
       counters = diskRelease === process.argv[2] ? await countersOnDisk() : countersInMemory()
+    }
     await once(placeholder.close(), 'close')
     const node = { logger: loggerTo(log, options.id), ...(snapshot && { snapshot }), ...(maxVersion && { maxVersion }) }
     cluster = await openCluster({

@@ -50,8 +50,9 @@ const { add, count, drain } = KINDS[kind]()
 const result = { stored: await count(), warnings }
 if (step === 'fill') {
   const isFlooded = ({ evicted, items }) => evicted > items
-  for (let first = 0; result.code === undefined && !isFlooded(cluster.usage().sessions); first += BATCH)
+  for (let first = 0; result.code === undefined && !isFlooded(cluster.usage().sessions); first += BATCH) {
     await add(batchAt(first)).catch((error) => (result.code = error.code ?? error.message))
+  }
   // Check that filling the memory with one kind of data doesn't block writes of another kind.
   await (kind === 'maps' ? cluster.queue('mails').add('one') : cluster.map('settings').set('banner', 'one'))
 } else await drain(result.stored)

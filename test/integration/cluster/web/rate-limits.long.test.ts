@@ -65,8 +65,9 @@ async function fastifySite(options: RateLimitPluginOptions) {
     })
     app.get('/', () => 'ok')
     for (const path of ['/own', '/other']) app.get(path, { config: { rateLimit: { max: 2 } } }, () => 'ok')
-    for (const path of ['/send', '/resend'])
+    for (const path of ['/send', '/resend']) {
       app.get(path, { config: { rateLimit: { max: 2, groupId: 'codes' } } }, () => 'ok')
+    }
     const manual = { manual: app.createRateLimit({ max: 3 }), second: app.createRateLimit({ max: 4 }) }
     app.get<{ Params: { which: 'manual' | 'second'; how: string } }>(
       '/:which/:how',

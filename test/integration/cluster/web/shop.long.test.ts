@@ -147,8 +147,9 @@ it('the example shop streams stock updates to browsers on all processes, and an 
   const { urls } = sale.processes
   const streams = await Promise.all(IDS.map(async (id) => (await fetch(`${urls.get(id)}/news`)).body!.getReader()))
   await sale.buy('buyer0')
-  for (const stream of streams)
+  for (const stream of streams) {
     expect(Buffer.from((await stream.read()).value!).toString()).toBe('data: {"left":19}\n\n')
+  }
   const untyped = await fetch(`${urls.get('a')}/admin/closed`, { method: 'PUT', body: 'true' })
   expect([untyped.status, await untyped.text()]).toEqual([400, expect.stringContaining('application/json')])
   await fetch(`${urls.get('a')}/admin/closed`, {

@@ -49,8 +49,9 @@ const clients = isLevel ? undefined : setInterval(takeAll, 1)
 let answered = 0
 // Many more segments and snapshots than the reserve has descriptors.
 for (let round = 0; round < 20; round++) {
-  for (let left = 5; left > 0; left--)
+  for (let left = 5; left > 0; left--) {
     answered = (await node.propose(new Uint8Array(128 * 1024), { timeoutMs: 20_000 })).result
+  }
   await node.takeSnapshot({ timeoutMs: 20_000 })
 }
 await node.stop()

@@ -19,8 +19,9 @@ fs.promises.open = async (...args) => {
   } catch (error) {
     // Other code opens files too. Only the store probes for enough descriptors to open LevelDB, which it does by
     // opening its directory.
-    if (error.code === 'EMFILE' && args[0] === folder && ++missed % 5 === 0)
+    if (error.code === 'EMFILE' && args[0] === folder && ++missed % 5 === 0) {
       for (const file of held.splice(0)) closeSync(file)
+    }
     throw error
   }
 }

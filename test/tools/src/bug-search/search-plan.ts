@@ -87,8 +87,9 @@ export class SearchPlan {
    */
   #pick(current: number | undefined): number | null {
     const isOpen = ({ next, end }: Progress): boolean => next < end
-    if (current !== undefined && this.#progress[current] !== undefined && isOpen(this.#progress[current]))
+    if (current !== undefined && this.#progress[current] !== undefined && isOpen(this.#progress[current])) {
       return current
+    }
     const fresh = this.#progress.findIndex((progress) => progress.next === 0 && isOpen(progress))
     if (fresh !== -1) return fresh
     const open = this.#progress.findIndex(isOpen)

@@ -22,9 +22,11 @@ export class FairnessChecker {
   applied({ index, command, answer, state }: AppliedEntry): void {
     if (command[0] === 'locks' && answer.type !== 'ended') {
       const [, process, asked] = command
-      if (asked.type === 'leave') this.#leave(process, asked.ticket)
-      else if (answer.type === 'held' || answer.type === 'waiting')
+      if (asked.type === 'leave') {
+        this.#leave(process, asked.ticket)
+      } else if (answer.type === 'held' || answer.type === 'waiting') {
         this.#ask(asked.lock, { process, ticket: asked.ticket })
+      }
     }
     for (const [lock, queue] of this.#queues) {
       const alive = queue.filter(({ process }) => state.processes.get(process) !== undefined)

@@ -49,13 +49,14 @@ export async function checkFirstUse(options: FirstUseOptions): Promise<void> {
   if (cluster.invariants.violation !== null) return
   const problem = await addFirstJob(options, random.pick(survivors))
   const version = cluster.invariants.configurations.newest?.configuration.stateVersion ?? 1
-  if (isRolledBack && version >= QUEUES_VERSION)
+  if (isRolledBack && version >= QUEUES_VERSION) {
     cluster.invariants.fail(
       'announced-version',
       `the version rose to ${version}, but ${gone} last ran an older release`,
     )
-  else if (!isRolledBack && problem !== null)
+  } else if (!isRolledBack && problem !== null) {
     cluster.invariants.fail('announced-version', `the first job waits for ${gone}, which ran this release: ${problem}`)
+  }
   healAll(cluster)
 }
 
@@ -64,11 +65,12 @@ export async function checkFirstUse(options: FirstUseOptions): Promise<void> {
  * announced its supported versions.
  */
 async function takeSnapshots({ cluster, apis, aliveMs }: FirstUseOptions, ids: readonly NodeId[]): Promise<void> {
-  for (const id of ids)
+  for (const id of ids) {
     void apis
       .get(id)
       ?.node.takeSnapshot()
       .catch(() => {})
+  }
   await cluster.run(cluster.nowMs + aliveMs, () => false)
 }
 

@@ -63,8 +63,9 @@ export class Follower {
   take(change: Change<unknown>): void {
     const { version } = change
     const isNext = change.type === 'reset' ? version > this.#version : version === this.#version + 1
-    if (!isNext)
+    if (!isNext) {
       this.#checker.fail(this.id, `was told of version ${version} behind ${this.#version}, by a ${change.type}`)
+    }
     this.#version = version
     if (change.type === 'reset') {
       this.#copy.clear()

@@ -23,8 +23,9 @@ export class OrderChecker {
     for (const { key, value } of state.parts.maps.table(ORDER_MAP)?.entries.values() ?? []) {
       const before = this.#steps.get(key) ?? 0
       const step = value as number
-      if (step < before)
+      if (step < before) {
         this.#invariants.fail('call-order', `call ${step} of ${key} took effect after its call ${before}`)
+      }
       this.#steps.set(key, step)
     }
   }

@@ -49,21 +49,24 @@ export class QueueChecker {
     this.#jobs = new Map(state.parts.queues.table(this.name)?.jobs)
     const asked = command[0] === 'queues' && answer.type !== 'ended' ? command[2] : null
     if (asked !== null && command[0] === 'queues') this.#record(asked, { ...entry, process: command[1], before })
-    for (const [key, { process }] of this.#workers)
+    for (const [key, { process }] of this.#workers) {
       if (state.processes.get(process) === undefined) this.#workers.delete(key)
+    }
     for (const job of before.values()) {
       const now = this.#jobs.get(job.id)
       if (now?.number !== job.number) this.#expectGone(job, asked)
       else if (job.run !== null && now.run?.token !== job.run.token) this.#expectEnd(job, now, entry)
     }
     for (const job of this.#jobs.values()) {
-      if (job.run !== null && job.run.token !== before.get(job.id)?.run?.token)
+      if (job.run !== null && job.run.token !== before.get(job.id)?.run?.token) {
         this.#expectValidDispatch(job, state.logTime, asked)
+      }
     }
     const ready = this.#ready()[0]
     const free = [...this.#workers].find(([key, { room }]) => this.#count(({ run }) => keyOf(run) === key) < room)
-    if (ready !== undefined && free !== undefined)
+    if (ready !== undefined && free !== undefined) {
       this.#fail('job-handed-out', ready, `waits beside the free worker ${free[0]}`)
+    }
   }
 
   #record(asked: QueueCommand, entry: AppliedEntry & { process: Incarnation; before: ReadonlyMap<string, Job> }): void {
@@ -81,8 +84,9 @@ export class QueueChecker {
     this.#expectAdded(asked, answer.isNew, before.get(asked.id ?? ''))
     const dueAt = Math.floor(entry.state.logTime) + (asked.inMs ?? 0)
     if (answer.isNew) this.#asked.set(answer.number, { attempts: asked.attempts ?? 5, dueAt })
-    if (this.#jobs.get(answer.id)?.number !== answer.number)
+    if (this.#jobs.get(answer.id)?.number !== answer.number) {
       this.#fail('job-kept', answer, 'is not there after its add')
+    }
   }
 
   #expectAdded({ id = 'without an id' }: AddCommand, isNew: boolean, before: Job | undefined): void {
@@ -105,8 +109,9 @@ export class QueueChecker {
     const isClosed = command[0] === 'processes' && command[1].type === 'bye'
     const isBlameless = isClosed || (job.stalls > 0 && !this.#begun.has(token))
     const how = state.processes.get(process) !== undefined ? finish?.how : isBlameless ? 'returned' : 'stalled'
-    if (how === undefined)
+    if (how === undefined) {
       return this.#fail('job-kept', job, `is taken from process ${process}, which lives and hasn't said so`)
+    }
     this.#coverage.count(`layer.queue.${how}`)
     if (recall !== null) return
     if (how === 'done' && !this.#returned.has(token)) this.#fail('job-kept', job, 'is done, and no run has done it')
@@ -138,11 +143,13 @@ export class QueueChecker {
     const { atOnceInAll = Number.POSITIVE_INFINITY, atOncePerGroup = Number.POSITIVE_INFINITY } = this.#limits
     const room = this.#workers.get(keyOf(job.run))?.room ?? 0
     if (this.#isPaused) fail('begins while its queue is paused')
-    if (this.#count(({ run }) => keyOf(run) === keyOf(job.run)) > room)
+    if (this.#count(({ run }) => keyOf(run) === keyOf(job.run)) > room) {
       fail(`is given to a worker beyond its room of ${room}`)
+    }
     if (this.#count(() => true) > atOnceInAll) fail('is one more than atOnceInAll')
-    if (job.group !== '' && this.#count(({ group }) => group === job.group) > atOncePerGroup)
+    if (job.group !== '' && this.#count(({ group }) => group === job.group) > atOncePerGroup) {
       fail('is one more than atOncePerGroup')
+    }
   }
 
   /** Returns the waiting jobs that could start now. */

@@ -105,8 +105,9 @@ export class QueueUser {
     await work()
     ends()
     if (data !== 'plain') this.#former = { id, token }
-    if (data === 'hopeless')
+    if (data === 'hopeless') {
       throw withoutStack(new JobError('this job fails on purpose', { retry: random.chance(0.7) }))
+    }
     if (data === 'flaky' && random.chance(0.5)) throw withoutStack(new Error('this run fails on purpose'))
     if (!signal.aborted) checker.returned(token)
   }

@@ -37,8 +37,9 @@ export const CRASH_USAGE: string = `usage: npm run crash -- [--store NAME] [--ki
 export function parseCrashArguments(argv: readonly string[]): CrashArguments {
   const given = parse(argv)
   const { store, seed = '1', directory, help: wantsHelp = false } = given
-  if (store !== undefined && !STORES.includes(store))
+  if (store !== undefined && !STORES.includes(store)) {
     throw new UsageError(`unknown --store '${store}': use ${oneOf(STORES)}`)
+  }
   const tasks = TASKS.filter((task) => given[task] !== undefined)
   if (tasks.length > 1) throw new UsageError(`--${tasks.join(' and --')} are runs of their own: use one`)
   const [task = 'kills'] = tasks

@@ -45,14 +45,16 @@ export class BudgetChecker {
       if (before === undefined || maxBytes === null) continue
       const wasWithin = before.bytes <= maxBytes
       if (!wasWithin) this.#world.coverage.count(`data.above.${name}`)
-      if (isFirstOfEntry && EVICTING.includes(name) && !wasWithin && bytes > maxBytes && evictedOf(entry, name) === 0)
+      if (isFirstOfEntry && EVICTING.includes(name) && !wasWithin && bytes > maxBytes && evictedOf(entry, name) === 0) {
         this.#fail(entry, `${name} holds ${bytes} of ${maxBytes} bytes, and evicts nothing`)
+      }
       if (!written.includes(name) || bytes <= before.bytes) continue
       // Even above their limit, these budgets accept writes for the queues, rate limiters and kinds of data that use
       // little space.
       const hasShares = name === 'memory' || name === 'rateLimits' || name === 'jobs' || name === 'bullmqJobs'
-      if (bytes > ceilingOf(name, maxBytes) && (wasWithin || !hasShares))
+      if (bytes > ceilingOf(name, maxBytes) && (wasWithin || !hasShares)) {
         this.#fail(entry, `a write takes ${name} to ${bytes} of ${maxBytes} bytes`)
+      }
       if ((name === 'jobs' || name === 'bullmqJobs') && items > before.items) this.#expectJobsWithin(entry, name)
     }
   }
@@ -64,8 +66,9 @@ export class BudgetChecker {
     // for small queues.
     const counted = counts.reduce((sum, count) => sum + count, 0) - Math.max(0, Math.max(...counts) - jobs)
     const own = queuesWrittenBy(entry).map((queue) => heldJobsOf(entry.state, name).get(queue) ?? 0)
-    if (counted > ceilingOf(name, jobs) || Math.min(...own) > jobs)
+    if (counted > ceilingOf(name, jobs) || Math.min(...own) > jobs) {
       this.#fail(entry, `an add takes ${name} to ${counts.join(' + ')} of ${jobs} unfinished and failed jobs`)
+    }
   }
 
   #fail({ index }: AppliedEntry, problem: string): void {
@@ -87,8 +90,9 @@ function budgetsWrittenBy({ command, answer, state }: AppliedEntry): readonly Bu
   if (answer.type === 'written') return ['maps', 'jobs', 'memory']
   if (answer.type === 'added') return answer.isNew ? ['jobs', 'memory'] : []
   if (answer.type === 'drawn') return ['rateLimits']
-  if (command[0] === 'maps' && command[2].type === 'set' && answer.type === 'changed')
+  if (command[0] === 'maps' && command[2].type === 'set' && answer.type === 'changed') {
     return command[2].budget === undefined ? ['maps', 'memory'] : ['maps', command[2].budget]
+  }
   const isAdd = command[0] === 'bullmq' && command[2].type === 'add'
   return isAdd && answer.type === 'bullmq' && Array.isArray(answer.outcome) ? ['bullmqJobs', 'memory'] : []
 }

@@ -39,14 +39,16 @@ export class BullLedger {
     const before = this.#jobs
     const children = this.#children
     const after = new Map<string, BullJob>()
-    for (const { jobs } of state.parts.bullmq.store.tables.values())
+    for (const { jobs } of state.parts.bullmq.store.tables.values()) {
       for (const job of jobs.values()) after.set(keyOf(job), job)
+    }
     for (const [key, job] of after) if (before.get(key)?.stage !== job.stage) this.#entered(key, job)
     this.#jobs = after
     this.#children = childrenIn(state)
     const asked = command[0] === 'bullmq' && answer.type !== 'ended' ? command[2] : null
-    if (asked?.type === 'add' && answer.type === 'bullmq' && Array.isArray(answer.outcome))
+    if (asked?.type === 'add' && answer.type === 'bullmq' && Array.isArray(answer.outcome)) {
       this.#added(entry, asked, answer.outcome as AddedId[])
+    }
     const isReported = evictionReportsOf(entry, 'bullmqDoneJobs')
     for (const [key, job] of before) {
       if (after.has(key)) continue
@@ -64,9 +66,11 @@ export class BullLedger {
       if (isRefused(id)) continue
       const key = keyOf({ queue, id })
       // With deduplication, the returned id may belong to an earlier job, or to a job that the same batch has replaced.
-      if (deduplication !== undefined || jobs.some((job) => job.deduplication?.replaces)) this.#stored.add(key)
-      else if (!this.#jobs.has(key) && evictionsOf(entry) === 0)
+      if (deduplication !== undefined || jobs.some((job) => job.deduplication?.replaces)) {
+        this.#stored.add(key)
+      } else if (!this.#jobs.has(key) && evictionsOf(entry) === 0) {
         this.#fail(entry, `the BullMQ job ${key} is not there after its add`)
+      }
     }
   }
 
@@ -166,11 +170,12 @@ function descendsFrom(job: JobName, ancestor: JobName, { children }: Change): bo
 function childrenIn({ parts }: AppliedEntry['state']): Children {
   const children = new Map<string, readonly string[]>()
   for (const { name: queue, families } of parts.bullmq.store.tables.values()) {
-    for (const [id, family] of families)
+    for (const [id, family] of families) {
       children.set(
         keyOf({ queue, id }),
         Object.values(family).flatMap((kind) => [...kind.keys()]),
       )
+    }
   }
   return children
 }

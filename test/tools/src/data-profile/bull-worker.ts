@@ -56,8 +56,9 @@ export class BullWorker {
     if (this.#running.size >= this.#concurrency) return void (await Promise.race(this.#running))
     const token = `token ${++this.#lastToken}`
     const [job, , limitedMs] = (await this.#backend.moveToActive(token)) as [JobJson | null, unknown, number]
-    if (job === null)
+    if (job === null) {
       return void (await (limitedMs > 0 ? pause(this.#process, limitedMs) : this.#backend.waitForJob(WAIT_SECONDS)))
+    }
     const running: Promise<unknown> = attempt(this.#process, 'bullmq.run', async () => {
       for (let next: JobJson | null = job; next !== null; ) next = await this.#run(next, token)
     }).then(() => this.#running.delete(running))

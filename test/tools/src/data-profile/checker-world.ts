@@ -29,11 +29,13 @@ export function heldJobsOf({ parts }: ClusterState, kind: 'jobs' | 'bullmqJobs')
   const counts = new Map<string, number>()
   const count = (queue: string): unknown => counts.set(queue, (counts.get(queue) ?? 0) + 1)
   if (kind === 'jobs') {
-    for (const { name, jobs } of parts.queues.tables())
+    for (const { name, jobs } of parts.queues.tables()) {
       for (const { state } of jobs.values()) if (state !== 'done') count(name)
+    }
   } else {
-    for (const { name, jobs } of parts.bullmq.store.tables.values())
+    for (const { name, jobs } of parts.bullmq.store.tables.values()) {
       for (const { stage } of jobs.values()) if (stage !== 'completed') count(name)
+    }
   }
   return counts
 }

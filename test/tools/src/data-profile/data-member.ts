@@ -35,8 +35,9 @@ export class DataMember {
     if (workloads.includes('queues')) this.#workloads.push(new QueueClient(own('queues')))
     if (workloads.includes('visitors')) this.#workloads.push(new Visitors(own('visitors')))
     if (workloads.includes('tenants')) this.#workloads.push(new Tenants(own('tenants')))
-    if (workloads.includes('rates') && version >= RATE_LIMITS_VERSION)
+    if (workloads.includes('rates') && version >= RATE_LIMITS_VERSION) {
       this.#workloads.push(new RateClient(own('rates')))
+    }
     if (workloads.includes('bullmq') && version >= BULLMQ_VERSION) {
       const factory = bullmqBackend(process.cluster)
       this.#workloads.push(new BullProducer(own('bullmq'), factory))

@@ -50,8 +50,9 @@ export async function expectDrainedQueues({
 function problemsIn({ parts, versionInForce }: ClusterState): string[] {
   const problems = versionInForce < NEWEST_VERSION ? [`is still on version ${versionInForce}`] : []
   for (const { name, jobs } of parts.queues.tables()) {
-    for (const { id, state } of jobs.values())
+    for (const { id, state } of jobs.values()) {
       if (state !== 'done' && state !== 'failed') problems.push(`has the job ${id} of ${name} in '${state}'`)
+    }
   }
   for (const { name, jobs, families } of parts.bullmq.store.tables.values()) {
     for (const { id, stage } of jobs.values()) {

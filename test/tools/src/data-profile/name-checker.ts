@@ -19,14 +19,16 @@ export class NameChecker {
     const { invariants, coverage } = this.#world
     const isCron =
       (command[0] === 'maps' && command[2].map === CRON_MAP) || (command[0] === 'orders' && 'isReserved' in command[2])
-    if (isCron && answer.type === 'full' && state.versionInForce >= RECLAIM_VERSION)
+    if (isCron && answer.type === 'full' && state.versionInForce >= RECLAIM_VERSION) {
       invariants.fail('no-starvation', `at entry ${index} a record of cron is refused`)
+    }
     if (command[0] !== 'maps' || command[2].type === 'mark' || answer.type !== 'changed') return
     const { map } = command[2]
     const before = this.#versions.get(map) ?? 0
     this.#versions.set(map, answer.version)
     if (before > 0 && before <= state.parts.maps.floor) coverage.count('data.map.writtenAfterDrop')
-    if (answer.version <= before)
+    if (answer.version <= before) {
       invariants.fail('version-increases', `at entry ${index} '${map}' gets version ${answer.version} after ${before}`)
+    }
   }
 }

@@ -56,8 +56,9 @@ export class QueueLedger {
     const fail = (problem: string): void =>
       this.#world.invariants.fail('job-accounted-for', `at entry ${index} ${problem}`)
     const running = [...this.#jobs.values()].filter(({ key, run }) => key !== '' && run !== null)
-    if (new Set(running.map(({ queue, key }) => `${queue} ${key}`)).size < running.length)
+    if (new Set(running.map(({ queue, key }) => `${queue} ${key}`)).size < running.length) {
       fail('two jobs with one deduplication key are running')
+    }
     if (answer.type !== 'added' || answer.isNew || command[0] !== 'queues') return
     if (command[2].type !== 'add' || command[2].id !== undefined) return
     const state = this.#jobs.get(answer.number)?.state

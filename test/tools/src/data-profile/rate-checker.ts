@@ -56,8 +56,9 @@ export class RateChecker {
       const isOwn = command[0] === 'rates' && command[2].name === name && command[2].key === key
       const asked = isOwn && answer.type !== 'ended' ? command[2] : null
       if (asked?.type === 'reset' || (account.window?.endsAt ?? 0) <= state.logTime) account.window = null
-      if (account.window !== null && account.window.id !== state.parts.rates.get(name, key)?.window)
+      if (account.window !== null && account.window.id !== state.parts.rates.get(name, key)?.window) {
         this.#evicted(account, entry)
+      }
       if (asked?.type === 'refund' && asked.window === account.window?.id) account.window.drawn -= 1
       if (asked?.type === 'draw' && answer.type === 'drawn') {
         if (account.window === null) account.allowance += limit
@@ -74,8 +75,10 @@ export class RateChecker {
     const problem = `at entry ${entry.index} ${name} ended the window of ${key} early, after ${window?.drawn} of ${limit} requests`
     account.window = null
     if (entry.state.versionInForce < BUDGETS_VERSION && 'crowded' in entry.answer) return
-    if (evictedOf(entry, 'rateLimits') === 0)
+    if (evictedOf(entry, 'rateLimits') === 0) {
       this.#world.invariants.fail('rate-limit-held', `${problem}, without a report`)
-    else if ((window?.drawn ?? 0) >= limit) this.#world.invariants.fail('blocked-stays-blocked', problem)
+    } else if ((window?.drawn ?? 0) >= limit) {
+      this.#world.invariants.fail('blocked-stays-blocked', problem)
+    }
   }
 }

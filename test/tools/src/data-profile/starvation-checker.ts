@@ -40,8 +40,9 @@ export class StarvationChecker {
     if (state.versionInForce < BUDGETS_VERSION) {
       for (const map of VISITORS_MAPS) this.#oldVersions.set(map, state.parts.maps.table(map)?.version ?? 0)
     } else if (answer.type === 'mapsFull' || (command[0] === 'maps' && answer.type === 'full')) {
-      if ('limit' in answer && !VISITORS_MAPS.includes(changes[0]?.map ?? ''))
+      if ('limit' in answer && !VISITORS_MAPS.includes(changes[0]?.map ?? '')) {
         this.#expectOwnFault(entry, changes, answer.limit)
+      }
     } else if (command[0] === 'queues' && command[2].type === 'add') {
       if ('limit' in answer && answer.limit === 'jobs') this.#expectNotShutOut(entry, 'jobs', command[2].queue)
     } else if (command[0] === 'bullmq' && command[2].type === 'add' && answer.type === 'bullmq') {
@@ -64,8 +65,9 @@ export class StarvationChecker {
       Object.values(others).reduce((sum, part) => sum + ('heapBytes' in part ? part.heapBytes : 0), 0)
     // Check the memory limit only for plain map writes, because the jobs in a `cluster.write` need memory too.
     const isInMemory = limit === 'memory' && command[0] === 'maps' && heapBytes <= state.limits.memoryBytes
-    if (isInMemory || (limit === 'bytes' && bytes <= Math.min(state.limits.mapBytes, MAP_LIMITS.bytes)))
+    if (isInMemory || (limit === 'bytes' && bytes <= Math.min(state.limits.mapBytes, MAP_LIMITS.bytes))) {
       this.#fail(entry, `a write is refused for ${limit}, but the application's maps would hold only ${bytes} bytes`)
+    }
   }
 
   #ownEntries({ parts }: ClusterState): { readonly key: string; readonly valueBytes: number }[] {
@@ -80,8 +82,9 @@ export class StarvationChecker {
     const own = held.get(queue) ?? 0
     const limit = entry.state.limits.jobs
     const isReserveUnused = [...held.values()].reduce((sum, count) => sum + count, 0) <= limit
-    if (kind === 'jobs' && isReserveUnused && own + 1 <= limit * QUEUE_RESERVE)
+    if (kind === 'jobs' && isReserveUnused && own + 1 <= limit * QUEUE_RESERVE) {
       this.#fail(entry, `${queue} is refused a job, although it has only ${own} and the reserve is unused`)
+    }
     if (own > 0 || held.size > 1) return
     this.#fail(entry, `the first job of ${queue} is refused, because ${[...held.keys()].join()} is full`)
   }

@@ -24,7 +24,9 @@ export async function damageCoveredEntry(fleet: Fleet, random: SimulationRandom)
   if (!leads || disk.baseIndex > 0 || disk.snapshots.latestIndex === 0) return
   disk.rotEntry(random.integer(1, disk.snapshots.latestIndex))
   const added = await fleet.add('never')
-  if (!(await fleet.run(STEP, () => added.heardAtMs !== null)))
+  if (!(await fleet.run(STEP, () => added.heardAtMs !== null))) {
     cluster.invariants.fail('liveness', `no liveness: ${added.id} can't join while ${pod.id} has a damaged old entry`)
-  else if (!disk.isRotten) cluster.coverage.count('deployments.logRepaired')
+  } else if (!disk.isRotten) {
+    cluster.coverage.count('deployments.logRepaired')
+  }
 }

@@ -44,9 +44,11 @@ export async function watchHang(fleet: Fleet, budget: FaultBudget, random: Simul
     // Each leader times the stall itself, so a transfer to a preferred voter restarts the wait.
     const before = cluster.leader
     const hasMoved = (): boolean => settings.leadership.length > 1 && ![before, null].includes(cluster.leader)
-    if (await fleet.poll(GONE + 1, () => !fleet.votes(pod) || hasMoved()))
+    if (await fleet.poll(GONE + 1, () => !fleet.votes(pod) || hasMoved())) {
       await expect(GONE + 1, 'keeps its vote beside a spare under a new leader', () => !fleet.votes(pod))
-    else fail('keeps its vote beside a spare')
+    } else {
+      fail('keeps its vote beside a spare')
+    }
     cluster.coverage.count('deployments.stalledReplaced')
   }
   fleet.isolate(pod, null)

@@ -23,9 +23,11 @@ export class ReadinessChecker {
       const { cluster, heardAtMs } = pod
       if (cluster === null || heardAtMs === null || this.#entitled.has(cluster)) continue
       const voters = fleet.configuration.members.filter(({ suffrage }) => suffrage === 'voter').length
-      if (!mayVote(pod) || fleet.votes(pod) || voters !== 2 || fleet.settings.voters === 1) this.#entitled.add(cluster)
-      else if (isReady(pod))
+      if (!mayVote(pod) || fleet.votes(pod) || voters !== 2 || fleet.settings.voters === 1) {
+        this.#entitled.add(cluster)
+      } else if (isReady(pod)) {
         fleet.cluster.invariants.fail('ready-has-vote', `${pod.id} is ready without a vote, beside ${voters} voters`)
+      }
     }
   }
 }

@@ -126,8 +126,9 @@ async function operate(fleet: Fleet, checker: VotesChecker, random: SimulationRa
   const deploymentFaults = new DeploymentFaults(fleet, allowance, random)
   const small = new SmallClusters(fleet, operator, random)
   const whenCalm = async (act: () => Promise<void>): Promise<void> => {
-    if (await fleet.poll(1, () => deploymentFaults.areOver && allowance.isCalm && fleet.running.every(isReady)))
+    if (await fleet.poll(1, () => deploymentFaults.areOver && allowance.isCalm && fleet.running.every(isReady))) {
       await act()
+    }
   }
   const acts: Readonly<Record<Operation, () => Promise<void>>> = {
     oneMore: () => operator.roll('oneMore'),

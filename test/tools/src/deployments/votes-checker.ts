@@ -74,8 +74,9 @@ export class VotesChecker {
       coverage.count(wasWiped ? 'deployments.joinedAfterWipe' : 'deployments.joined')
     }
     const unfit = next.find((pod) => !mayVote(pod))
-    if (unfit !== undefined)
+    if (unfit !== undefined) {
       invariants.fail('voter-may-vote', `${unfit.id} has a vote at ${index}, and is ${unfit.tags.votes}`)
+    }
     const disturbed = this.isQuiet ? [...moved, ...removed].find(({ state }) => state === 'running') : undefined
     if (disturbed !== undefined) {
       invariants.fail(
@@ -116,8 +117,9 @@ export class VotesChecker {
     const asked = ((settings.voters ?? Number.POSITIVE_INFINITY) - 1) / 2
     const isLost = (zone: string): boolean => survivesZone(old, zone, counts) && !survivesZone(next, zone, counts)
     const lostZone = old.length >= 3 && asked >= 1 ? zonesOf(next).find(isLost) : undefined
-    if (lostZone !== undefined)
+    if (lostZone !== undefined) {
       cluster.invariants.fail('change-keeps-zones', `the voters at ${index} no longer survive the zone ${lostZone}`)
+    }
     if (toleranceOf(next) >= Math.min(toleranceOf(old), asked)) return
     const describeVoters = (voters: readonly Pod[]): string =>
       `${voters.map(({ id }) => id).join()} bear ${toleranceOf(voters)}`

@@ -53,8 +53,9 @@ export class Writer {
   check(): void {
     for (const { id, cluster } of this.#fleet.running) {
       const lost = this.#acknowledged.find((key) => cluster?.map(MAP).has(key) !== true)
-      if (lost !== undefined)
+      if (lost !== undefined) {
         this.#fleet.cluster.invariants.fail('write-kept', `${id} lacks the acknowledged write ${lost}`)
+      }
     }
   }
 }

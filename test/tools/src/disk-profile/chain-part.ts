@@ -93,8 +93,9 @@ export class ChainPart implements StateMachine<Uint8Array, ChainState> {
   snapshot({ index, signal }: SnapshotContext): Chunks | Promise<Chunks> {
     const damage = this.#damageIn('snapshot')
     if (damage !== null) throw damage
-    if (this.disk !== undefined && (this.#phase !== 'idle' || this.#uncommittedBytes > 0))
+    if (this.disk !== undefined && (this.#phase !== 'idle' || this.#uncommittedBytes > 0)) {
       this.#fail('state-contract', `was asked for a snapshot of ${index} before it had committed its changes`)
+    }
     const capture = (chunks: Chunks): Chunks => {
       if (signal.aborted) return this.#abandoned(chunks, index)
       this.#checkAt(index, 'snapshot-place', 'gave a snapshot of')
@@ -132,8 +133,9 @@ export class ChainPart implements StateMachine<Uint8Array, ChainState> {
   }
 
   #beginRestore({ lastIncludedIndex: index }: SnapshotMeta): void {
-    if (this.#isCommitting || this.#phase !== 'idle')
+    if (this.#isCommitting || this.#phase !== 'idle') {
       this.#fail('state-contract', `was restored while ${this.#isCommitting ? 'committing' : this.#phase}`)
+    }
     if (index <= this.#after) this.#fail('state-contract', `holds ${this.#after}, and was restored to ${index}`)
     const states = this.#live
     if (states === null) return
@@ -159,10 +161,12 @@ export class ChainPart implements StateMachine<Uint8Array, ChainState> {
   async #commit({ index, receipt, keepAfter }: StateCommit): Promise<void> {
     const { states, gate } = this.#context
     const held = states.stored.get(this.#name)
-    if (this.#isCommitting || (this.#phase !== 'idle' && this.#phase !== 'restored'))
+    if (this.#isCommitting || (this.#phase !== 'idle' && this.#phase !== 'restored')) {
       this.#fail('state-contract', `was asked to commit while ${this.#isCommitting ? 'committing' : this.#phase}`)
-    if (index <= indexOf(held) || keepAfter >= index)
+    }
+    if (index <= indexOf(held) || keepAfter >= index) {
       this.#fail('state-contract', `committed ${index} after ${indexOf(held)}, with keepAfter ${keepAfter}`)
+    }
     this.#checkAt(index, 'commit-place', 'committed')
     const kept = held?.commits.filter((commit) => commit.index > keepAfter) ?? []
     const commits = [...kept, { after: this.#after, index, receipt: receipt.slice() }]
@@ -200,8 +204,9 @@ export class ChainPart implements StateMachine<Uint8Array, ChainState> {
     if (this.disk === undefined) return
     if (this.#phase !== 'idle') this.#fail('state-contract', `applied ${index} while ${this.#phase}`)
     if (this.#isCommitting) states.count('appliedDuringCommit')
-    if (this.#uncommittedBytes >= settings.commitBytes)
+    if (this.#uncommittedBytes >= settings.commitBytes) {
       this.#fail('changes-are-bounded', `applied ${index} on top of ${this.#uncommittedBytes} uncommitted bytes`)
+    }
   }
 
   #applied({ index }: ApplyContext, state: ChainState): ChainState {
@@ -214,9 +219,11 @@ export class ChainPart implements StateMachine<Uint8Array, ChainState> {
   }
 
   #checkAt(index: LogIndex, check: Check, what: string): void {
-    if (this.#position > index) this.#fail(check, `${what} ${index}, but holds ${this.#position}`)
-    else if (!this.#context.model.isAt(this.#name, index, this.chain.state))
+    if (this.#position > index) {
+      this.#fail(check, `${what} ${index}, but holds ${this.#position}`)
+    } else if (!this.#context.model.isAt(this.#name, index, this.chain.state)) {
       this.#fail(check, `${what} ${index}, but has another state than the log gives there`)
+    }
   }
 
   #damageIn(place: Parameters<VirtualStates['damageIn']>[0]): Error | null {

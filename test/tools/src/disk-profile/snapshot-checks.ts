@@ -42,8 +42,9 @@ export function checkBackup(
     const chunks: Uint8Array[] = []
     for await (const chunk of reader.chunks()) chunks.push(chunk)
     if (index < knownIndex) invariants.fail('stale-read', `${id}: its backup ends at ${index}, before ${knownIndex}`)
-    if (omittedBy(Buffer.concat(chunks)).length > 0)
+    if (omittedBy(Buffer.concat(chunks)).length > 0) {
       invariants.fail('checkpoint-stays', `${id}: its backup of ${index} is a checkpoint`)
+    }
     coverage.count('state.backup.done')
   }
   const onError = (error: unknown): void => {
@@ -76,8 +77,9 @@ export class LogForPeersChecker {
     const { lastIncludedIndex: index, expendableIndex = 0 } = event
     const full = this.#full.get(state)
     const { latest } = disk.snapshots
-    if (latest !== null && ORIGINS.get(latest)?.omitted.length === 0)
+    if (latest !== null && ORIGINS.get(latest)?.omitted.length === 0) {
       this.#full.set(state, { index, sizeBytes: latest.sizeBytes })
+    }
     if (full === undefined || index <= full.index) return
     const since = invariants.committed.entries.slice(full.index, index)
     const bytes = since.reduce((sum, { entry }) => sum + entry.data.length, 0)

@@ -171,8 +171,9 @@ export class VirtualStates implements StatesOnDisk {
   explains({ code }: RaftError): boolean {
     // A `fatal` listener may end the process, so the marker of a damaged state must be written before the error is
     // reported.
-    if (this.isDamageFound && code === 'RAFT_CORRUPTION' && this.#marker === null)
+    if (this.isDamageFound && code === 'RAFT_CORRUPTION' && this.#marker === null) {
       this.fail('state-matches-log', 'it reported a damaged state, but left no marker')
+    }
     const refusal = this.#refusal
     if (refusal?.code !== code || this.isDamageFound) return false
     refusal.wasSeen = true
@@ -239,8 +240,9 @@ export class VirtualStates implements StatesOnDisk {
 
   #onSnapshotBegun({ meta: { lastIncludedIndex: index }, isReceived }: SnapshotOrigin): void {
     const ahead = [...this.stored].find(([, stored]) => indexOf(stored) > index)
-    if (ahead !== undefined && !isReceived)
+    if (ahead !== undefined && !isReceived) {
       this.fail('snapshot-place', `it began a snapshot of ${index} while '${ahead[0]}' holds ${indexOf(ahead[1])}`)
+    }
     this.reach('snapshotBegun')
   }
 

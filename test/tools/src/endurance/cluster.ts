@@ -102,8 +102,9 @@ export class Cluster extends ForkedCluster<Member> {
         const statuses = await this.statuses()
         if (statuses.every(({ leader }) => leader?.id === id)) return true
         const leader = statuses.find(({ role }) => role === 'leader')
-        if (leader !== undefined && leader.id !== id)
+        if (leader !== undefined && leader.id !== id) {
           await this.member(leader.id as MemberId).call('transferLeadership', id)
+        }
         return false
       }),
     )
@@ -115,8 +116,9 @@ export class Cluster extends ForkedCluster<Member> {
     await this.until('all members to catch up', async () => {
       const statuses = await this.statuses()
       // A large snapshot takes minutes, so don't wait until it is installed.
-      for (const { id, snapshotProgress } of statuses)
+      for (const { id, snapshotProgress } of statuses) {
         if (snapshotProgress?.activity === 'receiving') this.member(id as MemberId).checkSnapshotExpected()
+      }
       const isDone = statuses.every(
         (each) => each.ready && each.suffrage === 'voter' && each.lastApplied >= commitIndex,
       )

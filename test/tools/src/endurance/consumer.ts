@@ -40,8 +40,9 @@ export class Consumer {
       for (const writer of writers) {
         const previous = this.#versionOf(writer)
         const next = writes.find(([key]) => key === writer.counterKey)?.[1]
-        if (next !== undefined && next !== previous + 1)
+        if (next !== undefined && next !== previous + 1) {
           throw new Error(`${subject} has batch ${next} of '${writer.prefix}' after batch ${previous}`)
+        }
       }
       applyWrites(this.mirror, writes)
       this.index = index

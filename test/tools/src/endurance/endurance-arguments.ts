@@ -45,8 +45,9 @@ export function parseEnduranceArguments(argv: readonly string[]): EnduranceArgum
   const stateMib = parseCount('--state-mib', given['state-mib'] ?? '1024', { least: 8, most: 65_536 })
   const volumeMib = given['volume-mib'] ?? String(4 * stateMib + FIXED_VOLUME_MIB)
   const library = resolve(given.library ?? THIS_CHECKOUT)
-  if (!existsSync(join(library, 'dist/index.js')))
+  if (!existsSync(join(library, 'dist/index.js'))) {
     throw new UsageError(`--library is '${library}', which has no dist/index.js: name a checkout, and build it`)
+  }
   return {
     minutes: parseCount('--minutes', given.minutes ?? '90', { least: 0, most: 10_080 }),
     stateBytes: stateMib * MIB,

@@ -112,8 +112,9 @@ export class EnduranceRun {
     const durationMs = this.#monitor.elapsedMs
     await this.#workload.stop()
     await this.#do('last expiries and mirrors', () => this.#watched.finish())
-    for (const member of this.#cluster.processes)
+    for (const member of this.#cluster.processes) {
       await this.#do(`full read of ${member.id}`, () => this.#steps.readInFull(member))
+    }
     this.#checkDrift(durationMs)
   }
 

@@ -29,9 +29,11 @@ export class Expiries {
 
   /** @throws Error if a key is gone before its time */
   checkNotEarly(subject: string, has: (key: string) => boolean, nowMs: number): void {
-    for (const [key, { startMs }] of this.#pending)
-      if (nowMs < startMs && !has(key))
+    for (const [key, { startMs }] of this.#pending) {
+      if (nowMs < startMs && !has(key)) {
         throw new Error(`${subject} lacks '${key}' ${startMs - nowMs} ms before its time`)
+      }
+    }
   }
 
   /** Checks a read of all expiring keys. @throws Error if a key is gone early, or is served late */

@@ -87,7 +87,8 @@ export function checkSame(
   for (const key of [...expected.keys(), ...found.keys()]) {
     const actual = found.get(key) ?? MISSING
     const wanted = expected.get(key) ?? MISSING
-    if (actual !== wanted)
+    if (actual !== wanted) {
       throw new Error(`${subject} has ${describeVersion(actual)} for '${key}', instead of ${describeVersion(wanted)}`)
+    }
   }
 }

@@ -56,8 +56,9 @@ export class LargeWrites {
     await this.#bulk.write(this.#bulk.replacement([]))
     await this.#checkAll(this.#bulk)
     const after = await cluster.member('a').call('status')
-    if (after.currentTerm !== term)
+    if (after.currentTerm !== term) {
       throw new Error(`large writes have caused an election, from term ${term} to ${after.currentTerm}`)
+    }
   }
 
   /** Kills a member during its write, mostly before the commit. The write must be applied in full or not at all. */
@@ -90,16 +91,18 @@ export class LargeWrites {
   /** The first member is read at once, so that the read may overlap the merge. */
   async #checkAll(writer: GroupWriter): Promise<void> {
     const { cluster, random } = this.#options
-    for (const member of random.shuffle(cluster.processes))
+    for (const member of random.shuffle(cluster.processes)) {
       writer.check(`a range on ${member.id}`, await cluster.retry(() => member.call('range', writer.prefix)))
+    }
     await this.#settle()
   }
 
   async #settle(): Promise<void> {
     const { cluster } = this.#options
     await cluster.catchUp()
-    for (const member of cluster.processes)
+    for (const member of cluster.processes) {
       await cluster.until(`${member.id} to have no upload left`, async () => (await member.call('uploadCount')) === 0)
+    }
   }
 }
 

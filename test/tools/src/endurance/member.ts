@@ -88,8 +88,9 @@ export class Member extends NodeProcess {
     this.#isStopping = true
     child.kill(signal)
     await this.#closed
-    if (signal === 'SIGTERM' && child.exitCode !== 0)
+    if (signal === 'SIGTERM' && child.exitCode !== 0) {
       throw new Error(`${this.id} answered SIGTERM with ${child.signalCode ?? `exit code ${child.exitCode}`}`)
+    }
   }
 
   /** @throws CallError */
@@ -109,8 +110,9 @@ export class Member extends NodeProcess {
 
   /** Called when it receives a snapshot. Fails the run unless that is justified. */
   checkSnapshotExpected(): void {
-    if (!this.expectsSnapshot)
+    if (!this.expectsSnapshot) {
       this.#fail('is sent a snapshot of the whole state, although it has kept its disk and missed only a little')
+    }
   }
 
   #receive(message: MemberMessage): void {

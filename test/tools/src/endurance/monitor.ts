@@ -48,8 +48,9 @@ export class Monitor {
     this.#addSeries('memory of a, MiB', { factor: 1.25, slack: 48 })
     this.#addSeries('processor time per call, ms', PROCESSOR_TOLERANCE)
     // A write also waits for a disk that other programs use.
-    for (const operation of OPERATIONS)
+    for (const operation of OPERATIONS) {
       this.#addSeries(`${operation} latency ÷ load, ms`, { factor: 3, slack: operation === 'write' ? 50 : 20 })
+    }
   }
 
   get series(): Series[] {
@@ -104,8 +105,9 @@ export class Monitor {
 
   async #sample({ id, pid, settings }: Member): Promise<void> {
     const { usedBytes, freeBytes } = await spaceOf(dirname(settings.directory))
-    if (freeBytes < MIN_FREE_BYTES)
+    if (freeBytes < MIN_FREE_BYTES) {
       throw new Error(`the volume of ${id} is full, with ${Math.round(usedBytes / MIB)} MiB in use`)
+    }
     const latest = { disk: usedBytes / MIB, memory: (await anonymousBytesOf(pid)) / MIB }
     const { disk, memory } = this.usage.get(id)?.peak ?? latest
     this.usage.set(id, { latest, peak: { disk: Math.max(disk, latest.disk), memory: Math.max(memory, latest.memory) } })

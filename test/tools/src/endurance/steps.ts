@@ -64,8 +64,9 @@ export class Steps {
     this.#record('values in the final scan, MiB', sizeBytes / MIB)
     for (const writer of writers) {
       const items = Array.from({ length: writer.itemCount }, (_, item) => writer.item(item))
-      for (let first = 0; first < items.length; first += GET_COUNT)
+      for (let first = 0; first < items.length; first += GET_COUNT) {
         await cluster.retry(() => checkGet(member, items.slice(first, first + GET_COUNT)))
+      }
     }
   }
 

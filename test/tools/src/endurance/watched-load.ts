@@ -76,8 +76,9 @@ export class WatchedLoad {
     const [{ index }] = this.#consumers as [Consumer]
     for (const member of cluster.processes) {
       const expected = new Map(await cluster.retry(() => member.call('range', WATCHED)))
-      for (const { name, mirror } of this.#consumers)
+      for (const { name, mirror } of this.#consumers) {
         checkSame(`compared with ${member.id}, the mirror of ${name}`, { found: mirror, expected })
+      }
       await cluster.until(`the idle feeds of ${member.id} to reach index ${index}`, async () => {
         return (await member.call('idleIndex')) >= index
       })

@@ -110,8 +110,9 @@ export class FeedReader {
       // Keys may have expired since the change that the cursor names.
       const versions = this.#model.versionsIn({ first, last: (this.#model.changeAfter(first)?.index ?? Infinity) - 1 })
       const due = versions.map(({ contents }) => entriesIn(contents))
-      if (!due.some((entries) => isSame(found, entries)))
+      if (!due.some((entries) => isSame(found, entries))) {
         this.#process.fail('read-value', `at ${first} it holds ${brief(found)}, not ${due.map(brief).join(' or ')}`)
+      }
       return cursor
     } finally {
       await snapshot.close()
@@ -166,8 +167,9 @@ export class FeedReader {
       after >= process.incarnation.stateMachine.resetIndex &&
       process.context.settings.feedBytes === AMPLE_FEED_BYTES &&
       !this.#model.changes.some(({ index, upload }) => index > after && upload !== null)
-    if (isInMemory || this.#model.retainsAfter(after, { openedAt }))
+    if (isInMemory || this.#model.retainsAfter(after, { openedAt })) {
       process.fail('watch-complete', `its feed reported a gap after ${this.#cursor}, within the retention: ${message}`)
+    }
     process.count(after < (this.#model.history?.after ?? Infinity) ? 'feed.gap.beforeHistory' : 'feed.gap.evicted')
   }
 }

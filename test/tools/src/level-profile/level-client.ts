@@ -69,8 +69,9 @@ export class LevelClient {
       await this.#process.pause(this.#random.between(0, thinkMs))
       await this.#act(this.#random.pick(ACTIONS))
     }
-    while ((await this.#write([[this.#edits.key(), this.#edits.value(0)]])) === undefined)
+    while ((await this.#write([[this.#edits.key(), this.#edits.value(0)]])) === undefined) {
       await this.#process.pause(unitMs)
+    }
     while ((await this.#read([this.#edits.key()])) === undefined) await this.#process.pause(unitMs)
   }
 

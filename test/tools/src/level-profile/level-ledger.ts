@@ -94,8 +94,9 @@ export class LevelLedger implements Callers {
     if (call === undefined) this.#world.invariants.fail('call-count', `no client wrote ${signature}`)
     else if (call.turn !== null && !this.#applied.has(signature)) {
       const { object, number } = call.turn
-      if (number < (this.#lastTurns.get(object) ?? 0))
+      if (number < (this.#lastTurns.get(object) ?? 0)) {
         this.#world.invariants.fail('call-order', `${signature} was applied after a later write of ${object}`)
+      }
       this.#lastTurns.set(object, number)
     }
     return (call?.input as Write | undefined) ?? logged
@@ -146,9 +147,11 @@ export class LevelLedger implements Callers {
   /** A `clear` must delete all keys that its range had at one index during the call. */
   #indexOfClear(call: Call, { database, range }: Clear): LogIndex | void {
     const deletedAt = new Map<string, LogIndex>()
-    for (const { input, index } of this.#deletions.toReversed())
-      if (input.database === database && index > call.begunAt)
+    for (const { input, index } of this.#deletions.toReversed()) {
+      if (input.database === database && index > call.begunAt) {
         for (const [key] of input.writes) deletedAt.set(key, index)
+      }
+    }
     const indexes = this.log
       .database(database)
       .versionsIn(call)

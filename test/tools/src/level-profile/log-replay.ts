@@ -84,11 +84,12 @@ export class LogReplay {
     const { index } = entry
     const known = this.#expected.get(index)
     if (known !== undefined) return known
-    if (index < this.lastIndex)
+    if (index < this.lastIndex) {
       this.#world.invariants.fail(
         'applied-in-order',
         `one node applied the command at ${index}, and another skipped it`,
       )
+    }
     this.lastIndex = index
     this.now = entry.timestamp
     for (const model of this.databases.values()) model.expire(entry)
@@ -111,8 +112,9 @@ export class LogReplay {
     for (const [storedKey, value] of stored) {
       const [database, key] = splitKey(storedKey)
       const model = this.database(database)
-      if (value !== null || !model.expired.has(key))
+      if (value !== null || !model.expired.has(key)) {
         invariants.fail('expires-on-time', `the tick at ${entry.index} changed ${brief(key)}, which has not expired`)
+      }
       model.write(entry, [[key, null]])
       coverage.count('level.expiry.deleted')
     }

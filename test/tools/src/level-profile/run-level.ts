@@ -141,9 +141,11 @@ class LevelRun {
       feeds.every(({ isUpToDate }) => isUpToDate),
     )
     this.#feedsEnd.abort()
-    for (const { process, feeds } of this.#members.values())
-      if (isMember(this.cluster, process.incarnation.node.id))
+    for (const { process, feeds } of this.#members.values()) {
+      if (isMember(this.cluster, process.incarnation.node.id)) {
         for (const feed of feeds) process.spawn(() => feed.checkContents())
+      }
+    }
     await this.#expectOfAll('liveness', 'it could not read its contents', ({ process }) => process.taskCount === 0)
     // A process may have extended a history in the meantime.
     await this.#expectNoWork()

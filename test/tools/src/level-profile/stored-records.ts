@@ -47,8 +47,9 @@ function takeValues(left: Map<string, number>, name: string, { contents }: Datab
     const chunks = [...left.keys()].filter((each) => each.slice(0, -2 * NUMBER_LENGTH) === system.CHUNKS + stored)
     const isWhole = chunks.length === 0 || take(left, chunks) === value.length
     const isIndexed = expiresAt === Infinity || left.delete(system.expiryKey(expiresAt, stored))
-    if (!isWhole || !isIndexed || !(left.delete(stored) || left.delete(system.EXTENDED + stored)))
+    if (!isWhole || !isIndexed || !(left.delete(stored) || left.delete(system.EXTENDED + stored))) {
       return `the records of ${brief([name, key])} don't match its value`
+    }
   }
   return null
 }
@@ -62,8 +63,9 @@ function takeHistory(left: Map<string, number>, name: string, { changes, history
   const [oldestParts = [], ...newerParts] = kept.map(({ upload }) =>
     upload === null ? [] : Array.from({ length: upload.partCount }, (_, part) => system.partKey(upload.id, part)),
   )
-  if ([...oldestParts, ...newerParts.flat()].some((key) => !left.has(key)))
+  if ([...oldestParts, ...newerParts.flat()].some((key) => !left.has(key))) {
     return `the history of ${name} lacks a part of an upload`
+  }
   take(left, [oldest, ...oldestParts])
   const isTooLong = take(left, [...newer, ...newerParts.flat()]) > (history?.currentBytes ?? 0)
   return isTooLong ? `the history of ${name} exceeds its retention by more than one change` : null

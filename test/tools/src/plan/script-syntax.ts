@@ -81,8 +81,9 @@ export function printFault({ atMs: _atMs, type, ...fields }: Fault): string {
 export function parseFault(words: readonly string[], atMs: number): Fault {
   const [type, ...rest] = words
   const known = FAULT_TYPES.find((one) => one === type)
-  if (known === undefined)
+  if (known === undefined) {
     throw new ScriptWordError(`call, or a fault (${FAULT_TYPES.join(', ')}), not '${type ?? ''}'`)
+  }
   const kinds = Object.entries(FAULT_FIELDS[known]) as (readonly [string, FieldKind | readonly [FieldKind]])[]
   const given = fieldsOf(
     rest,
@@ -143,8 +144,9 @@ function fieldsOf(words: readonly string[], names: readonly string[]): ReadonlyM
   for (const word of words) {
     const cut = word.indexOf('=')
     const name = word.slice(0, Math.max(0, cut))
-    if (!names.includes(name))
+    if (!names.includes(name)) {
       throw new ScriptWordError(`${names.map((known) => `${known}=…`).join(', ') || 'nothing more'}, not '${word}'`)
+    }
     if (fields.has(name)) throw new ScriptWordError(`${name}=… once`)
     fields.set(name, word.slice(cut + 1))
   }
@@ -154,8 +156,9 @@ function fieldsOf(words: readonly string[], names: readonly string[]): ReadonlyM
 function readField(name: string, text: string | undefined, kind: FieldKind): unknown {
   const { read, expected } = KINDS[kind]
   const value = text === undefined ? undefined : read(text)
-  if (value === undefined)
+  if (value === undefined) {
     throw new ScriptWordError(`${name}=… with ${expected}${text === undefined ? '' : `, not '${text}'`}`)
+  }
   return value
 }
 

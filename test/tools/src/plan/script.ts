@@ -82,11 +82,13 @@ class Script {
 
   #set(name: string, text: string): void {
     const held = this.#settings.get(name)
-    if (held === undefined)
+    if (held === undefined) {
       throw new ScriptWordError(`a setting (${[...this.#settings.keys()].join(', ')}), not '${name}'`)
+    }
     const value = jsonOf(text)
-    if (!isLike(value, held))
+    if (!isLike(value, held)) {
       throw new ScriptWordError(`a value for ${name} like ${JSON.stringify(held)}, not '${text}'`)
+    }
     this.#settings.set(name, value)
   }
 

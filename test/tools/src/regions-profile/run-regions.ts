@@ -25,8 +25,9 @@ export async function runRegions(seed: bigint, options: LayerRunOptions): Promis
   const { cluster, network, settings } = stage
   await bootstrap(stage)
   network.sites = settings.sites
-  for (let count = 0; count < ROUND_COUNT && cluster.invariants.violation === null; count++)
+  for (let count = 0; count < ROUND_COUNT && cluster.invariants.violation === null; count++) {
     await new Round(stage, random.fork(`round ${count}`)).play()
+  }
   await expectAgreement(cluster, { withinMs: settings.aliveMs, query: (machine) => machine.digest() })
   await stopAll(cluster)
   return cluster
@@ -61,8 +62,9 @@ function createStage(random: SimulationRandom, { bug, internals, wrappers, write
   const network = cluster.network as FarNetwork
   network.onCrossing = (crossing) => {
     payloads.crossed(crossing)
-    if (crossing.message.type === 'proposeRequest' && network.hasAnnouncedStop(crossing.to))
+    if (crossing.message.type === 'proposeRequest' && network.hasAnnouncedStop(crossing.to)) {
       coverage.count('regions.stop.forwardAfterNotice')
+    }
   }
   return { cluster, network, settings, world, members }
 }
@@ -77,6 +79,7 @@ async function bootstrap({ cluster, settings, world, members }: RoundStage): Pro
   }
   const isDone = (): boolean => cluster.ids.every(isReady) && world.held.hasHolder(ROLE)
   await cluster.run(cluster.nowMs + settings.aliveMs, isDone)
-  if (!isDone())
+  if (!isDone()) {
     cluster.invariants.fail('liveness', `no liveness: the processes are not ready in ${settings.aliveMs} ms`)
+  }
 }

@@ -46,8 +46,9 @@ export async function expectServiceOfBareMajority<Command, Result, SM extends St
   await expectLiveness(stage)
   await expectSettledMembership(cluster, electionTimeoutMs)
   // Only members have to serve, so the check above passes if a change has removed every survivor.
-  if (!canMakeProgress(cluster, nodes))
+  if (!canMakeProgress(cluster, nodes)) {
     cluster.invariants.fail('liveness', `no liveness: an unforced change left ${nodes.join(', ')} without a quorum`)
+  }
   healAll(cluster)
   await expectLiveness(options)
 }

@@ -56,8 +56,9 @@ export async function expectLeaderDespiteSlices<Command, Result, SM extends Stat
   // A leader whose snapshots seem to block the event loop deliberately transfers leadership before the next one.
   if (invariants.transfers.requestersFrom(term + 1) > 0) return expectLiveness(options)
   const trouble = `the application took slices of the event loop on ${busyIds.join(', ')} (H16)`
-  if (cluster.leader !== leader || invariants.leadersFrom(term) > 1)
+  if (cluster.leader !== leader || invariants.leadersFrom(term) > 1) {
     invariants.fail('leader-changes', `${leader.id} lost its leadership while ${trouble}`)
+  }
   if (!hasServed) invariants.fail('liveness', `no liveness: ${leader.id} did not serve while ${trouble}`)
 }
 
@@ -84,8 +85,9 @@ async function writeAndRead<Command, Result, SM extends StateMachine<Command, Re
   const actions = nextWrite === null ? [read] : [nextWrite(), read]
   const timeoutMs = CALL_TIMEOUTS * electionTimeoutMs
   const outcomes: string[] = []
-  for (const action of actions)
+  for (const action of actions) {
     caller.call({ process, client: BUSY_CLIENT, action, timeoutMs }, ({ outcome }) => outcomes.push(outcome))
+  }
   await cluster.run(cluster.nowMs + 2 * timeoutMs, () => outcomes.length === actions.length)
   return outcomes.filter((outcome) => outcome === 'ok').length === actions.length
 }

@@ -36,8 +36,9 @@ export async function expectNoStaleReadFromDuplicates<Command, Result, SM extend
   const { invariants, leader, network } = cluster
   const others = cluster.soundIds.filter((id) => id !== leader?.id)
   const asker = cluster.processes.find(({ id, isUp }) => others.includes(id) && isUp && isMember(cluster, id))
-  if (invariants.violation !== null || leader === null || asker === undefined || !canMakeProgress(cluster, others))
+  if (invariants.violation !== null || leader === null || asker === undefined || !canMakeProgress(cluster, others)) {
     return
+  }
   const copies: Copy[] = []
   cluster.onArrival = (from, to, message) => {
     const isOfRead = message.type === 'readIndexRequest' || (copies.length > 0 && message.type === 'heartbeatResponse')

@@ -43,9 +43,10 @@ export async function expectLease<Command, Result, SM extends StateMachine<Comma
   await cluster.run(cluster.nowMs + timeoutMs, hasLease)
   // A leader that started a leadership transfer has no lease for the rest of its term.
   const mayHaveNone = current.observer.coreState?.hasEndedLease === true || invariants.leaderChanges !== changes
-  if (!mayHaveNone && !hasLease())
+  if (!mayHaveNone && !hasLease()) {
     invariants.fail(
       'liveness',
       `no liveness: ${leader.id} leads and has no lease ${timeoutMs} ms after a read by lease`,
     )
+  }
 }

@@ -37,8 +37,9 @@ export async function replaceWiped<Command, Result, SM extends StateMachine<Comm
         cluster.inject({ ...fault, timeoutMs: RETRY_TIMEOUTS * electionTimeoutMs })
         await cluster.run(cluster.nowMs + RETRY_TIMEOUTS * electionTimeoutMs, isDone)
       }
-      if (!isDone())
+      if (!isDone()) {
         invariants.fail('liveness', `no liveness: ${node}, whose disk was wiped, could not be replaced (${fault.type})`)
+      }
     }
   }
   return wasNeeded

@@ -59,8 +59,9 @@ export async function expectWritesDespiteSmallMtu<Result, SM extends StateMachin
   if (narrow !== leader) await cluster.run(cluster.nowMs + SMALL_MTU_TIMEOUTS * electionTimeoutMs)
   const trouble = `only ${narrow.id} loses large messages (H132)`
   if (!isWritten) invariants.fail('liveness', `no liveness: no large command in ${boundMs} ms, though ${trouble}`)
-  if (narrow !== leader && invariants.leaderChanges > changes)
+  if (narrow !== leader && invariants.leaderChanges > changes) {
     invariants.fail('leader-changes', `${leader.id} was replaced, though ${trouble}`)
+  }
   healAll(cluster)
   await expectLiveness(options)
 }

@@ -50,13 +50,15 @@ export async function expectSteadyLeader<Command, Result, SM extends StateMachin
   // A leadership transfer may also replace the leader, through a delayed TimeoutNow or because the leader hands over
   // before taking a snapshot. Transfers bypass leader stickiness by design. But the partition itself must not make the
   // leader start a transfer.
-  if (invariants.transfers.wasAccepted(term) && invariants.transfers.automaticCount(term) === automaticBefore)
+  if (invariants.transfers.wasAccepted(term) && invariants.transfers.automaticCount(term) === automaticBefore) {
     return cluster.network.heal()
+  }
   const trouble = `${outcast} was ${partitionKind}, and all others heard ${leader}`
   if (changes > 0) invariants.fail('leader-changes', `leadership moved ${changes} times while ${trouble} (H9, H14)`)
   // A leader that steps down without a successor doesn't change the count.
-  if (cluster.leader?.id !== leader)
+  if (cluster.leader?.id !== leader) {
     invariants.fail('leader-changes', `${leader} leads no more, and nobody followed it, while ${trouble} (H9)`)
+  }
   cluster.network.heal()
 }
 

@@ -47,8 +47,9 @@ function readOf({ client, invokedMs, returnedMs, outcome, output, isLocal }: Cal
  */
 function writesOf({ client, invokedMs, returnedMs, outcome, output, commands }: CallRecord): readonly CountOperation[] {
   const call = { client, input: { op: 'add', key, by: 1 }, invokedMs, returnedMs } as const
-  if (outcome === 'ok')
+  if (outcome === 'ok') {
     return (output as readonly ChainState[]).map(({ count }) => ({ ...call, outcome, output: count }))
+  }
   if (outcome === 'rejected') return commands.map(() => ({ ...call, outcome }))
   return commands.map(() => ({ ...call, returnedMs: Number.POSITIVE_INFINITY, outcome: 'unknown' }))
 }

@@ -69,8 +69,9 @@ export async function expectRecovery(recovery: Recovery): Promise<void> {
   }
   const settleMs = 2 * settings.workload.timeoutMs[1]
   await settleCalls(cluster, settleMs)
-  if (cluster.changes.hasOpenRequest)
+  if (cluster.changes.hasOpenRequest) {
     cluster.invariants.fail('call-settles', 'a change of the membership never settled after a pause')
+  }
   await expectAgreement(cluster, { withinMs: 4 * electionTimeoutMs, query: queryState })
 }
 

@@ -31,11 +31,13 @@ async function main(argv: readonly string[]): Promise<number> {
   const startedMs = performance.now()
   const onResult = (result: SeedResult): void => {
     totals.add(result)
-    if (historiesTo !== undefined && result.history !== undefined)
+    if (historiesTo !== undefined && result.history !== undefined) {
       writeHistory(join(historiesTo, historyName(result, options)), result.history)
+    }
     if (result.violation !== null) reportViolation(result, options, totals)
-    if (totals.seeds % 100 === 0)
+    if (totals.seeds % 100 === 0) {
       console.error(`${totals.seeds} of ${options.seedCount} seeds, ${totals.violations} violations`)
+    }
   }
   if (options.traceFile !== undefined) onResult(await runTraced(options, options.traceFile, plan))
   else if (plan !== undefined) onResult(await runPlan(plan, options.bug))

@@ -36,8 +36,9 @@ export class SimTotals {
   }
 
   add({ seed, events, simulatedMs, faults, violation, coverage, traceHash }: SeedResult): void {
-    for (let at = 0; at < traceHash.length; at++)
+    for (let at = 0; at < traceHash.length; at++) {
       this.#traces = Math.imul(this.#traces ^ traceHash.charCodeAt(at), 0x01000193)
+    }
     this.seeds += 1
     this.#events += events
     this.#simulatedMs += simulatedMs

@@ -48,8 +48,9 @@ export class SessionChecker {
       this.#fail('session-answer', `command ${number} was answered with index ${index}, and was applied ${where}`)
     }
     const before = this.#answered.get(number) ?? index
-    if (before !== index)
+    if (before !== index) {
       this.#fail('session-answer', `command ${number} was answered with ${before} and with ${index}`)
+    }
     this.#answered.set(number, index)
     const due = this.#invariants.resultAt(index)
     if (due !== undefined && JSON.stringify(due.result) !== JSON.stringify(result)) {

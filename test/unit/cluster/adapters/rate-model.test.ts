@@ -93,8 +93,9 @@ class Flood {
     this.#given.set(`${key} ${number}`, count)
     this.passed[key] += 1
     const windows = [...(this.#windows.get(key)?.values() ?? [])].filter((highest) => highest >= number).length
-    if (count > windows)
+    if (count > windows) {
       this.problems.push(`${id} gave out ${number} of '${key}': ${count} times in ${windows} windows`)
+    }
   }
 
   async #injectFault(): Promise<void> {

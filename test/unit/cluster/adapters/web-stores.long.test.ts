@@ -147,8 +147,9 @@ describe('rateLimitStore', () => {
   it('a rate limiter distinguishes keys that differ only in a lone surrogate', async () => {
     const [store] = await storesOf([all[0]!])
     const allowed: boolean[] = []
-    for (const key of ['\ud800', '\ud801', '\ud800'])
+    for (const key of ['\ud800', '\ud801', '\ud800']) {
       allowed.push((await sim.settled(store!.take(key, { limit: 1, windowMs: HOUR }))).allowed)
+    }
     expect(allowed).toEqual([true, true, false])
   })
 

@@ -202,8 +202,9 @@ describe('lost messages', () => {
       const fates = [...copies]
       sim.network.isLost = ({ from, to, message }) => {
         const fate = message.type.startsWith('channel') ? fates.shift() : undefined
-        for (const ms of fate ?? [])
+        for (const ms of fate ?? []) {
           sim.clock.schedule(sim.clock.now() + ms, () => sim.network.inject(from, to, message))
+        }
         return fate !== undefined
       }
       for (let number = 1; number <= 20; number++) {

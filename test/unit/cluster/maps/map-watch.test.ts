@@ -167,8 +167,9 @@ describe('watch', () => {
     expect(copy).toEqual(new Map(map))
     const resets = seen.filter(([type]) => type === 'reset')
     expect(resets).toHaveLength(1)
-    for (const [at, [type, version]] of seen.entries())
+    for (const [at, [type, version]] of seen.entries()) {
       if (at > 0 && type !== 'reset') expect(version).toBe((seen[at - 1]?.[1] ?? 0) + 1)
+    }
   })
 
   it('watch({ from }) resumes at the given version after a process restart', async () => {

@@ -163,8 +163,9 @@ describe('a replicated map', () => {
       a.delete('key', { ifVersion: -1 }),
       a.update('key', 5 as never),
     ]
-    for (const call of await Promise.allSettled(invalid))
+    for (const call of await Promise.allSettled(invalid)) {
       expect(call).toMatchObject({ status: 'rejected', reason: { code: 'RAFT_INVALID_OPTION' } })
+    }
     expect(() => a.watch({ from: -1 })).toThrow(/from is -1/)
     expect(a.size).toBe(1)
   })

@@ -226,8 +226,9 @@ describe('the warning about fewer than three voters', () => {
     await remove()
     await sim.run(ALIVE_MS)
     const text = "Only 'a' and 'b' vote now: writes stop if either is down. Three voters tolerate a failure"
-    for (const id of ['a', 'b'])
+    for (const id of ['a', 'b']) {
       expect(sizeWarnings().filter((each) => each.startsWith(`${id}: ${text}`))).toHaveLength(1)
+    }
   })
 
   it('a new process that replays the log does not warn about an earlier reduction in the number of voters', async () => {

@@ -144,8 +144,9 @@ describe('wantedVoters', () => {
         expect(tolerance(next)).toBeGreaterThanOrEqual(Math.max(0, Math.min(tolerance(seen), (wanted - 1) / 2)))
         expect(voters.length).toBeGreaterThanOrEqual(Math.min(3, wanted, seen.filter(({ votes }) => votes).length))
         const isProtected = wanted >= 3 && seen.filter(({ votes }) => votes).length >= 3
-        for (const zone of isProtected ? ['x', 'y', 'z'] : [])
+        for (const zone of isProtected ? ['x', 'y', 'z'] : []) {
           expect(tolerance(next, zone) >= 0 || tolerance(seen, zone) < 0).toBe(true)
+        }
         seen = next
       }
     }

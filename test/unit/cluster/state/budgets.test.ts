@@ -221,8 +221,9 @@ it('a replica that is restored from a snapshot evicts and refuses like the origi
     const twin = await replica.twin()
     expect(after.map((run) => run(twin))).toEqual(after.map((run) => run(replica)))
     expect([twin.state.digest(), twin.state.usage()]).toEqual([replica.state.digest(), replica.state.usage()])
-    for (const name of ['sessions', 'cache', 'rateLimits'] as const)
+    for (const name of ['sessions', 'cache', 'rateLimits'] as const) {
       expect(replica.usage(name).bytes).toBeLessThanOrEqual(replica.usage(name).maxBytes!)
+    }
   })
   await fc.assert(property, { numRuns: 30 })
 })

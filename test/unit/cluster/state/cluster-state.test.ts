@@ -123,8 +123,9 @@ it('the snapshot encoder starts a new chunk once the records in the current chun
 it('decodeRecords reads chunks of any size, and rejects a stream that ends inside a record', async () => {
   const records = ['first', { second: 2 }, 'x'.repeat(40), 4]
   const whole = Buffer.concat(await listOf(encodeRecords(records)))
-  for (let size = 1; size <= whole.length; size++)
+  for (let size = 1; size <= whole.length; size++) {
     expect(await listOf(decodeRecords(inPieces(whole, size)))).toEqual(records)
+  }
   for (const cut of [1, 2, 4, 6]) {
     const error = await listOf(decodeRecords(inPieces(whole.subarray(0, -cut), 7))).catch((thrown) => thrown)
     expect(error).toMatchObject({ code: 'RAFT_CORRUPTION', message: expect.stringContaining('within a record') })
@@ -138,8 +139,9 @@ it('the cluster state removes one batch of expired keys per log entry, however m
   const apply = (command: any, index: number, timestamp: number) =>
     state.apply(command, { index, term: 1, timestamp, version: 4 })
   apply(['processes', { type: 'hello', id: 'a', after: 0, aliveMs: 9, foundingId: 'f' }], 1, 1)
-  for (let at = 0; at < 2_500; at++)
+  for (let at = 0; at < 2_500; at++) {
     apply(['maps', 1, { type: 'set', map: 'm', key: `k${at}`, value: bytes(1), ttlMs: 10 }], 2, 1)
+  }
   const left = [3, 3, 3, 4, 4, 5].map((index) => {
     apply(['tick'], index, 100)
     return state.parts.maps.table('m')?.entries.size

@@ -8,8 +8,9 @@ import { NEWEST_VERSION } from '../../../../src/cluster/state/versions.js'
 export function contractState(): ClusterState {
   const state = new ClusterState()
   const entry = { index: 1, term: 1, timestamp: 1_000 }
-  for (const id of ['a', 'b'])
+  for (const id of ['a', 'b']) {
     state.apply(['processes', { type: 'hello', id, after: 0, aliveMs: 10_000, foundingId: 'f' }], entry)
+  }
   state.apply(['orders', 1, versionRequest(NEWEST_VERSION)], entry)
   return state
 }

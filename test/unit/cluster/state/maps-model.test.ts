@@ -240,8 +240,9 @@ test('a malformed map command changes nothing and does not throw', () => {
     { type: 'set', map: 'm', key: 'k', value, ttlMs: 'soon' },
     { type: 'delete' },
   ]
-  for (const command of broken)
+  for (const command of broken) {
     expect(maps.apply(command as unknown as MapCommand, 1, contextAt(1))).toEqual({ type: 'other' })
+  }
   expect(maps.digest).toBe(new Maps(() => {}).digest)
 })
 

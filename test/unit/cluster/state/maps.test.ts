@@ -80,8 +80,9 @@ it("when a process dies, its ephemeral keys expire one map at a time, oldest key
     ['m', 'y'],
     ['m', 'z'],
     ['m', 'y'],
-  ])
+  ]) {
     set(key!, { map, whileAlive: true })
+  }
   changed.length = 0
   replica.kill(1)
   expect(changed).toEqual([

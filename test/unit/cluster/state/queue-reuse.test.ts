@@ -145,8 +145,9 @@ describe('schedules', () => {
 
   it('ten times the limit of schedules can be declared and removed', () => {
     withLimits(QUEUE_LIMITS, { schedules: 20 }, () => {
-      for (let at = 0; at < 200; at++)
+      for (let at = 0; at < 200; at++) {
         expect([declare(`s${at}`), q.do('unschedule', { name: `s${at}` })]).toEqual([YES, YES])
+      }
       expect(q.state.parts.queues.heapBytes).toBe(0)
     })
   })

@@ -154,8 +154,9 @@ it('queue state restored from a snapshot behaves identically to the original', a
     const { processes, parts } = log.state
     const { process } = processes.of(by)!
     log.timestamp += 1
-    if (given.type === 'restart')
+    if (given.type === 'restart') {
       return log.apply(['processes', { type: 'hello', id: by, after: process, aliveMs: 1, foundingId: 'f' }])
+    }
     const table = parts.queues.table(given.queue)
     const token = table?.jobs.get(given.id)?.run?.token ?? 0
     const question = table?.schedules.get(given.name)?.question ?? 0

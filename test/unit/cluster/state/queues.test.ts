@@ -47,8 +47,9 @@ it("jobsOf lists a process's jobs in dispatch order, across all queues", () => {
     ['a', 'q'],
     ['b', 'r'],
     ['c', 'q'],
-  ])
+  ]) {
     q.put(id, { queue })
+  }
   expect([q.running(), [...q.state.parts.queues.tables()].map(({ name }) => name)]).toEqual(['a,b,c', ['q', 'r']])
   expect(q.room(1, { worker: 2 })).toEqual(NO)
 })

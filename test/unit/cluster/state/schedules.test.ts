@@ -48,8 +48,9 @@ it('queue schedules that are due add their jobs in order of due time, with ties 
     ['c', 20],
     ['b', 10],
     ['a', 10],
-  ])
+  ]) {
     declare({ name, everyMs })
+  }
   q.put('job', { inMs: 30 })
   expect(dueIn()).toBe(10)
   q.advance(20)

@@ -71,8 +71,9 @@ describe('ClusterState', () => {
           const holders = PLACES.map(([part, lock]) => model.holderOf(part, lock))
           const given = PLACES.map(([part, lock]) => state.parts[part].holderOf(lock)?.token)
           const wanted = holders.map((holder) => holder?.token)
-          if (!isDeepStrictEqual([answer, given], [expected, wanted]))
+          if (!isDeepStrictEqual([answer, given], [expected, wanted])) {
             expect([answer, given]).toEqual([expected, wanted])
+          }
         })
       }),
       { numRuns: sized({ quick: 100, long: 500 }) },

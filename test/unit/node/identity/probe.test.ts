@@ -39,8 +39,9 @@ describe('probe', () => {
     ["TCP's error for a reset dial", 'unknown', probeError({ id: null, reason: 'ECONNRESET', counter: 'failedDials' })],
     ["TCP's error for a refused hello", 'refused', probeError({ id: null, reason: 'no', counter: 'refusedByPeers' })],
   ])("probe() classifies %s as '%s', whether the transport's whoIsAt rejects or throws", async (_, type, error) => {
-    for (const whoIsAt of [() => Promise.reject(error), throwing(error)])
+    for (const whoIsAt of [() => Promise.reject(error), throwing(error)]) {
       expect(await probe({ whoIsAt }, { address })).toEqual({ type, address, reason: error.message })
+    }
   })
 
   test("probe() with an expected node id reports 'node' if that node responds, 'absent' if it doesn't, and 'unknown' if the transport's answersAt throws", async () => {

@@ -113,8 +113,9 @@ describe('calls that wait for an apply', () => {
     const read = errorOf(leader.read(() => 1, { consistency: 'local', timeoutMs: LIMIT_MS - 200 }))
     await clock.run(LIMIT_MS - 150)
     expect(warnings).toEqual([])
-    for (const { message } of await Promise.all([proposed, read]))
+    for (const { message } of await Promise.all([proposed, read])) {
       expect(message).toMatch(/the state machine has been applying entry 2 for 1[34]\d\d ms/)
+    }
   })
 
   test('stop() logs a warning about calls that are still waiting for an apply', async () => {

@@ -129,8 +129,9 @@ describe('LogBudget', () => {
           budget.applied(applied)
           expect(budget.usedBytes(true)).toBeGreaterThanOrEqual(last - applied)
         }
-        for (const reach of [(index: number) => budget.persisted(index), (index: number) => budget.committed(index)])
+        for (const reach of [(index: number) => budget.persisted(index), (index: number) => budget.committed(index)]) {
           reach(last)
+        }
         budget.applied(last)
         expect([budget.usedBytes(true), budget.receivableBytes()]).toEqual([0, Number.POSITIVE_INFINITY])
       }),

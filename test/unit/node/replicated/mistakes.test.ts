@@ -101,10 +101,11 @@ const cents = { name: 'cents', format: 'utf8' as const, encode: String, decode: 
 
 class Prices extends LevelState<string[], void> {
   override execute(encodings: string[], transaction: LevelTransaction): void {
-    for (const name of encodings)
+    for (const name of encodings) {
       transaction
         .database<string, number>('prices', { valueEncoding: name === 'object' ? cents : name })
         .put('tea', 250)
+    }
   }
 }
 

@@ -79,8 +79,9 @@ test('heartbeats are logged once a second on both the leader and the followers',
   const sent = linesOf('Heartbeats sent')
   expect(sent).toHaveLength(5)
   expect(sent[0]).toMatchObject({ level: 'debug', node: leader.id, fields: { term, commitIndex } })
-  for (const { id } of followers)
+  for (const { id } of followers) {
     expect(linesOf('Heartbeat received').filter(({ node }) => node === id)).toHaveLength(5)
+  }
 })
 
 test('stepping down is logged at info level after a leadership transfer, and as a warning after a lost quorum', async () => {

@@ -81,8 +81,9 @@ export class SpaceCluster extends DiskCluster {
       await cluster.boot(id)
     }
     await cluster.until(() => [...cluster.runs.values()].every(({ node }) => node.status().ready))
-    if (!cluster.run('a').node.isLeader)
+    if (!cluster.run('a').node.isLeader) {
       await cluster.settled(cluster.run(cluster.leaderId).node.transferLeadership('a'))
+    }
     return cluster
   }
 

@@ -259,8 +259,9 @@ const FAULTS = {
   lostAnswers: () => (cluster.network.isLost = ({ message }) => message.type === 'proposeResponse'),
   leaderCutOff: () => cluster.network.isolate(follower.leader?.id ?? follower.id),
   lateCopies: () => {
-    for (const { from, to, message } of [...cluster.network.sent])
+    for (const { from, to, message } of [...cluster.network.sent]) {
       if (message.type === 'proposeRequest') cluster.network.inject(from, to, message)
+    }
   },
 }
 

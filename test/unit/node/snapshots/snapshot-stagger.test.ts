@@ -77,8 +77,9 @@ describe('staggered thresholds', () => {
   }, async () => {
     const { leader, nodes } = await begin({ everyBytes: 200_000 })
     await write(leader, 600, { sizeBytes: 1_000 })
-    for (const node of nodes.values())
+    for (const node of nodes.values()) {
       expect(Math.max(...gapsOf([1, ...takenBy(node).map(({ index }) => index)]))).toBeLessThanOrEqual(200)
+    }
     expect(taken.length).toBeGreaterThanOrEqual(9)
     expect(new Set(taken.map(({ index }) => index)).size).toBe(taken.length)
   })

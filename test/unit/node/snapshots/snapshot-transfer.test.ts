@@ -180,8 +180,9 @@ describe('a snapshot transfer', () => {
       if (message.type !== 'installSnapshot') return undefined
       count += 1
       // Every third chunk is duplicated, with the copy arriving much later. Every fifth is delayed.
-      if (count % 3 === 0)
+      if (count % 3 === 0) {
         cluster.clock.schedule(cluster.clock.now() + 9, () => cluster.network.inject(from, to, message))
+      }
       if (count % 5 !== 0) return undefined
       cluster.clock.schedule(cluster.clock.now() + 4, () => cluster.network.inject(from, to, message))
       return null

@@ -223,8 +223,9 @@ describe('History', () => {
     const inOrder = async (failsBetween: boolean): Promise<string | null> => {
       const fixture = await committed()
       const first = fixture.call(two)
-      if (failsBetween)
+      if (failsBetween) {
         fixture.history.failed(fixture.call(Uint8Array.of(9)), new RaftError('RAFT_NO_LEADER', 'none'), 1)
+      }
       const second = fixture.call(one)
       fixture.history.proposed(first, [placed(2)], 1)
       fixture.history.proposed(second, [placed(1)], 1)

@@ -116,8 +116,9 @@ describe('flightRecorder with a file', () => {
     const watched = recordSolo(recorder, 1)
     const large = new Uint8Array(HALF)
     watched.step({ type: 'propose', now: 11_000, wallTime: 1e12, id: 2, entryType: 'command', commands: [large] })
-    for (let now = 11_001; now < 11_009; now++)
+    for (let now = 11_001; now < 11_009; now++) {
       watched.step({ type: 'read', now, wallTime: 1e12, id: now, byLease: false })
+    }
     watched.detach()
     expect(await beginningsOf(recorder.dump())).toEqual(['init', 'resume'])
   })

@@ -115,8 +115,9 @@ describe('PlainWriter and PlainReader', () => {
 function withoutNegativeZero(value: unknown): unknown {
   if (value === 0) return 0
   if (value instanceof Set) return new Set([...value].map(withoutNegativeZero))
-  if (value instanceof Map)
+  if (value instanceof Map) {
     return new Map([...value].map(([key, item]) => [withoutNegativeZero(key), withoutNegativeZero(item)]))
+  }
   if (Array.isArray(value)) return value.map(withoutNegativeZero)
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value
   return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, withoutNegativeZero(item)]))

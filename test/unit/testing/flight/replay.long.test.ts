@@ -99,8 +99,9 @@ describe('replay', () => {
       explanation: expect.any(String),
     })
     expect(steps.some(({ status }) => status.ready && status.quorumOk)).toBe(true)
-    for (const { number, node } of steps)
+    for (const { number, node } of steps) {
       expect(JSON.parse(lines[number - 1] as string)).toMatchObject({ number, node })
+    }
   })
 
   it('replay reads a trace in chunks of any size, with or without a trailing newline', async () => {

@@ -30,8 +30,9 @@ const allNew = ({ seed }: SeedRequest) => ({ coverage: { [`bucket${seed}`]: 1 } 
 function runBatch(part: Part, more: (order: SeedRequest) => Partial<SeedResult> = () => ({})): readonly SeedRequest[] {
   const orders = takeBatch(part)
   const usual = { events: 1, simulatedMs: 3_600_000, faults: 20, calls: 300, traceHash: '', coverage: {} }
-  for (const order of orders)
+  for (const order of orders) {
     countRun(part, order, { ...usual, seed: order.seed, violation: null, check: null, ...more(order) })
+  }
   return orders
 }
 

@@ -99,8 +99,9 @@ class Hidden extends Stock {
 
 class Appends extends Stock {
   override async restore(chunks: AsyncIterable<Uint8Array>) {
-    for (const [item, count] of (await decode(chunks)) as [string, number][])
+    for (const [item, count] of (await decode(chunks)) as [string, number][]) {
       this.items.set(item, ((this.items.get(item) as number | undefined) ?? 0) + count)
+    }
   }
 }
 

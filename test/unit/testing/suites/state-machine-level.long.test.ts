@@ -10,8 +10,9 @@ const ACCOUNTS = ['a', 'b', 'c']
 const keyOf = (index: number): string => `r${String(index).padStart(16, '0')}`
 
 async function* snapshotOf(db: Level): AsyncGenerator<Uint8Array> {
-  for await (const [account, balance] of db.iterator({ lt: 'd' }))
+  for await (const [account, balance] of db.iterator({ lt: 'd' })) {
     if (balance !== '0') yield Buffer.from(`${account} ${balance}\n`)
+  }
 }
 
 /**

@@ -178,8 +178,9 @@ describe('trace lines', () => {
   it('when an append overwrites log entries, the simulator trace records the index of the truncation and the new entries', async () => {
     const truncated: Fields[] = []
     for (let seed = RICH_SEED; seed < RICH_SEED + 12n && truncated.length === 0; seed++) {
-      for (const line of await linesOf(seed))
+      for (const line of await linesOf(seed)) {
         if (line['step'] === 'append' && line['truncatesFrom'] !== null) truncated.push(line)
+      }
     }
     const [line] = truncated
     const entries = line?.['entries'] as readonly Fields[]

@@ -95,7 +95,8 @@ function setExpiry(args: Arguments, at: number): SetExpiry {
 
 function parseFlush(args: Arguments): PlainCommand {
   const word = wordAt(args, 1)
-  if (args.length > 2 || (args.length === 2 && word !== 'ASYNC' && word !== 'SYNC'))
+  if (args.length > 2 || (args.length === 2 && word !== 'ASYNC' && word !== 'SYNC')) {
     throw new CommandError(SYNTAX_ERROR)
+  }
   return { type: 'flush' }
 }

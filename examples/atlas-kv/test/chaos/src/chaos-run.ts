@@ -162,8 +162,9 @@ class ChaosRun {
       caller?.close()
       if (answer?.outcome === 'ok') return
     }
-    if (!this.#cluster.hasLostNode)
+    if (!this.#cluster.hasLostNode) {
       this.#reportProblem(`${member.id} takes no transactions ${RECOVERY_MS / 1_000} s after the start`)
+    }
   }
 
   /** Injects each kind of fault once, then waits for recovery so that the history can be split at a quiet point. */
@@ -212,8 +213,9 @@ class ChaosRun {
     const [first, ...others] = all
     for (const { member, data } of others) {
       const found = first === undefined ? [] : differences(first.data, data)
-      if (found.length > 0)
+      if (found.length > 0) {
         this.#reportProblem(`${first?.member.id} and ${member.id} differ: ${found.slice(0, 3).join('; ')}`)
+      }
     }
     const atMs = performance.now()
     for (const { keys, history } of this.#rounds) {

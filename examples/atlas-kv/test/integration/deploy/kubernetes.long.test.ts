@@ -206,8 +206,9 @@ it.runIf(hasMachines)(
     const secrets = join(network.directory, 'shared/secrets')
     const program = join(root, 'examples/certificates/bin/helios-certs.js')
     await promisify(execFile)(process.execPath, [program, ...flags], { cwd: made })
-    for (const file of readdirSync(join(made, 'certs')).filter((name) => name !== 'ca.key'))
+    for (const file of readdirSync(join(made, 'certs')).filter((name) => name !== 'ca.key')) {
       writeFileSync(join(secrets, file), readFileSync(join(made, 'certs', file)), { mode: 0o440 })
+    }
     writeFileSync(join(secrets, 'password'), 'a password for tests\n', { mode: 0o440 })
 
     for (const [at, machine] of pods.entries()) {

@@ -82,8 +82,9 @@ it.runIf(hasMachines)(
       expect(command).toEqual(['/usr/local/bin/raft-example', id])
       here.start(command)
     }
-    for (const id of ids)
+    for (const id of ids) {
       await here.waitForOutput(new RegExp(`Leader is node-\\d node=${id} |Node ${id} is the LEADER`))
+    }
   },
   180_000,
 )

@@ -14,8 +14,9 @@ it('the documentation copied into the Atlas KV npm package includes the pages th
   tags: 'slow',
 }, async () => {
   const stage = tempDirectory('packed-docs-')
-  for (const name of ['README.md', 'deploy', 'configs'])
+  for (const name of ['README.md', 'deploy', 'configs']) {
     await cp(join(source, name), join(stage, name), { recursive: true })
+  }
   const module = JSON.stringify(new URL('../../../scripts/packed-docs.mjs', import.meta.url).href)
   const call = `await (await import(${module})).packDocs(${JSON.stringify({ root, source, stage })})`
   const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', call], { encoding: 'utf8' })

@@ -43,8 +43,9 @@ it('one log entry evicts a bounded number of expired deduplication keys, and an 
     ['c', 2],
     ['a', 1],
     ['b', 1],
-  ] as const)
+  ] as const) {
     put(id, { id, ttlMs })
+  }
   withLimits(BULL_LIMITS, { atOnce: 1 }, () => {
     q.advance(3)
     expect([[...q.table.keys.keys()], put('new', { id: 'd' })]).toEqual([['d', 'c', 'b'], null])

@@ -183,8 +183,9 @@ it("the `prune` command removes a job's pending descendants, but keeps active, c
     ['open', 'p'],
     ['below', 'open'],
     ['kept', 'a'],
-  ])
+  ]) {
     q.put(id, childOf(parent!))
+  }
   expect([q.do('prune', { id: 'none' }), q.do('prune', { id: 'p' }), left()]).toEqual([0, 2, 'p,a,b,done,kept'])
 })
 

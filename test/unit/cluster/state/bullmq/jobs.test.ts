@@ -32,8 +32,9 @@ it("a new BullMQ job's state and queue position depend on its lifo, priority and
     ['low', 2],
     ['high', 1],
     ['next', 1],
-  ] as const)
+  ] as const) {
     q.put(id, { priority, isLifo: true })
+  }
   expect(q.eventsOf(() => q.put('late', { delay: 9, timestamp: 100 }))[1]).toBe('delayed late delay=109')
   expect(q.eventsOf(() => q.put('parent', { delay: 9, hasChildren: true }))[1]).toBe('waiting-children parent')
   expect([q.ids('wait'), q.ids('prioritized'), q.ids('delayed')]).toEqual(['front,a,b', 'high,next,low', 'late'])

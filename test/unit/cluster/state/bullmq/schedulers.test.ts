@@ -132,8 +132,9 @@ it('schedulers are listed by due time, then by id', () => {
     ['a', 5],
     ['c', 5],
     ['y', 9],
-  ] as const)
+  ] as const) {
     at(ms, { id })
+  }
   at(7, { id: 'y' })
   expect(q.table.schedulersByDate.slice(0, 9).map(({ id }) => id)).toEqual(['z', 'a', 'b', 'c', 'y'])
 })

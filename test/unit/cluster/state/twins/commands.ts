@@ -79,8 +79,9 @@ export function nextCommand(draw: Draw, index: number): ClusterCommand {
   const { process, beats } = own
   if (draw.chance(0.005)) return ['processes', draw.of({ type: 'bye', process }, { type: 'silent', process, beats })]
   const { limits, versionInForce } = draw.state
-  if (versionInForce >= BUDGETS_VERSION && draw.chance(limits === DEFAULT_LIMITS ? 0.1 : 0.005))
+  if (versionInForce >= BUDGETS_VERSION && draw.chance(limits === DEFAULT_LIMITS ? 0.1 : 0.005)) {
     return ['limits', process, { type: 'set', limits: { ...DEFAULT_LIMITS, ...drawTinyLimits(draw.random) } }]
+  }
   for (;;) {
     const command = draw.of(...MAKERS)(draw, process, index)
     if (isCommand(command, versionInForce)) return command

@@ -20,8 +20,9 @@ export class CertificateAuthority {
 
   static async make(directory: string, nodes: readonly Member[]): Promise<CertificateAuthority> {
     // A joining node knows the members only by their addresses.
-    for (const { id, host } of nodes)
+    for (const { id, host } of nodes) {
       await fillDirectory({ directory, nodes: [id], hosts: [host], days: DAYS, newKeys: false })
+    }
     return new CertificateAuthority(directory)
   }
 

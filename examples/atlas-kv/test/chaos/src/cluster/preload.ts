@@ -91,8 +91,9 @@ function remember([descriptor, , , length, position]: readonly unknown[]): void 
   const place = { descriptor: Number(descriptor), position: Number(position) }
   fs.readSync(place.descriptor, bytes, 0, bytes.length, place.position)
   overwritten.push({ ...place, bytes, atMs: performance.now() })
-  while ((overwritten[0]?.atMs ?? Number.POSITIVE_INFINITY) < performance.now() - initialFaults.forgetsMs)
+  while ((overwritten[0]?.atMs ?? Number.POSITIVE_INFINITY) < performance.now() - initialFaults.forgetsMs) {
     overwritten.shift()
+  }
 }
 
 /** Simulates a power failure on a disk that had only cached its most recent writes. */

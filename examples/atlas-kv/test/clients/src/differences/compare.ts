@@ -47,8 +47,9 @@ export class Comparison {
 
   async send(command: readonly string[]): Promise<Compared> {
     const name = command[0]?.toLowerCase() ?? ''
-    if (name === 'watch' && !this.#isOpen && (await this.#watchesMissingKey(command)))
+    if (name === 'watch' && !this.#isOpen && (await this.#watchesMissingKey(command))) {
       return { replies: null, reason: MISSING_WATCHED }
+    }
     if (name === 'incrbyfloat' && !isX86) return { replies: null, reason: OTHER_FLOATS }
     const args = command.map((word) => Buffer.from(word, 'latin1'))
     const redis = await this.#redis(args)
@@ -68,8 +69,9 @@ export class Comparison {
 
   /** Whether any of the keys in a WATCH command doesn't exist. */
   async #watchesMissingKey(command: readonly string[]): Promise<boolean> {
-    for (const key of command.slice(1))
+    for (const key of command.slice(1)) {
       if ((await this.#redis([Buffer.from('EXISTS'), Buffer.from(key, 'latin1')])) === ':0\r\n') return true
+    }
     return false
   }
 
