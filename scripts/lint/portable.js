@@ -1,4 +1,5 @@
 // Lint rules against calls that work on Linux, but fail on Windows or in a path with a space or an accent.
+import { ruleAgainst } from './rule-against.js'
 
 const USE_COMMAND_LINE = 'use commandLine of scripts/build/programs.mjs'
 const NO_SHELL = `a shell splits a path at its spaces: ${USE_COMMAND_LINE}`
@@ -19,12 +20,3 @@ export const portableFiles = ruleAgainst({
   'Identifier[name=/^(rm|cp)Sync$/]':
     'on Windows, some Node.js releases skip a non-ASCII path here, or crash: use unlinkSync or node:fs/promises',
 })
-
-/** Like `no-restricted-syntax`, whose list a later block of the configuration would replace. */
-function ruleAgainst(messagesBySelector) {
-  function create(context) {
-    const listenerOf = ([selector, message]) => [selector, (node) => context.report({ node, message })]
-    return Object.fromEntries(Object.entries(messagesBySelector).map(listenerOf))
-  }
-  return { meta: { type: 'problem', schema: [] }, create }
-}

@@ -23,15 +23,8 @@
 // - Entries that were never returned count toward `limit`: those that can't be decoded, and those that were read ahead
 //   before a `seek`. An iterator is closed after an error, and one with a limit seeks only before its first entry.
 import { inspect, isDeepStrictEqual } from 'node:util'
+import { type Encodings, LEVELS, type Loose, Side } from './level-comparison-side.js'
 import { SeededRandom } from './seeded-random.js'
-
-/** Any database, sublevel, iterator or batch. The calls include invalid ones, which no precise type allows. */
-type Loose = any
-
-interface Encodings {
-  readonly keyEncoding: Loose
-  readonly valueEncoding: Loose
-}
 
 /** A call, which must use no randomness, because it is made once on each side. */
 type Call = (side: Side) => unknown
@@ -53,60 +46,8 @@ const TEXTS = ['', 'a', 'b', 'ab', 'é', '😀', '\0', '!', '!one!', '!one!a', '
 const BYTES = [0, 1, 0x21, 0x61, 0x80, 0xff]
 const INVALID = [undefined, null]
 
-/** The database and its sublevels: the position of each one's parent, and its name. */
-const LEVELS = [null, [0, 'one'], [0, 'two'], [1, 'inner'], [3, ['deep', 'er']]] as const
-/** The sublevel to which the hooks add operations. */
-const INDEX = 2
 /** Number of iterators, of snapshots and of chained batches that can be open together. */
 const SLOTS = 3
-
-/** One of the two databases, with what the calls have opened. */
-class Side {
-  readonly levels: Loose[] = []
-  readonly iterators: Loose[] = []
-  readonly snapshots: Loose[] = []
-  readonly batches: Loose[] = []
-  /** The events and hook calls of the current call. */
-  readonly seen: unknown[] = []
-  readonly hooks: Loose[]
-  #lent: Uint8Array[] = []
-
-  constructor(db: Loose, encodings: readonly Encodings[]) {
-    for (const [at, level] of LEVELS.entries()) {
-      this.levels.push(level === null ? db : this.levels[level[0]].sublevel(level[1], encodings[at]))
-    }
-    this.hooks = this.levels.map((_, at) => (operation: Loose, batch: Loose) => {
-      this.seen.push(['prewrite', at, operation.type, asBytes(operation.key), asBytes(operation.value)])
-      if (asBytes(operation.key) === asBytes('ab') && operation.type === 'del') throw new Error('the hook refuses')
-      if (operation.type === 'del' || at === INDEX) return
-      const entry = { key: `hook ${at}`, value: String(at) }
-      batch.add({ type: 'put', sublevel: this.levels[INDEX], keyEncoding: 'utf8', valueEncoding: 'utf8', ...entry })
-    })
-    for (const [at, level] of this.levels.entries()) {
-      level.on('write', (operations: Loose[]) => this.seen.push(['write', at, operations.map(summaryOf)]))
-      for (const event of ['clear', 'closing', 'closed']) level.on(event, () => this.seen.push([event, at]))
-    }
-  }
-
-  /** Writes the key that keeps the database from being empty. */
-  async keepKey(): Promise<void> {
-    await this.levels[0].put('"kept"', '"kept"', { keyEncoding: 'utf8', valueEncoding: 'utf8' })
-  }
-
-  /** Returns a copy of `data` for a call, to be overwritten by `reuseBuffers`. */
-  lend(data: unknown): unknown {
-    if (!(data instanceof Uint8Array)) return data
-    const copy = Uint8Array.prototype.slice.call(data)
-    this.#lent.push(copy)
-    return copy
-  }
-
-  /** Overwrites the buffers that the call was given, as soon as it has returned. */
-  reuseBuffers<T>(result: T): T {
-    for (const bytes of this.#lent.splice(0)) bytes.fill(0x55)
-    return result
-  }
-}
 
 export interface Comparison {
   readonly seed: number
@@ -491,12 +432,4 @@ function lent(operationOrRange: Loose, side: Side): Loose {
 
 function withSnapshot(options: Loose, { snapshots }: Side, slot: number | null): Loose {
   return slot === null ? options : { ...options, snapshot: snapshots[slot] }
-}
-
-function summaryOf({ type, key, value, encodedKey, encodedValue }: Loose): unknown {
-  return [type, ...[key, value, encodedKey, encodedValue].map(asBytes)]
-}
-
-function asBytes(data: unknown): unknown {
-  return typeof data === 'string' || data instanceof Uint8Array ? Buffer.from(data).toString('hex') : data
 }

@@ -87,15 +87,18 @@ export async function runRounds(
     left.completeStep('round')
   }
   progress(`system calls are counted, and our leaders profiled; ${left.text()}`)
-  await inOrder(names, async (system, each) => {
-    each.systemCalls = await systemCallsOf(system, each.workload)
-    each.why = await profiled(system, each, directory)
-    const { system: name, workload } = each
-    if (workloadName(workload) === 'set-at-64') each.parts = await partsOf(system, { name, workload, directory })
-  })
+  await inOrder(names, (system, each) => addProfiles(system, each, directory))
   const { failures } = attempts
   const hasSucceeded = ({ system }: { readonly system: BuildName }) => !failures.has(system)
   return { anchors, fresh: fresh.filter(hasSucceeded), taken: taken.filter(hasSucceeded), failures }
+}
+
+/** Counts the system calls of a workload and profiles it, in runs of their own that don't affect the rates. */
+async function addProfiles(system: System, results: WorkloadResults, directory: string): Promise<void> {
+  results.systemCalls = await systemCallsOf(system, results.workload)
+  results.why = await profiled(system, results, directory)
+  const { system: name, workload } = results
+  if (workloadName(workload) === 'set-at-64') results.parts = await partsOf(system, { name, workload, directory })
 }
 
 function emptyResultsOf(system: BuildName, comparisons: readonly Comparison[]): WorkloadResults[] {

@@ -216,13 +216,7 @@ function optionsFrom(values: SettingValues, warnings: readonly string[]): AtlasO
     ),
     clusterSettings: clusterSettings(values),
     ...timingsOf(values),
-    snapshot: {
-      everyEntries: values.readGiven('snapshot-threshold', thresholdOf) ?? undefined,
-      everyMs: values.read('snapshot-interval', (text, where) =>
-        text === 'off' ? Number.POSITIVE_INFINITY : durationOf(text, where),
-      ),
-      trailingEntries: values.readGiven('snapshot-keep', countOf) ?? undefined,
-    },
+    snapshot: snapshotPolicyOf(values),
     maxMemoryBytes: values.read('maxmemory', maxMemoryOf),
     maxValueBytes: values.read('max-value', maxValueOf),
     readConsistency: values.read('read-consistency', oneOf(READ_CONSISTENCIES)),
@@ -241,6 +235,16 @@ function optionsFrom(values: SettingValues, warnings: readonly string[]): AtlasO
       ...exposureWarnings(values, { [raftPort]: raftListen }, { isOpen: true, secured }),
     ],
   })
+}
+
+function snapshotPolicyOf(values: SettingValues): AtlasOptions['snapshot'] {
+  return {
+    everyEntries: values.readGiven('snapshot-threshold', thresholdOf) ?? undefined,
+    everyMs: values.read('snapshot-interval', (text, where) =>
+      text === 'off' ? Number.POSITIVE_INFINITY : durationOf(text, where),
+    ),
+    trailingEntries: values.readGiven('snapshot-keep', countOf) ?? undefined,
+  }
 }
 
 interface Protection extends Pick<AtlasOptions, 'tls' | 'raftSecret' | 'insecure'> {
