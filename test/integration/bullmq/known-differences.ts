@@ -1,5 +1,5 @@
 // The intended differences between the cluster's BullMQ backend and Redis, each explained under its name in
-// src/bullmq/README.md. Each rule states exactly what may differ, so that it can't hide another difference.
+// docs/reference/bullmq.md. Each rule states exactly what may differ, so that it can't hide another difference.
 import type { Call } from './random-calls.js'
 import { KEYS, STATES, type View } from './side.js'
 

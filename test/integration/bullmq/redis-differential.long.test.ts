@@ -128,7 +128,7 @@ it.skipIf(!hasRedis || isOtherRelease)(
   },
 )
 
-it("the BullMQ backend's README explains every known difference from Redis", () => {
-  const readme = readFileSync(new URL('../../../src/bullmq/README.md', import.meta.url), 'utf8')
-  expect(Object.keys(KNOWN_DIFFERENCES).filter((name) => !readme.includes(`| ${name} |`))).toEqual([])
+it('the BullMQ reference page explains every known difference from Redis', () => {
+  const page = readFileSync(new URL('../../../docs/reference/bullmq.md', import.meta.url), 'utf8')
+  expect(Object.keys(KNOWN_DIFFERENCES).filter((name) => !page.includes(`| ${name} |`))).toEqual([])
 })
