@@ -2,7 +2,7 @@
 // stderr, so that stdout contains only the result. Exits with 0 on success, 1 on failure (or a missed floor, with
 // --strict), and 2 for an invalid command line.
 import { checkDirectory, progress, runProgram } from './base/command-line.js'
-import { type CommandLine, helpFor, parseCommandLine } from './questions/options.js'
+import { type CommandLine, helpFor, parseCommandLine } from './scenarios/options.js'
 import { type ProgramName, runBenchmark } from './programs.js'
 import { renderResults } from './render.js'
 import { markdown } from './report/report.js'

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { chartOf } from './report/chart.js'
 import { UsageError } from './base/command-line.js'
-import { BENCHMARKS, type OptionsOf } from './questions/options.js'
+import { BENCHMARKS, type OptionsOf } from './scenarios/options.js'
 import { type Report, type Table, tableLines, describeConditions } from './report/report.js'
 
 const BEGIN = '<!-- results: npm run bench -- render -->'

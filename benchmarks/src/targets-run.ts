@@ -2,7 +2,7 @@
 // Benchmarks that take many minutes run only on request.
 import { UsageError } from './base/command-line.js'
 import { isTargetName, libraryTarget, type TargetName } from './report/library-targets.js'
-import { BENCHMARKS, type OptionsOf } from './questions/options.js'
+import { BENCHMARKS, type OptionsOf } from './scenarios/options.js'
 import { type ProgramName, runBenchmark } from './programs.js'
 import { type Report, describeConditions, writeJson } from './report/report.js'
 import type { Progress } from './measure/rounds.js'

@@ -23,12 +23,12 @@ export const benchmarks = [
   folder('cluster', ['base', 'measure'], ['helios-raft', 'level']),
   folder('applications', ['base', 'measure', 'cluster'], ['helios-raft', 'bullmq', ...WEB_PACKAGES]),
   folder(
-    'questions',
+    'scenarios',
     ['base', 'report', 'measure', 'cluster', 'applications'],
     ['helios-raft', '@opentelemetry/sdk-trace-node', 'prom-client'],
   ),
   folder('store', ['base', 'report', 'measure'], ['helios-raft']),
   folder('peers', ['base', 'report', 'measure', 'cluster']),
   folder('write-cost', ['base', 'report', 'cluster'], ['helios-raft']),
-  folder('*.ts', ['base', 'report', 'measure', 'cluster', 'questions']),
+  folder('*.ts', ['base', 'report', 'measure', 'cluster', 'scenarios']),
 ]

@@ -5,8 +5,8 @@ import {
   type FirstLoad,
   firstLoadTables,
   spansOf,
-} from '../../../benchmarks/src/questions/first-seconds.js'
-import { BENCHMARKS } from '../../../benchmarks/src/questions/options.js'
+} from '../../../benchmarks/src/scenarios/first-seconds.js'
+import { BENCHMARKS } from '../../../benchmarks/src/scenarios/options.js'
 
 /** 100 proposals a second for 3 s, 600 until 5 s, then 1,000; always on one processor. */
 function firstLoad(length: number): FirstLoad {

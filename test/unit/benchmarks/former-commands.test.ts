@@ -1,7 +1,7 @@
 // Checks how the arguments of the former benchmark scripts are translated for `npm run bench`. No benchmark runs.
 import { expect, it } from 'vitest'
 import { translate } from '../../../benchmarks/src/former-commands.js'
-import { parseCommandLine } from '../../../benchmarks/src/questions/options.js'
+import { parseCommandLine } from '../../../benchmarks/src/scenarios/options.js'
 
 const parse = (script: Parameters<typeof translate>[0], args: string, env = {}) =>
   parseCommandLine(translate(script, args.split(' ').filter(Boolean), env))

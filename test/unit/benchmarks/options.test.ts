@@ -1,7 +1,7 @@
 // Command-line parsing of the benchmarks. No measurement is tested.
 import { describe, expect, it } from 'vitest'
 import { UsageError } from '../../../benchmarks/src/base/command-line.js'
-import { BENCHMARKS, helpFor, parseCommandLine } from '../../../benchmarks/src/questions/options.js'
+import { BENCHMARKS, helpFor, parseCommandLine } from '../../../benchmarks/src/scenarios/options.js'
 import { chosen } from '../../../benchmarks/src/targets-run.js'
 
 describe('benchmark command line', () => {

@@ -1,6 +1,6 @@
 // Turning startup timings into a table row. No process is started.
 import { expect, it } from 'vitest'
-import { startTable } from '../../../benchmarks/src/questions/start.js'
+import { startTable } from '../../../benchmarks/src/scenarios/start.js'
 
 function reached(firstLine: number, loaded: number, opened: number, answered: number) {
   return { firstLine, loaded, opened, answered, cpuMs: answered / 10, leader: 'a' }
