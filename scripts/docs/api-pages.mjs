@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { pagesOf } from './api-pages/book.mjs'
+import { pagesOf } from './api-pages/all-pages.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const FOLDER = join(root, 'docs/reference/api')

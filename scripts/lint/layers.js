@@ -1,9 +1,9 @@
-// The arrows of the architecture as a lint rule: which folder may import which, by value or as types only, and who may
+// Enforces the layers of the architecture: which folder may import which, by value or as types only, and who may
 // use Node's own modules. It resolves each specifier against the file that contains it, so that no spelling of a path
-// gets around it. The arrows are in ./arrows; everything that they don't allow is refused. Source:
+// gets around it. The rules are in ./import-rules; everything that they don't allow is refused. Source:
 // docs/explanation/architecture.md.
 import { basename, dirname, relative, resolve, sep } from 'node:path'
-import { TREES } from './arrows/index.js'
+import { TREES } from './import-rules/index.js'
 
 /** `node/inbox.ts` is in zone `node`; `stores/shape.ts` is in `stores/*.ts`, but `stores/memory/log.ts` is not. */
 function liesIn(path, zone) {
@@ -20,28 +20,28 @@ function pathIn(tree, root, file) {
 /** Why `file` may not import `specifier`, or null. */
 function refusal({ root, file, specifier, isTypeOnly }) {
   const tree = TREES.find((each) => pathIn(each, root, file) !== null)
-  if (tree === undefined) return `${file} is in no tree: give it one in scripts/lint/arrows`
+  if (tree === undefined) return `${file} is in no tree: give it one in scripts/lint/import-rules`
   const from = pathIn(tree, root, file)
-  const arrow = tree.arrows.find(({ zone }) => liesIn(from, zone))
-  if (arrow === undefined) return `${from} is in no layer: give it one in scripts/lint/arrows`
-  if (!specifier.startsWith('.')) return refusalOfPackage(arrow, specifier, isTypeOnly)
-  if (arrow.compiled && pathIn({ root: 'dist' }, root, resolve(dirname(file), specifier)) !== null) return null
+  const rule = tree.rules.find(({ zone }) => liesIn(from, zone))
+  if (rule === undefined) return `${from} is in no layer: give it one in scripts/lint/import-rules`
+  if (!specifier.startsWith('.')) return refusalOfPackage(rule, specifier, isTypeOnly)
+  if (rule.compiled && pathIn({ root: 'dist' }, root, resolve(dirname(file), specifier)) !== null) return null
   if (tree.shared?.some((path) => resolve(root, path) === resolve(dirname(file), specifier))) return null
   const target = pathIn(tree, root, resolve(dirname(file), specifier).replace(/\.js$/, '.ts'))
-  if (target === null) return `${arrow.zone} must not import '${specifier}', which lies outside ${tree.root}`
-  if (liesIn(target, arrow.zone)) return null
-  if (arrow.values.some((zone) => liesIn(target, zone))) return null
-  if (!arrow.types.some((zone) => liesIn(target, zone))) return `${arrow.zone} must not import ${target}`
-  return isTypeOnly ? null : `${arrow.zone} may import only types from ${target}: use 'import type'`
+  if (target === null) return `${rule.zone} must not import '${specifier}', which lies outside ${tree.root}`
+  if (liesIn(target, rule.zone)) return null
+  if (rule.values.some((zone) => liesIn(target, zone))) return null
+  if (!rule.types.some((zone) => liesIn(target, zone))) return `${rule.zone} must not import ${target}`
+  return isTypeOnly ? null : `${rule.zone} may import only types from ${target}: use 'import type'`
 }
 
-function refusalOfPackage(arrow, specifier, isTypeOnly) {
+function refusalOfPackage(rule, specifier, isTypeOnly) {
   if (specifier.startsWith('node:')) {
-    return arrow.builtins ? null : `${arrow.zone} must not import '${specifier}': it has to run without Node`
+    return rule.builtins ? null : `${rule.zone} must not import '${specifier}': it has to run without Node`
   }
   const name = specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/')
-  if (arrow.packages.includes(name)) return null
-  return `${arrow.zone} must not import ${isTypeOnly ? 'types of ' : ''}the package '${specifier}'`
+  if (rule.packages.includes(name)) return null
+  return `${rule.zone} must not import ${isTypeOnly ? 'types of ' : ''}the package '${specifier}'`
 }
 
 function isTypeImport(node) {
@@ -50,7 +50,7 @@ function isTypeImport(node) {
   return specifiers.length > 0 && specifiers.every((each) => (each.importKind ?? each.exportKind) === 'type')
 }
 
-/** ESLint rule: every import, export-from, import() and import type obeys the arrows of its tree. */
+/** ESLint rule: every import, export-from, import() and import type obeys the rules of its tree. */
 export const layers = {
   meta: { type: 'problem', docs: { description: 'imports go down the layers only' }, schema: [] },
   create(context) {

@@ -2,7 +2,7 @@
 import { consoleLogger } from 'helios-raft'
 import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { onTestFinished } from 'vitest'
-import { STABLE_LEADER } from '../../support/patient-timings.js'
+import { STABLE_LEADER } from '../../support/long-timeouts.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const secret = 'known to the processes of these tests'

@@ -8,7 +8,7 @@ import { walStorage } from 'helios-raft/wal'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
 import { Counter } from '../../support/counter.js'
-import { PATIENT, STABLE_LEADER } from '../../support/patient-timings.js'
+import { PATIENT, STABLE_LEADER } from '../../support/long-timeouts.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 type Node = RaftNode<number, number>

@@ -5,7 +5,7 @@ import { RaftNode, type StateMachine } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, expect, it } from 'vitest'
-import { PATIENT, STABLE_LEADER } from '../../support/patient-timings.js'
+import { PATIENT, STABLE_LEADER } from '../../support/long-timeouts.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const WRITES = 200

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { MemoryNetwork, RaftNode, type SnapshotMeta, type StateMachine } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest'
-import { PATIENT, STABLE_LEADER } from '../../support/patient-timings.js'
+import { PATIENT, STABLE_LEADER } from '../../support/long-timeouts.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const IDS = ['a', 'b', 'c'] as const

@@ -7,7 +7,7 @@ import { expectNoFaults } from './check-report.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const FOLDER = join(root, 'docs/reference/api')
-const { pagesOf } = (await import(new URL('../../../scripts/docs/api-pages/book.mjs', import.meta.url).href)) as {
+const { pagesOf } = (await import(new URL('../../../scripts/docs/api-pages/all-pages.mjs', import.meta.url).href)) as {
   pagesOf(root: string): ReadonlyMap<string, string>
 }
 

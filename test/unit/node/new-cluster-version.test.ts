@@ -4,7 +4,7 @@ import { openCluster } from '../../../src/cluster/index.js'
 import type { StateMachine } from '../../../src/index.js'
 import { combine, createStateMachine, MemoryNetwork, memoryStorage, RaftNode } from '../../../src/index.js'
 import { PacedClock } from '../../support/paced-clock.js'
-import { STABLE_LEADER } from '../../support/patient-timings.js'
+import { STABLE_LEADER } from '../../support/long-timeouts.js'
 
 const CALL = { timeoutMs: 20_000 }
 

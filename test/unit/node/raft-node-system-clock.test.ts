@@ -1,6 +1,6 @@
 import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
-import { STABLE_LEADER } from '../../support/patient-timings.js'
+import { STABLE_LEADER } from '../../support/long-timeouts.js'
 import { errorOf } from '../../support/test-cluster.js'
 
 describe('a cluster on the system clock', () => {

@@ -1,4 +1,4 @@
-// The arrows of playground/src, from the ground up. It is a tool of this repository, so it may use all that is compiled of the library.
+// The import rules of playground/src, from the bottom up. It is a tool of this repository, so it may use all that is compiled of the library.
 import { BROWSER_SAFE } from './builtins.js'
 
 function folder(name, folders, packages = []) {

@@ -15,5 +15,5 @@ try {
   writeFileSync(MARK, '')
   utimesSync(MARK, began, began)
 } catch (error) {
-  console.error(`Atlas KV starts more slowly from this clone, because its programs can't be joined: ${error.message}`)
+  console.error(`Atlas KV starts more slowly from this clone, because its programs can't be bundled: ${error.message}`)
 }

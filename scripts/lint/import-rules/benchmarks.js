@@ -1,4 +1,4 @@
-// The arrows of benchmarks/src, from the ground up. Four commands are on top: the files right in it (`npm run bench`),
+// The import rules of benchmarks/src, from the bottom up. Four commands are on top: the files right in it (`npm run bench`),
 // `store`, `peers` and `write-cost`. None of them imports another one.
 import { NODE_ONLY } from './builtins.js'
 

@@ -8,7 +8,7 @@ import { findCycle } from './graph.js'
 
 interface Tree {
   readonly root: string
-  readonly arrows: readonly {
+  readonly rules: readonly {
     readonly zone: string
     readonly values: readonly string[]
     readonly types: readonly string[]
@@ -16,7 +16,7 @@ interface Tree {
 }
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const { TREES } = (await import(new URL('../../scripts/lint/arrows/index.js', import.meta.url).href)) as {
+const { TREES } = (await import(new URL('../../scripts/lint/import-rules/index.js', import.meta.url).href)) as {
   readonly TREES: readonly Tree[]
 }
 
@@ -25,12 +25,12 @@ function leadsInto(allowed: string, zone: string): boolean {
   return allowed === zone || zone.startsWith(`${allowed}/`) || allowed.startsWith(`${zone}/`)
 }
 
-describe.each(TREES)('allowed imports in $root', ({ root: tree, arrows }) => {
+describe.each(TREES)('allowed imports in $root', ({ root: tree, rules }) => {
   it('the allowed imports between folders form no cycle, including type imports', () => {
     const graph = new Map(
-      arrows.map(({ zone, values, types }) => {
+      rules.map(({ zone, values, types }) => {
         const allowed = [...values, ...types]
-        const targets = arrows.filter(
+        const targets = rules.filter(
           (other) => other.zone !== zone && allowed.some((each) => leadsInto(each, other.zone)),
         )
         return [zone, targets.map((target) => target.zone)]
@@ -43,6 +43,6 @@ describe.each(TREES)('allowed imports in $root', ({ root: tree, arrows }) => {
     const files = pathsBelow(join(root, tree))
     const isThere = (zone: string) =>
       files.some((file) => (zone.endsWith('*.ts') ? posix.dirname(file) === posix.dirname(zone) : file === zone))
-    expect(arrows.map(({ zone }) => zone).filter((zone) => !isThere(zone))).toEqual([])
+    expect(rules.map(({ zone }) => zone).filter((zone) => !isThere(zone))).toEqual([])
   })
 })

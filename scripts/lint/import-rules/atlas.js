@@ -1,4 +1,4 @@
-// The arrows of examples/atlas-kv/src, from the ground up.
+// The import rules of examples/atlas-kv/src, from the bottom up.
 import { NODE_ONLY } from './builtins.js'
 
 /** A folder that may import these folders below it, and the library by its public names. */

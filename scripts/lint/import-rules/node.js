@@ -1,4 +1,4 @@
-// The arrows of src/node, from the ground up: see src/node/README.md.
+// The import rules of src/node, from the bottom up: see src/node/README.md.
 import { BROWSER_SAFE } from './builtins.js'
 import { GROUND, STATUS_FORMATTING } from './library.js'
 

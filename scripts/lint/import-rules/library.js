@@ -1,4 +1,4 @@
-// The arrows of the library apart from the node: core, interfaces, codec, stores, transports and the public root.
+// The import rules of the library apart from the node: core, interfaces, codec, stores, transports and the public root.
 import { BROWSER_SAFE, NODE_ONLY } from './builtins.js'
 
 /** What every folder but the core may use. */
