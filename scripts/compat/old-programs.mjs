@@ -11,7 +11,7 @@ import { programsOf, runFrozen } from './old-programs/run-frozen.mjs'
 import { exitUnlessCloned, RELEASES } from './old-releases.mjs'
 
 const WAY_OUT = `Programs written against an earlier release must keep working. Keep the old form beside the new one,
-make a new member optional, and don't edit a frozen program. Only an issue adds to
+make a new member optional, and don't edit a frozen program. With a maintainer's approval, add the break to
 scripts/compat/old-programs/accepted-differences.mjs, together with a step in ${UPGRADE_STEPS}.`
 
 const { values } = parseArgs({ options: { 'on-release': { type: 'boolean' } } })

@@ -22,7 +22,6 @@ const INSTALL_SCRIPTS = ['preinstall', 'install', 'postinstall', 'prepare']
 const WANTED = [
   /^(package\.json|LICENSE|[A-Z]+\.md)$/,
   /^docs\/.+\.(md|svg|webp)$/,
-  /^scripts\/compat\/earlier-commits\.md$/,
   /^examples\/[\w-]+\/(README\.md|src\/[\w.-]+\.ts|[\w-]+\.mjs)$/,
   /^examples\/atlas-kv\/(docs\/.+\.md|deploy\/.+\.(cfg|json|ya?ml))$/,
   /^examples\/guides\/.+\.(mjs|yaml)$/,

@@ -1,11 +1,12 @@
-// Lists the differences between earlier releases' types and today's that are accepted. Only an issue adds to it.
+// Lists the differences between earlier releases' types and today's that are accepted.
 //
+// A new entry needs a maintainer's approval.
 // Each entry names an export and quotes its upgrade step. Its edits make the same change in the release's declarations,
 // which must then match today's. The narrower results of `cluster.state()` and `db.sublevel()` have steps but no entry,
 // because they remain assignable; the frozen programs probe them.
 
 /** The page that contains every entry's `step`. */
-export const UPGRADE_STEPS = 'scripts/compat/earlier-commits.md'
+export const UPGRADE_STEPS = 'docs/reference/earlier-builds.md'
 
 const MOCKS_STEP =
   'Add `Cluster.deleteRuns`, `Queue.remove`, `LevelStateStats.format` and `uploads`, and `CoreState.initialVersion` to your mocks.'

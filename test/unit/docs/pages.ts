@@ -10,7 +10,6 @@ export const pages: readonly string[] = [
   'benchmarks/README.md',
   'benchmarks/measurements.md',
   'scripts/compat/README.md',
-  'scripts/compat/earlier-commits.md',
   'src/core/README.md',
   'src/node/README.md',
   'src/testing/README.md',
