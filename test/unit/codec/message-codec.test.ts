@@ -282,6 +282,7 @@ describe('message codec, snapshots', () => {
       { meta: { ...meta, lastIncludedIndex: 0, configurationIndex: 0 } },
       /covers no entries/,
     ],
+    ['a lastIncludedTerm of 0', { meta: { ...meta, lastIncludedTerm: 0 } }, /covers no entries/],
     [
       'a term above that of the message',
       { meta: { ...meta, lastIncludedTerm: 8 } },
