@@ -9,9 +9,7 @@ interface TestReference {
 
 export type Verdict =
   | { readonly type: 'tests'; readonly tests: readonly TestReference[] }
-  | { readonly type: 'waits'; readonly feature: string }
-  | { readonly type: 'notOurs'; readonly reason: string }
-  | { readonly type: 'open' }
+  | { readonly type: 'notApplicable'; readonly reason: string }
   | { readonly type: 'unreadable' }
 
 interface ParityRow {
@@ -22,9 +20,6 @@ interface ParityRow {
   readonly verdict: Verdict
 }
 
-/** Missing features that a row may wait for. Once a feature exists, remove it here and add tests for its rows. */
-export const AWAITED_FEATURES: readonly string[] = ['chaos', 'WAL store']
-
 export function parseTable(markdown: string): readonly ParityRow[] {
   const rows: ParityRow[] = []
   let group = ''
@@ -32,7 +27,9 @@ export function parseTable(markdown: string): readonly ParityRow[] {
     if (line.startsWith('## ')) group = line.slice(3)
     if (!line.startsWith('| ') || line.startsWith('| --- ') || line.startsWith('| suite ')) continue
     const [suite = '', scenario = '', asserts = '', ours = ''] = line.slice(2).split(/ \|(?: |$)/)
-    rows.push({ group, name: `${suite} ${scenario}`.replaceAll('\\*', '*'), asserts, verdict: verdictOf(ours) })
+    const previous = rows.at(-1)
+    const verdict = ours === 'as above' && previous?.group === group ? previous.verdict : verdictOf(ours)
+    rows.push({ group, name: `${suite} ${scenario}`.replaceAll('\\*', '*'), asserts, verdict })
   }
   return rows
 }
@@ -49,10 +46,8 @@ export function parseNames(text: string): readonly string[] {
 }
 
 function verdictOf(cell: string): Verdict {
-  if (cell === 'open') return { type: 'open' }
-  const [, kind, text = ''] = /^(waits for|not ours): (.+)$/.exec(cell) ?? []
-  if (kind === 'waits for') return { type: 'waits', feature: text }
-  if (kind === 'not ours') return { type: 'notOurs', reason: text }
+  const reason = /^not applicable: (.+)$/.exec(cell)?.[1]
+  if (reason !== undefined) return { type: 'notApplicable', reason }
   const parts = cell.split('<br>').map((part) => /^`([^`]+)`(?: (.+))?$/.exec(part))
   const tests = parts.map((part) => ({ file: part?.[1] ?? '', name: part?.[2] ?? '' }))
   return tests.every(({ file }) => file !== '') ? { type: 'tests', tests } : { type: 'unreadable' }

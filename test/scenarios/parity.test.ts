@@ -1,23 +1,12 @@
 // Checks that PARITY.md is complete: every scenario in scenario-names.txt has one row, and every cited test exists.
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { AWAITED_FEATURES, complaintAbout, parseNames, parseTable, type Verdict } from './parity-table.js'
+import { complaintAbout, parseNames, parseTable, type Verdict } from './parity-table.js'
 
 const root = new URL('../../', import.meta.url)
 const read = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8')
 const rows = parseTable(read('PARITY.md'))
 const names = parseNames(read('scenario-names.txt'))
-
-/** Groups that must have no open rows. */
-const FINISHED: readonly string[] = [
-  'Election',
-  'Replication, commit, flow',
-  'Reads',
-  'Membership',
-  'Transfer',
-  'Snapshot, restart, storage',
-  'Transport, lifecycle, faults',
-]
 
 describe('scenario parity', () => {
   it("PARITY.md, which maps other Raft libraries' test scenarios to our tests, has exactly one row per listed scenario, in the right group", () => {
@@ -27,16 +16,9 @@ describe('scenario parity', () => {
     expect(found.toSorted()).toEqual(names.toSorted())
   })
 
-  it('every row of the scenario coverage table (PARITY.md) says what its scenario asserts and has a status that can be parsed', () => {
+  it('every row of the scenario coverage table (PARITY.md) says what its scenario asserts and cites a test or a reason why it is not applicable', () => {
     const unsaid = rows.filter(({ asserts, verdict }) => asserts.trim() === '' || verdict.type === 'unreadable')
     expect(unsaid.map(({ name }) => name)).toEqual([])
-  })
-
-  it('in the scenario coverage table (PARITY.md), no group marked as finished has a scenario whose status is still open', () => {
-    const open = rows.filter(({ group, verdict }) => FINISHED.includes(group) && verdict.type === 'open')
-    expect(open.map(({ name }) => name)).toEqual([])
-    // A renamed group would otherwise pass this test unchecked.
-    expect(FINISHED.filter((group) => rows.every((row) => row.group !== group))).toEqual([])
   })
 
   it('every test cited in the scenario coverage table (PARITY.md) exists', () => {
@@ -46,11 +28,6 @@ describe('scenario parity', () => {
     })
     expect(complaints).toEqual([])
   })
-
-  it('a scenario in the coverage table (PARITY.md) can be marked as waiting for a feature only if AWAITED_FEATURES lists that feature', () => {
-    const features = rows.flatMap(({ verdict }) => (verdict.type === 'waits' ? [verdict.feature] : []))
-    expect(features.filter((feature) => !AWAITED_FEATURES.includes(feature))).toEqual([])
-  })
 })
 
 describe('the PARITY.md parser', () => {
@@ -58,11 +35,11 @@ describe('the PARITY.md parser', () => {
     parseTable(`## G\n| E | Name | asserts | ${cell} |`)[0]?.verdict
 
   it.each([
-    ['open', { type: 'open' }],
-    ['waits for: WAL store', { type: 'waits', feature: 'WAL store' }],
-    ['not ours: a reason', { type: 'notOurs', reason: 'a reason' }],
+    ['not applicable: a reason', { type: 'notApplicable', reason: 'a reason' }],
+    ['open', { type: 'unreadable' }],
+    ['waits for: a feature', { type: 'unreadable' }],
     ['', { type: 'unreadable' }],
-    ['waits for:', { type: 'unreadable' }],
+    ['not applicable:', { type: 'unreadable' }],
     ['a test without a file', { type: 'unreadable' }],
     ['`a.test.ts` one<br>and more', { type: 'unreadable' }],
   ])(
@@ -78,6 +55,13 @@ describe('the PARITY.md parser', () => {
       { file: 'b.txt', name: '' },
     ]
     expect(verdictOf('`a.test.ts` one, and `another`<br>`b.txt`')).toEqual({ type: 'tests', tests })
+  })
+
+  it('"as above" in the scenario coverage table (PARITY.md) repeats the previous row, but only within a group', () => {
+    const repeated = '| E | Second | asserts | as above |'
+    const table = ['## G', '| E | First | asserts | `a.txt` |', repeated, '## H', repeated].join('\n')
+    const cited = { type: 'tests', tests: [{ file: 'a.txt', name: '' }] }
+    expect(parseTable(table).map(({ verdict }) => verdict)).toEqual([cited, cited, { type: 'unreadable' }])
   })
 
   it.each([
