@@ -12,12 +12,20 @@ export class InvariantViolation extends Error {
 export class HistoryConflict extends InvariantViolation {}
 
 /**
- * Asserts `condition`, also in production. Each `%` in `message` is replaced by the next of `values`. The text is built
- * only on failure, because formatting numbers would cost more than the step being checked.
+ * Asserts `condition`, also in production. `message` states the violation, and may add the rule after "expected:".
+ * `%1` to `%4` in it stand for the values. The text is built only on failure, because formatting numbers would cost more
+ * than the step being checked. The values are separate parameters, because a rest parameter can allocate on every call.
  * @throws InvariantViolation when `condition` does not hold
  */
-export function assert(condition: boolean, message: string, ...values: readonly unknown[]): asserts condition {
-  if (!condition) throw new InvariantViolation(formatMessage(message, values))
+export function assert(
+  condition: boolean,
+  message: string,
+  value1?: unknown,
+  value2?: unknown,
+  value3?: unknown,
+  value4?: unknown,
+): asserts condition {
+  if (!condition) throw new InvariantViolation(formatMessage(message, [value1, value2, value3, value4]))
 }
 
 /**
@@ -27,12 +35,14 @@ export function assert(condition: boolean, message: string, ...values: readonly 
 export function assertSameHistory(
   condition: boolean,
   message: string,
-  ...values: readonly unknown[]
+  value1?: unknown,
+  value2?: unknown,
+  value3?: unknown,
+  value4?: unknown,
 ): asserts condition {
-  if (!condition) throw new HistoryConflict(formatMessage(message, values))
+  if (!condition) throw new HistoryConflict(formatMessage(message, [value1, value2, value3, value4]))
 }
 
 function formatMessage(message: string, values: readonly unknown[]): string {
-  let at = 0
-  return values.length === 0 ? message : message.replace(/%/g, () => String(values[at++]))
+  return message.replace(/%(\d)/g, (_, digit: string) => String(values[Number(digit) - 1]))
 }

@@ -23,10 +23,15 @@ const FIRST_INDEX = 1
  */
 export function onBootstrap(core: Core, { members, stateVersion = 1 }: FoundEvent): void {
   const { state, options } = core
-  assert(currentConfiguration(state) === null && state.log.lastIndex === 0, 'only an empty store creates a cluster')
+  assert(
+    currentConfiguration(state) === null && state.log.lastIndex === 0,
+    'bootstrap on a used store, with lastIndex %1; expected: only an empty store creates a cluster',
+    state.log.lastIndex,
+  )
   assert(
     members.some(({ id, suffrage }) => id === options.id && suffrage === 'voter'),
-    'the node that bootstraps a cluster is one of its voters',
+    "%1 isn't an initial voter; expected: the node that bootstraps a cluster is one of its voters",
+    options.id,
   )
   state.founding = members
   state.initialVersion = stateVersion
@@ -43,7 +48,7 @@ export function continueBootstrap(core: Core): void {
   const members = state.founding.map((each) => asInitialMember(core, each))
   const { initialVersion: stateVersion } = state
   const index = appendAndAdopt(core, { members, votersOutgoing: [], ...(stateVersion > 1 && { stateVersion }) })
-  assert(index === FIRST_INDEX, 'the log begins with it')
+  assert(index === FIRST_INDEX, 'the initial configuration is entry %1, not the first entry', index)
 }
 
 /**

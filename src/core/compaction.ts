@@ -23,9 +23,19 @@ export const MAX_ENTRIES_KEPT_FOR_PEERS = 1_048_576
 export function onSnapshotTaken(core: Core, event: SnapshotTakenEvent): void {
   const { state } = core
   const { lastIncludedIndex, compactableIndex, expendableIndex = 0 } = event
-  assert(compactableIndex <= lastIncludedIndex, 'only what the snapshot of % holds is forgotten', lastIncludedIndex)
+  assert(
+    compactableIndex <= lastIncludedIndex,
+    'compaction up to %1 exceeds the snapshot; expected: only what the snapshot of %2 holds is forgotten',
+    compactableIndex,
+    lastIncludedIndex,
+  )
   const durable = Math.min(state.commitIndex, state.persistedIndex)
-  assert(lastIncludedIndex <= durable, 'a snapshot of % holds what is committed and durable', lastIncludedIndex)
+  assert(
+    lastIncludedIndex <= durable,
+    'snapshot index %1 exceeds the durable commit index %2; expected: a snapshot of %1 holds what is committed and durable',
+    lastIncludedIndex,
+    durable,
+  )
   if (lastIncludedIndex < state.snapshotIndex) return
   // Everything in the snapshot has been applied, even if the `applied` event hasn't arrived yet.
   state.lastApplied = Math.max(state.lastApplied, lastIncludedIndex)

@@ -52,13 +52,14 @@ export function checkLeaderEntry({ log, commitIndex }: CoreView, index: LogIndex
   // Terms never decrease along a log, so the term of the last committed entry bounds the terms of all other entries.
   if (index > commitIndex) {
     const committed = termAt(log, commitIndex) ?? 0
-    const rule = "entry % is committed in term %, so the leader's later entry % is not of term %"
-    assertSameHistory(term >= committed, rule, commitIndex, committed, index, term)
+    const violation = "entry %1 is committed in term %2, but the leader's later entry %3 has the earlier term %4"
+    assertSameHistory(term >= committed, violation, commitIndex, committed, index, term)
     return
   }
   const own = termAt(log, index) ?? termInHistory(log.termHistory ?? [], index)
-  const rule = "entry % is committed and never dropped, and is not of the leader's term %"
-  assertSameHistory(own === null ? term <= log.baseTerm : term === own, rule, index, term)
+  const violation =
+    "the leader's entry %1 of term %2 conflicts with the committed log; expected: entry %1 is committed and never dropped, and is not of the leader's term %2"
+  assertSameHistory(own === null ? term <= log.baseTerm : term === own, violation, index, term)
 }
 
 /** Records that the current leader's log matches this one up to `index`. */
@@ -80,6 +81,6 @@ export function isIndexVerified({ commitIndex, matchedTerm, currentTerm }: CoreV
  */
 function checkTermStart({ log }: CoreView, { term, timestamp }: { term: Term; timestamp: number }): void {
   const own = termStartOf(log.termHistory ?? [], term)?.timestamp ?? timestamp
-  const rule = "term % has one leader, but it began at log time % here and at % in the leader's log"
-  assertSameHistory(own === timestamp, rule, term, own, timestamp)
+  const violation = "two leaders in term %1: the term began at log time %2 here, and at %3 in the leader's log"
+  assertSameHistory(own === timestamp, violation, term, own, timestamp)
 }

@@ -49,7 +49,11 @@ export function onSnapshotWritten(core: Core, { source, outcome, offset }: Snaps
  */
 export function onSnapshotReceived(core: Core, { source, meta }: SnapshotReceivedEvent): void {
   const { state, output } = core
-  assert(state.installing === null, 'one snapshot is installed at a time')
+  assert(
+    state.installing === null,
+    'snapshot %1 arrived during another install; expected: one snapshot is installed at a time',
+    meta.lastIncludedIndex,
+  )
   if (isCoveredByLog(core, meta)) {
     output.setSnapshotDecision('discard')
     respond(core, source, { outcome: 'installed', index: meta.lastIncludedIndex })
@@ -67,7 +71,10 @@ export function onSnapshotReceived(core: Core, { source, meta }: SnapshotReceive
  */
 export function onSnapshotInstalled(core: Core, { outcome }: SnapshotInstalledEvent): void {
   const { state } = core
-  assert(state.installing !== null, 'a snapshot is being installed')
+  assert(
+    state.installing !== null,
+    'snapshotInstalled without an install in progress; expected: a snapshot is being installed',
+  )
   const { source, meta } = state.installing
   state.installing = null
   // The election timeout may have passed while the snapshot was being installed, so restart the election timer as if
@@ -124,9 +131,14 @@ function isCoveredByLog(core: Core, meta: SnapshotMeta): boolean {
 function install(core: Core, meta: SnapshotMeta): void {
   const { state, output } = core
   const { lastIncludedIndex: index, lastIncludedTerm: term, configurationIndex, configuration } = meta
-  assert(state.role === 'follower', 'a follower installs snapshots')
-  assert(index > state.commitIndex, 'the snapshot of % is beyond what is committed, %', index, state.commitIndex)
-  assert(term <= state.currentTerm, 'the snapshot of term % is not of a later one than %', term, state.currentTerm)
+  assert(state.role === 'follower', 'a %1 is installing snapshot %2', state.role, index)
+  assert(index > state.commitIndex, "the installed snapshot %1 isn't above commitIndex %2", index, state.commitIndex)
+  assert(
+    term <= state.currentTerm,
+    'snapshot term %1 exceeds currentTerm %2; expected: the snapshot of term %1 is not of a later one than %2',
+    term,
+    state.currentTerm,
+  )
   resetTo(state.log, { index, term })
   state.log.termHistory = meta.termHistory
   state.log.configurations.push({ index: configurationIndex, configuration })

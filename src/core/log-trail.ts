@@ -41,7 +41,7 @@ export function termAt(log: LogView, index: LogIndex): Term | null {
   if (index === log.baseIndex) return log.baseTerm
   if (index < log.baseIndex || index > log.lastIndex) return null
   const run = log.runs[runHolding(log, index)]
-  assert(run !== undefined, 'entry % belongs to a run of a term', index)
+  assert(run !== undefined, 'entry %1 has no term; expected: entry %1 belongs to a run of a term', index)
   return run.term
 }
 
@@ -67,12 +67,18 @@ export function matchesLeader(log: LogView, index: LogIndex, term: Term): boolea
 export function appendRun(log: LogTrail, run: TermStart & { readonly last: LogIndex }): void {
   assert(
     run.first === log.lastIndex + 1 && run.last >= run.first,
-    'entries %..% follow %',
+    'an append is empty or not contiguous; expected: entries %1..%2 follow %3',
     run.first,
     run.last,
     log.lastIndex,
   )
-  assert(run.term >= lastTerm(log), 'terms never fall along the log: % after %', run.term, lastTerm(log))
+  const previousTerm = lastTerm(log)
+  assert(
+    run.term >= previousTerm,
+    'the log term fell from %1 to %2; expected: terms never fall along the log',
+    previousTerm,
+    run.term,
+  )
   const { first, term, timestamp } = run
   const beginsTerm = term !== lastTerm(log)
   if (beginsTerm) log.termHistory = withTermStart(log.termHistory ?? [], { first, term, timestamp })
@@ -82,7 +88,12 @@ export function appendRun(log: LogTrail, run: TermStart & { readonly last: LogIn
 
 /** Drops entry `index` and everything after it. */
 export function truncateFrom(log: LogTrail, index: LogIndex): void {
-  assert(index > log.baseIndex && index <= log.lastIndex, 'entry % is in the log that ends at %', index, log.lastIndex)
+  assert(
+    index > log.baseIndex && index <= log.lastIndex,
+    'truncation from %1 is outside the log; expected: entry %1 is in the log that ends at %2',
+    index,
+    log.lastIndex,
+  )
   while ((log.runs.at(-1)?.first ?? 0) >= index) log.runs.pop()
   while ((log.configurations.at(-1)?.index ?? 0) >= index) log.configurations.pop()
   log.termHistory &&= historyUpTo(log.termHistory, index - 1)
@@ -92,7 +103,13 @@ export function truncateFrom(log: LogTrail, index: LogIndex): void {
 /** Compacts entries up to and including `index`, and keeps its term as `baseTerm` (§7). */
 export function compactUpTo(log: LogTrail, index: LogIndex): void {
   const term = termAt(log, index)
-  assert(term !== null && index > log.baseIndex, 'entry % is in the log %..%', index, log.baseIndex + 1, log.lastIndex)
+  assert(
+    term !== null && index > log.baseIndex,
+    'compaction up to %1 is outside the log; expected: entry %1 is in the log %2..%3',
+    index,
+    log.baseIndex + 1,
+    log.lastIndex,
+  )
   const held = runHolding(log, index)
   log.runs.splice(0, held)
   const [first] = log.runs
@@ -112,7 +129,7 @@ export function compactUpTo(log: LogTrail, index: LogIndex): void {
 
 /** Drops all entries and restarts the log after a snapshot's position (§7). */
 export function resetTo(log: LogTrail, { index, term }: { readonly index: LogIndex; readonly term: Term }): void {
-  assert(index > log.baseIndex, 'the base of the log only rises: % is not after %', index, log.baseIndex)
+  assert(index > log.baseIndex, "the log is reset to %1, which isn't above baseIndex %2", index, log.baseIndex)
   log.runs.length = 0
   log.configurations.length = 0
   log.baseIndex = index
@@ -125,7 +142,7 @@ export function resetTo(log: LogTrail, { index, term }: { readonly index: LogInd
  * mismatch, leader and follower both use it to skip a whole term at a time. `index` must not be below `baseIndex`.
  */
 export function lastIndexOfTermAtMost(log: LogView, index: LogIndex, term: Term): LogIndex {
-  assert(index >= log.baseIndex, 'nothing is known about %, which is below the base %', index, log.baseIndex)
+  assert(index >= log.baseIndex, 'a term search starts at %1, below baseIndex %2', index, log.baseIndex)
   let at = Math.min(index, log.lastIndex)
   for (let run = runHolding(log, at); run >= 0 && at > log.baseIndex; run--) {
     const { first, term: runTerm } = log.runs[run] as TermRun

@@ -76,7 +76,7 @@ function hasAllStores({ members }: Configuration): boolean {
 /** Records a configuration entry that was appended to `log`. */
 export function recordConfiguration(log: LogTrail, { index, data }: LogEntry): void {
   const configuration = decodeConfiguration(data)
-  assert(configuration !== null, 'entry % is a configuration', index)
+  assert(configuration !== null, "entry %1 can't be decoded; expected: entry %1 is a configuration", index)
   log.configurations.push({ index, configuration })
 }
 
@@ -95,7 +95,11 @@ export function appendAndAdopt(core: Core, next: Configuration): LogIndex {
  */
 export function appendConfiguration(core: Core, next: Configuration): void {
   const { state } = core
-  assert(state.role === 'leader', 'only a leader changes the configuration')
+  assert(
+    state.role === 'leader',
+    'a %1 is appending a configuration; expected: only a leader changes the configuration',
+    state.role,
+  )
   const configuration = boundToStores(core, next)
   const before = state.log.lastIndex
   appendAndAdopt(core, configuration)
@@ -118,7 +122,7 @@ export function appendConfiguration(core: Core, next: Configuration): void {
 export function dropRemovedPeers(core: Core): void {
   const { state, options } = core
   const held = state.log.configurations.at(-1)
-  assert(held !== undefined, 'a leader knows its configuration')
+  assert(held !== undefined, 'the leader has no configuration')
   if (held.index !== state.settledIndex) state.departingSince = state.now
   state.settledIndex = held.index
   if (state.departingSince === null) return

@@ -119,7 +119,7 @@ export function endChange(core: Core, reason: ChangeEndReason, member: NodeId = 
 export function continueMembership(core: Core): boolean {
   const { state, options, rules } = core
   const held = state.log.configurations.at(-1)
-  assert(held !== undefined, 'a leader knows its configuration')
+  assert(held !== undefined, 'the leader has no configuration')
   dropAbandonedChange(core)
   if (state.founding !== null && state.change === null) state.change = changeTo(state.founding)
   const { index, configuration } = held
@@ -328,7 +328,7 @@ function stepTo({ state, rules }: Core, current: Configuration, wanted: readonly
 function finishChange(core: Core, change: Change): void {
   const { state } = core
   const held = state.log.configurations.at(-1)
-  assert(held !== undefined, 'what was committed is in the log')
+  assert(held !== undefined, 'a membership change finished without a configuration in the log')
   state.change = null
   respondToChange(core, change, { type: 'done', id: change.id, ...held })
 }

@@ -57,6 +57,6 @@ function majorityValue(voters: readonly NodeId[], valueOf: (id: NodeId) => numbe
     values[place] = value
   }
   const value = values[Math.floor(values.length / 2)]
-  assert(value !== undefined, 'a majority has a voter')
+  assert(value !== undefined, 'the quorum has no voters')
   return value
 }

@@ -8,8 +8,18 @@ import { resetElectionTimer } from './timers.js'
 /** Replaces the core's timings and limits with those in the event. */
 export function onReconfigure(core: Core, event: ReconfigureEvent): void {
   const { electionTimeoutMs, heartbeatIntervalMs, appendEntries, inflightMessages, entryBytes, stateVersion } = event
-  assert(electionTimeoutMs > 0 && heartbeatIntervalMs > 0, 'timings are above 0')
-  assert(appendEntries >= 1 && inflightMessages >= 1, 'at least one entry and one message may be sent')
+  assert(
+    electionTimeoutMs > 0 && heartbeatIntervalMs > 0,
+    'invalid electionTimeoutMs %1 or heartbeatIntervalMs %2; expected: timings are above 0',
+    electionTimeoutMs,
+    heartbeatIntervalMs,
+  )
+  assert(
+    appendEntries >= 1 && inflightMessages >= 1,
+    'invalid appendEntries %1 or inflightMessages %2; expected: at least one entry and one message may be sent',
+    appendEntries,
+    inflightMessages,
+  )
   const before = core.options
   core.options = {
     ...before,

@@ -22,7 +22,12 @@ import type { NodeId, Role, Term } from './types.js'
  */
 export function becomeFollower(core: Core, term: Term, reason: string): void {
   const { state } = core
-  assert(term >= state.currentTerm, 'term % is not before %', term, state.currentTerm)
+  assert(
+    term >= state.currentTerm,
+    'stepping down from term %1 to the earlier term %2; expected: term %2 is not before %1',
+    state.currentTerm,
+    term,
+  )
   const wasLeader = state.role === 'leader'
   if (term > state.currentTerm) setTermAndVote(core, term, null)
   changeRole(core, 'follower', reason)
@@ -32,7 +37,11 @@ export function becomeFollower(core: Core, term: Term, reason: string): void {
 /** Becomes a pre-candidate in a new pre-vote round. The term and vote are unchanged (thesis §9.6, H11). */
 export function becomePreCandidate(core: Core): void {
   const { state, options } = core
-  assert(isPromotable(core) && state.role !== 'leader', 'only a voter that does not lead campaigns')
+  assert(
+    isPromotable(core) && state.role !== 'leader',
+    'an ineligible %1 is campaigning; expected: only a voter that does not lead campaigns',
+    state.role,
+  )
   state.preVoteRound += 1
   state.quorumCheckSince = state.now
   changeRole(core, 'preCandidate', 'election timeout')
@@ -47,8 +56,16 @@ export function becomePreCandidate(core: Core): void {
 export function becomeCandidate(core: Core, isTransfer: boolean): void {
   const { state, options, rules } = core
   const hasPreVotes = state.role === 'preCandidate' && rules.hasWon(state.quorum, state.votes)
-  assert(isTransfer || hasPreVotes, 'a quorum would vote for this node')
-  assert(isPromotable(core) && state.role !== 'leader', 'only a voter that does not lead campaigns')
+  assert(
+    isTransfer || hasPreVotes,
+    'a %1 is starting an election without winning the pre-vote; expected: a quorum would vote for this node',
+    state.role,
+  )
+  assert(
+    isPromotable(core) && state.role !== 'leader',
+    'an ineligible %1 is campaigning; expected: only a voter that does not lead campaigns',
+    state.role,
+  )
   setTermAndVote(core, state.currentTerm + 1, options.id)
   changeRole(core, 'candidate', isTransfer ? 'its leader told it to take over' : 'won the pre-vote')
   state.preVoteMs = isTransfer ? 0 : state.now - state.quorumCheckSince
@@ -63,14 +80,17 @@ export function becomeLeader(core: Core): void {
   const { state, options, rules } = core
   assert(
     (state.role === 'candidate' || state.role === 'preCandidate') && rules.hasWon(state.quorum, state.grants),
-    'a quorum voted for this node in this term',
+    'a %1 is becoming leader without winning term %2; expected: a quorum voted for this node in this term',
+    state.role,
+    state.currentTerm,
   )
   assert(
     state.currentTerm > Math.max(state.ledTerm, state.forgottenTerm),
-    'a term is led once, and only if it began in this boot',
+    'this node may already have led term %1; expected: a term is led once, and only if it began in this boot',
+    state.currentTerm,
   )
   const configuration = currentConfiguration(state)
-  assert(configuration !== null, 'a leader knows its configuration')
+  assert(configuration !== null, 'the leader has no configuration')
   changeRole(core, 'leader', 'won the election')
   for (const peer of peersOf(configuration, options.id)) {
     state.progress.set(peer, newProgress(state.log.lastIndex, findMember(configuration, peer)?.addedAt ?? 0))
@@ -98,7 +118,7 @@ export function setLeader(core: Core, leaderId: NodeId | null): void {
 
 function setTermAndVote(core: Core, term: Term, votedFor: NodeId | null): void {
   const { state, output } = core
-  assert(term > state.currentTerm, 'term % is after %', term, state.currentTerm)
+  assert(term > state.currentTerm, "the new term %1 isn't above currentTerm %2", term, state.currentTerm)
   state.currentTerm = term
   state.votedFor = votedFor
   state.grants.clear()

@@ -47,7 +47,7 @@ function sendAppend(core: Core, peer: NodeId, progress: Progress, last: LogIndex
   const first = firstToSend(core, progress)
   const prevLogIndex = first - 1
   const prevLogTerm = termAt(state.log, prevLogIndex)
-  assert(prevLogTerm !== null, 'the log holds %, which % is asked about', prevLogIndex, peer)
+  assert(prevLogTerm !== null, "prevLogIndex %1 for %2 is outside the leader's log", prevLogIndex, peer)
   // An append also carries the commit index, up to its own last entry.
   if (last >= first) progress.toldCommit = Math.max(progress.toldCommit, Math.min(state.commitIndex, last))
   return sendRange(core, peer, {

@@ -19,7 +19,7 @@ export function send(core: Core, to: NodeId, message: OutboundMessage): void {
  * it was merged into the previous range.
  */
 export function sendRange(core: Core, to: NodeId, range: AppendRange): boolean {
-  assert(isTermDurable(core.state), 'term % is durable before it is led', range.term)
+  assert(isTermDurable(core.state), 'sending entries before term %1 is durable', range.term)
   return core.output.pushRange(to, range, core.options.appendEntries)
 }
 

@@ -36,28 +36,79 @@ export function summarize(state: CoreView): StateSummary {
 
 /** Checks the invariants that relate the states before and after an event. @throws InvariantViolation */
 export function checkStep(before: StateSummary, state: CoreView): void {
-  assert(state.currentTerm >= before.currentTerm, 'currentTerm never falls')
+  assert(
+    state.currentTerm >= before.currentTerm,
+    'currentTerm fell from %1 to %2; expected: currentTerm never falls',
+    before.currentTerm,
+    state.currentTerm,
+  )
   const sameTerm = state.currentTerm === before.currentTerm
   if (sameTerm && before.votedFor !== null) {
-    assert(state.votedFor === before.votedFor, 'a vote never changes within its term')
+    assert(
+      state.votedFor === before.votedFor,
+      'votedFor changed from %1 to %2; expected: a vote never changes within its term',
+      before.votedFor,
+      state.votedFor,
+    )
   }
-  assert(state.commitIndex >= before.commitIndex, 'commitIndex never falls')
-  assert(state.log.baseIndex >= before.baseIndex, 'the base of the log never falls')
+  assert(
+    state.commitIndex >= before.commitIndex,
+    'commitIndex fell from %1 to %2; expected: commitIndex never falls',
+    before.commitIndex,
+    state.commitIndex,
+  )
+  assert(
+    state.log.baseIndex >= before.baseIndex,
+    'baseIndex fell from %1 to %2; expected: the base of the log never falls',
+    before.baseIndex,
+    state.log.baseIndex,
+  )
   const isCompacted = before.commitIndex < state.log.baseIndex
   const commitTerm = isCompacted ? before.commitTerm : termAt(state.log, before.commitIndex)
-  assert(commitTerm === before.commitTerm, 'what is committed stays in the log, or in a snapshot')
-  assert(state.lastApplied >= before.lastApplied, 'lastApplied never falls')
-  if (sameTerm && before.role === 'leader' && state.role === 'leader') {
-    assert(state.log.lastIndex >= before.lastIndex, 'a leader only appends (figure 3)')
-    for (const [id, { session, matchIndex }] of before.matches) {
-      const progress = state.progress.get(id)
-      // A peer that was removed and added again, or that lost entries, has a new replication session, in which
-      // matchIndex starts over.
-      if (progress?.session !== session) continue
-      assert(progress.matchIndex >= matchIndex, 'matchIndex of % never falls', id)
-    }
-  }
+  assert(
+    commitTerm === before.commitTerm,
+    'committed entry %1 was dropped or replaced; expected: what is committed stays in the log, or in a snapshot',
+    before.commitIndex,
+  )
+  assert(
+    state.lastApplied >= before.lastApplied,
+    'lastApplied fell from %1 to %2; expected: lastApplied never falls',
+    before.lastApplied,
+    state.lastApplied,
+  )
+  if (sameTerm && before.role === 'leader' && state.role === 'leader') checkLeaderStep(before, state)
   const endsLeadership = before.role === 'leader' && state.role !== 'leader'
-  assert(!endsLeadership || state.role === 'follower', 'a leader steps down to follower')
-  assert(!(sameTerm && before.role === 'follower' && state.role === 'leader'), 'a follower campaigns before it leads')
+  assert(
+    !endsLeadership || state.role === 'follower',
+    'a leader became %1; expected: a leader steps down to follower',
+    state.role,
+  )
+  assert(
+    !(sameTerm && before.role === 'follower' && state.role === 'leader'),
+    'a follower became leader within term %1; expected: a follower campaigns before it leads',
+    state.currentTerm,
+  )
+}
+
+/** Checks a step during which the node remained the leader of one term. */
+function checkLeaderStep(before: StateSummary, state: CoreView): void {
+  assert(
+    state.log.lastIndex >= before.lastIndex,
+    "the leader's lastIndex fell from %1 to %2; expected: a leader only appends (figure 3)",
+    before.lastIndex,
+    state.log.lastIndex,
+  )
+  for (const [id, { session, matchIndex }] of before.matches) {
+    const progress = state.progress.get(id)
+    // A peer that was removed and added again, or that lost entries, has a new replication session, in which
+    // matchIndex starts over.
+    if (progress?.session !== session) continue
+    assert(
+      progress.matchIndex >= matchIndex,
+      'matchIndex of %1 fell from %2 to %3; expected: matchIndex of %1 never falls',
+      id,
+      matchIndex,
+      progress.matchIndex,
+    )
+  }
 }

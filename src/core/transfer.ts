@@ -33,7 +33,12 @@ export function onTransfer(core: Core, { id, to, isOffer, startedAt }: TransferE
  */
 export function beginTransfer(core: Core, id: number, to: NodeId, kind: Transfer['kind'] = 'order'): void {
   const { state, output } = core
-  assert(state.role === 'leader' && state.transfer === null, 'a leader hands over once at a time')
+  assert(
+    state.role === 'leader' && state.transfer === null,
+    "a %1 can't start a leadership transfer to %2 now; expected: a leader hands over once at a time",
+    state.role,
+    to,
+  )
   state.transfer = { id, to, kind, startedAt: state.now, toldAt: null }
   output.transfers.push({ type: 'begun', id, to })
   // No append will carry a pending commit now, and this node may be about to stop.

@@ -225,7 +225,12 @@ export class DiskStates implements DiskOwner {
   }
 
   #commit({ index, term }: LogPosition, isDue: (state: DiskState) => boolean): Promise<void> {
-    if (this.#committing !== null) throw new RaftError('RAFT_INVARIANT', 'a state on disk commits twice at a time')
+    if (this.#committing !== null) {
+      throw new RaftError(
+        'RAFT_INVARIANT',
+        `a commit of the states on disk began at index ${index} during another commit`,
+      )
+    }
     if (this.#failure !== null) return Promise.resolve()
     const plan = { index: this.rules.indexOfCommit(index), term, storeId: this.storeId, keepAfter: this.keepAfter }
     const onFailed = (error: RaftError): void => {

@@ -73,7 +73,9 @@ export function resolveUpdate(id: NodeId, changes: MemberUpdate): Member {
   if (typeof changes !== 'object' || changes === null) refuse(`updateMember is given ${show(changes)}: give an object`)
   checkKeys(changes, ['address', 'metadata'], 'change of a member')
   const { address, metadata } = changes
-  if (address === undefined && metadata === undefined) refuse('updateMember is given nothing to change')
+  if (address === undefined && metadata === undefined) {
+    refuse('updateMember has nothing to change: give an address or metadata')
+  }
   if (address !== undefined) checkAddress(address, `updateMember: the address of '${id}'`)
   const facts = resolveMetadata(metadata, `updateMember: the metadata of '${id}'`)
   return { ...named, address: address ?? '', ...facts }

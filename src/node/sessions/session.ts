@@ -317,7 +317,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
 
   #proposedOf(reply: SessionReply): Proposed<Result> {
     if (reply.type !== 'answered') {
-      throw new RaftError('RAFT_INVARIANT', `a command of a session became '${reply.type}'`)
+      throw new RaftError('RAFT_INVARIANT', `a session's command got the reply '${reply.type}' instead of an answer`)
     }
     const { answer } = reply
     const { index, term } = answer

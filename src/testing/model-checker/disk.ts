@@ -130,7 +130,7 @@ function submitPromise(disk: Disk, leasePromiseMs: number): Disk {
  */
 export function complete(disk: Disk): { readonly disk: Disk; readonly write: PendingWrite } {
   const { running: write } = disk
-  assert(write !== null, 'a write is under way')
+  assert(write !== null, 'a write completed, but none was in progress')
   return { disk: { ...durable(disk, write), running: disk.next, next: null }, write }
 }
 
@@ -146,7 +146,7 @@ function durable(disk: Disk, write: PendingWrite): Disk {
   const { first } = write
   if (write.terms.length === 0) return { ...disk, hardState, leasePromiseMs }
   const terms = disk.terms.slice(0, first - 1)
-  assert(terms.length === first - 1, `the log on disk reaches ${first}`)
+  assert(terms.length === first - 1, 'a write begins at %1, but the log on disk ends at %2', first, terms.length)
   const configurations = heldBefore(disk.configurations, first)
   return {
     ...disk,
@@ -178,7 +178,7 @@ function configurationsOf(entries: readonly LogEntry[]): readonly HeldConfigurat
   return entries.flatMap(({ type, index, data }) => {
     if (type !== 'configuration') return []
     const configuration = decodeConfiguration(data)
-    assert(configuration !== null, `entry ${index} is a configuration`)
+    assert(configuration !== null, "configuration entry %1 can't be decoded", index)
     return [{ index, configuration }]
   })
 }

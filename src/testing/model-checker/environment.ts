@@ -82,7 +82,12 @@ export class Environment {
     }
     if (reads > 0 && core.leaderId !== null) actions.push('read')
     if (this.model.leases > 0 && core.now < leaseEnd(core)) actions.push('readByLease')
-    assert(ghost.earlierDisks.length <= PARAMETERS, 'each earlier disk has a code')
+    assert(
+      ghost.earlierDisks.length <= PARAMETERS,
+      '%1 earlier disks exceed the %2 action codes',
+      ghost.earlierDisks.length,
+      PARAMETERS,
+    )
     const putBacks = ghost.earlierDisks.map((_, at) => localCode('putBack', at))
     return [...actions.map((action) => localCode(action)), ...this.#clientRequests(core), ...putBacks]
   }

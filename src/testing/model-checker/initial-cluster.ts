@@ -51,7 +51,7 @@ class Walk {
       { node, transition, isCrash: false, isChange: false, read: 0 },
       packets,
     )
-    assert(history !== null, 'no disk goes back before the start')
+    assert(history !== null, 'a disk was rolled back while the initial state was built')
     if (typeof history !== 'number') {
       throw new Error(`the start of the model breaks ${history.invariant}: ${history.detail}`)
     }

@@ -14,7 +14,7 @@ const NOTHING = new Uint8Array(0)
 export function snapshotOf({ lastApplied: index, log }: CoreState, disk: Disk): Snapshot {
   const terms = disk.terms.slice(0, index)
   const held = log.configurations.findLast((each) => each.index <= index)
-  assert(held !== undefined, 'every node knows the configuration that it applied last')
+  assert(held !== undefined, 'there is no configuration at applied entry %1', index)
   const { index: configurationIndex, configuration } = held
   const position = { lastIncludedIndex: index, lastIncludedTerm: terms.at(-1) ?? 0, lastIncludedTimestamp: 0 }
   return { meta: { ...position, configuration, configurationIndex, termHistory: termHistoryOf(terms) }, terms }

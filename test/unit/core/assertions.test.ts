@@ -92,6 +92,25 @@ describe('peers that violate the Raft protocol', () => {
   })
 })
 
+describe('assertion messages', () => {
+  it.each<[string, () => unknown]>([
+    [
+      'two leaders in term 2: b and c; expected: term 2 has one leader',
+      () => follower().receive('c', heartbeat({ term: 2 })),
+    ],
+    [
+      'lastApplied fell from 1 to 0; expected: lastApplied never falls: 0 after 1',
+      () => follower().step({ type: 'applied', now: 0, index: 0 }),
+    ],
+    [
+      "entry 1 is committed in term 1, but the leader's later entry 2 has the earlier term 0",
+      () => follower().receive('b', append({ term: 2, prevLogIndex: 2, prevLogTerm: 0 })),
+    ],
+  ])('a failed assertion states the violation with its values: "%s"', (message, run) => {
+    expect(run).toThrow(message)
+  })
+})
+
 describe('inconsistent stored state', () => {
   const restored: RestoredState = {
     hardState: { currentTerm: 2, votedFor: null },
