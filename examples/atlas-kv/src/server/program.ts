@@ -9,7 +9,8 @@ import { oneLine } from '../log/one-line.js'
 /** Shutdown timeout, after which the process exits anyway. */
 const SHUTDOWN_MS = 4_500
 
-interface Service {
+/** What `runService` starts and stops. */
+export interface Service {
   start(): Promise<void>
   stop(): Promise<void>
   /**
