@@ -8,17 +8,17 @@ on:
 permissions:
   contents: read
 concurrency:
-  # A pull request's new commit cancels the run of its last one. Every push runs to its end.
+  # A pull request's new commit cancels the run for its previous commit. Runs for pushes are never cancelled.
   group: ci-${{ github.event.pull_request.number || github.run_id }}
   cancel-in-progress: true
 
 jobs:
   linux:
     runs-on: ubuntu-24.04
-    # As root on Debian .ci/run installs what some tests need.
+    # As root on Debian, .ci/run installs the programs that some tests need.
     container:
       image: node:20-bookworm
-      # Without an init process, stopped servers stay zombies, and the tests take them for running.
+      # Without an init process, stopped servers stay zombies, and the tests mistake them for running processes.
       options: --init
     timeout-minutes: 90
     steps:
@@ -27,7 +27,7 @@ jobs:
           persist-credentials: false
           # The upgrade tests build earlier releases.
           fetch-depth: 0
-      # The files belong to another user than the one in the container.
+      # The checkout isn't owned by the container's user.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
 

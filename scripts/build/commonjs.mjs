@@ -43,6 +43,8 @@ async function build({ rolldown }, { failOnWarning, isPackage, movedTo }) {
 
 // The bundler has no binary for some platforms. The ES modules still work there.
 const bundler = await import('rolldown').catch((error) => {
-  console.error(`Jest can't load this build of helios-raft, because its CommonJS can't be made: ${error.message}`)
+  console.error(
+    `Jest can't load this build of helios-raft, because the CommonJS bundle couldn't be built: ${error.message}`,
+  )
 })
 if (bundler !== undefined) await build(bundler, await import('./bundle-library.mjs'))

@@ -1,5 +1,5 @@
 // Size budgets for the package and for the JavaScript that each entry point loads. `npm run package:check` fails when
-// one is exceeded. Only an issue raises a limit.
+// one is exceeded. Raising a limit needs a maintainer's approval.
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { filesOf } from '../build/bundle-library.mjs'
@@ -50,7 +50,7 @@ export function problemsOfSize({ contents, manifest, paths, packedBytes }) {
     .filter(([, size, limit]) => size > limit)
     .map(
       ([name, size, limit, unit = 'bytes']) =>
-        `${name} has grown to ${size} ${unit}, and ${limit} are allowed. Make it smaller: only an issue raises a limit in scripts/release/package-size.mjs`,
+        `${name} has grown to ${size} ${unit}, and ${limit} are allowed. Make it smaller: raising a limit in scripts/release/package-size.mjs needs a maintainer's approval`,
     )
 }
 

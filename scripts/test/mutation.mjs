@@ -16,8 +16,8 @@ const USAGE = `usage: npm run mutation -- [--area NAME] [--since COMMIT] [--samp
   --since COMMIT    only mutants that begin on a line that has changed since COMMIT
   --sample PERCENT  only a random part of the mutants (default 100)
   --seed S          draws another sample (default 1)
-  --concurrency N   how many processes judge mutants (default 2)
-  --force           judge all mutants again; otherwise the results for unchanged code and tests are kept`
+  --concurrency N   how many processes test mutants (default 2)
+  --force           test all mutants again; otherwise the results for unchanged code and tests are kept`
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const folder = join(root, 'test', 'mutation')

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import { codeTokensOf } from './code-tokens.js'
 
-/** Only an issue raises the total. A change may move tokens from one folder's budget to another's. */
+/** Raising the total needs a maintainer's approval. A change may move tokens from one folder's budget to another's. */
 const TOTAL = 406_236
 /** Tokens allowed in each folder of `src`. `.` stands for the files in `src` itself. */
 const BUDGETS: Readonly<Record<string, number>> = {
@@ -46,14 +46,15 @@ it('every folder of src has a token budget and stays within it', { tags: 'slow' 
     const budget = BUDGETS[folder] ?? 0
     return count > budget ? `${join('src', folder)} has ${count} tokens, ${count - budget} above its budget` : []
   })
-  const advice = "Remove as many tokens, or take them from another folder's budget. Only an issue raises the total"
+  const advice =
+    "Remove as many tokens, or take them from another folder's budget. Raising the total needs a maintainer's approval"
   expect(excesses, `${excesses.join('; ')}. ${advice}`).toEqual([])
   expect(Object.keys(BUDGETS).sort()).toEqual([...tokens.keys()].sort())
 })
 
 it("the folders' token budgets add up to the total", () => {
   const sum = Object.values(BUDGETS).reduce((tokens, budget) => tokens + budget)
-  expect(sum, 'A budget can rise only by what another one falls. Only an issue raises the total').toBe(TOTAL)
+  expect(sum, "The budgets must add up to the total. Raising the total needs a maintainer's approval").toBe(TOTAL)
 })
 
 it.each([

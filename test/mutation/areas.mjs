@@ -1,5 +1,5 @@
-// The code that `npm run mutation` can change, and the tests that judge it. Tests of whole nodes and the simulator judge nothing:
-// they would notice more, and take hours.
+// The code that `npm run mutation` mutates, and the tests that run against the mutants. Tests of whole nodes and the simulator are
+// excluded: they would kill more mutants, but take hours.
 
 export const AREAS = {
   core: {

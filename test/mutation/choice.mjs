@@ -1,8 +1,8 @@
-// Which mutants a run judges. StrykerJS always writes all mutants of an area into the sources, so a mutant has the same id and the
-// same judges in a partial run as in a full one.
+// Selects the mutants that a run tests. StrykerJS always writes all mutants of an area into the sources, so a mutant has the same id and the
+// same tests in a partial run as in a full one.
 import { createHash } from 'node:crypto'
 
-/** The lines that `git diff --unified=0` adds or changes: for each file a list of `[first, last]`. */
+/** Parses `git diff --unified=0`, and returns the added or changed lines of each file as ranges `[first, last]`. */
 export function changedLines(diff) {
   const lines = {}
   let ranges = []
@@ -14,7 +14,7 @@ export function changedLines(diff) {
   return lines
 }
 
-/** With `lines`, a mutant must begin on one of them. Of these mutants, `seed` draws about `percent` in a hundred. */
+/** Selects about `percent` % of the mutants, determined by `seed`. If `lines` is given, a mutant must also begin on one of them. */
 export function isChosen({ lines, percent, seed }, { id, file, line }) {
   if (lines !== undefined && !lines[file]?.some(([first, last]) => first <= line && line <= last)) return false
   return createHash('sha256').update(`${seed} ${id}`).digest().readUInt32BE() < (percent / 100) * 2 ** 32

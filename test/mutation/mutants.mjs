@@ -1,12 +1,12 @@
-// The switch between the mutants that StrykerJS has written into the sources. Its own one looks names up in objects at each
-// expression, which made the tests forty times slower; here it is a comparison of numbers.
+// Switches between the mutants that StrykerJS has written into the sources. Stryker's own switch looks up properties at each
+// expression, which makes the tests forty times slower. This switch only compares numbers.
 
-/** The mutant that runs now, -1 for none. */
+/** The id of the active mutant, or -1 for none. */
 export let active = -1
 let hits = 0
 let limit = Number.POSITIVE_INFINITY
 
-/** `hitLimit`: so often runs the mutated code in a test that ends. */
+/** Activates a mutant. After `hitLimit` executions of its code, it counts as an endless loop. */
 export function activate(id, hitLimit) {
   active = Number(id)
   hits = 0
@@ -19,13 +19,13 @@ export function deactivate() {
 
 export const isEndless = () => hits > limit
 
-/** Counts a run of the active mutant's code. */
+/** Counts an execution of the active mutant's code. */
 export function hit() {
-  if (++hits > limit) throw new Error(`the mutated code ran ${hits} times: it never ends`)
+  if (++hits > limit) throw new Error(`the mutated code ran ${hits} times, which counts as an endless loop`)
   return true
 }
 
-/** Whether the mutants are counted whose code runs. */
+/** Whether coverage is being recorded. */
 export let counts = false
 let runs = new Map()
 
@@ -37,7 +37,7 @@ export function cover(...ids) {
   for (const id of ids) runs.set(id, (runs.get(id) ?? 0) + 1)
 }
 
-/** How often the code of each mutant ran since the last call, and counts no more. */
+/** Stops recording coverage, and returns how often each mutant's code ran since the previous call. */
 export function counted() {
   const found = Object.fromEntries(runs)
   counts = false
@@ -45,10 +45,10 @@ export function counted() {
   return found
 }
 
-/** By mutant: the file that it is in, without its ending. */
+/** Maps each mutant's id to the name of its file, without the extension. */
 export const places = new Map()
 
-/** The source of `file` with this switch instead of Stryker's. */
+/** Returns the source of `file`, with Stryker's switch replaced by this module's. */
 export function withSwitch(source, file) {
   for (const [, id] of source.matchAll(/stryMutAct_\w+\("(\d+)"\)/g)) places.set(id, file)
   const switched = source

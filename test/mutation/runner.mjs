@@ -1,6 +1,6 @@
-// The test runner that judges mutants, a plugin of StrykerJS. It loads code and tests once and then only switches mutants:
-// vitest loads everything again for each, which took most of the time. The tests that kill most come first, the first failure
-// ends a mutant, and a loop that never ends is stopped within this process.
+// A test runner plugin for StrykerJS. It loads the code and the tests once, and then only switches mutants, whereas Vitest would
+// spend most of its time reloading them. The most effective tests run first, the first failure kills a mutant, and an endless loop
+// is interrupted without restarting the process.
 import { globSync } from 'node:fs'
 import { basename, join, resolve, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -11,12 +11,12 @@ import * as mutants from './mutants.mjs'
 import { loadSourcesOf } from './sources.mjs'
 
 /**
- * A test that runs more expressions of the area than that judges only the file that it is named after: `X.test.ts` the mutants of
- * `X.ts`. Each survivor would have to wait for some 25 such tests, which take longer than the 900 others.
+ * A test that executes more mutable expressions than this runs only against its own file's mutants: `X.test.ts` against those of
+ * `X.ts`. Otherwise each surviving mutant would run about 25 such tests, which take longer than the other 900 together.
  */
 const LONG_TEST = 4_000_000
 
-/** Without a mutant every test ends long before. */
+/** Time limit for a test without an active mutant. Every test needs far less. */
 const MINUTE_MS = 60_000
 
 const ENDLESS = 'ERR_SCRIPT_EXECUTION_TIMEOUT'
@@ -35,7 +35,7 @@ class Runner {
     this.#choice = choice
   }
 
-  /** Mutants are switched on only after loading, so there is nothing to reload. Stryker would start a new process for it. */
+  /** Claims to reload, so that Stryker doesn't restart the process. Mutants are activated after loading, so no reload is needed. */
   capabilities() {
     return { reloadEnvironment: true }
   }
@@ -53,7 +53,7 @@ class Runner {
     this.#static = mutants.counted()
   }
 
-  /** Runs all tests without a mutant, and says which of them reach which mutant. */
+  /** Runs all tests without a mutant, and reports which tests cover which mutant. */
   async dryRun() {
     const perTest = {}
     const tests = []
@@ -85,9 +85,9 @@ class Runner {
     const { killer, failure, nrOfTests } = await judge(tests, activate)
     mutants.deactivate()
     if (killer === undefined) return { status: 'survived', nrOfTests }
-    // Without the mutant it must pass again, or an earlier mutant has left something: then a new process judges this one.
+    // The test must pass without the mutant. If not, an earlier mutant corrupted shared state, and Stryker retries in a new process.
     if (this.#judged++ > 0 && (await run(killer, MINUTE_MS)) !== undefined) {
-      throw new Error('mutants left something behind')
+      throw new Error('an earlier mutant corrupted shared state')
     }
     if (mutants.isEndless() || failure.code === ENDLESS) return { status: 'timeout', reason: String(failure) }
     killer.kills = (killer.kills ?? 0) + 1
@@ -95,14 +95,14 @@ class Runner {
   }
 }
 
-/** How often the test ran the code of each mutant that it judges. */
+/** Returns the execution counts of the mutants that this test should run against. */
 function judgedBy({ fileName }, counted) {
   const runs = Object.entries(counted)
   if (runs.reduce((sum, [, times]) => sum + times, 0) <= LONG_TEST) return counted
   return Object.fromEntries(runs.filter(([id]) => mutants.places.get(id) === basename(fileName, '.test.ts')))
 }
 
-/** The first of the tests that fails. What takes twenty times as long as without a mutant, and 300 ms, never ends. */
+/** Runs the tests until one fails. A test counts as endless after 300 ms plus twenty times its normal duration. */
 async function judge(tests, activate) {
   activate()
   for (const [passed, test] of tests.entries()) {
@@ -123,25 +123,25 @@ async function judge(tests, activate) {
   return { nrOfTests: tests.length }
 }
 
-/** The time for which this process has used the processor since then. */
+/** Returns the CPU time that this process has used since `before`, in milliseconds. */
 function msSince(before) {
   const { user, system } = process.cpuUsage(before)
   return (user + system) / 1000
 }
 
-/** How likely it kills the next mutant for the time it takes. */
+/** A test's priority: the mutants that it has killed, relative to its duration. */
 const worth = ({ kills = 0, ms = 1, lastMs = ms }) => (kills + 0.2) / (lastMs + 0.2)
 
-/** Why the test failed, `undefined` when it passed. It never ends when it uses the processor for longer than `patienceMs`. */
-async function run(test, patienceMs, waitMs = patienceMs) {
+/** Returns the test's error, or `undefined` if it passed. The test times out after `cpuLimitMs` of CPU time. */
+async function run(test, cpuLimitMs, waitMs = cpuLimitMs) {
   const before = process.cpuUsage()
   try {
     globalThis.__judge__ = test.body
     await call.runInThisContext({ timeout: Math.ceil(waitMs) })
     return undefined
   } catch (failure) {
-    // Others kept the processor busy: that says nothing about the test.
-    if (failure?.code === ENDLESS && msSince(before) < 0.9 * patienceMs) return run(test, patienceMs, 4 * waitMs)
+    // The timeout was caused by other processes using the CPU, so try again with more time.
+    if (failure?.code === ENDLESS && msSince(before) < 0.9 * cpuLimitMs) return run(test, cpuLimitMs, 4 * waitMs)
     return failure ?? new Error('nothing was thrown')
   }
 }

@@ -4,7 +4,7 @@ import { isChosen } from './choice.mjs'
 
 const NOTICED = ['Killed', 'Timeout']
 
-/** Without the mutants that run only while a module loads: the runner loads it once, so it can't switch them on. */
+/** Returns the chosen mutants, except those that run only while a module loads, which the runner can't activate. */
 export function chosenMutants({ files }, choice) {
   return Object.entries(files)
     .flatMap(([file, { mutants, source }]) =>
@@ -13,7 +13,7 @@ export function chosenMutants({ files }, choice) {
     .filter((mutant) => mutant.status !== 'Ignored' && isChosen(choice, mutant))
 }
 
-/** A line for each file, one for each folder, and the sum. */
+/** Formats the score of each file, the score of each folder, and the total. */
 export function scoreLines(mutants) {
   const groups = (nameOf) =>
     [...new Set(mutants.map(nameOf))].sort().map((name) => {
@@ -30,7 +30,7 @@ function scoreOf(mutants) {
   return `mutants=${mutants.length} noticed=${noticed} endless=${endless} score=${score}`
 }
 
-/** A line for each mutant that no test noticed: where it is, and what it changes. */
+/** Formats the location and the change of each surviving mutant. */
 export function survivorLines(mutants) {
   const brief = (code) => code.replaceAll(/\s+/g, ' ').slice(0, 90)
   return mutants

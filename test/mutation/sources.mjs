@@ -1,5 +1,5 @@
-// Node runs the TypeScript of src and test as it stands. These hooks find it: what a file calls `./log.js` is `log.ts`, what is
-// published from `dist` is in `src`, and the tests get a `vitest` that can be run again and again.
+// Module hooks that let Node.js run the TypeScript in src and test without a build. They resolve `./log.js` to `log.ts`, the
+// package's entry points to `src`, and `vitest` to a substitute whose tests can be run repeatedly.
 import { existsSync, readFileSync } from 'node:fs'
 import { registerHooks } from 'node:module'
 import { basename, resolve } from 'node:path'
@@ -8,7 +8,7 @@ import { withSwitch } from './mutants.mjs'
 
 const standIn = new URL('./vitest.mjs', import.meta.url).href
 
-/** `folder` is the copy of this repository that has the mutants. */
+/** Registers the hooks. `folder` is Stryker's copy of the repository, which contains the mutants. */
 export function loadSourcesOf(folder) {
   const { name, exports } = JSON.parse(readFileSync(resolve(folder, 'package.json'), 'utf8'))
   const published = new Map(

@@ -1,5 +1,5 @@
-// What the judging tests use of vitest, with its own `expect`. Vitest loads all modules again for each run; here the tests are
-// loaded once, and a run of one of them is a call.
+// A substitute for the parts of Vitest that the tests use, built on Vitest's own `expect`. Vitest reloads all modules for each run;
+// here the tests are loaded once, and running a test is a function call.
 import { readFileSync } from 'node:fs'
 import { format } from 'node:util'
 import { ASYMMETRIC_MATCHERS_OBJECT, chai, JestAsymmetricMatchers, JestChaiExpect } from '@vitest/expect'
@@ -19,7 +19,7 @@ export const TestRunner = { matchesTags: () => true }
 export const tests = new Map()
 const groups = []
 let file
-/** What runs before each test that is declared from now on. */
+/** The `beforeEach` hooks for the tests that are declared from now on. */
 let preparations = []
 
 /** Finds the function among the arguments after a title. Options, such as tags, and a timeout are ignored. */
@@ -67,7 +67,7 @@ it.each =
   (cases) =>
   (title, ...rest) => {
     const body = bodyOf(rest)
-    // Of random lives the first is enough here: each takes long, and the next ones kill little more.
+    // Run only the first seed of a randomized test: each seed is slow, and further seeds kill few additional mutants.
     const judging = title.includes('seed') ? cases.slice(0, 1) : cases
     for (const [number, one] of judging.entries()) {
       const values = Array.isArray(one) ? one : [one]
@@ -77,7 +77,7 @@ it.each =
 
 export const test = Object.assign((...args) => it(...args), { each: it.each })
 
-/** By it Stryker knows which tests changed since the last run. */
+/** Returns the position of the test's declaration, which Stryker uses to detect the tests that changed since the last run. */
 function whereCalled() {
   const line = new Error().stack.split('\n').find((line) => line.includes(file))
   const [, row, column] = /:(\d+):(\d+)\)?$/.exec(line)

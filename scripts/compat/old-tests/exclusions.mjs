@@ -6,7 +6,7 @@ export const EXCLUSIONS = [
   { path: 'test/lint/trees.test.ts', reason: "It tests that release's lint rules and folders." },
 ]
 
-/** Single tests that expect the result of a bug that an issue had fixed. `title` matches a part of the test's title. */
+/** Single tests that expect the result of a bug that has since been fixed. `title` matches a part of the test's title. */
 export const CORRECTED_RESULTS = [
   {
     title: /behind only because no leader is left to bring it up to date/,

@@ -103,7 +103,7 @@ function checkOneRun(raw: RawArguments, seedCount: number): void {
     )
   }
   if (wantsShrink && isLayerProfile(raw.profile)) {
-    throw new UsageError(`--shrink makes plans of the other profiles small: leave it out with --profile ${raw.profile}`)
+    throw new UsageError(`--shrink doesn't support this profile: leave it out with --profile ${raw.profile}`)
   }
   if (wantsShrink && (raw.trace !== undefined || raw.corpus !== undefined)) {
     throw new UsageError('--shrink writes a script: leave --trace and --corpus out')

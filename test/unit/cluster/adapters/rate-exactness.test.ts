@@ -46,7 +46,7 @@ it.each([
   { limit: 100, each: 29, least: 100 },
   { limit: 600, each: 17, least: 594 },
 ])(
-  'a rate limit of $limit allows at least $least requests if they move to one process after $each in each of the others',
+  'a rate limit of $limit allows at least $least requests if they move to one process after two other processes have served $each requests each',
   { tags: 'slow' },
   async ({ limit, each, least }) => {
     for (const store of stores) store.init({ windowMs: HOUR, limit })

@@ -18,7 +18,7 @@ describe('an initial member that lost its disk, after all initial members have l
     await sim.run(GONE_MS)
   })
 
-  it('a founding member whose disk was wiped rejoins the cluster through the address in the `join` option', {
+  it('an initial member whose disk was wiped rejoins the cluster through the address in the `join` option', {
     tags: 'slow',
   }, async () => {
     const again = await sim.open('b', { storage: memoryStorage(), join: 'd' })
@@ -26,7 +26,7 @@ describe('an initial member that lost its disk, after all initial members have l
     expect(again.map('arrivals').has('f')).toBe(true)
   })
 
-  it('founding members that restart together with wiped disks rejoin the existing cluster instead of bootstrapping a second cluster', {
+  it('initial members that restart together with wiped disks rejoin the existing cluster instead of bootstrapping a second cluster', {
     tags: 'slow',
   }, async () => {
     const ids = ['b', 'c', 'a']

@@ -205,7 +205,7 @@ describe('voters', () => {
     expect(rejoined.map('arrivals').has('spare')).toBe(true)
   })
 
-  it('a founding member with a wiped disk rejoins the cluster even if it was removed before any leader had contacted it', async () => {
+  it('an initial member with a wiped disk rejoins the cluster even if it was removed before any leader had contacted it', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     await sim.kill('a')
     await sim.run(2 * ALIVE_MS)
