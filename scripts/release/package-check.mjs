@@ -22,6 +22,7 @@ const INSTALL_SCRIPTS = ['preinstall', 'install', 'postinstall', 'prepare']
 const WANTED = [
   /^(package\.json|LICENSE|[A-Z]+\.md)$/,
   /^docs\/.+\.(md|svg|webp)$/,
+  /^examples\/README\.md$/,
   /^examples\/[\w-]+\/(README\.md|src\/[\w.-]+\.ts|[\w-]+\.mjs)$/,
   /^examples\/atlas-kv\/(docs\/.+\.md|deploy\/.+\.(cfg|json|ya?ml))$/,
   /^examples\/guides\/.+\.(mjs|yaml)$/,

@@ -9,6 +9,7 @@ export const pages: readonly string[] = [
   'SECURITY.md',
   'benchmarks/README.md',
   'benchmarks/measurements.md',
+  'examples/README.md',
   'scripts/compat/README.md',
   'src/core/README.md',
   'src/node/README.md',
