@@ -9,8 +9,14 @@ export const TMPFS = 0x01021994
 const RAMFS = 0x858458f6
 const NFS = 0x6969
 
-/** File systems that only one machine uses: ext2 to ext4, XFS, Btrfs, F2FS, ZFS, overlayfs, tmpfs. */
-const LOCAL: readonly number[] = [0xef53, 0x58465342, 0x9123683e, 0xf2f52010, 0x2fc12fc1, 0x794c7630, TMPFS]
+/**
+ * File systems that answer `fstat` from memory, even while they are frozen or their device hangs: ext2 to ext4, XFS,
+ * Btrfs, overlayfs, tmpfs.
+ */
+const NON_BLOCKING_FSTAT: readonly number[] = [0xef53, 0x58465342, 0x9123683e, 0x794c7630, TMPFS]
+
+/** File systems that only one machine uses: those above, F2FS and ZFS. */
+const LOCAL: readonly number[] = [...NON_BLOCKING_FSTAT, 0xf2f52010, 0x2fc12fc1]
 
 /**
  * File systems whose kernel driver honours O_DSYNC. Others, such as FUSE, 9p and SMB, leave it to a server that may
@@ -21,6 +27,11 @@ const SYNCED: ReadonlySet<number> = new Set([...LOCAL, NFS])
 /** Returns whether the directory is known to be on a file system that no other machine changes. */
 export async function isLocal(directory: string): Promise<boolean> {
   return LOCAL.includes(await typeOf(directory))
+}
+
+/** Returns whether `fstat` of an open file in this directory is known never to wait for the disk. */
+export async function hasNonBlockingFstat(directory: string): Promise<boolean> {
+  return NON_BLOCKING_FSTAT.includes(await typeOf(directory))
 }
 
 /** Returns whether O_DSYNC makes writes durable in this directory. */
