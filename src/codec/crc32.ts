@@ -6,3 +6,13 @@ import { crc32 as zlibCrc32 } from 'node:zlib'
 export function crc32(bytes: Uint8Array, seed: number = 0): number {
   return zlibCrc32(bytes, seed)
 }
+
+/** The usual lookup table. Starting from an empty register, the CRC of one byte is its entry. */
+export const CRC_TABLE: Int32Array = new Int32Array(256).map((_, byte) => ~crc32(Uint8Array.of(byte), 0xffff_ffff))
+
+/** Returns the CRC-32 of the first `length` bytes. For a short header, this is cheaper than a view and a native call. */
+export function crc32OfPrefix(bytes: Uint8Array, length: number): number {
+  let crc = ~0
+  for (let at = 0; at < length; at++) crc = (crc >>> 8) ^ (CRC_TABLE[(crc ^ (bytes[at] as number)) & 0xff] as number)
+  return ~crc >>> 0
+}

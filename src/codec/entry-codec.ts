@@ -4,8 +4,9 @@
 // operators would truncate them (H102).
 import type { LogEntry, LogIndex } from '../core/types.js'
 import { RaftError } from '../errors.js'
-import { crc32 } from './crc32.js'
-import { putInteger } from './integers.js'
+import { crc32, crc32OfPrefix } from './crc32.js'
+import { float64At, integerAt, putFloat64, putInteger, putUint32, uint32At } from './integers.js'
+import type { SharedChunks } from './shared-chunks.js'
 
 /** Format version, stored in byte 0 of each record. */
 const ENTRY_VERSION = 1
@@ -17,7 +18,6 @@ export const ENTRY_HEADER_BYTES = 36
 const CRC_OFFSET = 32
 /** Maximum payload size of one entry, in bytes. Far above any limit that a node accepts. */
 const MAX_ENTRY_BYTES = 0x3fff_ffff
-const HALF = 0x1_0000_0000
 
 // These numbers are stored on disk: never change or reuse one.
 const TYPE_NUMBERS: ReadonlyMap<string, number> = new Map([
@@ -51,44 +51,58 @@ export function encodeEntry(entry: LogEntry): Uint8Array<ArrayBuffer> {
   record[3] = 0
   putInteger(record, 4, entry.index)
   putInteger(record, 12, entry.term)
-  record.writeDoubleBE(entry.timestamp, 20)
-  record.writeUInt32BE(data.byteLength, 28)
+  putFloat64(record, 20, entry.timestamp)
+  putUint32(record, 28, data.byteLength)
   record.set(data, ENTRY_HEADER_BYTES)
-  record.writeUInt32BE(recordCrc(record), CRC_OFFSET)
+  putUint32(record, CRC_OFFSET, recordCrc(record, data))
   return record
 }
 
 /** Builds the error for a record that fails validation. Supplied by the store, which knows the record's location. */
 type CorruptionErrorFactory = (reason: string, index: LogIndex) => Error
 
-/** Decodes the record stored under `index`. Copies the payload and keeps no view of `record` (H96). */
-export function decodeEntry(record: Uint8Array, index: LogIndex, damage: CorruptionErrorFactory): LogEntry {
+/**
+ * Decodes the record stored under `index`. Copies the payload and keeps no view of `record` (H96).
+ * @param chunks - takes the copy, which otherwise gets a buffer of its own
+ */
+export function decodeEntry(
+  record: Uint8Array,
+  index: LogIndex,
+  damage: CorruptionErrorFactory,
+  chunks?: SharedChunks,
+): LogEntry {
   const { byteLength } = record
   if (byteLength < ENTRY_HEADER_BYTES) {
     throw damage(`the record has ${byteLength} bytes, less than its header of ${ENTRY_HEADER_BYTES}`, index)
   }
-  const view = new DataView(record.buffer, record.byteOffset, byteLength)
-  const expected = recordCrc(record)
-  const stored = view.getUint32(CRC_OFFSET)
+  const payload = record.subarray(ENTRY_HEADER_BYTES)
+  const expected = recordCrc(record, payload)
+  const stored = uint32At(record, CRC_OFFSET)
   if (stored !== expected) throw damage(`its CRC is ${hex(stored)}, its content gives ${hex(expected)}`, index)
   if (record[0] !== ENTRY_VERSION) throw damage(`its record version is ${record[0]}, not ${ENTRY_VERSION}`, index)
   const type = TYPE_NAMES.get(record[1] ?? 0)
   if (type === undefined) throw damage(`its type number ${record[1]} is unknown`, index)
-  const length = view.getUint32(28)
+  const length = uint32At(record, 28)
   if (length !== byteLength - ENTRY_HEADER_BYTES) {
     throw damage(`it claims ${length} bytes of payload and has ${byteLength - ENTRY_HEADER_BYTES}`, index)
   }
-  const storedIndex = view.getUint32(4) * HALF + view.getUint32(8)
+  const storedIndex = indexInRecord(record)
   if (storedIndex !== index) throw damage(`it is the record of index ${storedIndex}`, index)
-  const term = view.getUint32(12) * HALF + view.getUint32(16)
-  if (!Number.isSafeInteger(term)) throw damage(`its term ${term} is not below 2^53`, index)
-  const data = new Uint8Array(length)
-  data.set(record.subarray(ENTRY_HEADER_BYTES))
-  return { index, term, type, timestamp: view.getFloat64(20), data }
+  const term = integerAt(record, 12)
+  if (term < 0) throw damage('its term is not below 2^53', index)
+  const data = chunks?.copy(payload) ?? new Uint8Array(payload)
+  return { index, term, type, timestamp: float64At(record, 20), data }
 }
 
-function recordCrc(record: Uint8Array): number {
-  return crc32(record.subarray(ENTRY_HEADER_BYTES), crc32(record.subarray(0, CRC_OFFSET)))
+/** Returns the index that a record claims to have. Only `decodeEntry` verifies it. */
+export function indexInRecord(record: Uint8Array): LogIndex {
+  return integerAt(record, 4)
+}
+
+function recordCrc(record: Uint8Array, payload: Uint8Array): number {
+  const headerCrc = crc32OfPrefix(record, CRC_OFFSET)
+  // zlib ignores the seed if an empty array has no memory.
+  return payload.length === 0 ? headerCrc : crc32(payload, headerCrc)
 }
 
 function hex(value: number): string {

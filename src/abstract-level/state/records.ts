@@ -8,6 +8,7 @@
 // cost, and the new layout needs one, not three. An older key gets the new layout when it is written again, or received
 // in a Raft snapshot.
 import { crc32 } from 'node:zlib'
+import { CRC_TABLE } from '../../codec/crc32.js'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import { LevelError } from '../errors.js'
@@ -44,8 +45,6 @@ export const CHECKSUM_RECORD_BYTES = 8
 const DIGITS = 5
 export const ASCII_CHECKSUM_RECORD_BYTES: number = 2 * DIGITS
 const MAX_SHORT_KEY = 64
-/** Starting from an empty register, the CRC of one byte is its entry in the usual table. */
-const CRC_TABLE = Int32Array.from({ length: 256 }, (_, byte) => ~crc32(Uint8Array.of(byte), 0xffffffff))
 /** Size of the encoded summary: format (1 byte), hash (4 bytes) and index (8 bytes). */
 const SUMMARY_BYTES = 13
 

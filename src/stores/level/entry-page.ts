@@ -24,17 +24,18 @@ export type Taken = 'more' | 'enough' | 'mismatch'
 export async function readPage(
   database: LevelDatabase,
   { first, last, maxBytes }: { readonly first: LogIndex; readonly last: LogIndex; readonly maxBytes: number },
-  take: (key: Uint8Array, record: Uint8Array) => Taken,
+  take: (record: Uint8Array) => Taken,
 ): Promise<Taken> {
   const pageBytes = sliceBytesOf(maxBytes)
   const count = Math.min(Math.floor(pageBytes / MIN_ENTRY_BYTES), last - first + 1)
-  const range = { gte: keyOf(TABLE.entry, first), lt: keyOf(TABLE.entry, first + count) }
+  // Each record contains its index, and a buffer for its key would cost as much as the record's.
+  const range = { gte: keyOf(TABLE.entry, first), lt: keyOf(TABLE.entry, first + count), keys: false }
   const iterator = database.iterator({ ...BYTES, ...range, highWaterMarkBytes: pageBytes })
   try {
     let taken: Taken = 'mismatch'
     const records = await iterator.nextv(count)
-    for (const [key, record] of records) {
-      taken = take(key, record)
+    for (const [, record] of records) {
+      taken = take(record)
       if (taken !== 'more') break
     }
     // Read to the end of the range, because the mismatch may come from a table that LevelDB couldn't open. LevelDB

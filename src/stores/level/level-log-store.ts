@@ -1,7 +1,8 @@
 // A LogStore in an abstract-level database. Each write is one atomic batch with `sync: true`, containing the entries
 // and the small index records (H79, H80). Keeps the log's shape in memory, but never the entries. Rejects all calls
 // after a failed write (H78). Startup reads only the two ends of the log (restore.ts).
-import { decodeEntry, encodeEntry } from '../../codec/entry-codec.js'
+import { decodeEntry, encodeEntry, indexInRecord } from '../../codec/entry-codec.js'
+import { SharedChunks } from '../../codec/shared-chunks.js'
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
 import type {
@@ -56,6 +57,7 @@ export class LevelLogStore implements LogStore {
   readonly #location: string
   readonly #serial: Serial = new Serial()
   readonly #fence: ReadFence = new ReadFence()
+  readonly #chunks: SharedChunks = new SharedChunks()
   #opened = false
   #failure: RaftError | null = null
   #shape: LogShape = EMPTY_SHAPE
@@ -424,10 +426,11 @@ export class LevelLogStore implements LogStore {
     const found: LogEntry[] = []
     let bytes = 0
     const damage = (reason: string, index: LogIndex) => damaged(this.#location, `The entry of index ${index}`, reason)
-    const take = (key: Uint8Array, record: Uint8Array): Taken => {
+    const take = (record: Uint8Array): Taken => {
       const expected = first + found.length
-      if (indexOf(key) !== expected || this.#replacementCount !== replacementCount) return 'mismatch'
-      const entry = decodeEntry(record, expected, damage)
+      const isLaterEntry = indexInRecord(record) > expected
+      if (isLaterEntry || this.#replacementCount !== replacementCount) return 'mismatch'
+      const entry = decodeEntry(record, expected, damage, this.#chunks)
       // Check the term as well as the CRC. A corrupt database may return an old, overwritten entry at this index, and
       // its CRC would still be valid (H81).
       if (entry.term !== termAt(this.#shape, expected)) return 'mismatch'

@@ -25,6 +25,12 @@ export interface OpenedLevel {
   readonly batch: NativeBatch
 }
 
+/**
+ * The key encoding of an iterator that returns no keys. classic-level still allocates an empty buffer for each key,
+ * unless the format is text. It accepts the bounds of the range as bytes in any format.
+ */
+const NO_KEYS = { name: 'no-keys', format: 'utf8', encode: (key: never) => key, decode: (key: never) => key } as never
+
 interface Gate {
   readonly whenOpen: Promise<void>
   readonly open: () => void
@@ -126,8 +132,10 @@ export class ReopeningLevel {
     return begun
   }
 
-  #begin(options: LevelRange): LevelIterator {
-    const iterator = this.#opened.level.iterator(options)
+  #begin(options: LevelRange & { readonly keys?: boolean }): LevelIterator {
+    const iterator = this.#opened.level.iterator(
+      options.keys === false ? { ...options, keyEncoding: NO_KEYS } : options,
+    )
     this.#iterators += 1
     return iterator
   }

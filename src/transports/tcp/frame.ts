@@ -2,7 +2,7 @@
 // length is checked before any allocation (H91), memory grows only as bytes arrive, and a frame may be split at any
 // byte (H92). The CRC also covers the header. Independent of sockets and messages.
 import { reusableBuffer } from '../../buffers.js'
-import { crc32 } from '../../codec/crc32.js'
+import { CRC_TABLE, crc32 } from '../../codec/crc32.js'
 import { putUint32, uint32At } from '../../codec/integers.js'
 import { RaftError } from '../../errors.js'
 
@@ -33,12 +33,6 @@ const NO_PIECES: readonly Uint8Array[] = []
 
 /** Precomputed CRC of the first four header bytes, for each frame kind. */
 const FIRST_CRCS = KINDS.map((_, number) => crc32(Uint8Array.of(MAGIC >>> 8, MAGIC & 0xff, VERSION, number)))
-/** CRC-32 lookup table for four bits at a time. */
-const NIBBLE_CRCS = Uint32Array.from({ length: 16 }, (_, half) => {
-  let value = half
-  for (let bit = 0; bit < 4; bit += 1) value = value & 1 ? (value >>> 1) ^ 0xedb8_8320 : value >>> 1
-  return value
-})
 
 /**
  * Writes the header into the first FRAME_HEADER_BYTES of `frame`, which must already contain the payload after them.
@@ -194,6 +188,6 @@ export class FrameParser {
 function headerCrc(number: number, length: number): number {
   const swapped = (length >>> 24) | ((length >>> 8) & 0xff00) | ((length << 8) & 0xff_0000) | (length << 24)
   let crc = ~(FIRST_CRCS[number] as number) ^ swapped
-  for (let half = 0; half < 8; half += 1) crc = (crc >>> 4) ^ (NIBBLE_CRCS[crc & 0xf] as number)
+  for (let byte = 0; byte < 4; byte += 1) crc = (crc >>> 8) ^ (CRC_TABLE[crc & 0xff] as number)
   return ~crc >>> 0
 }

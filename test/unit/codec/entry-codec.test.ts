@@ -75,6 +75,14 @@ describe('entry codec', () => {
     expect(data.buffer.byteLength).toBe(3)
   })
 
+  test("a record's CRC is zlib's CRC-32 of its header and payload, also for an empty payload without memory", () => {
+    const empty: LogEntry = { index: 1, term: 1, type: 'noop', timestamp: 0, data: new Uint8Array(new ArrayBuffer(0)) }
+    for (const entry of [empty, ...fc.sample(arbEntry, { seed: 1, numRuns: 50 })]) {
+      const record = Buffer.from(encodeEntry(entry))
+      expect(record.readUInt32BE(32)).toBe(crc32(Buffer.concat([record.subarray(0, 32), entry.data])))
+    }
+  })
+
   test('encodeEntry rejects an unknown entry type', () => {
     const entry = { index: 1, term: 1, type: 'other' as LogEntry['type'], timestamp: 0, data: new Uint8Array() }
     expect(() => encodeEntry(entry)).toThrow("Entry 1 has the type 'other'")

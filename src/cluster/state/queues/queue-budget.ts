@@ -1,7 +1,7 @@
 // The budgets of the queues from state version 4: decides what may still be added, and which done job to evict.
-// Unfinished jobs, failed jobs and schedules are never evicted, so a full budget refuses new jobs and schedules. Small
-// queues have a reserve: extra capacity above the job and byte limits (`reserve.ts`), and memory that large queues must
-// leave free.
+// Unfinished jobs, failed jobs and schedules are never evicted to make space, so a full budget refuses new jobs and
+// schedules. Small queues have a reserve: extra capacity above the job and byte limits (`reserve.ts`), and memory that
+// large queues must leave free.
 import type { BudgetPressure, StateLimits } from '../budgets.js'
 import type { PartContext } from '../part.js'
 import type { QueueLimit } from './commands.js'
