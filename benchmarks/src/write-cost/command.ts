@@ -4,7 +4,15 @@ import { basename, join } from 'node:path'
 import { parseFlags, progress, runProgram, UsageError } from '../base/command-line.js'
 import { THIS_CHECKOUT } from '../cluster/checkouts.js'
 import { type Table, tableLines, writeJson } from '../report/report.js'
-import { type Costs, lowered, MAX_PERCENT_ABOVE, MAX_PERCENT_BELOW, type Violation, violationsOf } from './budget.js'
+import {
+  budgetOn,
+  type Costs,
+  lowered,
+  MAX_PERCENT_ABOVE,
+  MAX_PERCENT_BELOW,
+  type Violation,
+  violationsOf,
+} from './budget.js'
 import type { Measurement } from './loads.js'
 import { measure } from './measure.js'
 import { costTable, growthTable } from './tables.js'
@@ -30,7 +38,7 @@ const OPTIONS = {
 } as const
 
 const ADVICE: Readonly<Record<Violation['type'], string>> = {
-  above: `A write costs more than ${MAX_PERCENT_ABOVE} % above its budget. Make it cheaper: only an issue that justifies the cost raises a budget.
+  above: `A write costs more than ${MAX_PERCENT_ABOVE} % above its budget. Make it cheaper: raising a budget needs a maintainer's approval.
 To list the functions that grew since a revision, such as the last one that changed the budget: ${COMMAND} --against REVISION`,
   below: `A write costs more than ${MAX_PERCENT_BELOW} % below its budget. If your change explains that, run: ${COMMAND} --lower
 Otherwise the measurement is broken.`,
@@ -79,7 +87,8 @@ function check(file: string, { measured, budget }: Record<'measured' | 'budget',
   if (measured.node !== budget.node) {
     console.log(`SKIPPED: bytes are checked only on Node.js ${budget.node}, and this is ${measured.node}.`)
   }
-  const violations = violationsOf(measured, budget)
+  if (process.platform !== 'linux') console.log('SKIPPED: the disk stores and TCP are measured only on Linux.')
+  const violations = violationsOf(measured, budgetOn(process.platform, budget))
   for (const { message } of violations) console.log(` FAIL ${message}`)
   for (const type of new Set(violations.map((violation) => violation.type))) console.log(`\n${ADVICE[type]}`)
   if (violations.length > 0) return 1

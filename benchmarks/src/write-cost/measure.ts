@@ -9,6 +9,8 @@ import { METER_FLAGS } from './meter.js'
 
 const PROGRAM = fileURLToPath(new URL('./measuring-process.js', import.meta.url))
 const MAX_OUTPUT_BYTES = 2 ** 26
+/** If a broken transport lost a message, its listeners would keep the process waiting forever. */
+const TIMEOUT_MS = 600_000
 
 /** @throws Error if the process fails, after it has printed why */
 export function measure(checkout: string): Measurement {
@@ -23,6 +25,7 @@ export function measure(checkout: string): Measurement {
       stdio: ['ignore', 'pipe', 'inherit'],
       encoding: 'utf8',
       maxBuffer: MAX_OUTPUT_BYTES,
+      timeout: TIMEOUT_MS,
     })
     if (error !== undefined) throw error
     if (status !== 0) throw new Error(`measuring ${checkout} failed with ${signal ?? `exit code ${status}`}`)

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { type Costs, lowered, violationsOf } from '../../../benchmarks/src/write-cost/budget.js'
-import { type Cost, FIGURES, LOADS } from '../../../benchmarks/src/write-cost/loads.js'
+import { budgetOn, type Costs, lowered, violationsOf } from '../../../benchmarks/src/write-cost/budget.js'
+import { COMPONENT_LOADS, type Cost, FIGURES, LOADS } from '../../../benchmarks/src/write-cost/loads.js'
 import { costTable, growthTable } from '../../../benchmarks/src/write-cost/tables.js'
 
 const COST: Cost = { calls: 1_000, heapBytes: 1_000, bufferBytes: 1_000 }
@@ -70,6 +70,34 @@ describe('lowered', () => {
   })
 })
 
+describe('the loads on the disk stores and TCP', () => {
+  const budget: Costs = { ...BUDGET, loads: { put: COST, 'walStorage, batch of 1': COST } }
+
+  it('the write budget requires the load of a disk store on Linux, and skips it on macOS', () => {
+    expect(typesOf(costs(), budgetOn('linux', budget))).toEqual(['invalid'])
+    expect(typesOf(costs(), budgetOn('darwin', budget))).toEqual([])
+  })
+
+  it('a disk store may have a budget of zero buffer bytes, which any buffer exceeds', () => {
+    const store = (bufferBytes: number): Costs => ({
+      ...BUDGET,
+      loads: { 'walStorage, batch of 1': { ...COST, bufferBytes } },
+    })
+    const zero = lowered(store(0), budget)
+    expect([typesOf(store(0), zero), typesOf(store(1), zero)]).toEqual([[], ['above']])
+    expect(typesOf(costs({ bufferBytes: 0 }))).toEqual(['invalid'])
+  })
+
+  it("lowering the budget keeps the figures of a disk store that wasn't measured", () => {
+    expect(lowered(costs(), budget)).toEqual(budget)
+  })
+
+  it('lowering the budget lowers the figures of a disk store that was measured', () => {
+    const measured: Costs = { ...BUDGET, loads: { 'walStorage, batch of 1': { ...COST, calls: 700 } } }
+    expect(lowered(measured, budget)).toEqual(measured)
+  })
+})
+
 describe('the tables of the write budget', () => {
   it('the cost table marks the figures that another release of Node.js skips', () => {
     const { rows } = costTable('', { measured: costs({ calls: 980 }, '24.0.0'), baseline: BUDGET })
@@ -91,6 +119,6 @@ describe('benchmarks/write-budget.json', () => {
     const budget: Costs = JSON.parse(
       readFileSync(new URL('../../../benchmarks/write-budget.json', import.meta.url), 'utf8'),
     )
-    expect(Object.keys(budget.loads)).toEqual(LOADS.map(({ name }) => name))
+    expect(Object.keys(budget.loads)).toEqual([...LOADS, ...COMPONENT_LOADS].map(({ name }) => name))
   })
 })
