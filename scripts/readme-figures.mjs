@@ -1,222 +1,236 @@
-// Generates the figures in the README and on the results page. Both summarize the measurements from
-// `npm run bench:results`. Don't edit them by hand: run `node scripts/readme-figures.mjs`.
+// Generates the figures in the README and on the results page, from the results that `npm run bench:results` has
+// published. Don't edit them by hand: run `node scripts/readme-figures.mjs`. A row that wasn't measured is left out.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-const MEASUREMENTS = 'benchmarks/measurements.md'
+const RESULTS = 'benchmarks/measurements.jsonl'
 const BLOCK = /(<!-- figures: node scripts\/readme-figures\.mjs -->\n)[^]*?(<!-- end of figures -->)/
 
-/** The other Raft libraries that write durably, by their names in the measurements. */
-const PEERS = {
-  dragonboat: 'dragonboat',
-  'hashicorp-wal': 'hashicorp/raft with raft-wal',
-  'hashicorp-boltdb': 'hashicorp/raft with BoltDB',
+/** The fastest other Raft libraries that write durably. Here and below, the keys are the systems' names in the results. */
+const PEERS = { dragonboat: 'dragonboat', 'hashicorp-wal': 'hashicorp/raft' }
+const DEFAULT_CODEC = { 'helios-wal-msgpack': '`walStorage`', 'helios-level-msgpack': '`levelStorage`' }
+const WRITERS = {
+  ...DEFAULT_CODEC,
+  'helios-wal': '`walStorage`, `bytesCodec`',
+  'helios-level': '`levelStorage`, `bytesCodec`',
+  dragonboat: 'dragonboat, Tan',
+  'hashicorp-wal': 'hashicorp/raft, raft-wal',
+  'hashicorp-boltdb': 'hashicorp/raft, BoltDB',
 }
-const DEFAULT_CODEC = 'helios-wal-msgpack'
-const WRITERS = { [DEFAULT_CODEC]: 'helios-raft, default codec', 'helios-wal': 'helios-raft', ...PEERS }
+const SLOW_SYNC_WRITERS = {
+  'helios-wal-slow-sync': '`walStorage`',
+  'helios-level-slow-sync': '`levelStorage`',
+  'dragonboat-slow-sync': WRITERS.dragonboat,
+  'hashicorp-wal-slow-sync': WRITERS['hashicorp-wal'],
+}
 
-/**
- * Each row: the workload's label, the other system's label, and the lookup key in the measurements (our system, theirs,
- * workload).
- */
+/** Each row: the label of the load, that of the other system, and the key in the results (our system, theirs, load). */
 const COMPARISONS = [
-  [
-    'Writes with our LevelDB store, 64 callers',
-    'hashicorp/raft with BoltDB',
-    'helios-level hashicorp-boltdb propose-at-64',
-  ],
-  ['Writes without disks, 64 callers', 'hashicorp/raft in memory', 'helios-memory hashicorp-memory propose-at-64'],
-  ['Atlas KV `GET`, 64 clients', 'etcd', 'atlas etcd get-at-64'],
-  ['Atlas KV `SET`, 64 clients', 'etcd', 'atlas etcd set-at-64'],
-  ['Atlas KV `SET`, 64 clients', 'Redis, which waits for no replica', 'atlas redis set-at-64'],
+  ['Writes, `memoryStorage`, `bytesCodec`', 'hashicorp/raft in memory', 'helios-memory hashicorp-memory propose-at-64'],
+  ['Atlas KV `GET`, `walStorage`', 'etcd', 'atlas etcd get-at-64'],
+  ['Atlas KV `SET`, `walStorage`', 'etcd', 'atlas etcd set-at-64'],
+  ['Atlas KV `SET`, `walStorage`', 'Redis, which waits for no replica', 'atlas redis set-at-64'],
+  ['Atlas KV `SET` in pipelines of 16, `walStorage`', 'Redis, likewise', 'atlas redis set-at-64x16'],
 ]
 
-/**
- * Each row: label, benchmark, leading cells of the source row, source column, unit, and the divisor that converts to
- * that unit.
- */
+/** Each row: label, benchmark, the cells that follow the store in the source row, source column, and unit. */
 const TIMES = [
-  ['One write on its own, median', 'latency', ['wal'], 'p50 µs', 'ms', 1000],
-  ['One write on its own, 99th percentile', 'latency', ['wal'], 'p99 µs', 'ms', 1000],
-  ['One write among 64 callers, median', 'cost', ['wal', '64'], 'p50 µs', 'ms', 1000],
-  ['Writes resume after the leader is killed', 'failover', ['SIGKILL of the leader'], 'median', 'ms', 1],
-  ['Opening a log of a million entries', 'restart', ['wal', '1,000,000'], 'open s', 's', 1],
-  ['Applying all of them, without a snapshot', 'restart', ['wal', '1,000,000'], 'all applied, once, s', 's', 1],
+  ['A write of a single caller, median', 'latency', [], 'lowest..highest p50 µs', 'ms'],
+  ['A write of a single caller, p99', 'latency', [], 'lowest..highest p99 µs', 'ms'],
+  ['A write among 64 callers, median', 'cost', [64], 'lowest..highest p50 µs', 'ms'],
+  ["Failover after the leader's process is killed", 'failover', ['SIGKILL of the leader'], 'median', 'ms'],
+  [
+    'Failover after its machine is lost, simulated with `SIGSTOP`',
+    'failover',
+    ['SIGSTOP of the leader'],
+    'median',
+    'ms',
+  ],
+  ['Opening a log of a million entries', 'restart', [1_000_000], 'open s', 's'],
+  ['Opening and replaying that log', 'restart', [1_000_000], 'open and replay s', 's'],
 ]
 
-/** Returns three sentences on the default codec: the usual load, a lone write, and our worst concurrent load. */
-function headlines(measurements) {
-  const compare = (load) => {
-    const rate = (system) => valueIn(measurements, 'peers', [system, load], 'operations/s')
-    const range = (system) => ratesOf(measurements, [system, load])
-    const peer = measuredWith(measurements, load, PEERS).reduce((one, other) => (rate(other) > rate(one) ? other : one))
-    return { load, peer, ours: range(DEFAULT_CODEC), theirs: range(peer), ratio: rate(DEFAULT_CODEC) / rate(peer) }
+const RATES = 'lowest..highest operations/s'
+const PAGES = { 'README.md': headlines, 'docs/reference/benchmark-results.md': summary }
+
+/** Returns the page with the latest measured figures. */
+export function withFigures(root, page) {
+  const lines = readFileSync(join(root, RESULTS), 'utf8').trimEnd().split('\n')
+  const reports = lines.map((line) => JSON.parse(line))
+  const figures = PAGES[page](Object.fromEntries(reports.map((report) => [report.benchmark, report])))
+  return readFileSync(join(root, page), 'utf8').replace(BLOCK, (_, head, tail) => `${head}\n${figures}\n\n${tail}`)
+}
+
+/** Compares both stores with the fastest peer, for 64 callers and for one, and adds our worst concurrent load. */
+function headlines({ peers }) {
+  const [, cores, processor] = /^(\d+) × ([^,]+)/.exec(peers.conditions.machine.replace(/\((?:R|TM)\)| Processor/g, ''))
+  const ratios = (load) => {
+    const [first, ...others] = againstFastest(peers, load)
+    const rest = others.map(({ store, ratio }) => `, and ${store} ${rounded(ratio)}`)
+    return `${first.store} reaches ${rounded(first.ratio)} times ${first.peer}'s throughput${rest.join('')}`
   }
-  const usual = compare('propose-at-64')
-  const worst = writeLoads(measurements, DEFAULT_CODEC)
-    .filter((load) => load !== 'propose-at-1')
-    .map(compare)
-    .reduce(lowerRatio)
-  const lone = compare('propose-at-1')
-  const name = ({ peer }) => PEERS[peer].split(' ')[0]
+  const [worst] = writeLoads(peers)
+    .filter((load) => load !== 'propose-at-1' && load !== 'propose-at-64')
+    .flatMap((load) => againstFastest(peers, load))
+    .toSorted((one, other) => one.ratio - other.ratio)
   const { callers, size } = partsOf(worst.load)
   return [
-    `With \`walStorage\` and the default codec, three processes on two cores store ${usual.ours} writes a second for 64 callers; the fastest peer that we have run, ${name(usual)}, stores ${usual.theirs}.`,
-    `For one caller, that peer is ${name(lone)}: ${lone.theirs} against our ${lone.ours}.`,
-    `With ${callers} callers and commands of ${size}, ${name(worst)} ${worst.ratio < 1 ? 'wins' : 'comes closest'}: ${worst.theirs} against our ${worst.ours}.`,
+    `Measured with three processes and the default codec on ${cores} cores (${processor}); slower cores narrow any lead.`,
+    `With 64 callers, ${ratios('propose-at-64')}.`,
+    `With one caller, ${ratios('propose-at-1')}.`,
+    `With ${callers} callers and ${size} commands, ${worst.store} reaches ${rounded(worst.ratio)} times ${worst.peer}'s.`,
   ].join('\n')
 }
 
-function summary(measurements) {
-  const [, machine] = sectionOf(measurements, 'peers').trim().split('\n')
-  const comparisons = COMPARISONS.map(([what, whom, names]) => {
-    const [ours, theirs, load] = names.split(' ')
-    const rate = (system) => ratesOf(measurements, [system, load])
-    return [what, whom, rate(ours), rate(theirs), ratiosOf(measurements, [ours, theirs, load])]
+/** Returns the ratio of each store, with the default codec, to the peer that is fastest under the load. */
+function againstFastest(peers, load) {
+  const rate = (system) => rowIn(peers, [system, load], RATES)['operations/s']
+  const [peer] = measuredWith(peers, load, PEERS).toSorted((one, other) => rate(other) - rate(one))
+  return measuredWith(peers, load, DEFAULT_CODEC).map((system) => {
+    // A ratio within the rounds is better than one of medians, because the machine's speed drifts.
+    const ratio = findRow(peers, [system, peer, load], 'throughput')?.throughput ?? rate(system) / rate(peer)
+    return { load, store: DEFAULT_CODEC[system], peer: PEERS[peer], ratio }
   })
-  const fresh = (seconds) => rounded(valueIn(measurements, 'cost', ['wal', seconds], 'proposals/s'))
-  const times = TIMES.map((time) => timeOf(measurements, time))
+}
+
+function summary(reports) {
+  const { peers, cost } = reports
+  const comparisons = COMPARISONS.map(([label, other, key]) => {
+    const [ours, theirs, load] = key.split(' ')
+    const rates = [ours, theirs].map((system) => ratesOf(peers, [system, load]))
+    return [label, other, ...rates, ratiosOf(peers, [ours, theirs, load])]
+  })
+  const coldRate = (seconds) => rounded(rowIn(cost, ['wal', seconds], 'proposals/s')['proposals/s'])
+  const timed = TIMES.map(([, benchmark]) => reports[benchmark])
+  const times = TIMES.flatMap((time) => timeRows(reports, time))
   return [
-    `Measured on ${machine.trim()}.`,
     '## Which is faster',
-    `\`npm run bench:peers\`${codecOf(measurements, 'peers')} unless stated, in operations per second. Ranges span the rounds; latencies are medians. Ratios divide helios-raft's rate by theirs within a round; bold means we usually lose.`,
-    writes(measurements),
-    table(['load', 'compared with', 'helios-raft', 'theirs', 'ratio'], comparisons),
-    `A new cluster is slower while V8 compiles its code: ${fresh('0 to 5')} writes a second in its first 5 seconds, ` +
-      `${fresh('20 to 25')} after 20 (\`npm run bench -- cost\`).`,
+    `Measured by \`npm run bench:peers\` on ${conditionsOf([peers])}.`,
+    'Rows that begin with a store are helios-raft, with the default codec unless they name another. Ranges span the rounds, and latencies are medians over them.\n' +
+      "A ratio divides helios-raft's rate by the other system's in the same round; bold means that helios-raft usually loses.",
+    writesTable(peers, WRITERS, Object.keys(PEERS)),
+    ...slowSyncs(peers),
+    'These comparisons have 64 callers, and count operations per second:',
+    table(['load', 'other system', 'helios-raft', 'other', 'ratio'], comparisons),
     '## How long things take',
-    table(['', '', 'command'], times),
+    `Measured by \`npm run bench -- NAME\` with \`bytesCodec\`, on ${conditionsOf(timed)}.`,
+    table(['operation', 'store', 'time', 'benchmark'], times),
+    `A new cluster is slower while V8 compiles its code. In the benchmark \`cost\`, 64 callers with \`walStorage\` reach ${coldRate('0 to 5')} writes a second ` +
+      `in the first 5 seconds, and ${coldRate('20 to 25')} after 20.`,
   ].join('\n\n')
 }
 
-/** Returns the table of durable writes: under each load, every library that was measured with it. */
-function writes(measurements) {
-  const rows = writeLoads(measurements).flatMap((load) =>
-    measuredWith(measurements, load, WRITERS).map((system, at) => {
-      const cells = rowIn(measurements, 'peers', [system, load], 'operations/s')
-      const ms = ['p50 µs', 'p99 µs', 'p99.9 µs'].map((column) => {
-        const us = numberOf(cells[column] ?? '–')
-        return Number.isNaN(us) ? (cells[column] ?? '–') : rounded(us / 1000)
-      })
-      const ratios = system in PEERS ? ratiosOf(measurements, ['helios-wal', system, load]) : ''
-      return [at === 0 ? loadLabel(load) : '', WRITERS[system], ratesOf(measurements, [system, load]), ratios, ...ms]
-    }),
-  )
-  return table(['callers × command', 'library', 'writes', 'ratio', 'p50, ms', 'p99', 'p99.9'], rows)
+function conditionsOf(reports) {
+  const describe = ({ machine, node, commit, date }) => `${machine}; Node ${node}; commit ${commit}; ${date}`
+  return [...new Set(reports.map(({ conditions }) => describe(conditions)))].join(', and on ')
 }
 
-function writeLoads(measurements, ours = 'helios-wal') {
-  const rows = rowsIn(measurements, 'peers', 'p50 µs').filter(({ system }) => system === ours)
-  return rows.map(({ load }) => load)
+function slowSyncs(peers) {
+  if (measuredWith(peers, 'propose-at-1', SLOW_SYNC_WRITERS).length === 0) return []
+  const divisors = Object.keys(PEERS).map((peer) => `${peer}-slow-sync`)
+  return [
+    '**With a simulated slower disk**, each sync takes 1 ms longer, as on a network volume. The leader of hashicorp/raft syncs and then replicates, while helios-raft does both at the same time.',
+    writesTable(peers, SLOW_SYNC_WRITERS, divisors),
+  ]
+}
+
+/** Lists under each load those of `systems` that were measured with it, and their ratios to `divisors`. */
+function writesTable(peers, systems, divisors) {
+  const rows = writeLoads(peers).flatMap((load) =>
+    measuredWith(peers, load, systems).map((system, at) => {
+      const row = rowIn(peers, [system, load], RATES)
+      const latencies = [row['p50 µs'], row['p99 µs'], row['p99.9 µs']]
+      const ms = latencies.map((us) => (typeof us === 'number' ? rounded(us / 1000) : (us ?? '–')))
+      const ratios = divisors.map((peer) => ratiosOf(peers, [system, peer, load]))
+      const { callers, size } = partsOf(load)
+      return [at === 0 ? `${callers} × ${size}` : '', systems[system], ratesOf(peers, [system, load]), ...ratios, ...ms]
+    }),
+  )
+  return table(
+    [
+      'callers × command',
+      'system',
+      'writes/s',
+      '÷ dragonboat',
+      '÷ hashicorp/raft, raft-wal',
+      'p50, ms',
+      'p99',
+      'p99.9',
+    ],
+    rows,
+  )
+}
+
+function writeLoads(peers) {
+  const loads = rowsIn(peers, RATES).map(({ load = '' }) => load)
+  return [...new Set(loads)].filter((load) => load.startsWith('propose-'))
 }
 
 /** Returns the keys of `systems` that were measured with the load. */
-function measuredWith(measurements, load, systems) {
-  const rows = rowsIn(measurements, 'peers', 'p50 µs').filter((row) => row.load === load)
-  return Object.keys(systems).filter((system) => rows.some((row) => row.system === system))
+function measuredWith(peers, load, systems) {
+  return Object.keys(systems).filter((system) => findRow(peers, [system, load], RATES) !== undefined)
 }
 
-function ratesOf(measurements, row) {
-  const column = 'lowest..highest operations/s'
-  return rangeOf(rowIn(measurements, 'peers', row, column)[column].split('..'))
+function ratesOf(peers, key) {
+  return rangeOf(rowIn(peers, key, RATES)[RATES].split('..').map(Number))
 }
 
-function ratiosOf(measurements, row) {
-  const { throughput, lowest, highest } = rowIn(measurements, 'peers', row, 'throughput')
-  const range = rangeOf([lowest, highest])
-  return numberOf(throughput) < 1 ? `**${range}**` : range
+function ratiosOf(peers, key) {
+  const row = findRow(peers, key, 'throughput')
+  if (row === undefined) return ''
+  const range = rangeOf([row.lowest, row.highest])
+  return row.throughput < 1 ? `**${range}**` : range
 }
-
-function rangeOf(cells, divisor = 1) {
-  return [...new Set(cells.map((cell) => rounded(numberOf(cell) / divisor)))].join('–')
-}
-
-const lowerRatio = (one, other) => (other.ratio < one.ratio ? other : one)
 
 function partsOf(load) {
   const [, callers, kib] = /^propose-at-(\d+)(?:-(\d+)KiB)?$/.exec(load)
   return { callers: Number(callers).toLocaleString('en-US'), size: kib === undefined ? '256 B' : `${kib} KiB` }
 }
 
-function loadLabel(load) {
-  const { callers, size } = partsOf(load)
-  return `${callers} × ${size}`
-}
-
-/** Returns a suffix with the codec that the benchmark's notes name, if they name one. */
-function codecOf(measurements, benchmark) {
-  const [codec] = /`\w+Codec`/.exec(sectionOf(measurements, benchmark)) ?? []
-  return codec === undefined ? '' : `, with ${codec}`
-}
-
-const PAGES = { 'README.md': headlines, 'docs/reference/benchmark-results.md': summary }
-
-/** Returns the page with the latest measured figures. */
-export function withFigures(root, page) {
-  const figures = PAGES[page](readFileSync(join(root, MEASUREMENTS), 'utf8'))
-  return readFileSync(join(root, page), 'utf8').replace(BLOCK, (_, head, tail) => `${head}\n${figures}\n\n${tail}`)
-}
-
-function timeOf(measurements, [what, benchmark, row, column, unit, divisor]) {
-  return [
-    `${what}${codecOf(measurements, benchmark)}`,
-    `${rangeOf(extremesOf(measurements, benchmark, row, column), divisor)} ${unit}`,
-    `\`npm run bench -- ${benchmark}\``,
-  ]
-}
-
-/** Returns the cells of the lowest and highest round, or the column's own cell if the rounds weren't recorded. */
-function extremesOf(measurements, benchmark, row, column) {
-  const ranged = `lowest..highest ${column}`
-  if (rowsIn(measurements, benchmark, ranged).length > 0) {
-    return rowIn(measurements, benchmark, row, ranged)[ranged].split('..')
-  }
-  const found = rowIn(measurements, benchmark, row, column)
-  const columns = Object.keys(found)
-  return columns[columns.indexOf(column) + 1] === 'shortest' ? [found.shortest, found.longest] : [found[column]]
+/** Returns a row for each store that was measured. */
+function timeRows(reports, [label, benchmark, key, column, unit]) {
+  if (rowsIn(reports[benchmark], column).length === 0) throw missing(reports[benchmark], column)
+  return ['wal', 'level'].flatMap((store) => {
+    const row = findRow(reports[benchmark], [store, ...key], column)
+    if (row === undefined) return []
+    const extremes = column.endsWith('µs')
+      ? row[column].split('..').map((us) => Number(us) / 1000)
+      : [row.shortest, row.longest]
+    return [[label, `\`${store}Storage\``, `${rangeOf(extremes)} ${unit}`, `\`${benchmark}\``]]
+  })
 }
 
 function table(head, rows) {
   return [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n')
 }
 
-function sectionOf(measurements, benchmark) {
-  const [, section = ''] = measurements.split(new RegExp(`^### ${benchmark}$`, 'm'))
-  return section.split(/^### /m)[0]
+/** Returns the rows of all the report's tables that have the column. A row maps each column to its cell. */
+function rowsIn({ tables }, column) {
+  return tables
+    .filter(({ columns }) => columns.includes(column))
+    .flatMap(({ columns, rows }) =>
+      rows.map((cells) => ({ ...Object.fromEntries(columns.map((name, at) => [name, cells[at]])), cells })),
+    )
 }
 
-/** Returns the rows of all the benchmark's tables that have the column. A row maps each column to its cell. */
-function rowsIn(measurements, benchmark, column) {
-  return (sectionOf(measurements, benchmark).match(/(?:^\|.*\|\n)+/gm) ?? []).flatMap((text) => {
-    const [head, , ...rows] = text.trimEnd().split('\n').map(cellsOf)
-    if (!head.includes(column)) return []
-    return rows.map((cells) => ({ ...Object.fromEntries(head.map((name, at) => [name, cells[at]])), cells }))
-  })
+/** Returns the first row that has the column and begins with the cells of `key`. */
+function findRow(report, key, column) {
+  return rowsIn(report, column).find(({ cells }) => key.every((cell, at) => cells[at] === cell))
 }
 
-/** Returns the first row that has the column and begins with the cells of `row`. */
-function rowIn(measurements, benchmark, row, column) {
-  const found = rowsIn(measurements, benchmark, column).find(({ cells }) => row.every((cell, at) => cells[at] === cell))
-  if (found !== undefined) return found
-  throw new Error(
-    `${MEASUREMENTS} has no ${column} for ${row.join(', ')} under ${benchmark}: correct scripts/readme-figures.mjs`,
-  )
+function rowIn(report, key, column) {
+  const row = findRow(report, key, column)
+  if (row === undefined) throw missing(report, `${column} for ${key.join(', ')}`)
+  return row
 }
 
-function valueIn(measurements, benchmark, row, column) {
-  return numberOf(rowIn(measurements, benchmark, row, column)[column])
+function missing({ benchmark }, figure) {
+  return new Error(`${RESULTS} has no ${figure} under ${benchmark}: measure it, or correct scripts/readme-figures.mjs`)
 }
 
-function numberOf(cell) {
-  return Number(cell.replaceAll(',', ''))
-}
-
-function cellsOf(line) {
-  return line
-    .slice(1, -1)
-    .split('|')
-    .map((cell) => cell.trim())
+function rangeOf(values) {
+  return [...new Set(values.map(rounded))].join('–')
 }
 
 /** Rounds to two significant digits, because the third varies between runs. */

@@ -1,9 +1,9 @@
-// The registry of benchmarks. All run the same way: wait for an idle machine, measure, and write the result to a file.
+// The registry of benchmarks. All run the same way: pack the library, wait for an idle machine, measure, and write the
+// result to a file.
+import { packCheckouts } from './cluster/packages.js'
 import { catchUpBenchmark } from './scenarios/catch-up.js'
-import { coreBenchmark } from './scenarios/core.js'
 import { costBenchmark } from './scenarios/cost.js'
 import { failoverBenchmark } from './scenarios/failover.js'
-import { instrumentationBenchmark } from './scenarios/instrumentation.js'
 import { largeCommandsBenchmark } from './scenarios/large-commands.js'
 import { largeStateBenchmark } from './scenarios/large-state.js'
 import { latencyBenchmark } from './scenarios/latency.js'
@@ -30,7 +30,6 @@ import { snapshotMemoryBenchmark } from './scenarios/snapshot-memory.js'
 import { soakBenchmark } from './scenarios/soak.js'
 import { startBenchmark } from './scenarios/start.js'
 import { threadPoolBenchmark } from './scenarios/thread-pool.js'
-import { tuningBenchmark } from './scenarios/tuning.js'
 import { webBenchmark } from './scenarios/web.js'
 
 export type ProgramName = Exclude<BenchmarkName, 'targets' | 'render'>
@@ -39,6 +38,7 @@ type Programs = {
   readonly [N in ProgramName]: (options: OptionsOf<N>, progress: Progress) => Promise<Result>
 }
 
+/** A scenario that loads the library into this process is imported on demand, after the library has been packed. */
 const PROGRAMS: Programs = {
   propose: proposeBenchmark,
   latency: latencyBenchmark,
@@ -50,7 +50,7 @@ const PROGRAMS: Programs = {
   nodes: nodesBenchmark,
   learners: learnersBenchmark,
   protection: protectionBenchmark,
-  core: coreBenchmark,
+  core: async (...args) => (await import('./scenarios/core.js')).coreBenchmark(...args),
   failover: failoverBenchmark,
   locks: locksBenchmark,
   start: startBenchmark,
@@ -65,8 +65,9 @@ const PROGRAMS: Programs = {
   web: webBenchmark,
   'map-reads': mapReadsBenchmark,
   'map-writes': mapWritesBenchmark,
-  instrumentation: instrumentationBenchmark,
-  tuning: tuningBenchmark,
+  instrumentation: async (...args) =>
+    (await import('./scenarios/instrumentation.js')).instrumentationBenchmark(...args),
+  tuning: async (...args) => (await import('./scenarios/tuning.js')).tuningBenchmark(...args),
 }
 
 /** Resolves with the report, which is also written to `options.json`. */
@@ -75,6 +76,7 @@ export async function runBenchmark<N extends ProgramName>(
   options: OptionsOf<N>,
   progress: Progress,
 ): Promise<Report> {
+  packCheckouts('checkouts' in options ? (options.checkouts as readonly string[]) : [], progress)
   const conditions = await machineConditions(options, progress)
   const { notes, tables, figures = {}, reasons = {} } = await PROGRAMS[benchmark](options, progress)
   // A figure is missing if the options excluded the case that it measures.

@@ -1,10 +1,11 @@
-// Renders benchmark results into the documentation: the tables of every report in a directory go between two markers on
-// a page, and each table that defines a chart gets an SVG.
+// Publishes the reports in a directory: stores them beside a page, and renders their tables between two markers on that
+// page. Each table that defines a chart gets an SVG.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { chartOf } from './report/chart.js'
 import { UsageError } from './base/command-line.js'
 import { BENCHMARKS, type OptionsOf } from './scenarios/options.js'
+import { type Published, publishedPartOf, readPublished, writePublished } from './report/published.js'
 import { type Report, type Table, tableLines, describeConditions } from './report/report.js'
 
 const BEGIN = '<!-- results: npm run bench -- render -->'
@@ -18,12 +19,6 @@ const OTHERS: Readonly<Record<string, string>> = {
 }
 /** All reports, in the order of the page. */
 const NAMES = [...Object.keys(OTHERS), ...Object.keys(BENCHMARKS)].filter((name) => name !== 'targets')
-
-/** What the page shows of one benchmark: its rows in the table of targets, and its section. */
-interface Part {
-  readonly targets: Table['rows']
-  readonly lines: readonly string[]
-}
 
 /**
  * Renders the results and returns the files written. With `sections`, only those benchmarks are replaced, and the page
@@ -42,51 +37,27 @@ export function renderResults({ directory, page, sections }: OptionsOf<'render'>
   const before = readFileSync(page, 'utf8')
   const folder = page.replace(/\.md$/, '')
   const charts = new Map<string, string>()
-  const parts = NAMES.flatMap((name): readonly Part[] => {
-    if (!names.includes(name)) return sections.length > 0 ? [partOnPage(before, name)] : []
-    const report = JSON.parse(readFileSync(fileOf(name), 'utf8')) as Report
-    return [{ targets: targetRows(report), lines: reportLines(report, basename(folder), charts) }]
+  const resultsFile = `${folder}.jsonl`
+  const kept = sections.length > 0 ? readPublished(resultsFile) : []
+  const reports = NAMES.flatMap((name) => {
+    if (!names.includes(name)) return kept.filter(({ benchmark }) => benchmark === name)
+    return [publishedPartOf(JSON.parse(readFileSync(fileOf(name), 'utf8')) as Report)]
   })
-  const columns = ['', 'target', 'figure', 'floor', 'goal', 'measured by', 'why not the goal']
-  const targets = tableLines({
-    title: 'Figures, floors and goals',
-    columns,
-    rows: parts.flatMap((part) => part.targets),
-  })
-  const text = [
-    '## Against the targets',
-    ...targets,
-    '',
-    '## What was measured',
-    ...parts.flatMap(({ lines }) => lines),
-  ]
-  writeFileSync(page, replaceResults(before, text.join('\n')))
+  const columns = ['', 'target', 'figure', 'floor', 'goal', 'measured by']
+  const targets = tableLines({ title: 'Figures, floors and goals', columns, rows: reports.flatMap(targetRows) })
+  const details = reports.flatMap((report) => reportLines(report, basename(folder), charts))
+  writeFileSync(page, replaceResults(before, ['## Targets', ...targets, '## Measurements', ...details].join('\n')))
+  writePublished(resultsFile, reports)
   if (charts.size > 0) mkdirSync(folder, { recursive: true })
   for (const [file, svg] of charts) writeFileSync(join(dirname(page), file), svg)
-  return [page, ...[...charts.keys()].map((file) => join(dirname(page), file))]
+  return [page, resultsFile, ...[...charts.keys()].map((file) => join(dirname(page), file))]
 }
 
-/** Returns a report's rows in the table of performance targets, with a reason for each missed goal. */
-function targetRows({ benchmark, targets = [] }: Report): Table['rows'] {
-  return targets.map(({ name, figure, floor, goal, verdict, reason }) => {
-    return [verdict, name, figure, floor, goal, commandOf(benchmark), reason ?? '']
+/** Returns a report's rows in the table of performance targets. */
+function targetRows({ benchmark, targets = [] }: Published): Table['rows'] {
+  return targets.map(({ name, figure, floor, goal, verdict }) => {
+    return [verdict, name, figure, floor, goal, commandOf(benchmark)]
   })
-}
-
-/** Reads back what the page shows of a benchmark, which may be nothing. */
-function partOnPage(page: string, benchmark: string): Part {
-  const [head = '', ...sections] = page.slice(page.indexOf(BEGIN), page.indexOf(END)).split(/^(?=### )/m)
-  const rows = head.split('\n').map((line) =>
-    line
-      .split('|')
-      .slice(1, -1)
-      .map((cell) => cell.trim()),
-  )
-  const section = sections.find((text) => text.startsWith(`### ${benchmark}\n`))
-  return {
-    targets: rows.filter((cells) => cells.includes(commandOf(benchmark))),
-    lines: section === undefined ? [] : ['', section.trimEnd(), ''],
-  }
 }
 
 function commandOf(benchmark: string): string {
@@ -102,11 +73,14 @@ export function replaceResults(page: string, text: string): string {
 }
 
 /** Renders a report as a page section. Its charts are added to `charts`, keyed by their paths relative to the page. */
-export function reportLines(report: Report, folder: string, charts: Map<string, string>): readonly string[] {
+export function reportLines(report: Published, folder: string, charts: Map<string, string>): readonly string[] {
   const { benchmark, conditions, notes, tables } = report
   const lines = ['', `### ${benchmark}`, '', `${commandOf(benchmark)}  `, describeConditions(conditions)]
   lines.push(...notes.map((note) => `${note}  `))
+  const summarized = tables.filter(({ shownIn }) => shownIn === 'summary').map(({ title }) => title)
+  if (summarized.length > 0) lines.push(`Summarized in "Benchmark results": ${summarized.join('; ')}.`)
   for (const [position, table] of tables.entries()) {
+    if (table.shownIn !== undefined) continue
     lines.push(...tableLines(table))
     const svg = chartOf(table)
     if (svg === null) continue

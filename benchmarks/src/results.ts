@@ -7,12 +7,12 @@ import { parseFlags, progress, runProgram } from './base/command-line.js'
 import { chosen } from './targets-run.js'
 
 const USAGE = `usage: npm run bench:results [-- options]
-measures the stores, the targets, a start and other systems, and writes benchmarks/measurements.md
-and its summaries in docs/reference/benchmark-results.md and the README, in about 40 minutes
-  --long         also what takes many minutes more
-  --only NAMES   measures and replaces these sections alone, with commas: store, start, peers (about 17 minutes),
+measures the stores, the targets, startup and other systems, and writes benchmarks/measurements.md
+and its summaries in docs/reference/benchmark-results.md and the README, in about 45 minutes
+  --long         include the slow benchmarks
+  --only NAMES   measure and replace only these sections, comma-separated: store, start, peers (about 21 minutes),
                  or those of a plain npm run bench, such as latency and failover
-exit: 0, 1 when something failed, 2 for a wrong command line`
+exit code: 0 on success, 1 on failure, 2 for an invalid command line`
 
 /** The steps that measure a section of their own. All other sections come from the run of the targets. */
 const STEPS: Readonly<Record<string, readonly string[]>> = {

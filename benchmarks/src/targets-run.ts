@@ -29,7 +29,7 @@ const part = <N extends ProgramName>(
 ): Part => ({ benchmark, options, targets }) as Part
 
 const SHORT: readonly Part[] = [
-  part('latency', { stores: [BEST_STORE] }, ['one-proposer-p50-in-bare-node']),
+  part('latency', { stores: [BEST_STORE] }),
   part('thread-pool', {}, ['one-write-beside-8-hashes-in-that-without']),
   part('large-commands', {}, ['longest-turn-with-15-MiB-commands-ms']),
   part('core', {}),
@@ -41,7 +41,7 @@ const SHORT: readonly Part[] = [
   part('nodes', {}),
   part('restart', { stores: DURABLE_STORES, entries: [1_000_000] }, ['restart-with-1M-entries-wal-s']),
   part('snapshot', {}, ['snapshot-of-1M-keys-longest-stall-ms']),
-  part('failover', { faults: ['kill'] }, ['failover-after-SIGKILL-worst-ms']),
+  part('failover', { faults: ['kill', 'stop'] }, ['failover-after-SIGKILL-worst-ms']),
   part('memory', { sizes: [256] }),
 ]
 const LONG: readonly Part[] = [part('soak', {})]

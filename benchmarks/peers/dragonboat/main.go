@@ -41,7 +41,7 @@ const (
 var (
 	id        = flag.Int("id", 0, "position of this member among -addresses")
 	addresses = flag.String("addresses", "", "HOST:PORT of each member, separated by commas")
-	directory = flag.String("directory", "", "where the log lies")
+	directory = flag.String("directory", "", "directory of the log")
 )
 
 func main() {
@@ -103,6 +103,7 @@ func startHost(address string) (*dragonboat.NodeHost, error) {
 		Engine:       config.EngineConfig{ExecShards: 1, CommitShards: 1, ApplyShards: 1, SnapshotShards: 1, CloseShards: 1},
 		LogDB:        config.GetDefaultLogDBConfig(),
 		LogDBFactory: tan.Factory,
+		FS:           fileSystem(),
 	}
 	expert.LogDB.Shards = 1
 	// Tan allocates 16 buffers of this size, 2 GiB by default. One still holds the largest batch of any load.

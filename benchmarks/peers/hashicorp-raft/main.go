@@ -41,7 +41,7 @@ var (
 	id        = flag.Int("id", 0, "position of this member among -addresses")
 	addresses = flag.String("addresses", "", "HOST:PORT of each member, separated by commas")
 	store     = flag.String("store", "boltdb", "boltdb, wal or memory")
-	directory = flag.String("directory", "", "where the durable stores lie")
+	directory = flag.String("directory", "", "directory of the durable stores")
 )
 
 func main() {
@@ -121,7 +121,7 @@ func openStore() (raft.LogStore, raft.StableStore, error) {
 		if err := os.MkdirAll(*directory, 0o700); err != nil {
 			return nil, nil, err
 		}
-		segments, err := wal.Open(*directory)
+		segments, err := wal.Open(*directory, wal.WithSegmentFiler(segmentFiler(*directory)))
 		if err != nil {
 			return nil, nil, err
 		}

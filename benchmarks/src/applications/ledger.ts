@@ -36,12 +36,12 @@ export function ledgerFigures(ledger: string, outages: readonly Outage[]): Reado
   const repeatsMs = runs.flatMap(([first = 0, second]) => (second === undefined ? [] : second - first))
   return {
     'kills; jobs added': `${outages.length}; ${added.size.toLocaleString('en')}`,
-    'until the process is back, s: median (most)': secondsText(outages.flatMap(({ downMs }) => downMs ?? [])),
-    'adds that rejected': timesOf('rejected').size,
+    'restart time, s: median (max)': secondsText(outages.flatMap(({ downMs }) => downMs ?? [])),
+    'rejected adds': timesOf('rejected').size,
     'jobs lost': [...added.keys()].filter((job) => !ended.has(job)).length,
     'jobs run twice': repeatsMs.length,
-    'until their second run, s: median (most)': secondsText(repeatsMs),
-    'no job begins, s: median (most)': secondsText(pausesMs),
+    'time until their second run, s: median (max)': secondsText(repeatsMs),
+    'pause in job starts, s: median (max)': secondsText(pausesMs),
   }
 }
 

@@ -17,9 +17,14 @@ export class Child<All extends { readonly [C in keyof All]: readonly [unknown, u
   readonly #exited: Promise<void>
   #lastNumber = 0
 
-  constructor(setup: object, program: URL = NODE_PROCESS, nodeFlags: readonly string[] = []) {
+  constructor(
+    setup: object,
+    program: URL = NODE_PROCESS,
+    nodeFlags: readonly string[] = [],
+    env: NodeJS.ProcessEnv = {},
+  ) {
     const execArgv = [...process.execArgv, ...nodeFlags]
-    this.#process = fork(fileURLToPath(program), [JSON.stringify(setup)], { execArgv })
+    this.#process = fork(fileURLToPath(program), [JSON.stringify(setup)], { execArgv, env: { ...process.env, ...env } })
     this.#process.on('message', ({ number, reply }: IpcResponse) => {
       this.#pending.get(number)?.resolve(reply)
       this.#pending.delete(number)

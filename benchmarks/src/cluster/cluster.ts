@@ -43,6 +43,8 @@ export interface ClusterOptions {
   readonly hasLinks?: boolean
   /** @defaultValue 'plain' */
   readonly protection?: Protection
+  /** Additional environment variables of the nodes' processes. */
+  readonly env?: NodeJS.ProcessEnv
 }
 
 interface NodeHandle {
@@ -256,7 +258,7 @@ export class Cluster implements AsyncDisposable {
       takesSnapshots,
       largestCommandBytes,
     }
-    return new Child(setup)
+    return new Child(setup, undefined, [], this.#options.env)
   }
 
   async #listen(): Promise<void> {

@@ -2,7 +2,10 @@
 // restarts (it has the `disk` property), and the other rebuilds it from the snapshot and the log.
 import { mkdirSync, rmSync } from 'node:fs'
 import type { StateMachine } from 'helios-raft'
-import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
+import type { LevelTransaction } from 'helios-raft/abstract-level'
+import { importFrom, THIS_CHECKOUT } from './checkouts.js'
+
+const { LevelState } = await importFrom(THIS_CHECKOUT, './abstract-level')
 
 export type Puts = readonly (readonly [key: string, value: Uint8Array])[]
 

@@ -4,9 +4,7 @@ import { createCipheriv, createHash } from 'node:crypto'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { getHeapStatistics } from 'node:v8'
-import { RaftNode } from 'helios-raft'
-import { TcpTransport } from 'helios-raft/tcp'
-import { walStorage } from 'helios-raft/wal'
+import type { RaftNode as RaftNodeInstance } from 'helios-raft'
 import { SAMPLE_MS } from '../measure/anonymous-memory.js'
 import {
   type LargeStateCalls,
@@ -17,11 +15,16 @@ import {
 } from './large-state-calls.js'
 import { type Puts, Records, withoutDisk } from './large-state-machine.js'
 import { serveCalls } from './serve-calls.js'
+import { importFrom, THIS_CHECKOUT } from './checkouts.js'
+
+const { RaftNode } = await importFrom(THIS_CHECKOUT, '.')
+const { TcpTransport } = await importFrom(THIS_CHECKOUT, './tcp')
+const { walStorage } = await importFrom(THIS_CHECKOUT, './wal')
 
 const PATIENT = { timeoutMs: 3_600_000 }
 const ZEROS = new Uint8Array(VALUE_BYTES)
 
-type Node = RaftNode<Puts, void>
+type Node = RaftNodeInstance<Puts, void>
 type Handlers = {
   readonly [C in keyof LargeStateCalls]: (request: LargeStateCalls[C][0]) => Promise<LargeStateCalls[C][1] | void>
 }

@@ -1,11 +1,14 @@
 // A process of `bench:peers --level`: a cluster member with a ReplicatedLevel, or plain classic-level, both with their
 // defaults. It answers each line of JSON on stdin with a line on stdout, and exits when stdin ends or a request fails.
 import { createInterface } from 'node:readline'
-import { consoleLogger } from 'helios-raft'
-import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'
-import { type ClusterOptions, openCluster } from 'helios-raft/cluster'
+import type { ClusterOptions } from 'helios-raft/cluster'
 import { Level } from 'level'
 import { type Database, fill, type LevelLoad, runLoad } from './level-load.js'
+import { importFrom, THIS_CHECKOUT } from './checkouts.js'
+
+const { consoleLogger } = await importFrom(THIS_CHECKOUT, '.')
+const { LevelState, ReplicatedLevel } = await importFrom(THIS_CHECKOUT, './abstract-level')
+const { openCluster } = await importFrom(THIS_CHECKOUT, './cluster')
 
 /** The command-line argument of a Level benchmark process. Without `member`, the database is classic-level. */
 export interface LevelProcessOptions {

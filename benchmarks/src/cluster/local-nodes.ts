@@ -1,5 +1,6 @@
 // Runs nodes in this process, over a network in memory, with a state machine that does nothing.
-import { MemoryNetwork, memoryStorage, RaftNode, type RaftNodeOptions, type StateMachine } from 'helios-raft'
+import type { RaftNodeOptions, StateMachine, RaftNode as RaftNodeInstance } from 'helios-raft'
+import { importFrom, THIS_CHECKOUT } from './checkouts.js'
 
 export const COMMAND: string = 'x'.repeat(100)
 
@@ -16,8 +17,9 @@ export const emptyStateMachine = (): StateMachine<string, number> => ({
 export async function withLocalNodes<T>(
   ids: readonly string[],
   optionsOf: (id: string) => Partial<RaftNodeOptions<string, number>>,
-  use: (leader: RaftNode<string, number>) => Promise<T>,
+  use: (leader: RaftNodeInstance<string, number>) => Promise<T>,
 ): Promise<T> {
+  const { MemoryNetwork, memoryStorage, RaftNode } = await importFrom(THIS_CHECKOUT, '.')
   const network = new MemoryNetwork()
   const bootstrap = ids.map((id) => ({ id, address: id }))
   const nodes = ids.map((id) => {

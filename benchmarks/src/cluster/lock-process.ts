@@ -1,8 +1,11 @@
 // A process that contends for locks through `openCluster`, as an application would. Its parent sends it commands, and
 // may kill it.
 import { setTimeout as wait } from 'node:timers/promises'
-import { type Grant, openCluster } from 'helios-raft/cluster'
+import type { Grant } from 'helios-raft/cluster'
 import type { LockEvent, LockCommand, LockSetup } from './lock-calls.js'
+import { importFrom, THIS_CHECKOUT } from './checkouts.js'
+
+const { openCluster } = await importFrom(THIS_CHECKOUT, './cluster')
 
 const emit = (news: LockEvent): void => void process.send?.(news)
 const now = (): number => Number(process.hrtime.bigint()) / 1e6

@@ -3,15 +3,17 @@
 // benchmarks/peers/etcd-regions answers the same requests for etcd.
 import { randomBytes } from 'node:crypto'
 import { createInterface } from 'node:readline'
-import { bytesCodec, consoleLogger, RaftNode } from 'helios-raft'
-import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'
-import { openCluster } from 'helios-raft/cluster'
-import { TcpTransport } from 'helios-raft/tcp'
-import { walStorage } from 'helios-raft/wal'
+import type { RaftNode as RaftNodeInstance } from 'helios-raft'
 import { closedLoop, type Load } from '../measure/load.js'
-import { THIS_CHECKOUT } from './checkouts.js'
+import { importFrom, THIS_CHECKOUT } from './checkouts.js'
 import { Counter } from './counter.js'
 import { reachSteadyState } from './member.js'
+
+const { bytesCodec, consoleLogger, RaftNode } = await importFrom(THIS_CHECKOUT, '.')
+const { LevelState, ReplicatedLevel } = await importFrom(THIS_CHECKOUT, './abstract-level')
+const { openCluster } = await importFrom(THIS_CHECKOUT, './cluster')
+const { TcpTransport } = await importFrom(THIS_CHECKOUT, './tcp')
+const { walStorage } = await importFrom(THIS_CHECKOUT, './wal')
 
 export interface Timings {
   readonly electionTimeoutMs: number
@@ -52,7 +54,7 @@ export type RegionRequest =
   | { readonly type: 'compact' }
 
 interface Member {
-  readonly node: Pick<RaftNode, 'id' | 'isLeader' | 'status' | 'transferLeadership'>
+  readonly node: Pick<RaftNodeInstance, 'id' | 'isLeader' | 'status' | 'transferLeadership'>
   /** `space` is the name of a map, or the prefix of the key in the one database. */
   write(place: { readonly space: string; readonly key: string }, value: Buffer): Promise<unknown>
   /** A linearizable read. */

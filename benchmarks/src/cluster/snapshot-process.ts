@@ -2,14 +2,16 @@
 // and the process exits when the parent does.
 import { createReadStream } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
-import { RaftNode, recoverCluster, restoreBackup } from 'helios-raft'
-import { TcpTransport } from 'helios-raft/tcp'
+import type { RaftNode as RaftNodeInstance } from 'helios-raft'
 import { PeakMemory } from '../measure/peak-memory.js'
 import { GeneratedState } from './generated-state.js'
-import { THIS_CHECKOUT } from './checkouts.js'
+import { importFrom, THIS_CHECKOUT } from './checkouts.js'
 import { loadLibrary } from './library.js'
 import type { SnapshotCalls, SnapshotSetup } from './snapshot-calls.js'
 import { serveCalls } from './serve-calls.js'
+
+const { RaftNode, recoverCluster, restoreBackup } = await importFrom(THIS_CHECKOUT, '.')
+const { TcpTransport } = await importFrom(THIS_CHECKOUT, './tcp')
 
 const PATIENT = { timeoutMs: 3_600_000 }
 
@@ -18,9 +20,9 @@ const member = { id, address }
 const memory = new PeakMemory()
 const stateMachine = new GeneratedState()
 const storage = (await loadLibrary(THIS_CHECKOUT)).storages[store](directory)
-let started: RaftNode<number, void> | null = null
+let started: RaftNodeInstance<number, void> | null = null
 
-function node(): RaftNode<number, void> {
+function node(): RaftNodeInstance<number, void> {
   if (started === null) throw new Error('the node was not started')
   return started
 }

@@ -54,14 +54,14 @@ export function lowerBoundUs({ durableWrite, roundTrip }: Baselines): number {
 export function baselineTable(rounds: readonly Baselines[]): Table {
   const row = (name: string, pick: (anchors: Baselines) => Measured) => [name, ...summaryCells(rounds.map(pick))]
   return {
-    title: 'What the machine can do at all, in the same rounds',
-    columns: ['anchor', 'operations/s', 'p50 µs', 'p99 µs', 'lowest..highest operations/s'],
+    title: 'Hardware baselines, in the same rounds',
+    columns: ['baseline', 'operations/s', 'p50 µs', 'p99 µs', 'lowest..highest operations/s'],
     rows: [
       row('A: durable write, recycled file, O_DSYNC', ({ durableWrite }) => durableWrite),
       row('durable write, growing file, fdatasync', ({ growingWrite }) => growingWrite),
       row('R: round trip over loopback', ({ roundTrip }) => roundTrip),
-      row('S: system call that does nothing', ({ systemCall }) => systemCall),
-      row('the load alone, 64 callers', ({ generator }) => generator),
+      row('S: empty system call', ({ systemCall }) => systemCall),
+      row('load generator alone, 64 callers', ({ generator }) => generator),
     ],
   }
 }

@@ -15,7 +15,7 @@ export function readHeapProfile(file: string): HeapNode {
 
 /** Returns a one-line summary of which code allocated the live objects. */
 export function heapSummary(head: HeapNode): string {
-  return `of the objects that stay, ${sharesOf(asProfile(head))}`
+  return `of the retained objects, ${sharesOf(asProfile(head))}`
 }
 
 /** Converts a heap profile to the CPU profile format, with bytes in place of times. */

@@ -19,7 +19,7 @@ export const HOPS = [
   'to the faster follower',
   'follower: until its write begins',
   'follower: durable write',
-  'follower: until it answers',
+  'follower: until it replies',
   'back to the leader',
   'leader: until the call resolves',
 ] as const

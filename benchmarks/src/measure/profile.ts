@@ -2,6 +2,7 @@
 // opened in browser developer tools.
 import { readFileSync } from 'node:fs'
 import type { Table } from '../report/report.js'
+import { type CallFrame, unbundled } from './bundles.js'
 
 /** The part of a `.cpuprofile` that is used here. */
 export interface Profile {
@@ -13,7 +14,7 @@ export interface Profile {
 
 export interface ProfileNode {
   readonly id: number
-  readonly callFrame: { readonly functionName: string; readonly url: string; readonly lineNumber: number }
+  readonly callFrame: CallFrame
   readonly children?: readonly number[] | undefined
 }
 
@@ -34,13 +35,18 @@ export function profileTables(profile: Profile): readonly Table[] {
   const { parts, functions, busy } = timesOf(profile)
   const rows = (of: ReadonlyMap<string, number>) => byTime(of).map(([name, time]) => [name, (100 * time) / busy])
   return [
-    { title: "The leader's time by the part that caused it", columns: ['part', '%'], rows: rows(parts) },
-    { title: 'By function', columns: ['function', '%'], rows: rows(functions).slice(0, MAX_FUNCTIONS) },
+    { title: 'Leader CPU time by component', columns: ['component', '%'], rows: rows(parts), shownIn: 'run' },
+    {
+      title: 'Leader CPU time by function',
+      columns: ['function', '%'],
+      rows: rows(functions).slice(0, MAX_FUNCTIONS),
+      shownIn: 'run',
+    },
   ]
 }
 
 /** Maps file path prefixes to categories, for readers who don't know the source. The first match wins. */
-const CATEGORIES: readonly (readonly [deed: string, ...files: readonly string[]])[] = [
+const CATEGORIES: readonly (readonly [category: string, ...files: readonly string[]])[] = [
   ['messages between nodes', 'transports/'],
   [
     'the snapshot and its hash',
@@ -49,16 +55,16 @@ const CATEGORIES: readonly (readonly [deed: string, ...files: readonly string[]]
     'stores/files/write-behind',
     'state-machine/snapshot-',
   ],
-  ['the files beside the log', 'stores/files/'],
-  ['checking the files of LevelDB', ...inLevel('table', 'binary-reader', 'snappy', 'crc32c', 'journal', 'manifest')],
+  ['file I/O', 'stores/files/'],
+  ['verifying LevelDB files', ...inLevel('table', 'binary-reader', 'snappy', 'crc32c', 'journal', 'manifest')],
   ['the log', 'stores/'],
-  ['the rules of Raft', 'core/'],
+  ['Raft core', 'core/'],
   ['encoding', 'codec/'],
-  ['running the node', 'node/', 'timers.js'],
-  ['talking to clients', 'resp'],
+  ['node driver', 'node/', 'timers.js'],
+  ['client protocol', 'resp'],
   ['the state machine', 'state-machine'],
   ['metrics', 'prometheus/', 'metrics/'],
-  ['the load and its state machine', 'benchmarks/'],
+  ['load generator and state machine', 'benchmarks/'],
   ['garbage collection', '(garbage collector)'],
   ['Node itself', '(program)'],
 ]
@@ -98,7 +104,7 @@ export function sharesOf(profile: Profile): string {
 }
 
 /** Returns each category's share of busy time, largest first. The shares add up to 1. */
-export function categoryShares(profile: Profile): readonly (readonly [deed: string, share: number])[] {
+export function categoryShares(profile: Profile): readonly (readonly [category: string, share: number])[] {
   const { files, busy } = timesOf(profile)
   const categories = new Map<string, number>()
   for (const [name, time] of files) {
@@ -117,7 +123,8 @@ function byTime(times: ReadonlyMap<string, number>): readonly (readonly [string,
 }
 
 /** Sums the sample times by component, file and function, in µs. */
-function timesOf({ nodes, samples = [], timeDeltas = [] }: Profile) {
+function timesOf({ nodes: bundled, samples = [], timeDeltas = [] }: Profile) {
+  const nodes = bundled.map((node) => ({ ...node, callFrame: unbundled(node.callFrame) }))
   const callers = new Map(nodes.flatMap((node) => (node.children ?? []).map((child) => [child, node] as const)))
   const named = new Map(nodes.map((node) => [node.id, namesOf(node, callers)]))
   const parts = new Map<string, number>()
@@ -153,7 +160,8 @@ interface Names {
 function namesOf(node: ProfileNode, callers: ReadonlyMap<number, ProfileNode>): Names {
   const { functionName, url, lineNumber } = node.callFrame
   if (functionName.startsWith('(')) return { part: functionName, file: functionName, name: functionName }
-  const own = url === '' ? '' : ` ${shortened(url)}:${lineNumber + 1}`
+  const line = lineNumber < 0 ? '' : `:${lineNumber + 1}`
+  const own = url === '' ? '' : ` ${shortened(url)}${line}`
   let name = `${functionName || 'anonymous'}${own}`
   let part = 'Node itself'
   let file = 'Node itself'

@@ -64,7 +64,7 @@ export class Loads {
       rangeCell(loads.map(({ p99Us }) => p99Us)),
     ])
     const columns = [...this.#columns, 'lowest..highest p50 µs', 'lowest..highest p99 µs']
-    return { title: 'Latencies over the rounds', columns, rows }
+    return { title: 'Latency range across rounds', columns, rows, shownIn: 'summary' }
   }
 }
 

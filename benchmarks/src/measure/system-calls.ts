@@ -8,7 +8,7 @@ import type { Readable, Writable } from 'node:stream'
 
 /** Note shown with a table when system calls could not be counted. */
 export const UNCOUNTED =
-  'System calls are not counted: that needs `perf` (Debian package linux-perf) and the right to use it, as root has.'
+  'System calls are not counted: that needs `perf` (Debian package linux-perf) and permission to use it.'
 
 const EVENT = 'raw_syscalls:sys_enter'
 /** The extra file descriptors passed to `perf`: one for commands, and one for their acknowledgements. */

@@ -12,10 +12,15 @@ export const SYSTEMS = [
   'helios-level',
   'hashicorp-boltdb',
   'bare-node',
+  'helios-level-msgpack',
   'helios-wal-msgpack',
   'helios-wal',
   'dragonboat',
   'hashicorp-wal',
+  'helios-level-slow-sync',
+  'helios-wal-slow-sync',
+  'hashicorp-wal-slow-sync',
+  'dragonboat-slow-sync',
   'etcd',
   'atlas',
   'bare-server',
@@ -63,8 +68,7 @@ const large = (callers: number, kib: number): Workload => ({ ...propose(callers)
 const client = (operation: 'set' | 'get', pipeline = 1): Workload => ({ operation, callers: 64, pipeline })
 
 /**
- * Each target is against the fastest peer that we have run under its load. A system gets its workloads in this order.
- * Large commands come last, because they leave compactions behind.
+ * A system gets its workloads in this order. Large commands come last, because they leave compactions behind.
  */
 export const COMPARISONS: readonly Comparison[] = [
   { ours: 'helios-wal', theirs: 'dragonboat', workload: propose(1) },
@@ -80,6 +84,12 @@ export const COMPARISONS: readonly Comparison[] = [
     { ours: 'helios-wal-msgpack', theirs: 'dragonboat', workload },
     { ours: 'helios-wal-msgpack', theirs: 'helios-wal', workload },
   ]),
+  ...[propose(1), propose(64)].flatMap((workload): Comparison[] => [
+    { ours: 'helios-wal-msgpack', theirs: 'hashicorp-wal', workload },
+    { ours: 'helios-level-msgpack', theirs: 'dragonboat', workload },
+    { ours: 'helios-level-msgpack', theirs: 'hashicorp-wal', workload },
+  ]),
+  { ours: 'helios-wal-msgpack', theirs: 'hashicorp-wal', workload: propose(1_024) },
   { ours: 'helios-wal', theirs: 'bare-node', workload: propose(16) },
   { ours: 'helios-wal', theirs: 'bare-node', workload: propose(64) },
   { ours: 'helios-wal', theirs: 'bare-node', workload: propose(256) },
@@ -98,6 +108,12 @@ export const COMPARISONS: readonly Comparison[] = [
   { ours: 'helios-wal', theirs: 'hashicorp-wal', workload: propose(256) },
   { ours: 'helios-wal', theirs: 'hashicorp-wal', workload: propose(1_024) },
   { ours: 'helios-wal', theirs: 'hashicorp-wal', workload: propose(4_096) },
+  { ours: 'helios-wal-slow-sync', theirs: 'hashicorp-wal-slow-sync', workload: propose(1), bounds: [1.1, 1.6] },
+  { ours: 'helios-wal-slow-sync', theirs: 'dragonboat-slow-sync', workload: propose(1) },
+  { ours: 'helios-level-slow-sync', theirs: 'hashicorp-wal-slow-sync', workload: propose(1) },
+  { ours: 'helios-level-slow-sync', theirs: 'dragonboat-slow-sync', workload: propose(1) },
+  { ours: 'helios-level', theirs: 'dragonboat', workload: propose(64) },
+  { ours: 'helios-level', theirs: 'hashicorp-wal', workload: propose(64) },
   { ours: 'helios-level', theirs: 'hashicorp-boltdb', workload: propose(64) },
   { ours: 'helios-memory', theirs: 'hashicorp-memory', workload: propose(64) },
   { ours: 'helios-memory', theirs: 'hashicorp-memory', workload: propose(256) },

@@ -9,7 +9,7 @@ import { NODES, type System, type SystemOptions } from './system.js'
 /** By default, dragonboat refuses more than 2,048 waiting proposals. */
 const SOFT_SETTINGS = { IncomingProposalQueueLength: 16_384 }
 
-export function startDragonboat(place: SystemOptions): Promise<System> {
+export function startDragonboat(place: SystemOptions, extraArgs: readonly string[] = []): Promise<System> {
   return startPrograms(place, async (group) => {
     const addresses = (await freePorts(NODES)).map((port) => `127.0.0.1:${port}`).join(',')
     // dragonboat reads these settings only from a file in its working directory.
@@ -17,7 +17,7 @@ export function startDragonboat(place: SystemOptions): Promise<System> {
     writeFileSync(join(cwd, 'dragonboat-soft-settings.json'), JSON.stringify(SOFT_SETTINGS))
     const start = async (id: number) => {
       const args = [`-id=${id}`, `-addresses=${addresses}`, `-directory=${group.directory(`member-${id}`)}`]
-      const member = group.start({ command: goProgram('dragonboat'), args, cwd })
+      const member = group.start({ command: goProgram('dragonboat'), args: [...args, ...extraArgs], cwd })
       await member.nextLine()
       return member
     }

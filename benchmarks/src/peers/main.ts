@@ -1,6 +1,7 @@
 // `npm run bench:peers`: runs the same load against this library and other systems. Progress goes to stderr, so that
 // stdout contains only the result. Exits with 0 on success, 1 on failure (or a missed floor, with --strict), and 2 for
 // an invalid command line.
+import { packCheckouts } from '../cluster/packages.js'
 import { machineConditions } from '../measure/machine.js'
 import { errorText } from '../base/error-text.js'
 import { checkDirectory, progress, runProgram } from '../base/command-line.js'
@@ -22,6 +23,7 @@ async function run(args: readonly string[]): Promise<number> {
   const options = parsePeersOptions(args)
   // Fail early, before spending minutes on the build.
   checkDirectory(options.directory)
+  packCheckouts(options.checkouts, progress)
   if (options.keys !== undefined) return runLevel({ ...options, keys: options.keys })
   if (options.roundTrips !== undefined) return runRegions({ ...options, roundTrips: options.roundTrips })
   const missing = missingTools(systemsOf(selected(options, [])))
@@ -30,12 +32,12 @@ async function run(args: readonly string[]): Promise<number> {
   for (const line of skipped) progress(line)
   const versions: string[] = []
   if (systemsOf(selected(options, without)).some(needsGo)) {
-    progress('building the programs in Go, which takes minutes the first time')
+    progress('building the Go programs, which takes minutes the first time')
     const failure = await buildGoPrograms().then(() => null, errorText)
     if (failure === null) versions.push(...goVersions())
     else {
       without.push(...SYSTEMS.filter(needsGo))
-      skipped.push(`failed: the programs in Go can't be built: ${failure}`)
+      skipped.push(`failed: the Go programs can't be built: ${failure}`)
     }
   }
   const hasBuilt = skipped.length === missing.length

@@ -5,29 +5,31 @@ import { ROWS, type Selection, selected, SYSTEMS } from './comparisons.js'
 import { parseRoundTrips, type RoundTrips } from './regions/round-trips.js'
 
 export const USAGE: string = `usage: npm run bench:peers [-- options]
-measures this library and other systems in turns, on this machine, in about 17 minutes, and compares with what is expected
-  --warm-up S         load on each system before the first measurement (default 25)
-  --rounds N          times each system is measured then, in turns (default 5, at least 3)
-  --seconds S         length of one measurement (default 1.5)
+compares this library with other systems on this machine and checks the targets, in about 21 minutes
+  --warm-up S         duration of each system's warm-up load (default 25)
+  --rounds N          number of rounds, each of which measures every system (default 5, at least 3)
+  --seconds S         duration of one measurement (default 1.5)
   --idle S            longest wait for an idle machine (default 20)
-  --only NAME         only what this system is compared with; several with commas or by several --only:
+  --only NAME         only the comparisons that involve this system; comma-separated or repeated:
                       ${SYSTEMS.slice(0, 5).join(', ')},
-                      ${SYSTEMS.slice(5).join(', ')}
-  --systems NAMES     only the comparisons among these systems, with commas
-  --rows LOADS        only these loads, with commas:
+                      ${SYSTEMS.slice(5, 10).join(', ')},
+                      ${SYSTEMS.slice(10, 14).join(', ')},
+                      ${SYSTEMS.slice(14).join(', ')}
+  --systems NAMES     only the comparisons among these systems, comma-separated
+  --rows LOADS        only these loads, comma-separated:
                       ${ROWS.slice(0, 6).join(', ')},
                       ${ROWS.slice(6).join(', ')}
-  --checkouts FOLDERS other built checkouts, with commas, whose helios-* systems take turns with those of this one
-  --level             instead, a ReplicatedLevel next to etcd and classic-level, in under four minutes. Its defaults are
+  --checkouts FOLDERS other built checkouts, comma-separated, whose helios-* systems are measured in the same rounds
+  --level             instead, compare a ReplicatedLevel with etcd and classic-level, in under four minutes. Its defaults are
                       3 rounds of 1 s, a warm-up of 1.5 s with each load, and data/bench/peers-level.json
   --keys N            with --level, the keys that are loaded first (default 250000)
-  --regions           instead, members that are far apart, next to etcd, in about four minutes. Its defaults are
+  --regions           instead, compare with etcd over delayed links, in about four minutes. Its defaults are
                       3 rounds of 2 s, a warm-up of 1.5 s on two members, and data/bench/peers-regions.json
-  --round-trips MS    with --regions, those of a-b, a-c and b-c, where a leads (default 2,150,150)
-  --directory PATH    where the durable files lie: the disk that is measured. It is made if it is missing (default data/bench)
-  --json FILE         where the result goes (default data/bench/peers.json)
-  --strict            end with 1 when a floor is missed
-exit: 0, 1 when something failed, 2 for a wrong command line`
+  --round-trips MS    with --regions, the round-trip times of a-b, a-c and b-c, where a leads (default 2,150,150)
+  --directory PATH    data directory, on the disk to measure; created if missing (default data/bench)
+  --json FILE         output file (default data/bench/peers.json)
+  --strict            exit with code 1 if a required target is missed
+exit code: 0 on success, 1 on failure, 2 for an invalid command line`
 
 export interface PeersOptions extends Selection {
   readonly rounds: number

@@ -35,7 +35,11 @@ export async function partsOf(
     )
     return new Map([...parts, [OTHER_THREADS, allUs - mainUs]])
   }) as [Map<string, number>, Map<string, number>]
-  return partsTable(`What each part of ${name} costs with ${workloadName(workload)}, µs an operation`, leader, follower)
+  return partsTable(
+    `CPU time of ${name} by component under ${workloadName(workload)}, µs per operation`,
+    leader,
+    follower,
+  )
 }
 
 /**
@@ -67,7 +71,8 @@ export function partsTable(
   const rows = parts.filter((part) => !small.includes(part)).map((part) => rowOf(part, [part]))
   return {
     title,
-    columns: ['part', 'leader', 'each follower', 'three nodes'],
+    columns: ['component', 'leader', 'each follower', 'three nodes'],
     rows: [...rows.toSorted((one, other) => other[3] - one[3]), rowOf(REST, small), rowOf('all', parts)],
+    shownIn: 'run',
   }
 }

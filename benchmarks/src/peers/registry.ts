@@ -9,11 +9,13 @@ import { startEtcd } from './etcd.js'
 import { startHashicorp } from './hashicorp.js'
 import { startHelios } from './helios.js'
 import { startRedis } from './redis.js'
+import { SLOW_SYNC_FLAG, slowSyncEnvironment } from './slow-sync.js'
 import type { SystemOptions, System } from './system.js'
 
-type Tool = 'go' | 'redis-server' | 'redis-benchmark'
+type Tool = 'cc' | 'go' | 'redis-server' | 'redis-benchmark'
 
 const WHERE_TO_GET = {
+  cc: 'the Debian package gcc; the simulated slow syncs also need Linux',
   go: 'https://go.dev/dl',
   'redis-server': 'the Debian package redis-server',
   'redis-benchmark': 'the Debian package redis-tools',
@@ -24,11 +26,24 @@ interface Entry {
   readonly start: (place: SystemOptions & { readonly checkout: string }) => Promise<System>
 }
 
+const slowHelios = (store: 'wal' | 'level'): Entry => ({
+  tools: ['cc'],
+  start: (place) => startHelios({ ...place, store, codec: 'msgpackCodec', env: slowSyncEnvironment() }),
+})
+
 const ENTRIES: { readonly [N in SystemName]: Entry } = {
   'helios-memory': { tools: [], start: (place) => startHelios({ ...place, store: 'memory' }) },
   'helios-level': { tools: [], start: (place) => startHelios({ ...place, store: 'level' }) },
   'helios-wal': { tools: [], start: (place) => startHelios({ ...place, store: 'wal' }) },
   'helios-wal-msgpack': { tools: [], start: (place) => startHelios({ ...place, store: 'wal', codec: 'msgpackCodec' }) },
+  'helios-level-msgpack': {
+    tools: [],
+    start: (place) => startHelios({ ...place, store: 'level', codec: 'msgpackCodec' }),
+  },
+  'helios-level-slow-sync': slowHelios('level'),
+  'helios-wal-slow-sync': slowHelios('wal'),
+  'hashicorp-wal-slow-sync': { tools: ['go'], start: (place) => startHashicorp('wal', place, [SLOW_SYNC_FLAG]) },
+  'dragonboat-slow-sync': { tools: ['go'], start: (place) => startDragonboat(place, [SLOW_SYNC_FLAG]) },
   'bare-node': { tools: [], start: startBareNode },
   'bare-server': { tools: ['redis-benchmark'], start: startBareServer },
   'hashicorp-memory': { tools: ['go'], start: (place) => startHashicorp('memory', place) },
@@ -54,7 +69,13 @@ export function needsGo(name: BuildName): boolean {
 /** Returns the tools that these systems need and that aren't installed. */
 export function missingTools(names: readonly BuildName[]): readonly Tool[] {
   const needed = new Set(names.flatMap((name) => ENTRIES[systemOf(name)].tools))
-  return [...needed].filter((tool) => spawnSync(tool, [tool === 'go' ? 'version' : '--version']).error !== undefined)
+  return [...needed].filter((tool) => !isUsable(tool))
+}
+
+function isUsable(tool: Tool): boolean {
+  // The compiler builds a library for Linux's LD_PRELOAD.
+  if (tool === 'cc' && process.platform !== 'linux') return false
+  return spawnSync(tool, [tool === 'go' ? 'version' : '--version']).error === undefined
 }
 
 export function systemsWithout(missing: readonly Tool[]): readonly SystemName[] {

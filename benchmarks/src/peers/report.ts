@@ -10,6 +10,7 @@ import { bareFor, comparisonName, ROWS, workloadName } from './comparisons.js'
 import { compare, type Compared, verdicts } from './figures.js'
 import type { PeersOptions } from './options.js'
 import type { ColdStart, Round, WorkloadResults } from './one-system.js'
+import { SLOW_SYNC_NOTE } from './slow-sync.js'
 import { COMMAND_BYTES } from './system.js'
 import { CAN_PAUSE } from '../cluster/systems.js'
 
@@ -30,24 +31,28 @@ interface Measured {
 
 export function peersReport({ conditions, versions, options, anchors, fresh, taken, compared }: Measured): Report {
   const { rounds, seconds, warmUpSeconds } = options
+  const position = ({ workload }: WorkloadResults) => ROWS.indexOf(workloadName(workload))
+  const byWorkload = taken.toSorted((one, other) => position(one) - position(other))
   return {
     benchmark: 'peers',
     conditions,
     options,
     notes: [
       ...(versions.length > 0 ? [versions.join(', ')] : []),
-      `Three processes on one machine, ${COMMAND_BYTES} B a command unless the load names a size; ${warmUpSeconds} s of load on each system, then medians of ${rounds} rounds of ${seconds} s.`,
-      `${CODEC_NOTE} Only helios-wal-msgpack has the default, \`msgpackCodec\`.`,
+      `Three processes on one machine, ${COMMAND_BYTES} B per command unless the load names a size; ${warmUpSeconds} s of load on each system, then medians of ${rounds} rounds of ${seconds} s.`,
+      `${CODEC_NOTE} Its msgpack and slow-sync systems use the default, \`msgpackCodec\`.`,
+      ...(taken.some(({ system }) => system.includes('-slow-sync')) ? [SLOW_SYNC_NOTE] : []),
       `p99.9 needs ${MIN_CALLS_FOR_P999.toLocaleString('en')} calls in every round (--seconds), and redis-benchmark doesn't report it.`,
-      '"In bare" is the ratio to bare-node, which always writes to disk, or for clients to bare-server, one process that stores nothing.',
+      '"Bare" is bare-node for proposals, and bare-server for GET and SET.',
       CAN_PAUSE
-        ? 'While one system is measured, the processes of the others stand still.'
-        : 'While one system is measured, the others are idle, but run: each does less than it would alone.',
+        ? 'While one system is measured, the others are paused.'
+        : 'While one system is measured, the others are idle but not paused, which lowers all rates.',
       ...(taken.some(({ systemCalls }) => systemCalls === null) ? [UNCOUNTED] : []),
     ],
     tables: [
       baselineTable(anchors),
-      systemTable(taken),
+      rateTable(byWorkload),
+      costTable(byWorkload),
       coldStartTable(fresh, taken),
       ratioTable(compared),
       ...taken.flatMap(({ parts }) => parts ?? []),
@@ -57,10 +62,18 @@ export function peersReport({ conditions, versions, options, anchors, fresh, tak
   }
 }
 
-function systemTable(taken: readonly WorkloadResults[]): Table {
-  const position = ({ workload }: WorkloadResults) => ROWS.indexOf(workloadName(workload))
-  const byWorkload = taken.toSorted((one, other) => position(one) - position(other))
-  const rows = byWorkload.map(({ system, workload, rounds, systemCalls }) => {
+function rateTable(taken: readonly WorkloadResults[]): Table {
+  const rows = taken.map(({ system, workload, rounds }) => [
+    system,
+    workloadName(workload),
+    ...summaryCells(rounds).toSpliced(3, 0, p999Cell(rounds)),
+  ])
+  const columns = ['system', 'load', 'operations/s', 'p50 µs', 'p99 µs', 'p99.9 µs', 'lowest..highest operations/s']
+  return { title: 'Throughput and latency', columns, rows, shownIn: 'summary' }
+}
+
+function costTable(taken: readonly WorkloadResults[]): Table {
+  const rows = taken.map(({ system, workload, rounds, systemCalls }) => {
     const cpuUs = median(rounds.map(({ used }) => used.cpuUs ?? Number.NaN))
     const readsAndWrites = median(rounds.map(({ used }) => used.readsAndWrites ?? Number.NaN))
     const for1000 = [systemCalls ?? Number.NaN, readsAndWrites].map((count) => count * 1_000)
@@ -68,13 +81,11 @@ function systemTable(taken: readonly WorkloadResults[]): Table {
     const inBare = compare([{ ours: system, theirs: bareFor(workload), workload }], taken).flatMap(
       ({ throughput, cost }) => [throughput.median, cost.median],
     )
-    const load = summaryCells(rounds).toSpliced(3, 0, p999Cell(rounds))
-    return [system, workloadName(workload), ...load, failed, cpuUs, ...for1000, ...inBare]
+    return [system, workloadName(workload), failed, cpuUs, ...for1000, ...inBare]
   })
-  const load = ['operations/s', 'p50 µs', 'p99 µs', 'p99.9 µs', 'lowest..highest operations/s', 'failed']
-  const cost = ['processor µs an operation', 'system calls for 1,000', 'of them reads and writes']
-  const columns = ['system', 'load', ...load, ...cost, 'throughput in bare', 'processor time in bare']
-  return { title: 'What each system does', columns, rows }
+  const cost = ['CPU µs per operation', 'system calls per 1,000', 'of which reads and writes']
+  const columns = ['system', 'load', 'failed', ...cost, 'throughput ÷ bare', 'CPU time ÷ bare']
+  return { title: 'Failed calls and cost per operation', columns, rows }
 }
 
 function p999Cell(rounds: readonly Round[]): Cell {
@@ -91,9 +102,9 @@ function coldStartTable(fresh: readonly ColdStart[], taken: readonly WorkloadRes
     const cpuUs = used.cpuUs ?? Number.NaN
     return [system, load, perSecond, median(warm.map((round) => round.perSecond)), cpuUs, warmUs, cpuUs / warmUs]
   })
-  const processor = ['processor µs an operation', 'when warm', 'fresh in warm']
+  const processor = ['CPU µs per operation', 'when warm', 'CPU time, cold ÷ warm']
   const columns = ['system', 'load', 'operations/s', 'when warm', ...processor]
-  return { title: 'The first seconds of a fresh system', columns, rows }
+  return { title: 'Cold start: the first seconds under load', columns, rows }
 }
 
 function ratioTable(compared: readonly Compared[]): Table {
@@ -101,6 +112,6 @@ function ratioTable(compared: readonly Compared[]): Table {
     const { median: ratio, lowest, highest } = throughput
     return [ours, theirs, workloadName(workload), ratio, lowest, highest, cost.median]
   })
-  const columns = ['ours', 'in theirs', 'load', 'throughput', 'lowest', 'highest', 'processor time of an operation']
-  return { title: 'Ours in theirs, within a round', columns, rows }
+  const columns = ['ours', 'divided by', 'load', 'throughput', 'lowest', 'highest', 'CPU time per operation']
+  return { title: 'Ratio to each peer, within a round', columns, rows, shownIn: 'summary' }
 }

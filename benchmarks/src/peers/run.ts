@@ -50,7 +50,7 @@ export async function runRounds(
   const attempts = new FailureTracker(progress)
   await using systems = new Systems((name: BuildName, place) => startSystem(name, place, options.checkouts))
   for (const name of names) {
-    progress(`${name} is started and gets its load for ${warmUpSeconds} s; ${left.text()}`)
+    progress(`${name} starts and warms up for ${warmUpSeconds} s; ${left.text()}`)
     await attempts.make(name, async () => {
       await systems.start(name, { directory }, async (system) => {
         fresh.push(await warmUp(name, system, workloadsOf(name, comparisons), warmUpSeconds))
@@ -86,7 +86,7 @@ export async function runRounds(
     })
     left.completeStep('round')
   }
-  progress(`system calls are counted, and our leaders profiled; ${left.text()}`)
+  progress(`counting system calls and profiling the leaders; ${left.text()}`)
   await inOrder(names, (system, each) => addProfiles(system, each, directory))
   const { failures } = attempts
   const hasSucceeded = ({ system }: { readonly system: BuildName }) => !failures.has(system)

@@ -27,7 +27,7 @@ export async function idleConditions(idleSeconds: number, progress: (line: strin
   if (busyRatio > IDLE_RATIO && performance.now() < end) progress('waiting until the machine is idle')
   while (busyRatio > IDLE_RATIO && performance.now() < end) busyRatio = await measureBusy()
   if (busyRatio > IDLE_RATIO) {
-    progress(`others use ${Math.round(busyRatio * 100)} % of the processors: trust ratios only`)
+    progress(`other programs use ${Math.round(busyRatio * 100)} % of the processors: trust ratios only`)
   }
   return conditions(busyRatio)
 }

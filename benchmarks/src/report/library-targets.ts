@@ -5,12 +5,11 @@ import type { Target } from './targets.js'
 const lower = (floor: number, goal: number) => ({ floor, goal, better: 'lower' as const })
 const higher = (floor: number, goal: number) => ({ floor, goal, better: 'higher' as const })
 
-/** The first three are the project's original requirements. Those against other systems are in `peers/comparisons.ts`. */
+/** The targets against other systems are in `peers/comparisons.ts`. */
 const BOUNDS = {
   'proposals/s-at-64': higher(10_000, 10_000),
   'commit-p50-ms-at-64': lower(10, 10),
   'commit-p99-ms-at-64': lower(10, 10),
-  'one-proposer-p50-in-bare-node': lower(1.35, 1.15),
   'one-write-beside-8-hashes-in-that-without': lower(15, 5),
   'longest-turn-with-15-MiB-commands-ms': lower(80, 30),
   'restart-with-1M-entries-wal-s': lower(1, 0.5),

@@ -24,6 +24,11 @@ export interface Table {
   readonly columns: readonly string[]
   readonly rows: readonly (readonly Cell[])[]
   readonly chart?: Chart | undefined
+  /**
+   * Keeps the table off the page of measurements. `summary`: the users' page of results shows its figures instead.
+   * `run`: it is only in the output of a run, like every profile.
+   */
+  readonly shownIn?: 'summary' | 'run'
 }
 
 export type Cell = string | number
@@ -50,7 +55,7 @@ export function markdown(report: Report): string {
 
 /** Lists figures that are ratios of other tables' cells. */
 export function ratiosTable(figures: Report['figures']): Table {
-  return { title: 'Ratios', columns: ['figure', 'ratio'], rows: Object.entries(figures) }
+  return { title: 'Ratios ("a-in-b" is a ÷ b)', columns: ['figure', 'ratio'], rows: Object.entries(figures) }
 }
 
 export function tableLines({ title, columns, rows }: Table): readonly string[] {
@@ -59,8 +64,7 @@ export function tableLines({ title, columns, rows }: Table): readonly string[] {
 
 /** Describes the environment: machine, Node version, commit, date, background load and baseline latencies. */
 export function describeConditions({ machine, node, commit, date, busyRatio, bareUs }: Conditions): string {
-  const busy =
-    busyRatio > 0.1 ? `; others took ${Math.round(busyRatio * 100)} % of the processors at the beginning` : ''
+  const busy = busyRatio > 0.1 ? `; other programs used ${Math.round(busyRatio * 100)} % of the CPU at the start` : ''
   const first = `${machine}; Node ${node}; commit ${commit}; ${date}${busy}  `
   if (bareUs === undefined) return first
   const [write, trip, call] = [bareUs.durableWrite, bareUs.roundTrip, bareUs.systemCall].map(cellText)

@@ -1,14 +1,11 @@
 // A minimal harness around the Raft core: an in-memory log that persists instantly, a no-op state machine, and the real
 // wire format between nodes. With no driver, promises or sockets, only the protocol is measured.
-import { decodeMessage, encodeMessage, type LogEntry, type Message } from 'helios-raft'
-import {
-  type AppendRange,
-  bootstrapConfiguration,
-  type CoreEvent,
-  type Output,
-  RaftCore,
-  type RestoredState,
-} from 'helios-raft/core'
+import type { LogEntry, Message } from 'helios-raft'
+import type { AppendRange, CoreEvent, Output, RestoredState, RaftCore as RaftCoreInstance } from 'helios-raft/core'
+import { importFrom, THIS_CHECKOUT } from '../cluster/checkouts.js'
+
+const { decodeMessage, encodeMessage } = await importFrom(THIS_CHECKOUT, '.')
+const { bootstrapConfiguration, RaftCore } = await importFrom(THIS_CHECKOUT, './core')
 
 /** Entries between snapshots, and entries retained after compaction. Matches the library's defaults. */
 const SNAPSHOT_ENTRIES = 10_000
@@ -92,7 +89,7 @@ interface BareNodeOptions {
 }
 
 class BareNode {
-  readonly core: RaftCore
+  readonly core: RaftCoreInstance
   readonly #post: BareNodeOptions['post']
   /** The entries after `#baseIndex`. */
   #entries: LogEntry[] = []

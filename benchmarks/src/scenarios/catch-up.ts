@@ -27,9 +27,9 @@ export async function catchUpBenchmark(options: OptionsOf<'catch-up'>, progress:
   await cluster.kill(laggingId)
   const { commitIndex: began, currentTerm } = await cluster.status(cluster.leader)
   await missWrites(cluster, options, progress)
-  progress(`${seconds} s of ${callers} proposers without it`)
+  progress(`${seconds} s of ${callers} proposers while the node is down`)
   const before = await cluster.load({ ...measured, seconds })
-  progress(`${laggingId} is started again`)
+  progress(`${laggingId} restarts`)
   const load = cluster.load({ ...measured, seconds: MAX_SECONDS })
   const missed = await cluster.status(cluster.leader)
   const leaderBytes = await residentBytes(cluster, cluster.leader)
@@ -52,11 +52,11 @@ export async function catchUpBenchmark(options: OptionsOf<'catch-up'>, progress:
       : 'by the log'
   return {
     notes: [
-      `Three processes on one machine, ${store} store, ${callers} proposers in the leader's, ${commandBytes} B a value.`,
+      `Three processes on one machine, ${store} store, ${callers} proposers in the leader's process, ${commandBytes} B per value.`,
       `One node missed ${missed.commitIndex - began} writes to ${keys} keys, and caught up in ${catchUpSeconds.toFixed(1)} s ${way}.`,
       `Elections meanwhile: ${elections}. Memory: the leader ${mib(extra.leader)} more than before, the node ${mib(extra.node)} on top of its state of ${mib(stateBytes)}.`,
     ],
-    tables: [{ title: 'What writers notice', columns: COLUMNS, rows: rows({ before, during, after }) }],
+    tables: [{ title: 'Write latency during catch-up', columns: COLUMNS, rows: rows({ before, during, after }) }],
   }
 }
 
@@ -74,14 +74,14 @@ async function missWrites(
   }
 }
 
-const COLUMNS = ['measured', 'operations/s', 'p50 µs', 'p99 µs', 'p99 against before', 'against after', 'failed']
+const COLUMNS = ['measured', 'operations/s', 'p50 µs', 'p99 µs', 'p99 ÷ before', 'p99 ÷ after', 'failed']
 
 function rows({ before, during, after }: Readonly<Record<'before' | 'during' | 'after', Load>>): Cell[][] {
   const row = (what: string, load: Load) => {
     const { perSecond, p50Us, p99Us, failed } = load
     return [what, perSecond, p50Us, p99Us, p99Us / before.p99Us, p99Us / after.p99Us, failed]
   }
-  return [row('before, without it', before), row('while it catches up', during), row('after, with it', after)]
+  return [row('before, with the node down', before), row('during catch-up', during), row('after catch-up', after)]
 }
 
 async function residentBytes(cluster: Cluster, id: string): Promise<number> {

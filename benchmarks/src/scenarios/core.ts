@@ -21,8 +21,16 @@ export async function coreBenchmark(options: OptionsOf<'core'>, progress: Progre
   }
   const rows = batches.map((batch) => [batch, ...spreadCells(costs.get(batch) ?? [])])
   return {
-    notes: [`Three cores in one process, ${commandBytes} B a command, encoded and decoded for each message.`],
-    tables: [{ title: 'The core alone', columns: ['proposals at once', 'µs a proposal', 'lowest', 'highest'], rows }],
+    notes: [
+      `Three instances of RaftCore in one process, ${commandBytes} B per command, encoded and decoded for each message.`,
+    ],
+    tables: [
+      {
+        title: 'Protocol core, without I/O',
+        columns: ['proposals per batch', 'CPU µs per proposal', 'lowest', 'highest'],
+        rows,
+      },
+    ],
     figures: { 'core-alone-µs-a-proposal': spreadCells(costs.get(USUAL_BATCH) ?? [])[0] },
   }
 }

@@ -48,7 +48,7 @@ export async function costBenchmark(options: OptionsOf<'cost'>, progress: Progre
     stores,
     (store) => ({ nodes: NODES, store, directory }),
     async (cluster, store) => {
-      progress(`a fresh cluster with the ${store} store gets its load for ${warmUpSeconds} s`)
+      progress(`a new cluster with the ${store} store warms up for ${warmUpSeconds} s`)
       fresh.set(store, await warmUp(cluster, warmUpSeconds, commandBytes))
     },
   )
@@ -62,7 +62,7 @@ export async function costBenchmark(options: OptionsOf<'cost'>, progress: Progre
       }
     }
   }
-  progress('system calls are counted')
+  progress('counting system calls')
   for (const { variant: store, cluster } of clusters.all) {
     for (const callers of proposers) {
       systemCalls.set(key(store, callers), await systemCallsOf(cluster, { callers, seconds, commandBytes }))
@@ -74,23 +74,27 @@ export async function costBenchmark(options: OptionsOf<'cost'>, progress: Progre
   const profile = options.profile === '' ? join(directory, 'profiles/cost.cpuprofile') : options.profile
   const why = await profiled?.cluster.profile(profile, () => profiled.cluster.load({ callers, seconds, commandBytes }))
   progress(`the leader's CPU profile is in ${profile}`)
+  progress('a profile includes waiting for a processor, so on a busy machine, waking another process looks slow')
   const { tables, ...found } = result(options, { costs, systemCalls, fresh, generatorUs: median(generatorUs) })
-  const notes = [
-    ...found.notes,
-    'A profile counts waiting for a processor too: on a busy machine, who wakes another process seems slow.',
-  ]
   const reasons = Object.fromEntries(Object.keys(found.figures ?? {}).map((name) => [name, why ?? '']))
   return {
     ...found,
-    notes,
     tables: [...tables, ...profileTables(readProfile(profile))],
     reasons,
   }
 }
 
-const COLUMNS = ['store', 'proposers', 'three nodes µs', 'lowest', 'highest', 'leader µs', 'each follower µs']
-const AMOUNTS = ['log writes on all nodes', 'frames between them']
-const FOR_1000 = ['system calls for 1,000', 'of them reads and writes']
+const COLUMNS = [
+  'store',
+  'proposers',
+  'CPU µs per proposal, all nodes',
+  'lowest',
+  'highest',
+  'leader µs',
+  'each follower µs',
+]
+const AMOUNTS = ['log writes on all nodes', 'messages between nodes']
+const FOR_1000 = ['system calls per 1,000', 'of which reads and writes']
 function result(options: OptionsOf<'cost'>, { costs, systemCalls, fresh, generatorUs }: Measured): Result {
   const sum = ({ leaderUs, followerUs }: Cost) => leaderUs + (NODES - 1) * followerUs
   const rows = options.stores.flatMap((store) =>
@@ -124,15 +128,15 @@ function result(options: OptionsOf<'cost'>, { costs, systemCalls, fresh, generat
   const early = earlySpeed(firstLoads.find(({ store }) => store === BEST_STORE))
   return {
     notes: [
-      `Three processes on one machine, ${options.commandBytes} B a command. Of the leader's time ${generatorUs.toFixed(2)} µs are the load's own.`,
+      `Three processes on one machine, ${options.commandBytes} B per command. Of the leader's CPU time per proposal, ${generatorUs.toFixed(2)} µs belong to the load generator.`,
       CODEC_NOTE,
       ...(areCounted ? [] : [UNCOUNTED]),
       ...(Number.isNaN(early.ratio)
         ? []
-        : [`A fresh cluster has ${cellText(early.ratio)} of its warm speed: ${early.why}.`]),
+        : [`A new cluster reaches ${cellText(early.ratio)} of its warm speed: ${early.why}.`]),
     ],
     tables: [
-      { title: 'What a proposal takes', columns, rows },
+      { title: 'Cost per proposal', columns, rows },
       loads.table(),
       loads.rangesTable(),
       ...firstLoadTables(firstLoads),

@@ -45,12 +45,19 @@ export async function failoverBenchmark(options: OptionsOf<'failover'>, progress
       times.get(fault)?.push(ms)
     }
   }
-  const rows = faults.map((fault) => [FAULTS[fault].name, ...spreadCells(times.get(fault) ?? [])])
+  const rows = faults.map((fault) => [store, FAULTS[fault].name, ...spreadCells(times.get(fault) ?? [])])
   const killed = times.get('kill') ?? []
   const notes = ['Three processes on one machine, election timeout 500 ms, heartbeat 100 ms: the defaults.']
   return {
-    notes: [...notes, CODEC_NOTE, `Until the first write through another node is committed; ${rounds} rounds.`],
-    tables: [{ title: 'Writes away, ms', columns: ['what happened', 'median', 'shortest', 'longest'], rows }],
+    notes: [...notes, CODEC_NOTE, `An outage ends when a write through another node commits; ${rounds} rounds.`],
+    tables: [
+      {
+        title: 'Write outage, ms',
+        columns: ['store', 'fault', 'median', 'shortest', 'longest'],
+        rows,
+        shownIn: 'summary',
+      },
+    ],
     figures:
       killed.length === 0
         ? {}

@@ -49,13 +49,21 @@ export function firstLoadTables(loads: readonly FirstLoad[]): readonly Table[] {
   )
   return [
     {
-      title: 'A fresh cluster under its first load',
-      columns: ['store', 'seconds since its start', 'three nodes µs', 'proposals/s'],
+      title: 'Cold start, by interval',
+      columns: ['store', 'seconds since start', 'CPU µs per proposal, all nodes', 'proposals/s'],
       rows: steps,
+      shownIn: 'summary',
     },
     {
-      title: 'Its first seconds in total',
-      columns: ['store', 'first seconds', 'proposals', 'processor s', 'three nodes µs', 'speed in that when warm'],
+      title: 'Cold start, cumulative',
+      columns: [
+        'store',
+        'first seconds',
+        'proposals',
+        'CPU s',
+        'CPU µs per proposal, all nodes',
+        'throughput ÷ warm throughput',
+      ],
       rows: totals,
     },
   ]

@@ -3,9 +3,6 @@
 import { join } from 'node:path'
 import { NodeTracerProvider, ParentBasedSampler, TraceIdRatioBasedSampler } from '@opentelemetry/sdk-trace-node'
 import type { Instrumentation, RaftNode } from 'helios-raft'
-import { openTelemetryInstrumentation } from 'helios-raft/opentelemetry'
-import { prometheusInstrumentation } from 'helios-raft/prometheus'
-import { flightRecorder } from 'helios-raft/testing'
 import { Registry } from 'prom-client'
 import { COMMAND, withLocalNodes } from '../cluster/local-nodes.js'
 import { inSandbox } from '../cluster/sandbox.js'
@@ -16,6 +13,11 @@ import { median } from '../measure/samples.js'
 import { inTurns, type Ratio, turnTables } from '../measure/turns.js'
 import type { Cell, Table } from '../report/report.js'
 import type { OptionsOf } from './options.js'
+import { importFrom, THIS_CHECKOUT } from '../cluster/checkouts.js'
+
+const { openTelemetryInstrumentation } = await importFrom(THIS_CHECKOUT, './opentelemetry')
+const { prometheusInstrumentation } = await importFrom(THIS_CHECKOUT, './prometheus')
+const { flightRecorder } = await importFrom(THIS_CHECKOUT, './testing')
 
 const IDS = ['a', 'b', 'c']
 /** Long timeouts keep the leader stable on a busy machine. */
@@ -27,7 +29,7 @@ const WARM_UP_ROUNDS = 3
  * proposals.
  */
 const LONG = 25
-const COLUMNS = ['callers', 'with', 'processor µs a proposal', 'µs of the instrumentation', 'percent']
+const COLUMNS = ['callers', 'with', 'CPU µs per proposal', 'instrumentation µs', 'percent']
 
 type Options = OptionsOf<'instrumentation'>
 type Leader = RaftNode<string, number>
@@ -85,7 +87,7 @@ function metrics({ proposals }: Options): Promise<readonly Table[]> {
         const metricsUs = (calls / count) * callUs
         rows.push([callers, 'metrics', allUs, metricsUs, (100 * metricsUs) / allUs])
       }
-      return [{ title: 'Metrics, from the number of their calls', columns: COLUMNS, rows }]
+      return [{ title: 'Cost of metrics, estimated from call counts', columns: COLUMNS, rows }]
     },
   )
 }
@@ -105,7 +107,7 @@ function traces({ proposals: count, rounds }: Options): Promise<readonly Table[]
     nothing,
     metrics: prometheusInstrumentation({ register: new Registry() }),
     'no trace': tracing(0),
-    'a trace in 100': tracing(0.01),
+    '1 % of traces': tracing(0.01),
     'all traces': tracing(1),
   }
   let current = nothing
@@ -135,7 +137,7 @@ function traces({ proposals: count, rounds }: Options): Promise<readonly Table[]
           rows.push([callers, name, withoutUs, moreUs, (100 * moreUs) / withoutUs])
         }
       }
-      return [{ title: 'On top of a proposal without instrumentation; spans are not exported', columns: COLUMNS, rows }]
+      return [{ title: 'Overhead per proposal; spans are not exported', columns: COLUMNS, rows }]
     },
   )
 }
@@ -150,7 +152,7 @@ async function recorder({ proposals, rounds, directory }: Options, progress: Pro
         const count = proposals * LONG
         const beganMs = performance.now()
         const cpuUs = await cpuUsPerProposal(leader, { callers: 256, count })
-        return { 'proposals/s': (count * 1_000) / (performance.now() - beganMs), 'processor µs a proposal': cpuUs }
+        return { 'proposals/s': (count * 1_000) / (performance.now() - beganMs), 'CPU µs per proposal': cpuUs }
       })
     }),
   )

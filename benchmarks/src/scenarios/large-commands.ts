@@ -51,7 +51,7 @@ async function measure(
   return {
     [LONGEST_TURN]: Math.max(load.stallMs, ...followersMs),
     "longest turn in the callers' process, ms": load.stallMs,
-    'longest turn in the others, ms': Math.max(...followersMs),
+    'longest turn in the other processes, ms': Math.max(...followersMs),
     elections,
     [RATE]: load.perSecond,
     failed: load.failed,

@@ -32,7 +32,7 @@ const MAX_SNAPSHOTS = 4
 
 const MEMORY = ['anonymous MB', 'heap MB']
 const TABLES = {
-  load: { title: 'Loading', columns: ['variant', 'up to MiB', 'took s', 'processor s', ...MEMORY, 'folder MiB'] },
+  load: { title: 'Loading', columns: ['variant', 'up to MiB', 'duration s', 'CPU s', ...MEMORY, 'folder MiB'] },
   restart: {
     title: 'From a start after SIGKILL to the first linearizable read',
     columns: [
@@ -40,11 +40,11 @@ const TABLES = {
       'MiB',
       'kills',
       'log to replay MiB',
-      'took s',
+      'duration s',
       'range s',
       'ratio',
-      'processor s',
-      'processor ratio',
+      'CPU s',
+      'CPU time ratio',
       ...MEMORY,
     ],
   },
@@ -53,8 +53,8 @@ const TABLES = {
     columns: ['variant', 'MiB', 'snapshots', 'caught up after s', 'written meanwhile MiB', 'records verified'],
   },
   joinCost: {
-    title: 'The two nodes during that time',
-    columns: ['variant', 'node', 'processor s', ...MEMORY, 'largest folder MiB'],
+    title: 'Resource usage during the join',
+    columns: ['variant', 'node', 'CPU s', ...MEMORY, 'largest folder MiB'],
   },
 }
 

@@ -37,7 +37,7 @@ export async function latencyBenchmark(options: Options, progress: Progress): Pr
   await using systems = new Systems((name: string) => startSystem(name, builds, directory))
   for (const name of names) {
     await systems.start(name, options, async ({ cluster }) => {
-      progress(`${name} is started and gets its load for ${warmUpSeconds} s`)
+      progress(`${name} starts and warms up for ${warmUpSeconds} s`)
       if (cluster instanceof Cluster) await cluster.warmUp(warmUpSeconds, { commandBytes })
       else await cluster.load({ callers: WARM.callers, seconds: warmUpSeconds, commandBytes })
     })
@@ -59,19 +59,18 @@ export async function latencyBenchmark(options: Options, progress: Progress): Pr
     progress(`round ${round} of ${rounds}, p50 µs: ${medians.join(', ')}`)
   }
   const hops = new Map<string, Hops>()
-  let why = ''
   for (const name of [...builds.filter(({ store }) => store === BEST_STORE).map((each) => each.name), BARE]) {
     await inTurn(name, async (cluster) => {
       hops.set(name, await traceHops(cluster, options))
       if (name !== BEST_STORE || !(cluster instanceof Cluster)) return
       const file = join(directory, 'profiles/latency.cpuprofile')
-      why = await cluster.profile(file, () => cluster.load(lone), { waitsFor: 'the disk and the followers' })
+      progress(await cluster.profile(file, () => cluster.load(lone), { waitsFor: 'the disk and the followers' }))
     })
   }
   const { table, figures } = multiplesOf(names, loads, anchors)
   return {
     notes: [
-      `Three processes on one machine, ${commandBytes} B a command; medians of ${rounds} rounds of ${seconds} s.`,
+      `Three processes on one machine, ${commandBytes} B per command; medians of ${rounds} rounds of ${seconds} s.`,
       CODEC_NOTE,
       `${BARE} is three processes without the library that only send, write with O_DSYNC and count a majority.`,
       ...(names.includes(BARE_LEVEL) ? [`${BARE_LEVEL} is the same with a synced batch of classic-level.`] : []),
@@ -86,7 +85,6 @@ export async function latencyBenchmark(options: Options, progress: Progress): Pr
       hopsTable(hops),
     ],
     figures,
-    reasons: { 'one-proposer-p50-in-bare-node': why },
   }
 }
 
@@ -130,9 +128,9 @@ function multiplesOf(names: readonly string[], loads: Loads, anchors: readonly B
     return [name, medianRatio(p50, least), medianRatio(p99, least), medianRatio(p50, bareP50)] as const
   })
   const [, p50 = Number.NaN, p99 = Number.NaN, inBare = Number.NaN] = rows.find(([name]) => name === BEST_STORE) ?? []
-  const columns = ['store', 'p50', 'p99', `p50 in that of ${BARE}`]
+  const columns = ['store', 'p50', 'p99', `p50 ÷ that of ${BARE}`]
   return {
-    table: { title: 'As a multiple of A + R of the same round', columns, rows },
+    table: { title: 'Latency ÷ (A + R), within a round', columns, rows },
     figures: {
       'one-proposer-p50-in-bare-node': inBare,
       'one-proposer-p50-in-A+R': p50,
@@ -151,7 +149,11 @@ export function pairsTable(builds: readonly Omit<Build, 'checkout'>[], loads: Lo
     const ratios = loads.of(ours).map(({ p50Us }, round) => p50Us / (loads.of(theirs)[round]?.p50Us ?? Number.NaN))
     return [ours, theirs, ...spreadCells(ratios)]
   })
-  return { title: 'Ratios of p50 within a round', columns: ['store', 'in', 'median', 'lowest', 'highest'], rows }
+  return {
+    title: 'Ratios of p50 within a round',
+    columns: ['store', 'divided by', 'median', 'lowest', 'highest'],
+    rows,
+  }
 }
 
 function hopsTable(traced: ReadonlyMap<string, Hops>): Table {

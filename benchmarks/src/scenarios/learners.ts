@@ -29,7 +29,7 @@ interface Subject {
 export function learnersBenchmark(options: Options, progress: Progress): Promise<Result> {
   const { rounds, seconds, learners: counts, proposers, commandBytes } = options
   const builds = buildsOf('helios', options.checkouts)
-  const loads = new Loads('Processes without a vote', ['system', 'proposers', 'without a vote'])
+  const loads = new Loads('Throughput by number of learners', ['system', 'proposers', 'learners'])
   return inSandbox(options.directory, async (sandbox) => {
     const subjects: Subject[] = []
     for (const build of builds) {
@@ -109,7 +109,7 @@ function ratiosOf(subjects: readonly Subject[], { learners: counts, proposers }:
     ])
   }
   const rows = subjects.flatMap((subject) => proposers.flatMap((callers) => rowsOf(subject, callers)))
-  const cost = ["leader's processor µs a write", 'ratio of that', 'ms until all have all']
-  const columns = ['system', 'proposers', 'without a vote', 'ratio of writes/s', ...cost]
-  return { title: `Against ${counts[0]} without a vote`, columns, rows }
+  const cost = ["leader's CPU µs per write", 'ratio of CPU time', 'ms until all members catch up']
+  const columns = ['system', 'proposers', 'learners', 'ratio of writes/s', ...cost]
+  return { title: `Relative to ${counts[0]} learners`, columns, rows }
 }

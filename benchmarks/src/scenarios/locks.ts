@@ -18,10 +18,10 @@ export async function locksBenchmark(options: OptionsOf<'locks'>, progress: Prog
     }
     const judged = await killLeaders(cluster, options, progress)
     return {
-      notes: [`Three processes on one machine. A process is taken for dead after ${ALIVE_MS} ms of silence.`],
+      notes: [`Three processes on one machine. A process is considered dead after ${ALIVE_MS} ms of silence.`],
       tables: [
-        { title: 'Many wait for one lock', columns: ['calls', 'log entries for each grant', 'grants/s'], rows: costs },
-        { title: 'Locks under killed leaders', columns: ['what', 'count'], rows: judged },
+        { title: 'Contention for one lock', columns: ['calls', 'log entries per grant', 'grants/s'], rows: costs },
+        { title: 'Locks while leaders are killed', columns: ['what', 'count'], rows: judged },
       ],
     }
   } finally {
@@ -78,7 +78,7 @@ function checkGrants(cluster: LockCluster, kills: number): readonly (readonly [s
     ['leaders killed', kills],
     ['locks that changed hands', changes.filter((count) => count > 0).length],
     ['grants', grants.length],
-    ['tokens given twice', repeated],
-    ['locks held by two at once', overlaps.length],
+    ['duplicate fencing tokens', repeated],
+    ['overlapping holders', overlaps.length],
   ]
 }

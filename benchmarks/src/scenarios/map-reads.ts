@@ -4,9 +4,8 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { MemoryNetwork, memoryStorage } from 'helios-raft'
 import type { ReplicatedMap } from 'helios-raft/cluster'
-import { THIS_CHECKOUT } from '../cluster/checkouts.js'
+import { importFrom, THIS_CHECKOUT } from '../cluster/checkouts.js'
 import { openMember } from '../cluster/member.js'
 import { countedLoop } from '../measure/load.js'
 import { ownCpuUs } from '../measure/processes.js'
@@ -28,6 +27,7 @@ export async function mapReadsBenchmark(
   progress: Progress,
 ): Promise<Result> {
   const keys = Array.from({ length: count }, (_, at) => `setting/${(at * 7_919) % count}`)
+  const { MemoryNetwork, memoryStorage } = await importFrom(THIS_CHECKOUT, '.')
   const transport = new MemoryNetwork().transport('a')
   const cluster = await openMember(THIS_CHECKOUT, { id: 'a', storage: memoryStorage(), transport })
   try {
@@ -58,7 +58,7 @@ export async function mapReadsBenchmark(
       columns: ['changes', 'watchers', 'MB'],
       rows,
     }
-    return { notes: [note], tables: [...turnTables('Processor ns a get', turns, [['replicated', 'plain']]), memory] }
+    return { notes: [note], tables: [...turnTables('CPU ns per get', turns, [['replicated', 'plain']]), memory] }
   } finally {
     await cluster.close()
   }

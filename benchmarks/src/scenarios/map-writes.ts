@@ -58,7 +58,7 @@ async function measure({ layer, checkout }: Subject, sandbox: Sandbox, options: 
   await leader.request('lead', {})
   const coldUs = await cpuUs()
   await caller.request('warmUp', { callers: 1, count: loneCalls })
-  const rows: Rows = { [`cold: processor s for ${loneCalls} writes in a row`]: ((await cpuUs()) - coldUs) / 1e6 }
+  const rows: Rows = { [`cold: CPU s for ${loneCalls} writes in a row`]: ((await cpuUs()) - coldUs) / 1e6 }
   if (layer === 'alone') return rows
   await leader.request('reachSteadyState', {})
   await caller.request('warmUp', { callers: 64, count: loneCalls * WARM_UP_FACTOR })
@@ -67,7 +67,7 @@ async function measure({ layer, checkout }: Subject, sandbox: Sandbox, options: 
     const beforeUs = await cpuUs()
     const { operations, perSecond, p50Us, failure } = await caller.request('load', { callers, seconds })
     if (failure !== null) throw new Error(`a write failed: ${failure}`)
-    rows[`processor µs a write, ${callers} callers`] = ((await cpuUs()) - beforeUs) / operations
+    rows[`CPU µs per write, ${callers} callers`] = ((await cpuUs()) - beforeUs) / operations
     rows[`writes/s, ${callers} callers`] = perSecond
     rows[`p50 µs, ${callers} callers`] = p50Us
   }

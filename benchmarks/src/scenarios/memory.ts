@@ -29,13 +29,13 @@ export async function memoryBenchmark(options: OptionsOf<'memory'>, progress: Pr
   const profile = resolve(directory, 'profiles/memory.heapprofile')
   mkdirSync(dirname(profile), { recursive: true })
   await held(cluster, { proposals, commandBytes: USUAL_COMMAND_BYTES, profile })
+  progress(`heap profile: ${heapSummary(readHeapProfile(profile))}`)
   const above = (size: number) => (all.get(size) ?? []).map((bytes) => bytes - 2 * size)
   const rows = sizes.map((size) => [size, ...spreadCells(all.get(size) ?? []), spreadCells(above(size))[0]])
-  const columns = ['command B', 'held B', 'lowest', 'highest', 'above twice the command B']
+  const columns = ['command B', 'retained B', 'lowest', 'highest', 'B beyond two copies of the command']
   return {
     notes: [
-      `${store} store, up to ${proposals} proposals that no follower answers; medians of ${rounds} rounds.`,
-      `Heap profile: ${heapSummary(readHeapProfile(profile))}.`,
+      `${store} store, up to ${proposals} proposals pending while the followers are paused; medians of ${rounds} rounds.`,
     ],
     tables: [{ title: 'Memory of a proposal in flight', columns, rows }],
     figures: { 'memory-in-flight-above-payload-B': spreadCells(above(USUAL_COMMAND_BYTES))[0] },

@@ -9,7 +9,7 @@ const USUAL = 3
 
 export async function nodesBenchmark(options: OptionsOf<'nodes'>, progress: Progress): Promise<Result> {
   const { directory, rounds, seconds, warmUpSeconds, store, nodes, proposers: callers, commandBytes } = options
-  const loads = new Loads('Sizes of the cluster', ['nodes'])
+  const loads = new Loads('Throughput by cluster size', ['nodes'])
   await using clusters = await Clusters.start(
     nodes,
     (count) => ({ nodes: count, store, directory }),
@@ -31,9 +31,9 @@ export async function nodesBenchmark(options: OptionsOf<'nodes'>, progress: Prog
   const rows = nodes.map((count) => [count, ratio(count)])
   return {
     notes: [
-      `One machine, ${store} store, ${callers} proposers, ${commandBytes} B a command; medians of ${rounds} rounds.`,
+      `One machine, ${store} store, ${callers} proposers, ${commandBytes} B per command; medians of ${rounds} rounds.`,
     ],
-    tables: [loads.table(), { title: 'Throughput against three nodes', columns: ['nodes', 'ratio'], rows }],
+    tables: [loads.table(), { title: 'Throughput relative to three nodes', columns: ['nodes', 'ratio'], rows }],
     figures,
   }
 }

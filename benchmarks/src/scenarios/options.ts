@@ -27,14 +27,14 @@ const TUNINGS = ['failovers', 'batches', 'starts'] as const
 /** Widens the type of an option's default list of words, so that the option also accepts any subset of those words. */
 const someOf = <Word extends string>(words: readonly Word[]): readonly Word[] => words
 
-/** The question that each benchmark answers, and its defaults. */
+/** What each benchmark measures, and its defaults. */
 export const BENCHMARKS = {
   targets: {
-    question: 'does the library do what it is held to? (what runs without a name)',
+    description: 'checks the performance targets (the default)',
     defaults: { ...COMMON, long: false, only: [] as readonly string[], strict: false },
   },
   propose: {
-    question: 'how many proposals a second, and how long does each take?',
+    description: 'throughput and latency of proposals',
     defaults: {
       ...COMMON,
       ...ROUNDS,
@@ -47,23 +47,23 @@ export const BENCHMARKS = {
     },
   },
   latency: {
-    question: 'how long does one proposer wait, compared with a durable write, a round trip and bare Node?',
+    description: 'latency of a single proposer, compared with a durable write, a round trip and bare Node',
     defaults: { ...COMMON, ...CHECKOUTS, ...ROUNDS, stores: DURABLE_STORES, commandBytes: 256 },
   },
   'thread-pool': {
-    question: "how much do the application's password hashes delay a write?",
+    description: "write latency while password hashes occupy libuv's thread pool",
     defaults: { ...COMMON, ...CHECKOUTS, rounds: 3, seconds: 2, warmUpSeconds: 10, hashes: 8 },
   },
   'large-commands': {
-    question: 'how long do commands of many MiB block the event loop, and do they cause elections?',
+    description: 'event loop stalls and elections with commands of many MiB',
     defaults: { ...COMMON, ...CHECKOUTS, rounds: 5, seconds: 3, warmUpSeconds: 3, commandMebibytes: 15, proposers: 1 },
   },
   reads: {
-    question: 'what does a read cost at each consistency, on the leader and on a follower?',
+    description: 'reads at each consistency level, on the leader and on a follower',
     defaults: { ...COMMON, ...ROUNDS, seconds: 1, store: BEST_STORE, readers: [1, 64] },
   },
   cost: {
-    question: 'what does a proposal take of processors, disk and network, at first and when warm?',
+    description: 'CPU, disk and network usage per proposal, cold and warm',
     defaults: {
       ...COMMON,
       ...ROUNDS,
@@ -75,15 +75,15 @@ export const BENCHMARKS = {
     },
   },
   memory: {
-    question: 'what does a proposal in flight hold in memory?',
+    description: 'memory per proposal in flight',
     defaults: { ...COMMON, rounds: 5, store: BEST_STORE, proposals: 20_000, sizes: [16, 256, 4_096] },
   },
   nodes: {
-    question: 'what does a larger cluster cost?',
+    description: 'throughput by cluster size',
     defaults: { ...COMMON, ...ROUNDS, store: BEST_STORE, nodes: [1, 3, 5, 7], proposers: 64, commandBytes: 256 },
   },
   learners: {
-    question: 'what do processes of helios-raft/cluster without a vote cost three voters?',
+    description: 'cost of learners to three voters of helios-raft/cluster',
     defaults: {
       ...COMMON,
       ...CHECKOUTS,
@@ -97,7 +97,7 @@ export const BENCHMARKS = {
     },
   },
   protection: {
-    question: 'what do encryption and proofs of identity between nodes cost?',
+    description: 'cost of encryption and authentication between nodes',
     defaults: {
       ...COMMON,
       ...ROUNDS,
@@ -109,25 +109,26 @@ export const BENCHMARKS = {
     },
   },
   core: {
-    question: 'what does the protocol itself cost, without any waiting?',
+    description: 'CPU time of the protocol core, without I/O',
     defaults: { ...COMMON, rounds: 5, seconds: 1, warmUpSeconds: 1, batches: [1, 16, 64, 256], commandBytes: 256 },
   },
   failover: {
-    question: 'how long are writes away when the leader is gone?',
+    description: 'write outage after the leader fails',
     defaults: { ...COMMON, rounds: 11, store: BEST_STORE, faults: ['kill', 'stop', 'cut'] as readonly FaultName[] },
   },
   locks: {
-    question: 'what does a lock of helios-raft/cluster cost, and does it hold while leaders are killed?',
+    description: 'cost of a lock of helios-raft/cluster, and mutual exclusion while leaders are killed',
     defaults: { ...COMMON, waiters: [1, 100, 1_000], locks: 100, kills: 5 },
   },
   start: {
-    question: 'how long does an application take from `node app.mjs` to its first answered call?',
+    description: 'startup time, from `node app.mjs` to the first completed call',
     defaults: { ...COMMON, rounds: 7, package: '' },
   },
   restart: {
-    question: 'how long does a node take to start with a long log?',
+    description: 'time to open and replay a long log',
     defaults: {
       ...COMMON,
+      ...CHECKOUTS,
       rounds: 5,
       stores: DURABLE_STORES,
       entries: [10_000, 100_000, 1_000_000],
@@ -135,7 +136,7 @@ export const BENCHMARKS = {
     },
   },
   snapshot: {
-    question: 'what do writers notice of a snapshot?',
+    description: 'write latency during a snapshot',
     defaults: {
       ...COMMON,
       rounds: 5,
@@ -148,19 +149,19 @@ export const BENCHMARKS = {
     },
   },
   'snapshot-memory': {
-    question: 'how much memory does it take to write, send, restore and back up a large snapshot?',
+    description: 'memory needed to write, send, restore and back up a large snapshot',
     defaults: { ...COMMON, stores: DURABLE_STORES, mebibytes: 1_024 },
   },
   'large-state': {
-    question: 'what do a restart and a new follower cost with a state on disk that is larger than memory?',
+    description: 'a restart and a new follower, with a state on disk that is larger than memory',
     defaults: { ...COMMON, restarts: 7, variants: VARIANTS, stateMebibytes: [100, 5_120], writeRate: 2 },
   },
   soak: {
-    question: 'does a proposal cost more, or memory grow, as the log does?',
+    description: 'CPU time per proposal and memory as the log grows',
     defaults: { ...COMMON, store: BEST_STORE, proposals: 10_000_000, proposers: 64, commandBytes: 256 },
   },
   'catch-up': {
-    question: 'what do writers notice while a node that was away gets a snapshot?',
+    description: 'write latency while a restarted node receives a snapshot',
     defaults: {
       ...COMMON,
       store: BEST_STORE,
@@ -172,7 +173,7 @@ export const BENCHMARKS = {
     },
   },
   queue: {
-    question: 'how do queues compare with BullMQ on Redis and on PostgreSQL, cold and warm?',
+    description: 'queues compared with BullMQ on Redis and on PostgreSQL, cold and warm',
     defaults: {
       ...APPLICATIONS,
       rounds: 3,
@@ -183,11 +184,11 @@ export const BENCHMARKS = {
     },
   },
   'queue-kills': {
-    question: 'what does a queue lose or repeat after `kill -9`, and how long does it pause?',
+    description: 'lost jobs, repeated jobs and pauses after `kill -9`',
     defaults: { ...APPLICATIONS, queueKills: 10, killedSystems: someOf(KILLED_SYSTEMS), killRows: someOf(KILL_ROWS) },
   },
   web: {
-    question: 'how do sessions, rate limits and Socket.IO compare with the usual packages on Redis, cold and warm?',
+    description: 'sessions, rate limits and Socket.IO compared with the usual packages on Redis, cold and warm',
     defaults: {
       ...APPLICATIONS,
       rounds: 3,
@@ -197,11 +198,11 @@ export const BENCHMARKS = {
     },
   },
   'map-reads': {
-    question: 'what does a replicated map cost next to a plain Map, in reads and in memory?',
+    description: 'read time and memory of a replicated map, compared with a plain Map',
     defaults: { ...COMMON, rounds: 15, keys: 100_000 },
   },
   'map-writes': {
-    question: 'what does a write cost through a map and through a bare node, and how soon do followers have it?',
+    description: 'cost of a write through a map and through a bare node, and replication lag',
     defaults: {
       ...COMMON,
       ...CHECKOUTS,
@@ -215,15 +216,15 @@ export const BENCHMARKS = {
     },
   },
   instrumentation: {
-    question: 'what do metrics, traces and the flight recorder cost?',
+    description: 'overhead of metrics, traces and the flight recorder',
     defaults: { ...COMMON, rounds: 7, instruments: someOf(INSTRUMENTS), proposals: 4_096 },
   },
   tuning: {
-    question: 'what do timeouts, batching and snapshots change?',
+    description: 'effects of timeouts, batching and snapshots',
     defaults: { ...COMMON, tunings: someOf(TUNINGS), seconds: 2, entries: [10_000, 100_000, 1_000_000] },
   },
   render: {
-    question: 'writes the results into the documentation, with charts',
+    description: 'writes the results into the documentation, with charts',
     defaults: { directory: 'data/bench', page: 'benchmarks/measurements.md', sections: [] as readonly string[] },
   },
 }
@@ -253,33 +254,33 @@ const CALLERS = count(1, 100_000)
 const BYTES = count(1, 1024 * 1024)
 
 const FLAGS: { readonly [field: string]: Flag } = {
-  rounds: { flag: 'rounds', help: 'times each variant is measured, in turns', range: count(3, 1_000) },
-  seconds: { flag: 'seconds', help: 'length of one measurement, s', range: SECONDS },
+  rounds: { flag: 'rounds', help: 'number of rounds, each of which measures every variant', range: count(3, 1_000) },
+  seconds: { flag: 'seconds', help: 'duration of one measurement, s', range: SECONDS },
   warmUpSeconds: {
     flag: 'warm-up',
-    help: 'load on a new cluster before the first one, s',
+    help: 'duration of the warm-up load, s',
     range: { ...SECONDS, least: 0 },
   },
   idleSeconds: { flag: 'idle', help: 'longest wait for an idle machine, s', range: { ...SECONDS, least: 0 } },
-  placements: { flag: 'placements', help: 'where the three nodes are', words: PLACEMENTS },
-  stores: { flag: 'stores', help: 'where the log is', ...STORE_WORDS },
-  store: { flag: 'store', help: 'where the log is', ...STORE_WORDS },
-  protections: { flag: 'protections', help: 'what is between the nodes', words: PROTECTIONS },
-  faults: { flag: 'faults', help: 'what happens to the leader', words: ['kill', 'stop', 'cut'] },
+  placements: { flag: 'placements', help: 'a process per node, or all nodes in the memory of one', words: PLACEMENTS },
+  stores: { flag: 'stores', help: 'log store', ...STORE_WORDS },
+  store: { flag: 'store', help: 'log store', ...STORE_WORDS },
+  protections: { flag: 'protections', help: 'transport security', words: PROTECTIONS },
+  faults: { flag: 'faults', help: 'faults to inject into the leader', words: ['kill', 'stop', 'cut'] },
   proposers: { flag: 'proposers', help: 'calls in flight', range: CALLERS },
   readers: { flag: 'readers', help: 'calls in flight', range: CALLERS },
-  batches: { flag: 'batches', help: 'proposals that are stepped together', range: CALLERS },
+  batches: { flag: 'batches', help: 'proposals per batch', range: CALLERS },
   commandBytes: { flag: 'bytes', help: 'size of a command, and of a value, bytes', range: BYTES },
   sizes: { flag: 'bytes', help: 'sizes of a command, bytes', range: BYTES },
   commandMebibytes: { flag: 'mib', help: 'size of a command, MiB', range: count(1, 15) },
   hashes: { flag: 'hashes', help: 'calls of scrypt in flight in a process', range: count(1, 1_000) },
-  waiters: { flag: 'waiters', help: 'calls that want one lock at once', range: CALLERS },
-  locks: { flag: 'locks', help: 'locks that all processes want', range: count(1, 10_000) },
-  kills: { flag: 'kills', help: 'leaders that are killed meanwhile', range: count(0, 1_000) },
-  nodes: { flag: 'nodes', help: 'sizes of the cluster', range: count(1, 15) },
-  learners: { flag: 'learners', help: 'processes without a vote; ratios are to the first', range: count(0, 61) },
+  waiters: { flag: 'waiters', help: 'concurrent calls that wait for one lock', range: CALLERS },
+  locks: { flag: 'locks', help: 'locks that all processes contend for', range: count(1, 10_000) },
+  kills: { flag: 'kills', help: 'number of leader kills', range: count(0, 1_000) },
+  nodes: { flag: 'nodes', help: 'cluster sizes', range: count(1, 15) },
+  learners: { flag: 'learners', help: 'numbers of learners; ratios are to the first', range: count(0, 61) },
   entries: { flag: 'entries', help: 'lengths of the log', range: count(1, 1e8) },
-  proposals: { flag: 'proposals', help: 'how many are made', range: count(1, 1e9) },
+  proposals: { flag: 'proposals', help: 'number of proposals', range: count(1, 1e9) },
   writes: { flag: 'writes', help: 'writes that the node misses', range: count(1, 1e9) },
   keys: { flag: 'keys', help: 'keys that make up the state', range: count(1, 1e8) },
   mebibytes: { flag: 'mib', help: 'size of the snapshot, MiB', range: count(1, 1e6) },
@@ -291,35 +292,35 @@ const FLAGS: { readonly [field: string]: Flag } = {
     help: 'writes while a follower joins, MiB/s',
     range: { least: 0.1, most: 1_000, isWhole: false },
   },
-  queueSystems: { flag: 'systems', help: 'what stores the jobs', words: QUEUE_SYSTEMS },
-  queueRows: { flag: 'rows', help: 'what is reported', words: QUEUE_ROWS },
+  queueSystems: { flag: 'systems', help: 'job backends', words: QUEUE_SYSTEMS },
+  queueRows: { flag: 'rows', help: 'rows to report', words: QUEUE_ROWS },
   loneCalls: { flag: 'lone', help: 'calls of a single caller that warm up each system', range: count(1, 1e6) },
   jobs: { flag: 'jobs', help: 'jobs of 64 callers in the warm-up, and again when warm', range: count(1, 1e6) },
   queueKills: { flag: 'kills', help: 'kills of each system', range: count(1, 1_000) },
-  killedSystems: { flag: 'systems', help: 'what stores the jobs', words: KILLED_SYSTEMS },
-  killRows: { flag: 'rows', help: 'what is killed', words: KILL_ROWS },
-  webSystems: { flag: 'systems', help: 'what stores sessions and limits', words: WEB_SYSTEMS },
-  webRows: { flag: 'rows', help: 'what is measured', words: WEB_ROWS },
+  killedSystems: { flag: 'systems', help: 'job backends', words: KILLED_SYSTEMS },
+  killRows: { flag: 'rows', help: 'processes to kill', words: KILL_ROWS },
+  webSystems: { flag: 'systems', help: 'backends for sessions and rate limits', words: WEB_SYSTEMS },
+  webRows: { flag: 'rows', help: 'rows to measure', words: WEB_ROWS },
   requests: { flag: 'requests', help: 'requests that warm up each system', range: count(1, 1e7) },
   layers: { flag: 'rows', help: 'one process with a map, three of them, or three bare nodes', words: LAYERS },
   isolatedWrites: { flag: 'isolated', help: 'writes to an idle cluster, whose lag is measured', range: count(1, 1e5) },
   onFollower: { flag: 'follower', help: "the callers are in a follower's process instead of the leader's" },
-  instruments: { flag: 'rows', help: 'what is measured', words: INSTRUMENTS },
-  tunings: { flag: 'rows', help: 'what is measured', words: TUNINGS },
-  checkouts: { flag: 'checkouts', help: 'folders of other built checkouts, which take turns with this one' },
+  instruments: { flag: 'rows', help: 'rows to measure', words: INSTRUMENTS },
+  tunings: { flag: 'rows', help: 'rows to measure', words: TUNINGS },
+  checkouts: { flag: 'checkouts', help: 'other built checkouts to pack and measure in the same rounds' },
   packages: { flag: 'packages', help: 'where BullMQ and the clients are installed (default DIRECTORY/packages)' },
-  long: { flag: 'long', help: 'also what takes many minutes' },
-  strict: { flag: 'strict', help: 'end with 1 when a floor is missed' },
-  only: { flag: 'only', help: 'these benchmarks alone, by their names below, with commas' },
+  long: { flag: 'long', help: 'include the slow benchmarks' },
+  strict: { flag: 'strict', help: 'exit with code 1 if a required target is missed' },
+  only: { flag: 'only', help: 'run only these benchmarks, comma-separated' },
   profile: {
     flag: 'profile',
     help: 'file for the CPU profile of the leader (default DIRECTORY/profiles/cost.cpuprofile)',
   },
-  package: { flag: 'package', help: 'folder of the unpacked package that is started (default: this checkout)' },
-  sections: { flag: 'only', help: 'replace the results of these benchmarks alone, and keep the others' },
+  package: { flag: 'package', help: 'folder of an extracted package to start (default: this checkout, packed)' },
+  sections: { flag: 'only', help: 'replace only the results of these benchmarks, and keep the others' },
   page: { flag: 'page', help: 'page that holds the results' },
-  directory: { flag: 'directory', help: 'where the durable files lie: the disk that is measured' },
-  json: { flag: 'json', help: 'where the result goes (default DIRECTORY/NAME.json)' },
+  directory: { flag: 'directory', help: 'data directory, on the disk to measure' },
+  json: { flag: 'json', help: 'output file (default DIRECTORY/NAME.json)' },
 }
 
 const SWITCHES = new Set(['long', 'strict', 'follower'])
@@ -382,21 +383,21 @@ function valueOf({ flag, range, words }: Flag, text: string): number | string {
   return range === undefined ? text : parseNumberFlag(flag, text, range)
 }
 
-const STATUSES = 'exit: 0, 1 when something failed, 2 for a wrong command line'
+const STATUSES = 'exit code: 0 on success, 1 on failure, 2 for an invalid command line'
 
 function usage(): string {
   const lines = ['usage: npm run bench -- [NAME] [options]; each takes --json FILE, too', '']
-  for (const [name, { question, defaults }] of Object.entries(BENCHMARKS)) {
+  for (const [name, { description, defaults }] of Object.entries(BENCHMARKS)) {
     const own = Object.entries(defaults).filter(([field]) => !(field in COMMON))
-    lines.push(`${name}: ${question}`, ...optionLines(own))
+    lines.push(`${name}: ${description}`, ...optionLines(own))
   }
-  return [...lines, 'all that measure:', ...optionLines(Object.entries(COMMON)), STATUSES].join('\n')
+  return [...lines, 'common options:', ...optionLines(Object.entries(COMMON)), STATUSES].join('\n')
 }
 
 function usageOf(name: BenchmarkName): string {
-  const { question, defaults } = BENCHMARKS[name]
+  const { description, defaults } = BENCHMARKS[name]
   const options = optionLines([...Object.entries(defaults), ['json', '']])
-  return [`usage: npm run bench -- ${name} [options]`, question, ...options, STATUSES].join('\n')
+  return [`usage: npm run bench -- ${name} [options]`, description, ...options, STATUSES].join('\n')
 }
 
 function optionLines(defaults: readonly (readonly [field: string, assumed: unknown])[]): readonly string[] {

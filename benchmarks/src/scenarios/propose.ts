@@ -8,7 +8,7 @@ import { orderForRound, Loads, type Progress, type Result } from '../measure/rou
 
 const NODES = 3
 const BASELINE_SECONDS = 0.5
-const COLUMNS = ['nodes in', 'store', 'bytes', 'proposers']
+const COLUMNS = ['placement', 'store', 'bytes', 'proposers']
 
 export async function proposeBenchmark(options: OptionsOf<'propose'>, progress: Progress): Promise<Result> {
   const { directory, rounds, seconds, warmUpSeconds, placements, stores, sizes, proposers } = options
@@ -37,7 +37,7 @@ export async function proposeBenchmark(options: OptionsOf<'propose'>, progress: 
   return { notes, tables: [baselineTable(anchors), loads.table()] }
 }
 
-const DURABILITY = 'With the memory store nothing is durable: compare it with nothing that is.'
+const DURABILITY = 'The memory store is not durable, so its figures are not comparable with those of durable stores.'
 
 function place(placement: Placement): string {
   return placement === 'memory' ? 'one process' : 'three processes'

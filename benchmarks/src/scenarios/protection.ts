@@ -14,7 +14,7 @@ interface Measured {
 
 export async function protectionBenchmark(options: OptionsOf<'protection'>, progress: Progress): Promise<Result> {
   const { directory, rounds, seconds, warmUpSeconds, store, protections, proposers, commandBytes } = options
-  const loads = new Loads('Ways to protect a cluster', ['between nodes', 'proposers'])
+  const loads = new Loads('Throughput by transport security', ['security', 'proposers'])
   const measured = new Map<string, Measured[]>()
   await using clusters = await Clusters.start(
     protections,
@@ -42,19 +42,19 @@ export async function protectionBenchmark(options: OptionsOf<'protection'>, prog
     )
   return {
     notes: [
-      `Three processes on one machine, ${store} store, ${commandBytes} B a command; medians of ${rounds} rounds of ${seconds} s.`,
+      `Three processes on one machine, ${store} store, ${commandBytes} B per command; medians of ${rounds} rounds of ${seconds} s.`,
     ],
-    tables: [loads.table(), { title: 'In that of plain TCP, within a round', columns: RATIO_COLUMNS, rows }],
+    tables: [loads.table(), { title: 'Ratio to plain TCP, within a round', columns: RATIO_COLUMNS, rows }],
   }
 }
 
 const RATIO_COLUMNS = [
-  'between nodes',
+  'security',
   'proposers',
   'throughput',
   'lowest',
   'highest',
-  'processor time of a proposal',
+  'CPU time per proposal',
   'least',
   'most',
 ]

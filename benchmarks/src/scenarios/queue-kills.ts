@@ -24,7 +24,7 @@ const UP_MS = 3_000
 const TIMEOUT_MS = 120_000
 const ROWS = {
   worker: { title: 'a worker, restarted at once', victim: 'b', restarts: true },
-  gone: { title: 'a worker that stays away', victim: 'b', restarts: false },
+  gone: { title: 'a worker that is not restarted', victim: 'b', restarts: false },
   leader: { title: 'the leader or server, restarted at once', victim: 'c', restarts: true },
 } as const
 

@@ -96,12 +96,12 @@ async function measurePass({ application, pids }: Running, { name, wanted, lone,
     const { result, cpuUs } = await withCpuTime(pids, () => application.request('add', load))
     if (!wanted.includes('adds')) continue
     rows[`${name}: adds/s, ${load.label}`] = result.perSecond
-    rows[`${name}: processor µs an add, ${load.label}`] = cpuUs / load.count
+    rows[`${name}: CPU µs per add, ${load.label}`] = cpuUs / load.count
   }
   const count = lone + concurrent
   const { result, cpuUs } = await withCpuTime(pids, () => application.request('drain', { count }))
   if (!wanted.includes('jobs')) return rows
-  return { ...rows, [`${name}: jobs/s`]: result, [`${name}: processor µs a job`]: cpuUs / count }
+  return { ...rows, [`${name}: jobs/s`]: result, [`${name}: CPU µs per job`]: cpuUs / count }
 }
 
 async function measureStart({ application }: Running, count: number): Promise<Rows> {
@@ -113,7 +113,7 @@ async function measureIdle({ application, pids }: Running): Promise<Rows> {
   await application.request('work', {})
   await wait(SETTLE_MS)
   const { cpuUs } = await withCpuTime(pids, () => wait(IDLE_MS))
-  return { 'idle: processor ms a second': cpuUs / IDLE_MS }
+  return { 'idle: CPU ms per second': cpuUs / IDLE_MS }
 }
 
 async function measureMemory({ application, pids }: Running, { jobs }: Options): Promise<Rows> {

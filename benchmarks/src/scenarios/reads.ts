@@ -10,7 +10,7 @@ const LEVELS: readonly ReadConsistency[] = ['linearizable', 'lease', 'local']
 
 export async function readsBenchmark(options: OptionsOf<'reads'>, progress: Progress): Promise<Result> {
   const { directory, rounds, seconds, warmUpSeconds, store, readers } = options
-  const columns = ['consistency', 'asked on', 'readers']
+  const columns = ['consistency', 'read on', 'readers']
   const loads = new Loads('Reads', columns, { x: 'readers', y: 'operations/s', series: columns.slice(0, 2) })
   await using cluster = await Cluster.start({ nodes: NODES, store, directory })
   const places = [
@@ -29,6 +29,6 @@ export async function readsBenchmark(options: OptionsOf<'reads'>, progress: Prog
       loads.add([read, name, callers], await cluster.load({ callers, seconds, read }, on))
     }
   }
-  const notes = [`Three processes on one machine, nobody writes; medians of ${rounds} rounds of ${seconds} s.`]
+  const notes = [`Three processes on one machine, no writes; medians of ${rounds} rounds of ${seconds} s.`]
   return { notes, tables: [loads.table()] }
 }

@@ -30,7 +30,7 @@ export async function snapshotMemoryBenchmark(
     await measureSteps(run, mebibytes * MIB)
     rows.push(...run.rows)
   }
-  const columns = ['store', 'process', 'heap + external MiB', 'RSS MiB', 'took s']
+  const columns = ['store', 'process', 'heap + external MiB', 'RSS MiB', 'duration s']
   return {
     notes: [
       `A snapshot of ${mebibytes} MiB from a state machine that holds nothing; one run per store.`,
@@ -52,7 +52,11 @@ async function measureSteps(run: Run, sizeBytes: number): Promise<void> {
   await run.measure({ writes: leader }, () => leader.request('takeSnapshot', { sizeBytes }))
 
   for (const follower of [fast, slow]) await follower.request('start', { bootstraps: false })
-  const transfer = { 'sends to two followers': leader, 'receives and restores': fast, 'the same, slowly': slow }
+  const transfer = {
+    'sends to two followers': leader,
+    'receives and restores': fast,
+    'receives and restores, paused half of the time': slow,
+  }
   await run.measure(transfer, async () => {
     for (const learner of [b, c]) await leader.request('addLearner', learner)
     await Promise.all([

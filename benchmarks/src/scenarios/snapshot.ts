@@ -64,16 +64,16 @@ function result({ store, keys, proposers, commandBytes }: OptionsOf<'snapshot'>,
   const stall = of(({ during }) => during.stallMs)
   const ratio = of(({ before, during }) => during.p99Us / before.p99Us)
   const rows = [
-    ['written while nobody writes, MB/s', ...rateAlone],
-    ['written by a bare program in the same way, MB/s', ...of(({ rateOfDisk }) => rateOfDisk)],
-    ['written under load, MB/s', ...of(({ rate }) => rate)],
+    ['snapshot rate when idle, MB/s', ...rateAlone],
+    ['rate of a bare program that writes the same way, MB/s', ...of(({ rateOfDisk }) => rateOfDisk)],
+    ['snapshot rate under load, MB/s', ...of(({ rate }) => rate)],
     ['longest stall of the event loop, ms', ...stall],
-    ['the same without a snapshot, ms', ...of(({ before }) => before.stallMs)],
-    ['p99 of a commit meanwhile, µs', ...of(({ during }) => during.p99Us)],
-    ['p99 of a commit before, µs', ...of(({ before }) => before.p99Us)],
-    ['p99 meanwhile in that before', ...ratio],
-    ['commits/s meanwhile', ...of(({ during }) => during.perSecond)],
-    ['commits/s before', ...of(({ before }) => before.perSecond)],
+    ['longest stall without a snapshot, ms', ...of(({ before }) => before.stallMs)],
+    ['commit p99 during the snapshot, µs', ...of(({ during }) => during.p99Us)],
+    ['commit p99 before the snapshot, µs', ...of(({ before }) => before.p99Us)],
+    ['commit p99, during ÷ before', ...ratio],
+    ['commits/s during the snapshot', ...of(({ during }) => during.perSecond)],
+    ['commits/s before the snapshot', ...of(({ before }) => before.perSecond)],
   ]
   return {
     notes: [

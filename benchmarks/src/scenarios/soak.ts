@@ -41,11 +41,11 @@ export async function soakBenchmark(options: OptionsOf<'soak'>, progress: Progre
   }
   const figures = soakFigures(samples)
   return {
-    notes: [`Three processes on one machine, ${store} store, ${callers} proposers, ${commandBytes} B a command.`],
+    notes: [`Three processes on one machine, ${store} store, ${callers} proposers, ${commandBytes} B per command.`],
     tables: [
       {
-        title: 'As the log grows',
-        columns: ['entries', 'three nodes µs a proposal', 'proposals/s', 'p99 µs', 'heap MiB', 'resident MiB'],
+        title: 'CPU time and memory by log length',
+        columns: ['entries', 'CPU µs per proposal, all nodes', 'proposals/s', 'p99 µs', 'heap MiB', 'resident MiB'],
         rows: downsample(samples).map((sample) => [
           sample.entries,
           sample.cpuUs,
@@ -54,7 +54,7 @@ export async function soakBenchmark(options: OptionsOf<'soak'>, progress: Progre
           sample.heapBytes / 2 ** 20,
           sample.residentBytes / 2 ** 20,
         ]),
-        chart: { x: 'entries', y: 'three nodes µs a proposal', series: [] },
+        chart: { x: 'entries', y: 'CPU µs per proposal, all nodes', series: [] },
       },
       ratiosTable(figures),
     ],

@@ -4,6 +4,7 @@ import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { UsageError } from '../base/command-line.js'
 import { Apps, type Start, startEmpty } from '../cluster/apps.js'
+import { libraryFolderOf, THIS_CHECKOUT } from '../cluster/checkouts.js'
 import { type Progress, type Result, spreadCells } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
 import type { Table } from '../report/report.js'
@@ -11,24 +12,21 @@ import type { OptionsOf } from './options.js'
 
 export async function startBenchmark(options: OptionsOf<'start'>, progress: Progress): Promise<Result> {
   const { directory, rounds } = options
-  const library = libraryIn(options.package)
+  const library = libraryIn(options.package === '' ? libraryFolderOf(THIS_CHECKOUT) : options.package)
   const starts = new Map<string, Start[]>()
   const add = (name: string, start: Start) => starts.set(name, [...(starts.get(name) ?? []), start])
   for (let round = 1; round <= rounds; round += 1) {
     progress(`round ${round} of ${rounds}`)
     add('an empty process', await startEmpty())
     await using apps = new Apps(directory, library)
-    add('three create a cluster', await apps.create())
-    add('a follower returns after close()', await apps.restartFollower('close'))
-    add('a follower returns after SIGKILL', await apps.restartFollower('kill'))
+    add('three processes bootstrap a cluster', await apps.create())
+    add('a follower restarts after close()', await apps.restartFollower('close'))
+    add('a follower restarts after SIGKILL', await apps.restartFollower('kill'))
   }
   return {
     notes: [
       `Each process imports helios-raft/cluster, calls openCluster with a directory and no secret, and sets one key of a map; medians of ${rounds} rounds.`,
-      ...(options.package === ''
-        ? ['The modules are those of the checkout. The published package bundles them, and loads faster.']
-        : []),
-      'Of three processes, the one that is answered last counts. The log of a returning follower is nearly empty; `restart` measures long ones.',
+      'The slowest of the three processes counts. The log of a restarted follower is nearly empty; `restart` measures long ones.',
     ],
     tables: [startTable(starts)],
   }
@@ -36,7 +34,6 @@ export async function startBenchmark(options: OptionsOf<'start'>, progress: Prog
 
 /** @throws UsageError */
 function libraryIn(folder: string): string {
-  if (folder === '') return 'helios-raft/cluster'
   const file = resolve(folder, 'dist/cluster/index.js')
   if (existsSync(file)) return pathToFileURL(file).href
   throw new UsageError(`${file} doesn't exist: --package must be the unpacked package, such as data/package`)
@@ -51,7 +48,7 @@ export function startTable(starts: ReadonlyMap<string, readonly Start[]>): Table
   })
   const steps = ['Node itself', 'loading modules', 'opening', 'first call', 'processor time']
   return {
-    title: 'From `node app.mjs` to the first answered call, ms',
+    title: 'From `node app.mjs` to the first completed call, ms',
     columns: ['start', 'total', 'shortest', 'longest', ...steps],
     rows,
   }

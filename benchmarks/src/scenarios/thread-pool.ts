@@ -10,14 +10,14 @@ import { inBuilds } from './in-builds.js'
 import type { OptionsOf } from './options.js'
 
 const ON_LEADER = 'hashes on the leader'
-const RATIO = 'p50 in that without'
+const RATIO = 'p50 ÷ p50 without hashes'
 const NEVER = Number.POSITIVE_INFINITY
 
 type Options = OptionsOf<'thread-pool'>
 
 export async function threadPoolBenchmark(options: Options, progress: Progress): Promise<Result> {
   const { hashes, rounds, seconds } = options
-  const title = 'One write on its own'
+  const title = 'Latency of a single caller'
   const { tables, own } = await inBuilds({ ...options, title, progress }, (cluster) => measure(cluster, options))
   const method = `Three processes on one machine, of which one or all keep ${hashes} calls of \`scrypt\` in flight; ${rounds} rounds of ${seconds} s.`
   const figures =

@@ -1,8 +1,6 @@
 // Measures the effect of timeouts, batching and snapshots, for docs/how-to/run-in-production.md. `failovers` runs real nodes in
 // virtual time, so its figures are the same on every machine.
 import { join } from 'node:path'
-import { SimulatedCluster } from 'helios-raft/testing'
-import { walStorage } from 'helios-raft/wal'
 import { COMMAND, emptyStateMachine, withLocalNodes } from '../cluster/local-nodes.js'
 import { inSandbox } from '../cluster/sandbox.js'
 import { closedLoop } from '../measure/load.js'
@@ -10,6 +8,10 @@ import { type Progress, type Result, spreadCells } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
 import type { Cell, Table } from '../report/report.js'
 import type { OptionsOf } from './options.js'
+import { importFrom, THIS_CHECKOUT } from '../cluster/checkouts.js'
+
+const { SimulatedCluster } = await importFrom(THIS_CHECKOUT, './testing')
+const { walStorage } = await importFrom(THIS_CHECKOUT, './wal')
 
 const SEEDS = 40
 const STARTS = 3
@@ -41,7 +43,7 @@ async function failovers(): Promise<Table> {
     for (let seed = 1; seed <= SEEDS; seed += 1) timesMs.push(await downtimeMs(timing, seed))
     rows.push([timing.electionTimeoutMs, median(timesMs), Math.max(...timesMs)])
   }
-  const title = 'Writes are unavailable after the leader is partitioned away'
+  const title = 'Write outage after the leader is partitioned'
   return { title, columns: ['electionTimeoutMs', 'median ms', 'worst ms'], rows }
 }
 
@@ -75,7 +77,7 @@ function batches({ directory, seconds }: Options): Promise<Table> {
       async 'one by one'() {
         for (const command of many) await leader.propose(command)
       },
-      [`${BATCH} calls at once`]: () => Promise.all(many.map((command) => leader.propose(command))),
+      [`${BATCH} concurrent calls`]: () => Promise.all(many.map((command) => leader.propose(command))),
       [`proposeMany of ${BATCH}`]: () => leader.proposeMany(many),
     }
     for (const call of Object.values(ways)) await closedLoop({ callers: 1, seconds, call })
@@ -104,5 +106,9 @@ async function starts({ directory, entries }: Options): Promise<Table> {
     }
     rows.push([count, ...spreadCells(timesMs)])
   }
-  return { title: 'Until a node is ready', columns: ['entries to replay', 'median ms', 'shortest', 'longest'], rows }
+  return {
+    title: 'Startup time by log length',
+    columns: ['entries to replay', 'median ms', 'shortest', 'longest'],
+    rows,
+  }
 }

@@ -75,7 +75,7 @@ async function measure(system: System, sandbox: Sandbox, { webRows, requests }: 
     rows[`${pass} ${label}: requests/s`] = result.perSecond
     rows[`${pass} ${label}: p50 ms`] = result.p50Us / 1_000
     rows[`${pass} ${label}: p99 ms`] = result.p99Us / 1_000
-    rows[`${pass} ${label}: processor µs a request`] = cpuUs / count
+    rows[`${pass} ${label}: CPU µs per request`] = cpuUs / count
   }
   // Wait for the client process to start by running a load of no requests. Otherwise the first measurement would
   // include the CPU time that the idle servers use meanwhile.

@@ -12,7 +12,7 @@ const BATCHES = [1, 16, 128, 1_024] as const
 export async function measureBatches({ rounds, seconds }: StoreOptions, root: string) {
   const writers: (readonly [string, Writer])[] = [['bare write', await bareWriter(root)]]
   for (const [name, make] of Object.entries(LOG_STORES)) writers.push([name, await storeWriter(make(join(root, name)))])
-  const loads = new Loads('Durable batches', ['log', 'entries a batch'])
+  const loads = new Loads('Durable batches', ['log', 'entries per batch'])
   for (const [, writer] of writers) await closedLoop({ callers: 1, seconds: 1, call: () => writer.write(128) })
   for (let round = 1; round <= rounds; round++) {
     progress(`round ${round} of ${rounds}`)

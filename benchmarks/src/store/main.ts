@@ -3,12 +3,10 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { checkDirectory, progress, runProgram } from '../base/command-line.js'
+import { packCheckouts } from '../cluster/packages.js'
 import { machineConditions } from '../measure/machine.js'
 import { markdown, ratiosTable, type Report, writeJson } from '../report/report.js'
-import { measureBatches } from './batches.js'
-import { measureOpenings } from './openings.js'
 import { parseStoreOptions, type StoreOptions, USAGE } from './options.js'
-import { ENTRY_BYTES } from './writers.js'
 
 async function run(args: readonly string[]): Promise<number> {
   const options = parseStoreOptions(args)
@@ -21,15 +19,20 @@ async function run(args: readonly string[]): Promise<number> {
 }
 
 async function measure(options: StoreOptions): Promise<Report> {
+  packCheckouts([], progress)
+  // These modules load the library, so they are imported after it has been packed.
+  const { measureBatches } = await import('./batches.js')
+  const { measureOpenings } = await import('./openings.js')
+  const { ENTRY_BYTES } = await import('./writers.js')
   const root = mkdtempSync(join(options.directory, 'store-'))
   try {
     const conditions = await machineConditions({ directory: options.directory, idleSeconds: 20 }, progress)
     const batches = await measureBatches(options, root)
     const openings = await measureOpenings(options, root)
     const notes = [
-      `${ENTRY_BYTES} B an entry, every batch durable, compacted beside the writes; the bare write is O_DSYNC into a recycled file.`,
-      'Operations are entries, times are those of a batch.',
-      `Opened in a new process after the last one was killed, with ${options.entries.toLocaleString('en')} entries.`,
+      `${ENTRY_BYTES} B per entry. Every batch is durable, and the log is compacted concurrently. A bare write uses O_DSYNC on a recycled file.`,
+      'Rates count entries; latencies are per batch.',
+      `The long log is opened by a new process after a kill, and has ${options.entries.toLocaleString('en')} entries.`,
     ]
     const tables = [batches.table, ratiosTable(batches.figures), openings.table]
     const figures = { ...batches.figures, ...openings.figures }

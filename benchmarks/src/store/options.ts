@@ -3,11 +3,11 @@ import { join } from 'node:path'
 import { parseNumberFlag, parseFlags } from '../base/command-line.js'
 
 export const USAGE: string = `usage: npm run bench:store -- [--rounds N] [--seconds S] [--entries N] [--directory PATH] [--json FILE] [--strict]
-  --rounds N        times each variant is measured, in turns, at least 3 (default 15)
-  --seconds S       length of one measurement (default 0.25)
+  --rounds N        number of rounds, each of which measures every variant, at least 3 (default 15)
+  --seconds S       duration of one measurement (default 0.25)
   --entries N       length of the log that is opened (default 1000000)
-  --directory PATH  the disk that is measured. It is made if it is missing (default data/bench)
-  --json FILE       where the result goes (default DIRECTORY/store.json)
+  --directory PATH  data directory, on the disk to measure; created if missing (default data/bench)
+  --json FILE       output file (default DIRECTORY/store.json)
   --strict          has no effect: the stores alone have no targets`
 
 export interface StoreOptions {

@@ -4,8 +4,10 @@ import { constants } from 'node:fs'
 import { open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LogEntry, LogStore } from 'helios-raft'
-import { levelStorage } from 'helios-raft/level'
-import { walStorage } from 'helios-raft/wal'
+import { importFrom, THIS_CHECKOUT } from '../cluster/checkouts.js'
+
+const { levelStorage } = await importFrom(THIS_CHECKOUT, './level')
+const { walStorage } = await importFrom(THIS_CHECKOUT, './wal')
 
 export const LOG_STORES = {
   level: (directory: string): LogStore => levelStorage({ directory }).logStore,

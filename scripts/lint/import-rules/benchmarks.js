@@ -27,7 +27,7 @@ export const benchmarks = [
     ['base', 'report', 'measure', 'cluster', 'applications'],
     ['helios-raft', '@opentelemetry/sdk-trace-node', 'prom-client'],
   ),
-  folder('store', ['base', 'report', 'measure'], ['helios-raft']),
+  folder('store', ['base', 'report', 'measure', 'cluster'], ['helios-raft']),
   folder('peers', ['base', 'report', 'measure', 'cluster']),
   folder('write-cost', ['base', 'report', 'cluster'], ['helios-raft']),
   folder('*.ts', ['base', 'report', 'measure', 'cluster', 'scenarios']),

@@ -40,16 +40,16 @@ describe.runIf(process.platform === 'linux')('the benchmarks of applications', {
     expect(ratios?.columns).toEqual(['', 'queue1 / queue1@other'])
     expect(measuredRows(ratios)).toEqual([
       'cold: jobs/s',
-      'cold: processor µs a job',
+      'cold: CPU µs per job',
       'warm: jobs/s',
-      'warm: processor µs a job',
+      'warm: CPU µs per job',
     ])
   })
 
   it('the web benchmark measures session requests before warm-up, after warm-up, with read-only sessions and with three clients', async () => {
     const [figures] = await bench('web', '--systems helios --rows sessions --requests 200')
     const rows = ['cold session', 'warm session', 'warm session without saves', 'warm session, 3 clients']
-    expect(measuredRows(figures)).toEqual(expect.arrayContaining(rows.map((row) => `${row}: processor µs a request`)))
+    expect(measuredRows(figures)).toEqual(expect.arrayContaining(rows.map((row) => `${row}: CPU µs per request`)))
   })
 
   it("the learner benchmark reports the leader's CPU time with and without learners", async () => {
@@ -63,8 +63,8 @@ describe.runIf(process.platform === 'linux')('the benchmarks of applications', {
   })
 
   it.each([
-    ['thread-pool', '--hashes 1', 'hashes on all: p50 in that without'],
-    ['large-commands', '--mib 9', 'longest turn in the others, ms'],
+    ['thread-pool', '--hashes 1', 'hashes on all: p50 ÷ p50 without hashes'],
+    ['large-commands', '--mib 9', 'longest turn in the other processes, ms'],
   ])('the %s benchmark with %s measures "%s"', async (name, flags, row) => {
     const [figures] = await bench(name, `${flags} --rounds 3 --seconds 0.1 --warm-up 0`)
     expect(measuredRows(figures)).toContain(row)

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
+import { packCheckouts } from '../../../benchmarks/src/cluster/packages.js'
 import type { Report } from '../../../benchmarks/src/report/report.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
@@ -19,6 +20,8 @@ describe.runIf(process.platform === 'linux')('bench:peers --regions', { timeout:
   it('without Go, bench:peers --regions skips etcd, measures every other load and removes its data', async () => {
     // Build the benchmarks here, because `npm test` doesn't.
     await node(['node_modules/typescript-native/bin/tsc', '-b', 'benchmarks'])
+    // Packing needs npm and tar, which the PATH below hides together with Go.
+    packCheckouts([], () => {})
     const directory = tempDirectory('helios-peers-regions-')
     const short = ['--round-trips', '1,3,2', '--seconds', '0.1', '--warm-up', '0.1', '--idle', '0']
     const args = ['benchmarks/peers.mjs', '--regions', ...short, '--directory', directory]

@@ -14,7 +14,7 @@ describe('heapSummary', () => {
     const node = made(2, 10, 'file:///x/dist/node/calls/pending-call.js', [made(3, 50, 'node:events')])
     const load = made(4, 40, 'file:///x/benchmarks/dist/cluster/host.js')
     expect(heapSummary(made(1, 0, '', [node, load]))).toBe(
-      'of the objects that stay, running the node 60 %, the load and its state machine 40 %',
+      'of the retained objects, node driver 60 %, load generator and state machine 40 %',
     )
   })
 })

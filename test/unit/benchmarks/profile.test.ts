@@ -1,6 +1,10 @@
 // Attribution of the samples in a CPU profile to the library's components.
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { profileSummary, profileTables } from '../../../benchmarks/src/measure/profile.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const frame = (functionName: string, url = '', lineNumber = 0) => ({ functionName, url, lineNumber })
 
@@ -27,6 +31,15 @@ describe('CPU profiles', () => {
       ['(garbage collector)', 40],
       ['send transports/tcp/lane.js:10', 10],
     ])
+  })
+
+  it("the CPU profile report attributes a function in the package's bundle to its module", () => {
+    const bundle = join(tempDirectory('helios-bundle-'), 'dist/joined/node-1.js')
+    mkdirSync(dirname(bundle), { recursive: true })
+    writeFileSync(bundle, ['core/a', 'codec/b', 'node/c'].map((name) => `// dist/${name}.js\ncode\n`).join(''))
+    const node = { id: 1, callFrame: frame('encode', pathToFileURL(bundle).href, 3) }
+    const [, functions] = profileTables({ nodes: [node], samples: [1], timeDeltas: [10] })
+    expect(functions?.rows).toEqual([['encode codec/b.js', 100]])
   })
 
   it("profileSummary reports thread utilization and each component's share", () => {

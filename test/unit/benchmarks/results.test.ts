@@ -124,10 +124,10 @@ describe('benchmark statistics', () => {
   })
 
   it("libraryTarget returns a benchmark's hard limit and goal, given the name of the performance target", () => {
-    expect(libraryTarget('one-proposer-p50-in-bare-node')).toEqual({
-      name: 'one-proposer-p50-in-bare-node',
-      floor: 1.35,
-      goal: 1.15,
+    expect(libraryTarget('restart-with-1M-entries-wal-s')).toEqual({
+      name: 'restart-with-1M-entries-wal-s',
+      floor: 1,
+      goal: 0.5,
       better: 'lower',
     })
   })
@@ -148,7 +148,7 @@ describe('benchmark reports', () => {
 
   it('a benchmark report in Markdown starts with the machine, Node version, commit and date, followed by the results table', () => {
     expect(markdown(report).split('\n')).toEqual([
-      '2 × cpu; Node v20; commit abc; 2026-01-02; others took 50 % of the processors at the beginning  ',
+      '2 × cpu; Node v20; commit abc; 2026-01-02; other programs used 50 % of the CPU at the start  ',
       'a note  ',
       '',
       '**Rates <of all>**',
@@ -202,10 +202,26 @@ describe('benchmark reports', () => {
     }
   }
 
-  it('the benchmark docs page lists performance targets in a separate table, with the reason for each missed goal', () => {
+  it('the benchmark docs page lists performance targets in a separate table', () => {
     expect(renderer()({ propose: 5 }).match(/^\| FLOOR.*/gm)).toEqual([
-      expect.stringMatching(/\| rate +\| 5 +\| 4 +\| 6,000 +\| `npm run bench -- propose` +\| a busy disk +\|/),
+      expect.stringMatching(/\| rate +\| 5 +\| 4 +\| 6,000 +\| `npm run bench -- propose` +\|$/),
     ])
+  })
+
+  it('rendering publishes no profile, and stores the tables of the summary page without showing them again', () => {
+    const directory = tempDirectory('helios-results-')
+    const page = join(directory, 'page.md')
+    writeFileSync(page, '<!-- results: npm run bench -- render -->\n<!-- end of results -->\n')
+    const tables = [undefined, 'summary', 'run'].map((shownIn) => ({
+      title: 'Title',
+      columns: ['cell'],
+      rows: [[`cell-${shownIn ?? 'page'}`]],
+      shownIn,
+    }))
+    writeJson(join(directory, 'propose.json'), { ...report, tables })
+    const files = renderResults({ directory, page, sections: [], json: '' })
+    const cells = files.map((file) => readFileSync(file, 'utf8').match(/cell-\w+/g))
+    expect(cells).toEqual([['cell-page'], ['cell-page', 'cell-summary']])
   })
 
   it('rendering one benchmark replaces its section and targets, and keeps those of the others even if other results lie beside it', () => {

@@ -35,11 +35,11 @@ it('the queue-kills benchmark computes lost jobs, repeated jobs and the longest 
   const lines = ['added 1 0', 'added 2 0', 'rejected 3 0', 'began 1 100', 'began 1 2600', 'ended 1 2650', '']
   expect(ledgerFigures(lines.join('\n'), [{ fromMs: 200, toMs: 3_000, downMs: 500 }])).toEqual({
     'kills; jobs added': '1; 2',
-    'until the process is back, s: median (most)': '0.5 (0.5)',
-    'adds that rejected': 1,
+    'restart time, s: median (max)': '0.5 (0.5)',
+    'rejected adds': 1,
     'jobs lost': 1,
     'jobs run twice': 1,
-    'until their second run, s: median (most)': '2.5 (2.5)',
-    'no job begins, s: median (most)': '2.4 (2.4)',
+    'time until their second run, s: median (max)': '2.5 (2.5)',
+    'pause in job starts, s: median (max)': '2.4 (2.4)',
   })
 })

@@ -46,28 +46,43 @@ it.each(['README.md', 'docs/reference/benchmark-results.md'])('%s shows the late
   expect(read(page), 'node scripts/readme-figures.mjs rewrites them').toBe(withFigures(root, page))
 })
 
-it('the README compares the default codec with the fastest peer of each load, and shows the load under which helios-raft does worst', () => {
-  const peers = `### peers
-
-| system | load | operations/s | p50 µs | lowest..highest operations/s |
-|---|---|---|---|---|
-| helios-wal | propose-at-64 | 9,000 | 1 | 8900..9100 |
-| helios-wal-msgpack | propose-at-64 | 6,000 | 1 | 5900..6100 |
-| hashicorp-wal | propose-at-64 | 2,000 | 1 | 1900..2100 |
-| dragonboat | propose-at-64 | 4,000 | 1 | 3900..4100 |
-| helios-wal-msgpack | propose-at-1024-16KiB | 600 | 1 | 500..700 |
-| dragonboat | propose-at-1024-16KiB | 1,000 | 1 | 900..1100 |
-| helios-wal-msgpack | propose-at-1 | 400 | 2,500 | 300..500 |
-| dragonboat | propose-at-1 | 250 | 4,000 | 150..350 |
-| hashicorp-wal | propose-at-1 | 500 | 2,000 | 400..600 |
-`
+it('the README compares both stores with the fastest peer of each load, and shows the load under which helios-raft does worst', () => {
+  const rates = [
+    ['helios-wal', 'propose-at-64', 9_000],
+    ['helios-wal-msgpack', 'propose-at-64', 6_000],
+    ['helios-level-msgpack', 'propose-at-64', 3_000],
+    ['hashicorp-wal', 'propose-at-64', 2_000],
+    ['dragonboat', 'propose-at-64', 4_000],
+    ['helios-wal-msgpack', 'propose-at-1024', 900],
+    ['dragonboat', 'propose-at-1024', 1_000],
+    ['helios-wal-msgpack', 'propose-at-1024-16KiB', 600],
+    ['dragonboat', 'propose-at-1024-16KiB', 1_000],
+    ['helios-wal-msgpack', 'propose-at-1', 400],
+    ['helios-level-msgpack', 'propose-at-1', 200],
+    ['dragonboat', 'propose-at-1', 250],
+    ['hashicorp-wal', 'propose-at-1', 500],
+  ]
+  const tables = [
+    { columns: ['system', 'load', 'operations/s', 'lowest..highest operations/s'], rows: rates },
+    {
+      columns: ['ours', 'divided by', 'load', 'throughput'],
+      rows: [['helios-wal-msgpack', 'dragonboat', 'propose-at-64', 1.4]],
+    },
+  ]
+  const peers = {
+    benchmark: 'peers',
+    conditions: { machine: '2 × Intel(R) Xeon(R) Processor @ 2.00GHz, 8 GiB' },
+    tables,
+  }
   const root = tempDirectory('helios-figures-')
   mkdirSync(join(root, 'benchmarks'))
-  writeFileSync(join(root, 'benchmarks/measurements.md'), peers)
+  writeFileSync(join(root, 'benchmarks/measurements.jsonl'), JSON.stringify(peers))
   writeFileSync(join(root, 'README.md'), read('README.md'))
   const page = withFigures(root, 'README.md')
-  expect(page).toContain('store 5,900–6,100 writes a second for 64 callers')
-  expect(page).toContain('the fastest peer that we have run, dragonboat, stores 3,900–4,100.')
-  expect(page).toContain('For one caller, that peer is hashicorp/raft: 400–600 against our 300–500.')
-  expect(page).toContain('With 1,024 callers and commands of 16 KiB, dragonboat wins: 900–1,100 against our 500–700.')
+  expect(page).toContain('2 cores (Intel Xeon @ 2.00GHz); slower cores narrow')
+  expect(page).toContain("64 callers, `walStorage` reaches 1.4 times dragonboat's throughput, and `levelStorage` 0.75.")
+  expect(page).toContain(
+    "one caller, `walStorage` reaches 0.8 times hashicorp/raft's throughput, and `levelStorage` 0.4.",
+  )
+  expect(page).toContain("1,024 callers and 16 KiB commands, `walStorage` reaches 0.6 times dragonboat's.")
 })

@@ -8,7 +8,7 @@ import type { LevelWorkload } from './systems.js'
 type Summary = Readonly<Record<'perSecond' | 'p50Us' | 'p99Us' | 'cpuUs' | 'clientCpuUs', number>>
 
 const LOAD = ['operation', 'callers', 'system']
-const FIGURES = ['operations/s', 'p50 µs', 'p99 µs', 'processor µs an operation', 'and in the client']
+const FIGURES = ['operations/s', 'p50 µs', 'p99 µs', 'CPU µs per operation', 'client CPU µs per operation']
 const RATIOS = ['throughput', 'lowest..highest', 'p50', 'p99', 'processor time', "with etcd's client"]
 
 export function levelTables(taken: readonly LevelResults[]): Pick<Required<Report>, 'tables' | 'figures'> {
@@ -25,8 +25,8 @@ export function levelTables(taken: readonly LevelResults[]): Pick<Required<Repor
   })
   const ratioRows = pairs.map(([results, etcd]) => [...loadCells(results.workload), ...ratioCells(results, etcd)])
   const tables = [
-    { title: 'What each database does', columns: [...LOAD, ...FIGURES], rows: figureRows },
-    { title: "Divided by etcd's figures", columns: [...LOAD, ...RATIOS], rows: ratioRows },
+    { title: 'Throughput and latency', columns: [...LOAD, ...FIGURES], rows: figureRows },
+    { title: 'Ratio to etcd', columns: [...LOAD, ...RATIOS], rows: ratioRows },
   ].filter(({ rows }) => rows.length > 0)
   return { tables, figures: Object.fromEntries(pairs.flatMap(([results, etcd]) => figuresOf(results, etcd))) }
 }

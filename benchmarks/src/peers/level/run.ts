@@ -13,7 +13,7 @@ import { runLevelRounds } from './rounds.js'
 export async function runLevel(options: PeersOptions & { readonly keys: number }): Promise<number> {
   const hasGo = missingTools(['etcd']).length === 0
   const skipped = 'skipped: etcd: there is no go on the PATH (https://go.dev/dl)'
-  progress(hasGo ? 'building the programs in Go, which takes minutes the first time' : skipped)
+  progress(hasGo ? 'building the Go programs, which takes minutes the first time' : skipped)
   if (hasGo) await buildGoPrograms()
   const conditions = await machineConditions(options, progress)
   const names = ['helios-raft', ...(hasGo ? (['etcd'] as const) : []), 'classic-level'] as const

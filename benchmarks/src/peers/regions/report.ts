@@ -42,17 +42,17 @@ export function regionTables(measurements: readonly RegionMeasurement[], roundTr
     return { title, columns: Object.keys(all), rows: chosen.map((row) => Object.values(all).map((cell) => cell(row))) }
   }
   return [
-    table('lone write', 'A lone write', {
+    table('lone write', 'Write latency of a single caller', {
       'p50 ms': (row) => medianOf(row, latencyMs),
       'minimum ms': ({ workload }) => minimumWriteMs(roundTrips, workload.member),
       '/ minimum': (row) => timesMinimum(row, roundTrips),
       '/ etcd': (row) => row.ratioTo('etcd', latencyMs),
     }),
-    table('lone read', 'A lone linearizable read', {
+    table('lone read', 'Linearizable read latency of a single caller', {
       'p50 ms': (row) => medianOf(row, latencyMs),
       '/ etcd': (row) => row.ratioTo('etcd', latencyMs),
     }),
-    table('throughput', `${CALLERS} callers, and a small write beside them`, {
+    table('throughput', `${CALLERS} callers, and one concurrent small write`, {
       bytes: ({ workload }) => workload.bytes,
       'writes/s': (row) => medianOf(row, perSecond),
       'lowest..highest': ({ rounds }) =>

@@ -17,7 +17,7 @@ export async function runRegions(options: RegionOptions): Promise<number> {
   const { roundTrips, rounds, seconds } = options
   const hasGo = missingTools(['etcd']).length === 0
   const skipped = 'skipped: etcd: there is no go on the PATH (https://go.dev/dl)'
-  progress(hasGo ? 'building the programs in Go, which takes minutes the first time' : skipped)
+  progress(hasGo ? 'building the Go programs, which takes minutes the first time' : skipped)
   if (hasGo) await buildGoPrograms()
   const conditions = await machineConditions(options, progress)
   const links = await checkLinks(options)
@@ -48,7 +48,7 @@ async function checkLinks({ roundTrips, directory }: RegionOptions): Promise<Tab
   const measuredMs = await measureBareRoundTrips(roundTrips, directory)
   return {
     title: 'Bare round trips through the relays',
-    columns: ['link', 'set to, ms', 'p50 ms', 'error ms', `within ${TOLERANCE_MS} ms`],
+    columns: ['link', 'configured ms', 'p50 ms', 'error ms', `within ${TOLERANCE_MS} ms`],
     rows: roundTrips.map((setMs, at) => {
       const bareMs = measuredMs[at] ?? Number.NaN
       const verdict = Math.abs(bareMs - setMs) <= TOLERANCE_MS ? 'yes' : 'NO: is the machine busy?'

@@ -102,11 +102,12 @@ describe('COMPARISONS', () => {
     ])
   })
 
-  it('the benchmark comparisons with a performance target are those of helios-wal with dragonboat at 64 callers and with hashicorp/raft at one', () => {
+  it('the benchmark comparisons with a performance target are those of helios-wal with dragonboat at 64 callers and with hashicorp/raft at one, also with slow syncs', () => {
     const judged = COMPARISONS.filter((each) => targetOf(each) !== null)
     expect(judged.map((each) => [comparisonName(each), each.bounds])).toEqual([
       ['helios-wal-in-dragonboat-propose-at-64', [1, 2]],
       ['helios-wal-in-hashicorp-wal-propose-at-1', [0.74, 1.1]],
+      ['helios-wal-slow-sync-in-hashicorp-wal-slow-sync-propose-at-1', [1.1, 1.6]],
     ])
   })
 
@@ -150,12 +151,11 @@ describe('peersReport', () => {
     expect(report.figures).toEqual({ 'atlas-in-etcd-set-at-64': 3.1 })
     expect(text).toContain('m; Node v20; commit abc; 2026-01-02')
     expect(text).toContain('etcd 9')
-    expect(text).toMatch(
-      /\| atlas +\| set-at-64 \| 310 +\| 50 +\| 500 +\| too few calls \| 300\.\.320 +\| 3 +\| 20 +\| 500 +\| 250 +\| 0\.5 +\| 4 +\|/,
-    )
+    expect(text).toMatch(/\| atlas +\| set-at-64 \| 310 +\| 50 +\| 500 +\| too few calls \| 300\.\.320 +\|/)
+    expect(text).toMatch(/\| atlas +\| set-at-64 \| 3 +\| 20 +\| 500 +\| 250 +\| 0\.5 +\| 4 +\|/)
     expect(text).toMatch(/\| redis +\| set-at-64 \| 1,000 +\| 50 +\| 500 +\| 900 +\|/)
     expect(text).toContain('`bytesCodec`')
-    expect(text).toContain(CAN_PAUSE ? 'the processes of the others stand still' : 'the others are idle')
+    expect(text).toContain(CAN_PAUSE ? 'the others are paused' : 'the others are idle')
     expect(text).toMatch(/\| atlas +\| set-at-64 \| 155 +\| 310 +\| 50 +\| 20 +\| 2\.5 +\|/)
     expect(text).toMatch(/\| atlas +\| etcd +\| set-at-64 \| 3\.1 +\| 3 +\| 3\.2 +\| 1 +\|/)
   })
