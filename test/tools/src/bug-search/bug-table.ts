@@ -1,4 +1,4 @@
-// Formats the results of the seeded-bug hunts as a table, for the terminal and for the docs: for each bug, how many
+// Formats the results of the seeded-bug hunts as a table, for the terminal and in Markdown: for each bug, how many
 // seeds it took and which checks found it.
 import type { Check } from '../../../../dist/testing/checkers/checks.js'
 import type { SearchResult } from './search-plan.js'
@@ -18,6 +18,8 @@ interface BugRow {
 /** Markers around the generated table in a file. The rest of the file is left unchanged. */
 export const TABLE_BEGIN = '<!-- begin: npm run bugs -->'
 export const TABLE_END = '<!-- end: npm run bugs -->'
+/** A file that has this marker instead of `TABLE_BEGIN` gets only the summary line. */
+const SUMMARY_BEGIN = '<!-- begin: summary of npm run bugs -->'
 
 /** Returns a row for each bug, in the given order. */
 export function rowsOf(bugs: readonly string[], results: readonly SearchResult[]): readonly BugRow[] {
@@ -53,7 +55,7 @@ export function textTable(rows: readonly BugRow[]): string {
   return [`${line(header)}  what is done wrong`, ...lines].join('\n')
 }
 
-/** Returns the Markdown table for the docs, with a note on how its numbers were measured. */
+/** Returns the Markdown table, below a line that sums it up and says how it was measured. */
 export function markdownTable(rows: readonly BugRow[], origin: string): string {
   const lines = rows.map((row) => {
     const { bug, isFound, seeds, checks } = row
@@ -74,10 +76,13 @@ export function markdownTable(rows: readonly BugRow[], origin: string): string {
 
 /** Returns `text` with the table between its markers replaced, or null if it has no markers. */
 export function withTable(text: string, table: string): string | null {
-  const begin = text.indexOf(TABLE_BEGIN)
+  const marker = text.includes(SUMMARY_BEGIN) ? SUMMARY_BEGIN : TABLE_BEGIN
+  const begin = text.indexOf(marker)
   const end = text.indexOf(TABLE_END)
   if (begin === -1 || end < begin) return null
-  return `${text.slice(0, begin + TABLE_BEGIN.length)}\n${table}\n${text.slice(end)}`
+  const [summary = ''] = table.split('\n')
+  const content = marker === SUMMARY_BEGIN ? summary : table
+  return `${text.slice(0, begin + marker.length)}\n${content}\n${text.slice(end)}`
 }
 
 /** Returns the median; for an even count, the lower of the two middle values. */

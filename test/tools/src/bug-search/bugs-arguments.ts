@@ -20,7 +20,8 @@ export const BUGS_USAGE: string = `usage: npm run bugs -- [--bug NAME] [--seed S
   --seed S         the first seed, 0 to 2^64-1 (default 1)
   --max-seeds N    how many seeds may find nothing before a bug counts as not found (default 2000)
   --repeats K      hunt each bug K times, from seeds N apart, for the median (default 1)
-  --markdown FILE  write the table into FILE, between its two marker comments`
+  --markdown FILE  write the table into FILE, between its two marker comments;
+                   test/tools/seeded-bugs.md gets only the summary`
 
 const MAX_SEEDS = 1_000_000
 const MAX_REPEATS = 1_000

@@ -1,14 +1,18 @@
 // `npm run bugs`: runs the simulator against each seeded bug until a seed ends with a violation. Prints progress on
 // stderr, and a table followed by one key=value line on stdout. Exits with 0 if every bug was found, 1 if one was not,
-// and 2 on a usage error.
-import { readFileSync, writeFileSync } from 'node:fs'
+// and 2 on a usage error. A search for all bugs also saves its table in data/bugs.
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { availableParallelism, cpus } from 'node:os'
+import { dirname } from 'node:path'
 import { textOf } from '../../../../dist/errors.js'
 import { UsageError } from '../base/command-line.js'
+import { bugNames } from '../bugs/index.js'
 import { markdownTable, rowsOf, summaryLine, TABLE_BEGIN, TABLE_END, textTable, withTable } from './bug-table.js'
 import { BUGS_USAGE, type BugsArguments, parseBugsArguments } from './bugs-arguments.js'
 import { runHunts } from './search.js'
 import type { BugSearch, SearchResult } from './search-plan.js'
+
+const RESULTS_FILE = 'data/bugs/results.md'
 
 async function main(argv: readonly string[]): Promise<number> {
   const options = parseBugsArguments(argv)
@@ -25,7 +29,10 @@ async function main(argv: readonly string[]): Promise<number> {
     console.error(`${results.length} of ${hunts.length}: ${describe(result, maxSeeds)}`)
   })
   const rows = rowsOf(bugs, results)
-  if (markdownFile !== undefined) writeTable(markdownFile, markdownTable(rows, originOf(argv)))
+  const table = markdownTable(rows, originOf(argv))
+  if (markdownFile !== undefined) writeTable(markdownFile, table)
+  // A quick search for one bug must not overwrite the results of a full search.
+  if (bugs.length === bugNames().length) saveResults(table)
   console.log(textTable(rows))
   console.log(summaryLine(rows))
   return rows.every(({ isFound }) => isFound) ? 0 : 1
@@ -58,6 +65,12 @@ function isMarkdownArgument(argv: readonly string[], at: number): boolean {
 function checkMarkers(file: string): void {
   if (withTable(readFileSync(file, 'utf8'), '') !== null) return
   throw new UsageError(`--markdown ${file} has no lines ${TABLE_BEGIN} and ${TABLE_END} to write between`)
+}
+
+function saveResults(table: string): void {
+  mkdirSync(dirname(RESULTS_FILE), { recursive: true })
+  writeFileSync(RESULTS_FILE, `${table}\n`)
+  console.error(`wrote ${RESULTS_FILE}`)
 }
 
 function writeTable(file: string, table: string): void {

@@ -1,6 +1,5 @@
 // The table on the results page of `npm run soak`: one row for each separately run share (part) of the soak test, and a
-// total. The page is the permanent record, so rows from other machines are kept even though their result files aren't
-// present.
+// total. Rows from other machines are kept even though their result files aren't present.
 import { UsageError } from '../base/command-line.js'
 import type { Part } from './part.js'
 
@@ -16,6 +15,9 @@ const HEAD = [
 ]
 const LINE = /^\| (\d+) \| `(\w+)` \|((?: [\d,.]+ \|){5})$/
 const MS_PER_HOUR = 3_600_000
+
+/** A results page without any row. */
+export const EMPTY_PAGE: string = `# Results of the soak test\n\n${BEGIN}\n${END}\n`
 
 interface Line {
   readonly number: number

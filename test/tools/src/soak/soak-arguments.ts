@@ -2,6 +2,7 @@
 import { availableParallelism } from 'node:os'
 import { parseCount, parseOptions, UsageError } from '../base/command-line.js'
 import { bugNames } from '../bugs/index.js'
+import { defaultPageIn } from './page-file.js'
 import { SEEDS_PER_PART } from './part.js'
 
 export interface SoakArguments {
@@ -22,7 +23,6 @@ export interface SoakArguments {
 const DIRECTORY = 'data/soak'
 /** The directory in which `npm run years`, an alias of `npm run soak`, saves its results. */
 const ALIAS_DIRECTORY = 'data/years'
-const PAGE = 'test/tools/soak.md'
 const MAX_PART = 1_000_000
 const MAX_THREADS = 64
 const MS_PER_MINUTE = 60_000
@@ -37,7 +37,7 @@ export const SOAK_USAGE: string = `usage: npm run soak -- --part N [--minutes M 
   --bug NAME       switch a seeded bug on; such a search stays off the page
   --sum            search nothing, and write the parts in the directory to the page
   --directory DIR  where parts are saved (default ${DIRECTORY}; parts in ${ALIAS_DIRECTORY} are found too)
-  --page FILE      default ${PAGE}`
+  --page FILE      the page that gets the table of results (default ${defaultPageIn('DIR')})`
 
 /** @throws UsageError that names the argument and the value */
 export function parseSoakArguments(argv: readonly string[]): SoakArguments {
@@ -62,7 +62,7 @@ export function parseSoakArguments(argv: readonly string[]): SoakArguments {
     threadCount: parseCount('--threads', threads, { most: MAX_THREADS }),
     bug,
     directories: given.directory === undefined ? [DIRECTORY, ALIAS_DIRECTORY] : [given.directory],
-    pageFile: given.page ?? PAGE,
+    pageFile: given.page ?? defaultPageIn(given.directory ?? DIRECTORY),
     wantsHelp,
   }
 }

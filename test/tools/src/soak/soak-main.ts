@@ -1,7 +1,7 @@
 // `npm run soak`: runs one numbered share (part) of the soak test until stopped, saves the results after each batch,
 // and writes the totals to the results page. Ends with one key=value line on stdout. Exits with 0 if the part found no
 // violation, 1 if it found one, and 2 if the test can't start.
-import { existsSync, mkdirSync, readFileSync } from 'node:fs'
+import { mkdirSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { textOf } from '../../../../dist/errors.js'
 import { UsageError } from '../base/command-line.js'
@@ -9,9 +9,10 @@ import type { SeedResult } from '../sim/run-seed.js'
 import { runOn } from '../sim/seed-runner.js'
 import { type SeedRequest, SeedThread } from '../sim/seed-thread.js'
 import { currentCommit } from './commit.js'
-import { checkContinues, summaryOf, withParts } from './page.js'
+import { checkContinues, summaryOf } from './page.js'
+import { updatePage } from './page-file.js'
 import { countRun, newPart, type Part, replayOf, takeBatch } from './part.js'
-import { fileOf, findFile, loadPart, partsIn, replaceFile, savePart } from './part-file.js'
+import { fileOf, findFile, loadPart, savePart } from './part-file.js'
 import { parseSoakArguments, SOAK_USAGE, type SoakArguments } from './soak-arguments.js'
 
 const PROGRESS_MS = 60_000
@@ -90,12 +91,7 @@ function report({ violation, replay }: Part['findings'][number]): void {
 }
 
 function writePage({ directories, pageFile }: SoakArguments): void {
-  if (!existsSync(pageFile)) throw new UsageError(`there is no page ${pageFile}`)
-  const page = readFileSync(pageFile, 'utf8')
-  const written = withParts(page, directories.flatMap(partsIn))
-  if (written === page) return
-  replaceFile(pageFile, written)
-  console.error(`wrote ${pageFile}`)
+  if (updatePage(pageFile, directories)) console.error(`wrote ${pageFile}`)
 }
 
 try {

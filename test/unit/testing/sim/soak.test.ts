@@ -7,6 +7,7 @@ import { runSeed, type SeedResult } from '../../../tools/src/sim/run-seed.js'
 import type { SeedRequest } from '../../../tools/src/sim/seed-thread.js'
 import { parseSimArguments } from '../../../tools/src/sim/sim-arguments.js'
 import { checkContinues, withParts } from '../../../tools/src/soak/page.js'
+import { updatePage } from '../../../tools/src/soak/page-file.js'
 import { fileOf, findFile, loadPart, partsIn, savePart } from '../../../tools/src/soak/part-file.js'
 import {
   countRun,
@@ -148,6 +149,18 @@ describe('soak.md', () => {
       .replace('<!-- end', '\nThat is 0.01 simulated years.\n<!-- end')
     expect(withParts(older, [])).toBe(page)
     expect(() => checkContinues(older, fresh(1))).toThrow(/has 64 runs of part 1/)
+  })
+
+  it('the soak test creates its default results page next to the saved parts, but refuses a missing --page', () => {
+    const directory = tempDirectory('helios-soak-')
+    const part = after(1, fresh(1))
+    savePart(fileOf(directory, part), part)
+    const { pageFile, directories } = parseSoakArguments(['--sum', '--directory', directory])
+    expect(pageFile).toBe(join(directory, 'results.md'))
+    expect(updatePage(pageFile, directories)).toBe(true)
+    expect(readFileSync(pageFile, 'utf8')).toContain('| 1 | `abc` | 64 |')
+    expect(updatePage(pageFile, directories)).toBe(false)
+    expect(() => updatePage(join(directory, 'mistyped.md'), directories)).toThrow(/there is no page/)
   })
 
   it('the committed soak test results page (soak.md) is formatted exactly as its generator writes it', () => {
