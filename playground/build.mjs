@@ -23,7 +23,8 @@ const REPLACED = {
 
 /** The description of each check of the simulator, by name, from the tables in the docs. */
 function checks() {
-  const rows = [...read('src/testing/checkers/README.md').matchAll(/^\| `([a-z-]+)` \| (.+) \|$/gm)]
+  const tables = read('docs/reference/simulator-checks.md') + read('test/tools/checks.md')
+  const rows = [...tables.matchAll(/^\| `([a-z-]+)` \| (.+) \|$/gm)]
   const plain = (text) => text.replace(/\[([^\]]+)\]\([^)]*\)/g, '$1').replaceAll('`', '')
   return Object.fromEntries(rows.map(([, name, text]) => [name, plain(text)]))
 }

@@ -1,4 +1,4 @@
-// The descriptions of the simulator's checks, by name. The build takes them from src/testing/checkers/README.md.
+// The descriptions of the simulator's checks, by name. The build takes them from the tables in the docs.
 declare const CHECKS: Readonly<Record<string, string>>
 
 /** Returns the description of a check, or null if it isn't listed. */

@@ -121,12 +121,13 @@ describe('reference pages', () => {
     expect(kinds.filter((kind) => !rows.includes(kind))).toEqual([])
   })
 
-  it('the README of the checkers has a row for each simulator check, and no others', () => {
+  it('the two pages of checks together have one row for each simulator check, and no others', () => {
     const source = read('src/testing/checkers/checks.ts')
     const union = source.slice(source.indexOf('export type Check'), source.indexOf('export interface Violation'))
     const checks = [...union.matchAll(/^ {2}\| '([a-z-]+)'/gm)].map(([, check]) => check ?? '')
     expect(checks.length).toBeGreaterThan(70)
-    expect([...rowsOf('src/testing/checkers/README.md')].sort()).toEqual(checks.sort())
+    const rows = ['docs/reference/simulator-checks.md', 'test/tools/checks.md'].flatMap(rowsOf)
+    expect(rows.sort()).toEqual(checks.sort())
   })
 
   it('the guide to testing a state machine has a row for each fault', () => {

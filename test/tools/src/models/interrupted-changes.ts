@@ -1,5 +1,4 @@
-// Models of membership changes that elections and crashes interrupt, which is where stuck states arise. The model
-// checker's README lists their bounds.
+// Models of membership changes that elections and crashes interrupt, which is where stuck states arise.
 import type { Model } from '../../../../dist/testing/model-checker/model.js'
 
 /** A model without the settings that it shares with all others. */

@@ -1,5 +1,5 @@
-// The part of a run after the faults: heals the cluster step by step, and requires service in each scenario. The README
-// of the checkers lists the steps, and what excuses a cluster from them.
+// The part of a run after the faults: heals the cluster step by step, and requires service in each scenario.
+// test/tools/checks.md lists the steps, and test/tools/excuses.md what excuses a cluster from them.
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { CallerAction } from '../../../../dist/testing/cluster/caller.js'
 import { canMakeProgress } from '../../../../dist/testing/cluster/quorum-view.js'
