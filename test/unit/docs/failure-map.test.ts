@@ -5,7 +5,7 @@ import { brokenReferencesIn, isSimulatorName, read } from './references.js'
 
 describe('failure-map.md', () => {
   const [failures = ''] = read('test/failure-map.md').split('\n## Broken assumptions')
-  const rows = [...failures.matchAll(/^\| (?!-|failure)([^|]+) \|[^|]+\|([^|]*)\|$/gm)]
+  const rows = [...failures.matchAll(/^\| (?!-|failure)([^|]+) \|([^|]*)\|$/gm)]
 
   it('every test cited in failure-map.md exists', () => {
     const complaints = rows.flatMap(([, trouble, proof = '']) => {
