@@ -1,6 +1,6 @@
 // Bundles the compiled modules of the published package, because resolving, reading and linking hundreds of small files
-// takes more than half of the import time. Every module keeps its path and re-exports from one of a few bundles, so all
-// importers get the same classes.
+// takes more than half of the import time. A module that unbundled code imports keeps its path and re-exports from one
+// of a few bundles, so all importers get the same classes.
 import { readFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import { rolldown } from 'rolldown'
@@ -63,10 +63,11 @@ export function filesOf(entry) {
 }
 
 /**
- * Resolves with the paths of the modules that it has rewritten.
+ * Resolves with the paths of the modules that it has bundled.
  * @param stage - a disposable directory with package.json and a built `dist`
+ * @param importsByModule - the files that each module of `dist` imports directly
  */
-export async function bundleLibrary(stage) {
+export async function bundleLibrary(stage, importsByModule) {
   const dist = join(stage, 'dist')
   const { exports } = JSON.parse(readFileSync(join(stage, 'package.json'), 'utf8'))
   const entries = Object.entries(exports).filter(([name, { default: file }]) => file && !UNBUNDLED.includes(name))
@@ -80,10 +81,15 @@ export async function bundleLibrary(stage) {
   }
   const nameOf = (file) => relative(dist, file).replace(/\.js$/, '').replaceAll(sep, '/')
   const modulesOf = (all) => [...users.keys()].filter((file) => users.get(file) === all).map(nameOf)
+  // The bundles export only what these modules do, and leave out the code that nothing uses.
+  const inputs = [
+    ...entries.map(([, { default: file }]) => join(stage, file)),
+    ...[...importsByModule].flatMap(([file, imports]) => (users.has(file) ? [] : imports)),
+  ].filter((file) => users.has(file))
   const bundle = await rolldown({
     // A comment above each module in a bundle gives its path from here.
     cwd: stage,
-    input: Object.fromEntries([...users.keys()].map((file) => [nameOf(file), file])),
+    input: Object.fromEntries(inputs.map((file) => [nameOf(file), file])),
     platform: 'node',
     external: isPackage,
     plugins: [movedTo(join(dist, JOINED))],

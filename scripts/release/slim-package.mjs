@@ -22,10 +22,12 @@ export async function slimPackage(stage) {
   writeFileSync(join(dist, 'core/build-id'), coreBuild())
   removeSourceMaps(dist)
 
-  // Other modules may be loaded by their path, so only the re-exports that the bundler left behind are candidates.
-  const reExports = new Set(await bundleLibrary(stage))
-  const modules = filesIn(dist).filter((file) => file.endsWith('.js'))
-  const needed = [...entriesOf('default').map(inStage), ...modules.filter((file) => !reExports.has(file))]
+  const listModules = () => filesIn(dist).filter((file) => file.endsWith('.js'))
+  const importsByModule = new Map(listModules().map((file) => [file, importsOf(file, '.js')]))
+  // Other modules may be loaded by their path, so only the bundled ones are candidates for removal.
+  const bundled = new Set(await bundleLibrary(stage, importsByModule))
+  const modules = listModules()
+  const needed = [...entriesOf('default').map(inStage), ...modules.filter((file) => !bundled.has(file))]
   removeAllBut(modules, importedBy(needed, '.js'))
 
   // `exports` hides the other declarations from a user's compiler.
@@ -58,11 +60,15 @@ function removeAllBut(files, kept) {
 function importedBy(roots, extension) {
   const found = new Set(roots)
   for (const file of found) {
-    const { importedFiles, referencedFiles } = ts.preProcessFile(readFileSync(file, 'utf8'))
-    const paths = [...importedFiles.filter(({ fileName }) => fileName.startsWith('.')), ...referencedFiles]
-    for (const { fileName } of paths) found.add(join(dirname(file), fileName.replace(/\.js$/, extension)))
+    for (const imported of importsOf(file, extension)) found.add(imported)
   }
   return found
+}
+
+function importsOf(file, extension) {
+  const { importedFiles, referencedFiles } = ts.preProcessFile(readFileSync(file, 'utf8'))
+  const paths = [...importedFiles.filter(({ fileName }) => fileName.startsWith('.')), ...referencedFiles]
+  return paths.map(({ fileName }) => join(dirname(file), fileName.replace(/\.js$/, extension)))
 }
 
 /** Returns the files that the published pages link to. `listed` is the field `files` of package.json. */
