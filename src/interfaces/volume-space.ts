@@ -16,5 +16,27 @@ export function defaultReserveBytes({ totalBytes }: VolumeSpace): number {
   return Math.min(Math.floor(totalBytes * RESERVE_SHARE), MAX_DEFAULT_RESERVE_BYTES)
 }
 
+/** Below this share of its reserve, a node accepts no entries. The rest is for checkpoints and compaction. */
+export const FLOOR_SHARE: number = 1 / 4
+
+/**
+ * The free space that LevelDB needs with its smallest tables, of 1 MiB. A compaction of level 0 rewrites that level and
+ * level 1 before it deletes anything. That is usually 15 MiB, but under load they grow to 12 tables and about 30 MiB.
+ */
+const COMPACTION_BYTES: number = 48 * 1024 * 1024
+/** A smaller volume can't spare the headroom. One of 128 MiB is still above this after its file system's overhead. */
+const MIN_VOLUME_BYTES: number = 100 * 1024 * 1024
+
+/**
+ * Returns the space to leave free in addition to the default reserve, so that a LevelDB compaction still fits once the
+ * node accepts no entries. It is 0 from 960 MiB up. The cap keeps a volume writable while half of it is free.
+ */
+export function compactionHeadroomBytes(volume: VolumeSpace): number {
+  if (volume.totalBytes < MIN_VOLUME_BYTES) return 0
+  const reserveBytes = defaultReserveBytes(volume)
+  const missingBytes = COMPACTION_BYTES - Math.floor(reserveBytes * FLOOR_SHARE)
+  return Math.min(Math.max(0, missingBytes), reserveBytes)
+}
+
 /** A margin above the reserve, as a share of it. Optional work leaves it free, so that commands aren't refused. */
 export const MARGIN_SHARE: number = 1 / 4

@@ -3,7 +3,7 @@
 import { readdir } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Level } from 'level'
-import { defaultReserveBytes } from '../../interfaces/volume-space.js'
+import { compactionHeadroomBytes, defaultReserveBytes } from '../../interfaces/volume-space.js'
 import { volumeSpaceOf } from '../../stores/files/space.js'
 import { journalsAmong } from '../../stores/level/file-names.js'
 import { trimInfoLog } from '../../stores/level/info-log.js'
@@ -48,7 +48,10 @@ export function levelTables(folder: string, options: LevelTablesOptions): Tables
     space: async () => {
       const volume = await volumeSpaceOf(folder)
       if (volume === null) return { freeBytes: Number.POSITIVE_INFINITY, reserveBytes: 0 }
-      return { freeBytes: volume.freeBytes, reserveBytes: reserveBytes ?? defaultReserveBytes(volume) }
+      return {
+        freeBytes: volume.freeBytes,
+        reserveBytes: reserveBytes ?? defaultReserveBytes(volume) + compactionHeadroomBytes(volume),
+      }
     },
     startCompaction: async (first, last) => {
       await trimInfoLog(folder)

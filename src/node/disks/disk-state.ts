@@ -47,6 +47,8 @@ export interface DiskOwner {
   readonly logProgress?: ProgressLog
   readonly logError?: ProgressLog
   readonly reserveBytes?: number | undefined
+  /** Set while opening by a state that is stored in LevelDB. */
+  hasLevelDb?: boolean
   readonly ownCommands?: OwnCommands
   /** Stops the node with a fatal error. */
   fail(error: RaftError): void
@@ -167,6 +169,7 @@ export class DiskState implements Machine {
       reportCorruption,
       logProgress,
       reserveBytes: owner.reserveBytes,
+      declareLevelDb: () => void (owner.hasLevelDb = true),
       declareCommands,
       recordReads,
       reportBuffered: (sizeBytes) => void (this.bufferedBytes += sizeBytes),

@@ -38,6 +38,7 @@ export class DiskStates implements DiskOwner {
   logError: ProgressLog = ignore
   /** The configured disk reserve. Set before `open`. */
   reserveBytes: number | undefined
+  hasLevelDb = false
   readonly #named: NamedDiskStates
   readonly #all: readonly DiskState[]
   /** Each state's stored commit records (receipts), kept from `open` until `check` has verified them. */

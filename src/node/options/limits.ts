@@ -31,7 +31,8 @@ export interface Limits {
   /**
    * Disk space that the node leaves free. Commands that add data are rejected with RAFT_NO_SPACE unless a majority of the
    * voters has more. A copy of the states on disk, for a backup or a peer, fails before it uses the reserve; other
-   * snapshots free space, and may use part of it. 0 turns the reserve off.
+   * snapshots free space, and may use part of it. 0 turns the reserve off. Unless this option is set, a node with
+   * LevelDB on a volume of 100 to 960 MiB also leaves up to 39 MiB of headroom for compactions.
    * @defaultValue 20% of the volume, at most 512 MiB
    */
   diskReserveBytes?: number | undefined

@@ -4,9 +4,9 @@ import { isNonRetaining, markNonRetaining } from '../../buffers.js'
 import { RaftError } from '../../errors.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
-import { MARGIN_SHARE, type VolumeSpace } from '../../interfaces/volume-space.js'
+import { FLOOR_SHARE, MARGIN_SHARE, type VolumeSpace } from '../../interfaces/volume-space.js'
 import { ignore } from '../platform/promises.js'
-import { type DiskSpace, FLOOR_SHARE, isPlausible, orNull } from '../space/disk-space.js'
+import { type DiskSpace, isPlausible, orNull } from '../space/disk-space.js'
 import { mebibytes, SPACE_ADVICE } from '../space/space-status.js'
 
 /** The space is checked again after this share of the reserve has been written. */
@@ -158,10 +158,11 @@ export class ReservingSnapshotStore implements SnapshotStore {
     { neededBytes, keptShare }: { readonly neededBytes: number; readonly keptShare: number },
   ): RaftError | null {
     const keptBytes = this.#context.diskSpace.reserveOf(volume) * keptShare
-    if (volume.freeBytes - neededBytes >= keptBytes) return null
+    const freeBytes = this.#context.diskSpace.freeBytesOf(volume)
+    if (freeBytes - neededBytes >= keptBytes) return null
     return new RaftError(
       'RAFT_NO_SPACE',
-      `the snapshot needs at least ${mebibytes(neededBytes)} more, but ${mebibytes(volume.freeBytes)} are free and ` +
+      `the snapshot needs at least ${mebibytes(neededBytes)} more, but ${mebibytes(freeBytes)} are free and ` +
         `${mebibytes(keptBytes)} must stay free; the node keeps running: ${SPACE_ADVICE}`,
     )
   }

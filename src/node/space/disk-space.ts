@@ -2,11 +2,13 @@
 // periodically, and sooner under load. This file decides nothing: its callers refuse writes or free space.
 import type { Clock } from '../../interfaces/clock.js'
 import type { LogStore } from '../../interfaces/log-store.js'
-import { defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-space.js'
+import {
+  compactionHeadroomBytes,
+  defaultReserveBytes,
+  FLOOR_SHARE,
+  type VolumeSpace,
+} from '../../interfaces/volume-space.js'
 import type { Settings } from '../options/settings.js'
-
-/** Below this share of its reserve, a node accepts no entries. The rest is for checkpoints and compaction. */
-export const FLOOR_SHARE: number = 1 / 4
 
 const MIB = 1024 * 1024
 const VOLUME_INTERVAL_MS = 500
@@ -21,7 +23,10 @@ const LEAST_STATE_BYTES = 64 * MIB
 interface DiskSpaceContext {
   readonly clock: Clock
   readonly settings: Settings
-  readonly options: { readonly logStore: Pick<LogStore, 'storePlace' | 'stateFolders'> }
+  readonly options: {
+    readonly logStore: Pick<LogStore, 'storePlace' | 'stateFolders'>
+    readonly stateMachine: { readonly disks: { readonly hasLevelDb: boolean } | null }
+  }
   wake(): void
 }
 
@@ -57,7 +62,7 @@ export class DiskSpace {
   /** Free bytes at the last measurement, less those written since; Infinity if the store doesn't report its space. */
   get freeBytes(): number {
     if (this.#volume === null) return Number.POSITIVE_INFINITY
-    return Math.max(0, this.#volume.freeBytes - (this.#writtenBytes - this.#volumeMark.writtenBytes))
+    return Math.max(0, this.freeBytesOf(this.#volume) - (this.#writtenBytes - this.#volumeMark.writtenBytes))
   }
 
   /** Bytes that the node leaves free; 0 if the store doesn't report its space. */
@@ -100,6 +105,14 @@ export class DiskSpace {
   /** Records the least space that a refused snapshot needs. Pass 0 once a snapshot has fitted. */
   recordRefusedSnapshot(sizeBytes: number): void {
     this.#refused = { sizeBytes, stateBytes: this.#stateBytes }
+  }
+
+  /** Returns a volume's free bytes, less the headroom for LevelDB's compactions. A configured reserve gets no headroom. */
+  freeBytesOf(volume: VolumeSpace): number {
+    const { options, settings } = this.#context
+    const hasLevelDb = 'hasLevelDb' in (options.logStore.storePlace ?? {}) || options.stateMachine.disks?.hasLevelDb
+    if (!hasLevelDb || settings.limits.diskReserveBytes !== undefined) return volume.freeBytes
+    return Math.max(0, volume.freeBytes - compactionHeadroomBytes(volume))
   }
 
   /** Returns the bytes that the node leaves free on a volume. */

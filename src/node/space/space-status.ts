@@ -7,7 +7,7 @@ export interface DiskSpaceStatus {
    * use. `full`: less than a quarter of the reserve is left, so the node accepts no entries.
    */
   readonly level: 'ok' | 'low' | 'reserve' | 'full'
-  /** Space that the node may still write to. */
+  /** Space that the node may still write to. Excludes the headroom for LevelDB; see `limits.diskReserveBytes`. */
   readonly freeBytes: number
   /** Space that the node leaves free; see `limits.diskReserveBytes`. */
   readonly reserveBytes: number

@@ -48,7 +48,8 @@ export class LevelDirectory implements LevelDatabase {
   constructor(location: string, options: JournalWriterOptions = {}) {
     this.location = location
     this.#options = options
-    this.#lock = new DirectoryLock(logFolder(location, 'level'))
+    // The mark makes the node leave disk space for compactions (see `DiskSpace.freeBytesOf`).
+    this.#lock = Object.assign(new DirectoryLock(logFolder(location, 'level')), { hasLevelDb: true })
     this.markers = new MarkerFiles(logFolder(location, 'level'), this.#lock)
     this.stateFolders = stateFoldersIn(location, this.#lock)
   }

@@ -4,11 +4,12 @@ import { defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-s
 
 /** LevelDB allows no smaller tables. */
 const MIN_TABLE_BYTES = 1024 * 1024
-/** LevelDB limits the input of one compaction to about this many tables. */
+/** The usual limit of a compaction's input, in tables. One of level 0 exceeds it if writes far outpace compactions. */
 const TABLES_PER_COMPACTION = 25
 /**
  * The share of the volume that one compaction may use. On a small volume, a node accepts entries until only this much is
- * free, and even a read can start a compaction then.
+ * free, and even a read can start a compaction then. Where the smallest tables need more, `compactionHeadroomBytes`
+ * adds the difference.
  */
 const VOLUME_SHARE = 1 / 20
 

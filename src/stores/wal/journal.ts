@@ -3,7 +3,7 @@
 // fills. Doesn't interpret the content of batches.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
-import { defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-space.js'
+import { compactionHeadroomBytes, defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-space.js'
 import { isExhaustion } from '../files/exhaustion.js'
 import { BATCH_HEADER_BYTES, BatchEncoder, type Draft, draftOf, stampBatch } from './batch.js'
 import type { LogFile, LogFiles } from './log-files.js'
@@ -289,7 +289,9 @@ export class Journal {
 
 /** Returns the size for a new segment. Near the reserve it is small, because a whole one could fill the disk. */
 function affordableBytes(wantedBytes: number, space: VolumeSpace | null): number {
-  if (space === null || space.freeBytes - wantedBytes >= defaultReserveBytes(space)) return wantedBytes
+  if (space === null) return wantedBytes
+  // A LevelState may share the volume.
+  if (space.freeBytes - wantedBytes >= defaultReserveBytes(space) + compactionHeadroomBytes(space)) return wantedBytes
   return Math.min(wantedBytes, Math.ceil(space.freeBytes / SMALL_SEGMENT_DIVISOR / PAGE_BYTES + 1) * PAGE_BYTES)
 }
 

@@ -1,0 +1,98 @@
+// The space that a node with LevelDB leaves for compactions on a small volume. The stores are real, but the volume's
+// figures are mocked.
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { LevelState } from '../../../../src/abstract-level/index.js'
+import { levelTables } from '../../../../src/abstract-level/state/level-tables.js'
+import { createStateMachine, type Limits, MemoryNetwork, RaftNode } from '../../../../src/index.js'
+import * as space from '../../../../src/stores/files/space.js'
+import { levelStorage } from '../../../../src/stores/level/index.js'
+import { walStorage } from '../../../../src/stores/wal/index.js'
+import { SILENT } from '../../../support/fake-runtime.js'
+import { tempDirectory } from '../../../support/temp-directory.js'
+
+vi.mock('../../../../src/stores/files/space.js', { spy: true })
+
+const MIB = 1024 * 1024
+const STORES = { levelStorage, walStorage }
+
+interface Volume {
+  readonly totalMib: number
+  readonly freeMib: number
+}
+
+interface Setup extends Volume {
+  readonly store?: keyof typeof STORES
+  readonly hasLevelState?: boolean
+  readonly limits?: Limits
+}
+
+function mockVolume({ totalMib, freeMib }: Volume): void {
+  const volume = { totalBytes: totalMib * MIB, freeBytes: freeMib * MIB }
+  const mock = vi.spyOn(space, 'volumeSpaceOf').mockResolvedValue(volume)
+  onTestFinished(() => mock.mockRestore())
+}
+
+async function startNode({ store = 'levelStorage', hasLevelState = false, limits = {}, ...volume }: Setup) {
+  mockVolume(volume)
+  const inMemory = createStateMachine({ initialState: { text: 'x'.repeat(2 * MIB) }, apply: () => 'applied' })
+  const node = new RaftNode<any, any>({
+    id: 'a',
+    bootstrap: [{ id: 'a', address: 'a' }],
+    transport: new MemoryNetwork().transport('a'),
+    stateMachine: hasLevelState ? new LevelState() : inMemory,
+    logger: SILENT,
+    limits,
+    ...STORES[store]({ directory: tempDirectory() }),
+  })
+  onTestFinished(() => node.stop())
+  await node.start()
+  return node
+}
+
+describe('the headroom for LevelDB compactions', { tags: 'slow' }, () => {
+  it.each<Setup>([
+    { totalMib: 128, freeMib: 31 },
+    { totalMib: 512, freeMib: 47 },
+    { totalMib: 128, freeMib: 31, store: 'walStorage', hasLevelState: true },
+  ])('a node with LevelDB is full while a compaction still fits: %j', async (setup) => {
+    const node = await startNode(setup)
+    expect(node.status().diskSpace?.level).toBe('full')
+  })
+
+  it('a node with a log and a state in LevelDB accepts entries with over a quarter of its volume free', async () => {
+    const node = await startNode({ totalMib: 128, freeMib: 33, hasLevelState: true })
+    expect(node.status().diskSpace?.level).toBe('reserve')
+  })
+
+  it.each<Setup>([
+    { totalMib: 100, freeMib: 50 },
+    { totalMib: 128, freeMib: 64 },
+    { totalMib: 128, freeMib: 64, limits: { diskReserveBytes: 60 * MIB } },
+  ])('a node with half of its volume free accepts additions: %j', async (setup) => {
+    const node = await startNode(setup)
+    expect(await node.propose('add')).toMatchObject({ result: 'applied' })
+  })
+
+  it.each<Setup>([
+    { totalMib: 128, freeMib: 31, store: 'walStorage' },
+    { totalMib: 99, freeMib: 31 },
+    { totalMib: 1024, freeMib: 31 },
+  ])('a node without LevelDB, or on a tiny or large volume, counts all free space: %j', async (setup) => {
+    const node = await startNode(setup)
+    expect(node.status().diskSpace!.freeBytes / MIB).toBeCloseTo(setup.freeMib)
+  })
+
+  it('a snapshot that would use the headroom is refused until a reserve is configured', async () => {
+    const node = await startNode({ totalMib: 128, freeMib: 33 })
+    await node.ready()
+    await expect(node.takeSnapshot()).rejects.toMatchObject({ code: 'RAFT_NO_SPACE' })
+    node.reconfigure({ limits: { diskReserveBytes: 16 * MIB } })
+    await expect(node.takeSnapshot()).resolves.toBeDefined()
+  })
+
+  it('a LevelState counts the headroom as reserve, so that it compacts before additions are refused', async () => {
+    mockVolume({ totalMib: 100, freeMib: 50 })
+    const tables = levelTables(tempDirectory(), { level: vi.fn(), tableBytes: MIB, reserveBytes: undefined })
+    expect(await tables.space()).toEqual({ freeBytes: 50 * MIB, reserveBytes: 40 * MIB })
+  })
+})
