@@ -24,17 +24,23 @@ export const FLOOR_SHARE: number = 1 / 4
  * level 1 before it deletes anything. That is usually 15 MiB, but under load they grow to 12 tables and about 30 MiB.
  */
 const COMPACTION_BYTES: number = 48 * 1024 * 1024
+/** The free space that a `LevelState` needs with its largest tables: 25 of 16 MiB. */
+const MAX_STATE_COMPACTION_BYTES: number = 400 * 1024 * 1024
+/** LevelDB's tables are sized such that one compaction uses at most this share of the volume. */
+export const COMPACTION_VOLUME_SHARE: number = 1 / 20
 /** A smaller volume can't spare the headroom. One of 128 MiB is still above this after its file system's overhead. */
 const MIN_VOLUME_BYTES: number = 100 * 1024 * 1024
 
 /**
  * Returns the space to leave free in addition to the default reserve, so that a LevelDB compaction still fits once the
- * node accepts no entries. It is 0 from 960 MiB up. The cap keeps a volume writable while half of it is free.
+ * node accepts no entries. The cap keeps a volume writable while half of it is free.
  */
-export function compactionHeadroomBytes(volume: VolumeSpace): number {
+export function compactionHeadroomBytes(volume: VolumeSpace, hasLevelState = false): number {
   if (volume.totalBytes < MIN_VOLUME_BYTES) return 0
   const reserveBytes = defaultReserveBytes(volume)
-  const missingBytes = COMPACTION_BYTES - Math.floor(reserveBytes * FLOOR_SHARE)
+  const stateBytes = Math.min(Math.floor(volume.totalBytes * COMPACTION_VOLUME_SHARE), MAX_STATE_COMPACTION_BYTES)
+  const neededBytes = hasLevelState ? Math.max(COMPACTION_BYTES, stateBytes) : COMPACTION_BYTES
+  const missingBytes = neededBytes - Math.floor(reserveBytes * FLOOR_SHARE)
   return Math.min(Math.max(0, missingBytes), reserveBytes)
 }
 

@@ -96,7 +96,8 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
       if (passesWrites(this)) this.#store.markReachable()
       Maintenance.of(this.#store, host)
     })
-    const disk = recordingDisk(this.#store)
+    // The mark lets the node prepare its log and its disk reserve for this state's compactions.
+    const disk = { ...recordingDisk(this.#store), hasLevelDb: true }
     let reportApply: (() => void) | undefined
     this.disk = {
       ...disk,

@@ -291,7 +291,6 @@ export class LevelStore {
 
   async #open(context: LevelOpenContext): Promise<Uint8Array[]> {
     const { reportCorruption, logProgress: log = ignore, reportBuffered = ignore } = context
-    if (context.simulatedDatabases === undefined) context.declareLevelDb?.()
     const databases = context.simulatedDatabases?.() ?? this.#databasesIn(context.folder, context.reserveBytes)
     const database = this.#hold(await databases.openCurrent(log), { databases, log })
     const { reader } = database.database

@@ -50,7 +50,7 @@ export function levelTables(folder: string, options: LevelTablesOptions): Tables
       if (volume === null) return { freeBytes: Number.POSITIVE_INFINITY, reserveBytes: 0 }
       return {
         freeBytes: volume.freeBytes,
-        reserveBytes: reserveBytes ?? defaultReserveBytes(volume) + compactionHeadroomBytes(volume),
+        reserveBytes: reserveBytes ?? defaultReserveBytes(volume) + compactionHeadroomBytes(volume, true),
       }
     },
     startCompaction: async (first, last) => {

@@ -47,8 +47,6 @@ export interface DiskOwner {
   readonly logProgress?: ProgressLog
   readonly logError?: ProgressLog
   readonly reserveBytes?: number | undefined
-  /** Set while opening by a state that is stored in LevelDB. */
-  hasLevelDb?: boolean
   readonly ownCommands?: OwnCommands
   /** Stops the node with a fatal error. */
   fail(error: RaftError): void
@@ -141,6 +139,11 @@ export class DiskState implements Machine {
     return this.#index <= index && (!this.#isDirty || this.#addressedAt <= index)
   }
 
+  /** Whether this is a `LevelState`. False in the simulator, which replaces the disk. */
+  get hasLevelDb(): boolean {
+    return 'hasLevelDb' in this.#disk
+  }
+
   /** Lets the simulator intercept the calls of the state's `disk`. Call it before `open`. */
   wrapDisk(wrap: (disk: StateDisk) => StateDisk): void {
     this.#disk = wrap(this.#disk)
@@ -169,7 +172,6 @@ export class DiskState implements Machine {
       reportCorruption,
       logProgress,
       reserveBytes: owner.reserveBytes,
-      declareLevelDb: () => void (owner.hasLevelDb = true),
       declareCommands,
       recordReads,
       reportBuffered: (sizeBytes) => void (this.bufferedBytes += sizeBytes),

@@ -38,7 +38,6 @@ export class DiskStates implements DiskOwner {
   logError: ProgressLog = ignore
   /** The configured disk reserve. Set before `open`. */
   reserveBytes: number | undefined
-  hasLevelDb = false
   readonly #named: NamedDiskStates
   readonly #all: readonly DiskState[]
   /** Each state's stored commit records (receipts), kept from `open` until `check` has verified them. */
@@ -58,6 +57,10 @@ export class DiskStates implements DiskOwner {
 
   get isUsed(): boolean {
     return this.#all.some((state) => state.isUsed)
+  }
+
+  get hasLevelDb(): boolean {
+    return this.#all.some((state) => state.hasLevelDb)
   }
 
   get isDirty(): boolean {

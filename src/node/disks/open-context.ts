@@ -16,8 +16,6 @@ export interface NodeOpenContext extends StateOpenContext {
   readonly logProgress?: ProgressLog
   /** The node's `limits.diskReserveBytes` at startup; undefined for the default. */
   readonly reserveBytes?: number | undefined
-  /** Declares that the state is stored in LevelDB, so that the node leaves disk space for its compactions. */
-  readonly declareLevelDb?: () => void
   /** Declares whether the state has commands of its own. Returns a check that throws while a member lacks them. */
   readonly declareCommands?: ((hasCommands: boolean) => () => void) | undefined
   /** Called by a state at the start of each `apply`, so that the node notices a call from another part. */

@@ -32,7 +32,8 @@ export interface Limits {
    * Disk space that the node leaves free. Commands that add data are rejected with RAFT_NO_SPACE unless a majority of the
    * voters has more. A copy of the states on disk, for a backup or a peer, fails before it uses the reserve; other
    * snapshots free space, and may use part of it. 0 turns the reserve off. Unless this option is set, a node with
-   * LevelDB on a volume of 100 to 960 MiB also leaves up to 39 MiB of headroom for compactions.
+   * LevelDB also leaves headroom for compactions: up to 39 MiB on a small volume, and up to 272 MiB for a `LevelState`
+   * on a large one.
    * @defaultValue 20% of the volume, at most 512 MiB
    */
   diskReserveBytes?: number | undefined

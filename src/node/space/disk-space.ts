@@ -110,9 +110,10 @@ export class DiskSpace {
   /** Returns a volume's free bytes, less the headroom for LevelDB's compactions. A configured reserve gets no headroom. */
   freeBytesOf(volume: VolumeSpace): number {
     const { options, settings } = this.#context
-    const hasLevelDb = 'hasLevelDb' in (options.logStore.storePlace ?? {}) || options.stateMachine.disks?.hasLevelDb
+    const hasLevelState = options.stateMachine.disks?.hasLevelDb
+    const hasLevelDb = 'hasLevelDb' in (options.logStore.storePlace ?? {}) || hasLevelState
     if (!hasLevelDb || settings.limits.diskReserveBytes !== undefined) return volume.freeBytes
-    return Math.max(0, volume.freeBytes - compactionHeadroomBytes(volume))
+    return Math.max(0, volume.freeBytes - compactionHeadroomBytes(volume, hasLevelState))
   }
 
   /** Returns the bytes that the node leaves free on a volume. */

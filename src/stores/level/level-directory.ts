@@ -2,7 +2,8 @@
 // and rejects corruption that LevelDB itself would ignore (H85, H88). LevelDB's own lock isn't enough: a second attempt
 // from the same process fails but releases the lock, and files that another process is writing look corrupt.
 import { RaftError } from '../../errors.js'
-import type { LogMarkers, LogOpenOptions, StateFolders } from '../../interfaces/log-store.js'
+import type { LogMarkers, StateFolders } from '../../interfaces/log-store.js'
+import type { NodeLogOpenOptions } from '../../interfaces/node-log-options.js'
 import { DirectoryLock } from '../files/directory-lock.js'
 import { ensureDirectory, fileFailure, syncDirectory } from '../files/directory.js'
 import { logFolder, refuseMissingLog, refuseOtherLog } from '../files/log-kind.js'
@@ -32,6 +33,14 @@ const TABLE_BYTES = 2 * 1024 * 1024
 const WRITE_BUFFER_BYTES = 4 * 1024 * 1024
 /** A follower appends entries until only this share of its reserve is free, so a compaction must fit into it. */
 const RESERVE_SHARE = 1 / 4
+/**
+ * The write buffer beside a `LevelState`. A process has one compaction thread, which can't flush the log's buffer while
+ * it compacts the state, so the buffer must hold all writes of that time. Half this size still stalled imports, and
+ * twice this size gained nothing.
+ */
+const LARGE_WRITE_BUFFER_BYTES = 32 * 1024 * 1024
+/** A compaction takes at most 12 flushed buffers, not 25, so it fits into the reserve with buffers of twice the size. */
+const LARGE_BUFFER_SHARE = 2
 
 /** A LevelDatabase stored in `<location>/log`. */
 export class LevelDirectory implements LevelDatabase {
@@ -62,7 +71,7 @@ export class LevelDirectory implements LevelDatabase {
     await this.openLog({})
   }
 
-  async openLog(options: LogOpenOptions): Promise<void> {
+  async openLog(options: NodeLogOpenOptions): Promise<void> {
     const folder = logFolder(this.location, 'level')
     await refuseOtherLog(this.location, 'level')
     await refuseMissingLog({ folder, kind: 'level', given: this.location }, options)
@@ -76,7 +85,10 @@ export class LevelDirectory implements LevelDatabase {
       // Only the first open may discard damaged entries, because the log store wouldn't notice a discard during a later
       // reopen.
       this.#level = await ReopeningLevel.open(opened, () =>
-        this.#openDatabase({ folder: opened, mayDiscard: this.#level === null ? options.mayDiscard : undefined }),
+        this.#openDatabase(
+          { folder: opened, mayDiscard: this.#level === null ? options.mayDiscard : undefined },
+          options,
+        ),
       )
     } catch (error) {
       await this.#release()
@@ -100,7 +112,7 @@ export class LevelDirectory implements LevelDatabase {
     await this.#lock.release().finally(() => removeScratchCopy(copy))
   }
 
-  async #openDatabase(repair: BlockRepair): Promise<OpenedLevel> {
+  async #openDatabase(repair: BlockRepair, { levelState }: NodeLogOpenOptions): Promise<OpenedLevel> {
     const { folder } = repair
     // Verify the original database even if a copy is opened, so that errors name the original files.
     const original = logFolder(this.location, 'level')
@@ -116,7 +128,9 @@ export class LevelDirectory implements LevelDatabase {
     const level = await openWithJournals<Uint8Array, Uint8Array>(folder, verified, {
       ...BYTES,
       maxFileSize: tableBytesFor(volume, TABLE_BYTES, { share: RESERVE_SHARE }),
-      writeBufferSize: tableBytesFor(volume, WRITE_BUFFER_BYTES, { share: RESERVE_SHARE }),
+      writeBufferSize: levelState
+        ? tableBytesFor(volume, LARGE_WRITE_BUFFER_BYTES, { bytes: levelState.reserveBytes, share: LARGE_BUFFER_SHARE })
+        : tableBytesFor(volume, WRITE_BUFFER_BYTES, { share: RESERVE_SHARE }),
     })
     try {
       const journal = new JournalWriter(folder, await newestJournal(folder), { lock: this.#lock, ...this.#options })

@@ -1,17 +1,11 @@
 // Sizes LevelDB's tables and write buffers for their volume. A compaction writes its output before deleting its input,
 // and LevelDB can't recover from a full disk, so a small volume needs small compactions.
-import { defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-space.js'
+import { COMPACTION_VOLUME_SHARE, defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-space.js'
 
 /** LevelDB allows no smaller tables. */
 const MIN_TABLE_BYTES = 1024 * 1024
 /** The usual limit of a compaction's input, in tables. One of level 0 exceeds it if writes far outpace compactions. */
 const TABLES_PER_COMPACTION = 25
-/**
- * The share of the volume that one compaction may use. On a small volume, a node accepts entries until only this much is
- * free, and even a read can start a compaction then. Where the smallest tables need more, `compactionHeadroomBytes`
- * adds the difference.
- */
-const VOLUME_SHARE = 1 / 20
 
 interface ReserveUse {
   /** The configured reserve. @defaultValue the volume's default reserve */
@@ -29,6 +23,8 @@ export function tableBytesFor(volume: VolumeSpace | null, maxBytes: number, rese
   if (volume === null) return maxBytes
   // With the reserve turned off (0), size the tables as for the default reserve.
   const usableBytes = (reserve.bytes || defaultReserveBytes(volume)) * (reserve.share ?? 1)
-  const tableBytes = Math.floor(Math.min(usableBytes, volume.totalBytes * VOLUME_SHARE) / TABLES_PER_COMPACTION)
+  const tableBytes = Math.floor(
+    Math.min(usableBytes, volume.totalBytes * COMPACTION_VOLUME_SHARE) / TABLES_PER_COMPACTION,
+  )
   return Math.min(maxBytes, Math.max(MIN_TABLE_BYTES, tableBytes))
 }

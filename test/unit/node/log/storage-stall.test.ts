@@ -158,6 +158,7 @@ describe('StorageWatch', () => {
 
   test.each([
     [[], /raise UV_THREADPOOL_SIZE/],
+    [[], /both levelStorage and a LevelState.*use walStorage/],
     [['The log has no threads.'], /^The log has no threads\. Check the disk/],
   ])(
     "the warning about a slow write names the disk and the thread pool, after the store's warnings %j",

@@ -1,16 +1,18 @@
-// The space that a node with LevelDB leaves for compactions on a small volume. The stores are real, but the volume's
-// figures are mocked.
+// The space that a node with LevelDB leaves for compactions, and the size of its log's write buffer. The stores are
+// real, but the volume's figures are mocked.
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LevelState } from '../../../../src/abstract-level/index.js'
 import { levelTables } from '../../../../src/abstract-level/state/level-tables.js'
 import { createStateMachine, type Limits, MemoryNetwork, RaftNode } from '../../../../src/index.js'
 import * as space from '../../../../src/stores/files/space.js'
 import { levelStorage } from '../../../../src/stores/level/index.js'
+import { openWithJournals } from '../../../../src/stores/level/skipped-journals.js'
 import { walStorage } from '../../../../src/stores/wal/index.js'
 import { SILENT } from '../../../support/fake-runtime.js'
 import { tempDirectory } from '../../../support/temp-directory.js'
 
 vi.mock('../../../../src/stores/files/space.js', { spy: true })
+vi.mock('../../../../src/stores/level/skipped-journals.js', { spy: true })
 
 const MIB = 1024 * 1024
 const STORES = { levelStorage, walStorage }
@@ -53,6 +55,7 @@ describe('the headroom for LevelDB compactions', { tags: 'slow' }, () => {
   it.each<Setup>([
     { totalMib: 128, freeMib: 31 },
     { totalMib: 512, freeMib: 47 },
+    { totalMib: 100_000, freeMib: 399, hasLevelState: true },
     { totalMib: 128, freeMib: 31, store: 'walStorage', hasLevelState: true },
   ])('a node with LevelDB is full while a compaction still fits: %j', async (setup) => {
     const node = await startNode(setup)
@@ -77,6 +80,7 @@ describe('the headroom for LevelDB compactions', { tags: 'slow' }, () => {
     { totalMib: 128, freeMib: 31, store: 'walStorage' },
     { totalMib: 99, freeMib: 31 },
     { totalMib: 1024, freeMib: 31 },
+    { totalMib: 100_000, freeMib: 399 },
   ])('a node without LevelDB, or on a tiny or large volume, counts all free space: %j', async (setup) => {
     const node = await startNode(setup)
     expect(node.status().diskSpace!.freeBytes / MIB).toBeCloseTo(setup.freeMib)
@@ -95,4 +99,16 @@ describe('the headroom for LevelDB compactions', { tags: 'slow' }, () => {
     const tables = levelTables(tempDirectory(), { level: vi.fn(), tableBytes: MIB, reserveBytes: undefined })
     expect(await tables.space()).toEqual({ freeBytes: 50 * MIB, reserveBytes: 40 * MIB })
   })
+})
+
+it.each<[number, Omit<Setup, 'freeMib'>]>([
+  [4, { totalMib: 100_000 }],
+  [32, { totalMib: 100_000, hasLevelState: true }],
+  [8, { totalMib: 4_000, hasLevelState: true }],
+  [1, { totalMib: 128, hasLevelState: true }],
+  [8, { totalMib: 100_000, hasLevelState: true, limits: { diskReserveBytes: 100 * MIB } }],
+])("a LevelDB log's write buffer has %i MiB with %j", { tags: 'slow' }, async (bufferMib, setup) => {
+  vi.mocked(openWithJournals).mockClear()
+  await startNode({ ...setup, freeMib: setup.totalMib })
+  expect(vi.mocked(openWithJournals).mock.calls[0]![2].writeBufferSize).toBe(bufferMib * MIB)
 })
