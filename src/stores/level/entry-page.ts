@@ -28,8 +28,9 @@ export async function readPage(
 ): Promise<Taken> {
   const pageBytes = sliceBytesOf(maxBytes)
   const count = Math.min(Math.floor(pageBytes / MIN_ENTRY_BYTES), last - first + 1)
-  // Each record contains its index, and a buffer for its key would cost as much as the record's.
-  const range = { gte: keyOf(TABLE.entry, first), lt: keyOf(TABLE.entry, first + count), keys: false }
+  // Each record contains its index, and a buffer for its key would cost as much as the record's. Only our own
+  // database knows this option: an application's wrapper may rely on the keys.
+  const range = { gte: keyOf(TABLE.entry, first), lt: keyOf(TABLE.entry, first + count), skipsKeys: true }
   const iterator = database.iterator({ ...BYTES, ...range, highWaterMarkBytes: pageBytes })
   try {
     let taken: Taken = 'mismatch'

@@ -132,9 +132,9 @@ export class ReopeningLevel {
     return begun
   }
 
-  #begin(options: LevelRange & { readonly keys?: boolean }): LevelIterator {
+  #begin(options: LevelRange & { readonly skipsKeys?: boolean }): LevelIterator {
     const iterator = this.#opened.level.iterator(
-      options.keys === false ? { ...options, keyEncoding: NO_KEYS } : options,
+      options.skipsKeys ? { ...options, keys: false, keyEncoding: NO_KEYS } : options,
     )
     this.#iterators += 1
     return iterator
