@@ -158,7 +158,9 @@ export class ReservingSnapshotStore implements SnapshotStore {
     { neededBytes, keptShare }: { readonly neededBytes: number; readonly keptShare: number },
   ): RaftError | null {
     const keptBytes = this.#context.diskSpace.reserveOf(volume) * keptShare
-    const freeBytes = this.#context.diskSpace.freeBytesOf(volume)
+    // A snapshot that replaces older data may borrow LevelDB's headroom, because refusing it would stop writes permanently.
+    const isCopy = keptShare > 1
+    const freeBytes = isCopy ? this.#context.diskSpace.freeBytesOf(volume) : volume.freeBytes
     if (freeBytes - neededBytes >= keptBytes) return null
     return new RaftError(
       'RAFT_NO_SPACE',

@@ -19,7 +19,8 @@ export interface DiskSpaceStatus {
   readonly refusedCalls: number
 }
 
-export const SPACE_ADVICE = 'free space on the volume, enlarge it, or lower limits.diskReserveBytes with reconfigure()'
+export const SPACE_ADVICE =
+  'free space on the volume, enlarge it, or lower limits.diskReserveBytes with reconfigure(); setting it also releases any headroom kept for LevelDB'
 
 export function mebibytes(bytes: number): string {
   return `${(bytes / 2 ** 20).toFixed(1)} MiB`

@@ -86,12 +86,16 @@ describe('the headroom for LevelDB compactions', { tags: 'slow' }, () => {
     expect(node.status().diskSpace!.freeBytes / MIB).toBeCloseTo(setup.freeMib)
   })
 
-  it('a snapshot that would use the headroom is refused until a reserve is configured', async () => {
+  it('a snapshot that lets the log be compacted may use the headroom', async () => {
     const node = await startNode({ totalMib: 128, freeMib: 33 })
     await node.ready()
-    await expect(node.takeSnapshot()).rejects.toMatchObject({ code: 'RAFT_NO_SPACE' })
-    node.reconfigure({ limits: { diskReserveBytes: 16 * MIB } })
     await expect(node.takeSnapshot()).resolves.toBeDefined()
+  })
+
+  it('setting the disk reserve releases the headroom', async () => {
+    const node = await startNode({ totalMib: 128, freeMib: 31 })
+    node.reconfigure({ limits: { diskReserveBytes: 16 * MIB } })
+    expect(await node.propose('add')).toMatchObject({ result: 'applied' })
   })
 
   it('a LevelState counts the headroom as reserve, so that it compacts before additions are refused', async () => {
