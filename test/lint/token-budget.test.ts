@@ -9,23 +9,23 @@ import { codeTokensOf } from './code-tokens.js'
 const TOTAL = 406_236
 /** Tokens allowed in each folder of `src`. `.` stands for the files in `src` itself. */
 const BUDGETS: Readonly<Record<string, number>> = {
-  '.': 2_492,
-  'abstract-level': 32_382,
-  bullmq: 8_545,
-  cli: 11_395,
-  cluster: 79_330,
-  codec: 8_654,
-  core: 22_998,
-  interfaces: 839,
-  node: 85_901,
+  '.': 2_491,
+  'abstract-level': 32_379,
+  bullmq: 8_544,
+  cli: 11_394,
+  cluster: 79_322,
+  codec: 8_653,
+  core: 22_996,
+  interfaces: 838,
+  node: 85_900,
   opentelemetry: 251,
   prometheus: 2_321,
   'state-machines': 6_961,
-  'status-page': 7_124,
-  stores: 29_809,
-  testing: 92_638,
+  'status-page': 7_123,
+  stores: 29_840,
+  testing: 92_628,
   'try-out': 2,
-  transports: 14_594,
+  transports: 14_593,
 }
 
 const SOURCES = fileURLToPath(new URL('../../src', import.meta.url))

@@ -4,6 +4,7 @@
 import { RaftError } from '../../errors.js'
 import type { LogMarkers, StateFolders } from '../../interfaces/log-store.js'
 import type { NodeLogOpenOptions } from '../../interfaces/node-log-options.js'
+import type { VolumeSpace } from '../../interfaces/volume-space.js'
 import { DirectoryLock } from '../files/directory-lock.js'
 import { ensureDirectory, fileFailure, syncDirectory } from '../files/directory.js'
 import { logFolder, refuseMissingLog, refuseOtherLog } from '../files/log-kind.js'
@@ -39,8 +40,8 @@ const RESERVE_SHARE = 1 / 4
  * twice this size gained nothing.
  */
 const LARGE_WRITE_BUFFER_BYTES = 32 * 1024 * 1024
-/** A compaction takes at most 12 flushed buffers, not 25, so it fits into the reserve with buffers of twice the size. */
-const LARGE_BUFFER_SHARE = 2
+/** A compaction takes up to 25 tables, but only 12 flushed write buffers, so a buffer may be this many tables large. */
+const TABLES_PER_BUFFER = 2
 
 /** A LevelDatabase stored in `<location>/log`. */
 export class LevelDirectory implements LevelDatabase {
@@ -112,7 +113,7 @@ export class LevelDirectory implements LevelDatabase {
     await this.#lock.release().finally(() => removeScratchCopy(copy))
   }
 
-  async #openDatabase(repair: BlockRepair, { levelState }: NodeLogOpenOptions): Promise<OpenedLevel> {
+  async #openDatabase(repair: BlockRepair, options: NodeLogOpenOptions): Promise<OpenedLevel> {
     const { folder } = repair
     // Verify the original database even if a copy is opened, so that errors name the original files.
     const original = logFolder(this.location, 'level')
@@ -128,9 +129,7 @@ export class LevelDirectory implements LevelDatabase {
     const level = await openWithJournals<Uint8Array, Uint8Array>(folder, verified, {
       ...BYTES,
       maxFileSize: tableBytesFor(volume, TABLE_BYTES, { share: RESERVE_SHARE }),
-      writeBufferSize: levelState
-        ? tableBytesFor(volume, LARGE_WRITE_BUFFER_BYTES, { bytes: levelState.reserveBytes, share: LARGE_BUFFER_SHARE })
-        : tableBytesFor(volume, WRITE_BUFFER_BYTES, { share: RESERVE_SHARE }),
+      writeBufferSize: writeBufferBytesFor(volume, options),
     })
     try {
       const journal = new JournalWriter(folder, await newestJournal(folder), { lock: this.#lock, ...this.#options })
@@ -177,6 +176,15 @@ export class LevelDirectory implements LevelDatabase {
     if (this.#level === null) throw new RaftError('RAFT_STOPPED', `The database in '${this.location}' is not open.`)
     return this.#level
   }
+}
+
+function writeBufferBytesFor(volume: VolumeSpace | null, { levelState }: NodeLogOpenOptions): number {
+  const usualBytes = tableBytesFor(volume, WRITE_BUFFER_BYTES, { share: RESERVE_SHARE })
+  if (levelState === undefined) return usualBytes
+  // Only the default reserve comes with headroom for the compactions of a `LevelState`, which the log can use too.
+  const { reserveBytes } = levelState
+  const share = TABLES_PER_BUFFER * (reserveBytes ? RESERVE_SHARE : 1)
+  return Math.max(usualBytes, tableBytesFor(volume, LARGE_WRITE_BUFFER_BYTES, { bytes: reserveBytes, share }))
 }
 
 /**

@@ -290,7 +290,7 @@ export class Journal {
 /** Returns the size for a new segment. Near the reserve it is small, because a whole one could fill the disk. */
 function affordableBytes(wantedBytes: number, space: VolumeSpace | null): number {
   if (space === null) return wantedBytes
-  // A LevelState may share the volume.
+  // A LevelState may share the volume. Only on a small one does a segment take much of its headroom.
   if (space.freeBytes - wantedBytes >= defaultReserveBytes(space) + compactionHeadroomBytes(space)) return wantedBytes
   return Math.min(wantedBytes, Math.ceil(space.freeBytes / SMALL_SEGMENT_DIVISOR / PAGE_BYTES + 1) * PAGE_BYTES)
 }

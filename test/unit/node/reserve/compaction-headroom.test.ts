@@ -110,7 +110,8 @@ it.each<[number, Omit<Setup, 'freeMib'>]>([
   [32, { totalMib: 100_000, hasLevelState: true }],
   [8, { totalMib: 4_000, hasLevelState: true }],
   [1, { totalMib: 128, hasLevelState: true }],
-  [8, { totalMib: 100_000, hasLevelState: true, limits: { diskReserveBytes: 100 * MIB } }],
+  [8, { totalMib: 100_000, hasLevelState: true, limits: { diskReserveBytes: 400 * MIB } }],
+  [4, { totalMib: 100_000, hasLevelState: true, limits: { diskReserveBytes: 100 * MIB } }],
 ])("a LevelDB log's write buffer has %i MiB with %j", { tags: 'slow' }, async (bufferMib, setup) => {
   vi.mocked(openWithJournals).mockClear()
   await startNode({ ...setup, freeMib: setup.totalMib })
