@@ -10,22 +10,22 @@ const TOTAL = 406_236
 /** Tokens allowed in each folder of `src`. `.` stands for the files in `src` itself. */
 const BUDGETS: Readonly<Record<string, number>> = {
   '.': 2_491,
-  'abstract-level': 32_379,
+  'abstract-level': 32_377,
   bullmq: 8_544,
   cli: 11_394,
-  cluster: 79_322,
-  codec: 8_653,
-  core: 22_996,
+  cluster: 79_319,
+  codec: 8_652,
+  core: 22_995,
   interfaces: 838,
-  node: 85_900,
+  node: 85_914,
   opentelemetry: 251,
   prometheus: 2_321,
-  'state-machines': 6_961,
+  'state-machines': 6_960,
   'status-page': 7_123,
-  stores: 29_840,
-  testing: 92_628,
+  stores: 29_839,
+  testing: 92_624,
   'try-out': 2,
-  transports: 14_593,
+  transports: 14_592,
 }
 
 const SOURCES = fileURLToPath(new URL('../../src', import.meta.url))

@@ -42,6 +42,7 @@ export class DiskSpace {
   readonly #context: DiskSpaceContext
   #volume: VolumeSpace | null = null
   #defaultReserveBytes = 0
+  #headroomBytes = 0
   #stateBytes = 0
   /** The space that the last refused snapshot needed, and the states' size then. */
   #refused = { sizeBytes: 0, stateBytes: 0 }
@@ -109,11 +110,8 @@ export class DiskSpace {
 
   /** Returns a volume's free bytes, less the headroom for LevelDB's compactions. A configured reserve gets no headroom. */
   freeBytesOf(volume: VolumeSpace): number {
-    const { options, settings } = this.#context
-    const hasLevelState = options.stateMachine.disks?.hasLevelDb
-    const hasLevelDb = 'hasLevelDb' in (options.logStore.storePlace ?? {}) || hasLevelState
-    if (!hasLevelDb || settings.limits.diskReserveBytes !== undefined) return volume.freeBytes
-    return Math.max(0, volume.freeBytes - compactionHeadroomBytes(volume, hasLevelState))
+    if (this.#context.settings.limits.diskReserveBytes !== undefined) return volume.freeBytes
+    return Math.max(0, volume.freeBytes - this.#headroomBytes)
   }
 
   /** Returns the bytes that the node leaves free on a volume. */
@@ -159,11 +157,19 @@ export class DiskSpace {
       this.#measuringVolume = null
       this.#volumeMark = mark
       this.#volume = volume
+      if (volume !== null) this.#headroomBytes = this.#headroomOf(volume)
       this.#volumeDue = dueAfter(mark, VOLUME_INTERVAL_MS, this.freeBytes)
       if (volume !== null) this.#defaultReserveBytes = defaultReserveBytes(volume)
       if (wasShort || this.spareBytes < 0) this.#context.wake()
     })
     return this.#measuringVolume
+  }
+
+  #headroomOf(volume: VolumeSpace): number {
+    const { logStore, stateMachine } = this.#context.options
+    const hasLevelState = stateMachine.disks?.hasLevelDb
+    const hasLevelDb = hasLevelState || 'hasLevelDb' in (logStore.storePlace ?? {})
+    return hasLevelDb ? compactionHeadroomBytes(volume, hasLevelState) : 0
   }
 
   #measureStates(): Promise<void> {
