@@ -24,7 +24,11 @@ export class JournalSizes {
   async of(journal: number, keepsOpen = false): Promise<number | null> {
     try {
       if (keepsOpen && this.#open?.journal !== journal) await this.#keepOpen(journal)
-      if (this.#open?.journal === journal) return fstatSync(this.#open.file.fd).size
+      if (this.#open?.journal === journal) {
+        const { nlink, size } = fstatSync(this.#open.file.fd)
+        // A journal that another program has deleted still grows, but its writes are lost.
+        return nlink > 0 ? size : null
+      }
       const { size } = await fileCall('stat', this.#pathOf(journal), EXACT)
       return Number(size)
     } catch {

@@ -36,7 +36,7 @@ function writerOn(type: number) {
     await writer.commit(async () => fs.appendFileSync(join(folder, '000005.log'), 'record'))
     return vi.mocked(fileCall).mock.calls.map(([name]) => name)
   }
-  return { writer, write }
+  return { folder, writer, write }
 }
 
 testOnLinux.each([
@@ -64,4 +64,14 @@ testOnLinux.each(['a second without writes', 'close()'])('the open journal is cl
   if (cause === 'close()') await writer.close()
   else await vi.advanceTimersByTimeAsync(1_000)
   expect(close).toHaveBeenCalledOnce()
+})
+
+testOnLinux('a LevelDB write fails if another program has deleted the open journal', async () => {
+  const { folder, writer, write } = writerOn(EXT4)
+  await write()
+  const path = join(folder, '000005.log')
+  const fd = fs.openSync(path, 'a')
+  onTestFinished(() => fs.closeSync(fd))
+  fs.unlinkSync(path)
+  await expect(writer.commit(async () => fs.appendFileSync(fd, 'record'))).rejects.toThrow('LevelDB has no journal')
 })
