@@ -10,22 +10,22 @@ const TOTAL = 406_236
 /** Tokens allowed in each folder of `src`. `.` stands for the files in `src` itself. */
 const BUDGETS: Readonly<Record<string, number>> = {
   '.': 2_491,
-  'abstract-level': 32_377,
+  'abstract-level': 32_376,
   bullmq: 8_544,
   cli: 11_393,
-  cluster: 79_318,
+  cluster: 79_314,
   codec: 8_652,
-  core: 22_995,
+  core: 22_994,
   interfaces: 838,
-  node: 85_914,
+  node: 85_925,
   opentelemetry: 251,
   prometheus: 2_321,
   'state-machines': 6_960,
-  'status-page': 7_123,
-  stores: 29_841,
-  testing: 92_624,
+  'status-page': 7_122,
+  stores: 29_843,
+  testing: 92_619,
   'try-out': 2,
-  transports: 14_592,
+  transports: 14_591,
 }
 
 const SOURCES = fileURLToPath(new URL('../../src', import.meta.url))

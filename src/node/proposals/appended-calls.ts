@@ -13,6 +13,8 @@ export class AppendedCalls {
   readonly #scattered = new Map<LogIndex, ProposalCall[]>()
   /** Term of the last entry that was applied. */
   #appliedTerm: Term = 0
+  /** Index of the first entry of `#appliedTerm` that was applied. */
+  #termStartIndex: LogIndex = 0
 
   /** Number of waiting calls. Those in `#scattered` count once per index. */
   get size(): number {
@@ -35,6 +37,9 @@ export class AppendedCalls {
 
   /** Adds a call that was appended by another leader, or by this node in an earlier term. */
   addScattered(call: ProposalCall): void {
+    // A deposed leader may answer after a later term has overwritten its entries. An idle log would never reach them.
+    call.onTerm(this.#termStartIndex, this.#appliedTerm)
+    if (call.isSettled) return
     // Register the call only under indexes that aren't applied yet. A registration under an applied index would never
     // be removed.
     for (let index = call.nextIndex; index <= call.lastIndex; index++) {
@@ -76,6 +81,7 @@ export class AppendedCalls {
    */
   #onTerm(index: LogIndex, term: Term): void {
     this.#appliedTerm = term
+    this.#termStartIndex = index
     if (this.#own.size > 0 && this.#ownTerm < term) for (const call of this.#own.toArray()) call.onTerm(index, term)
     for (const calls of this.#scattered.values()) for (const call of calls) call.onTerm(index, term)
   }
