@@ -4,15 +4,16 @@ import { dirname, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { importFrom, usePackages } from '../../../benchmarks/src/cluster/checkouts.js'
 import { packageOf } from '../../../benchmarks/src/cluster/packages.js'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const PACK_SCRIPT = `
 import { execFileSync } from 'node:child_process'
-import { cpSync, rmSync } from 'node:fs'
+import { cp, rm } from 'node:fs/promises'
 process.chdir(process.argv[2])
-cpSync(new URL('../../dist', import.meta.url), 'package/dist', { recursive: true })
+await cp(new URL('../../dist', import.meta.url), 'package/dist', { recursive: true })
 execFileSync('tar', ['-cf', 'package.tar', 'package'])
-rmSync('package', { recursive: true })
+await rm('package', { recursive: true })
 console.log('package.tar')
 `
 
@@ -31,21 +32,25 @@ function checkoutWith(code: string): string {
   return checkout
 }
 
-it('the benchmarks pack a checkout with its own dependencies, and again only after a change', { tags: 'slow' }, () => {
-  const checkout = checkoutWith('first')
-  const cache = tempDirectory('helios-packed-')
-  const progress: string[] = []
-  const readPacked = (path: string) => {
-    const folder = packageOf(checkout, (line) => progress.push(line), cache)
-    return readFileSync(join(folder, path), 'utf8')
-  }
-  expect(readPacked('dist/index.js')).toBe('first')
-  expect(readPacked('node_modules/dependency')).toBe('its own')
-  expect(progress).toEqual([`packing ${checkout}`])
+it.runIf(has('linux'))(
+  'the benchmarks pack a checkout with its own dependencies, and again only after a change',
+  { tags: 'slow' },
+  () => {
+    const checkout = checkoutWith('first')
+    const cache = tempDirectory('helios-packed-')
+    const progress: string[] = []
+    const readPacked = (path: string) => {
+      const folder = packageOf(checkout, (line) => progress.push(line), cache)
+      return readFileSync(join(folder, path), 'utf8')
+    }
+    expect(readPacked('dist/index.js')).toBe('first')
+    expect(readPacked('node_modules/dependency')).toBe('its own')
+    expect(progress).toEqual([`packing ${checkout}`])
 
-  writeFileSync(join(checkout, 'dist/index.js'), 'second')
-  expect(readPacked('dist/index.js')).toBe('second')
-})
+    writeFileSync(join(checkout, 'dist/index.js'), 'second')
+    expect(readPacked('dist/index.js')).toBe('second')
+  },
+)
 
 it("the benchmarks import a packed checkout from its package, not from the checkout's files", async () => {
   const checkout = checkoutWith("export const origin = 'checkout'")

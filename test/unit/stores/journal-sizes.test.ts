@@ -7,6 +7,7 @@ import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { fileCall } from '../../../src/stores/files/file-calls.js'
 import { openWithoutReserve } from '../../../src/stores/files/open-file.js'
 import { JournalWriter } from '../../../src/stores/level/journal-writer.js'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 vi.mock('node:fs/promises', async (load) => {
@@ -17,7 +18,7 @@ vi.mock('../../../src/stores/files/file-calls.js', { spy: true })
 vi.mock('../../../src/stores/files/open-file.js', { spy: true })
 
 const EXT4 = 0xef53
-const testOnLinux = test.runIf(process.platform === 'linux')
+const testOnLinux = test.runIf(has('linux'))
 
 afterEach(() => {
   vi.useRealTimers()
