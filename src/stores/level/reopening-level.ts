@@ -2,10 +2,13 @@
 // background, and once that fails it rejects every write until it is reopened. No part of such a write has reached the
 // disk, so it is safe to retry after reopening (H78). Reads wait in the meantime. A file that another program holds on
 // Windows has the same effect and the same remedy.
+import { readdir } from 'node:fs/promises'
+import { setTimeout as delay } from 'node:timers/promises'
 import type { Level } from 'level'
 import { needDescriptors, retryOnExhaustion, retryWhileInUse } from '../files/exhaustion.js'
 import type { BytesOptions, LevelDatabase, LevelIterator, LevelRange } from './database.js'
 import { lacksFiles, OPENING_FILES } from './failures.js'
+import { journalsAmong } from './file-names.js'
 import type { JournalWriter } from './journal-writer.js'
 
 /** The internal methods of classic-level's batch. They encode nothing, and crash if the database is closed. */
@@ -30,6 +33,10 @@ export interface OpenedLevel {
  * unless the format is text. It accepts the bounds of the range as bytes in any format.
  */
 const NO_KEYS = { name: 'no-keys', format: 'utf8', encode: (key: never) => key, decode: (key: never) => key } as never
+
+const FLUSH_POLL_MS = 10
+/** Limits the wait for a flush, because a journal that LevelDB fails to delete looks like one. */
+const MAX_FLUSH_WAIT_MS = 10_000
 
 interface Gate {
   readonly whenOpen: Promise<void>
@@ -83,6 +90,7 @@ export class ReopeningLevel {
   }
 
   async compactRange(first: Uint8Array, last: Uint8Array, options: BytesOptions): Promise<void> {
+    await this.#waitForFlush()
     await this.#gate?.whenOpen
     const { level, journal } = this.#opened
     // The `Level` type declares only the methods that its browser build also has.
@@ -107,6 +115,19 @@ export class ReopeningLevel {
       await level.close()
     } finally {
       await journal.close()
+    }
+  }
+
+  /**
+   * Waits while a full write buffer, which keeps its journal, has yet to be flushed. LevelDB's `compactRange` would wait
+   * for that at the head of the write queue, and so block every write until the compaction thread is free.
+   */
+  async #waitForFlush(): Promise<void> {
+    const { level } = this.#opened
+    const deadline = performance.now() + MAX_FLUSH_WAIT_MS
+    while (level.status === 'open' && performance.now() < deadline) {
+      if (journalsAmong(await readdir(this.#folder).catch(() => [])).length <= 1) return
+      await delay(FLUSH_POLL_MS)
     }
   }
 
