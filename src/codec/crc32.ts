@@ -3,8 +3,9 @@
 import { crc32 as zlibCrc32 } from 'node:zlib'
 
 /** Returns the CRC-32 of `bytes` as an unsigned 32-bit integer. `seed` is the CRC of the preceding data. */
-export function crc32(bytes: Uint8Array, seed: number = 0): number {
-  return zlibCrc32(bytes, seed)
+export function crc32(bytes: Uint8Array | string, seed: number = 0): number {
+  // zlib ignores the seed if an empty array has no memory.
+  return bytes.length === 0 ? seed : zlibCrc32(bytes, seed)
 }
 
 /** The usual lookup table. Starting from an empty register, the CRC of one byte is its entry. */

@@ -100,9 +100,7 @@ export function indexInRecord(record: Uint8Array): LogIndex {
 }
 
 function recordCrc(record: Uint8Array, payload: Uint8Array): number {
-  const headerCrc = crc32OfPrefix(record, CRC_OFFSET)
-  // zlib ignores the seed if an empty array has no memory.
-  return payload.length === 0 ? headerCrc : crc32(payload, headerCrc)
+  return crc32(payload, crc32OfPrefix(record, CRC_OFFSET))
 }
 
 function hex(value: number): string {

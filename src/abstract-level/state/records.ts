@@ -7,8 +7,7 @@
 // writes the checksum record as ASCII and the value bare, and reads both kinds. Allocating a Buffer is most of a read's
 // cost, and the new layout needs one, not three. An older key gets the new layout when it is written again, or received
 // in a Raft snapshot.
-import { crc32 } from 'node:zlib'
-import { CRC_TABLE } from '../../codec/crc32.js'
+import { CRC_TABLE, crc32 } from '../../codec/crc32.js'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import { LevelError } from '../errors.js'
@@ -234,8 +233,7 @@ export function corruptionError(): LevelError {
 }
 
 function checksumOf(key: string, value: Uint8Array): number {
-  // Skip an empty value, because zlib resets the checksum when given an empty buffer.
-  return (value.length === 0 ? checksumOfKey(key) : crc32(value, checksumOfKey(key))) | 0
+  return crc32(value, checksumOfKey(key)) | 0
 }
 
 /** Equals `crc32(key)`. For a short ASCII key, a loop is several times faster than the native call. */
