@@ -99,7 +99,10 @@ export class EventLoop implements Component {
   push(item: InboxItem): void {
     const { type } = item
     if (type === 'receive') {
-      if (this.#messageCount >= MAX_INBOX_MESSAGES) return
+      if (this.#messageCount >= MAX_INBOX_MESSAGES) {
+        this.#runtime.report('warn', 'Message dropped, because the inbox is full', { peer: item.from }, 'full inbox')
+        return
+      }
       this.#messageCount += 1
       if (item.message.type === 'heartbeat') this.#expediteHeartbeat()
     } else if (type === 'proposals') {
