@@ -13,7 +13,8 @@ import {
   rmSync,
   symlinkSync,
 } from 'node:fs'
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
+import { extractArchive } from '../../../scripts/build/programs.mjs'
 import type { Progress } from '../measure/rounds.js'
 import { buildsOf, THIS_CHECKOUT, usePackages } from './checkouts.js'
 
@@ -55,8 +56,7 @@ export function packageOf(checkout: string, progress: Progress, cache: string = 
 
 function pack({ checkout, stage }: { readonly checkout: string; readonly stage: string }): string {
   const tarball = execFileSync(process.execPath, [join(checkout, PACK_SCRIPT), stage], { encoding: 'utf8' }).trim()
-  // eslint-disable-next-line helios/portable-programs -- tar gets a name without a path, which works on Windows too
-  execFileSync('tar', ['-xf', basename(tarball)], { cwd: stage })
+  extractArchive(readFileSync(tarball), stage)
   const extracted = join(stage, 'package')
   // Each package runs with the dependencies of its own checkout.
   symlinkSync(realpathSync(join(checkout, 'node_modules')), join(extracted, 'node_modules'), 'junction')

@@ -4,7 +4,7 @@
 import { RaftError } from '../../errors.js'
 import type { LogMarkers, StateFolders } from '../../interfaces/log-store.js'
 import type { NodeLogOpenOptions } from '../../interfaces/node-log-options.js'
-import type { VolumeSpace } from '../../interfaces/volume-space.js'
+import { FLOOR_SHARE, type VolumeSpace } from '../../interfaces/volume-space.js'
 import { DirectoryLock } from '../files/directory-lock.js'
 import { ensureDirectory, fileFailure, syncDirectory } from '../files/directory.js'
 import { logFolder, refuseMissingLog, refuseOtherLog } from '../files/log-kind.js'
@@ -29,11 +29,9 @@ import { openWithJournals } from './skipped-journals.js'
 import { tableBytesFor } from './table-size.js'
 import { hasCode } from '../../values.js'
 
-/** LevelDB's default sizes, in bytes. A small volume gets smaller ones. */
+/** LevelDB's default sizes, in bytes. A small volume gets smaller ones, so that a compaction fits on a `full` node. */
 const TABLE_BYTES = 2 * 1024 * 1024
 const WRITE_BUFFER_BYTES = 4 * 1024 * 1024
-/** A follower appends entries until only this share of its reserve is free, so a compaction must fit into it. */
-const RESERVE_SHARE = 1 / 4
 /**
  * The write buffer beside a `LevelState`. A process has one compaction thread, which can't flush the log's buffer while
  * it compacts the state, so the buffer must hold all writes of that time. Half this size still stalled imports, and
@@ -128,7 +126,7 @@ export class LevelDirectory implements LevelDatabase {
     const volume = await volumeSpaceOf(folder)
     const level = await openWithJournals<Uint8Array, Uint8Array>(folder, verified, {
       ...BYTES,
-      maxFileSize: tableBytesFor(volume, TABLE_BYTES, { share: RESERVE_SHARE }),
+      maxFileSize: tableBytesFor(volume, TABLE_BYTES, { share: FLOOR_SHARE }),
       writeBufferSize: writeBufferBytesFor(volume, options),
     })
     try {
@@ -179,11 +177,11 @@ export class LevelDirectory implements LevelDatabase {
 }
 
 function writeBufferBytesFor(volume: VolumeSpace | null, { levelState }: NodeLogOpenOptions): number {
-  const usualBytes = tableBytesFor(volume, WRITE_BUFFER_BYTES, { share: RESERVE_SHARE })
+  const usualBytes = tableBytesFor(volume, WRITE_BUFFER_BYTES, { share: FLOOR_SHARE })
   if (levelState === undefined) return usualBytes
   // Only the default reserve comes with headroom for the compactions of a `LevelState`, which the log can use too.
   const { reserveBytes } = levelState
-  const share = TABLES_PER_BUFFER * (reserveBytes ? RESERVE_SHARE : 1)
+  const share = TABLES_PER_BUFFER * (reserveBytes ? FLOOR_SHARE : 1)
   return Math.max(usualBytes, tableBytesFor(volume, LARGE_WRITE_BUFFER_BYTES, { bytes: reserveBytes, share }))
 }
 
