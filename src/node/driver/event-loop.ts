@@ -45,6 +45,7 @@ export class EventLoop implements Component {
   readonly #timer: TickTimer
   #inbox: InboxItem[] = []
   #messageCount = 0
+  #droppedCount = 0
   /** Deduplication flags for item types that need to be in the inbox only once. */
   #hasProposals = false
   #hasReads = false
@@ -100,7 +101,9 @@ export class EventLoop implements Component {
     const { type } = item
     if (type === 'receive') {
       if (this.#messageCount >= MAX_INBOX_MESSAGES) {
-        this.#runtime.report('warn', 'Message dropped, because the inbox is full', { peer: item.from }, 'full inbox')
+        this.#droppedCount += 1
+        const fields = { peer: item.from, droppedCount: this.#droppedCount }
+        this.#runtime.report('warn', 'Message dropped, because the inbox is full', fields, 'full inbox')
         return
       }
       this.#messageCount += 1

@@ -3,7 +3,7 @@ import { expect, test, vi } from 'vitest'
 import { EventLoop } from '../../../../src/node/driver/event-loop.js'
 import { FakeRuntime } from '../../../support/fake-runtime.js'
 
-test('a node logs a message that it drops because its inbox is full', () => {
+test('a node counts and logs a message that it drops because its inbox is full', () => {
   const runtime = new FakeRuntime()
   runtime.report = vi.fn()
   const loop = new EventLoop(runtime, {} as never)
@@ -15,7 +15,7 @@ test('a node logs a message that it drops because its inbox is full', () => {
   expect(runtime.report).toHaveBeenCalledExactlyOnceWith(
     'warn',
     expect.stringContaining('inbox is full'),
-    { peer: 'c' },
+    { peer: 'c', droppedCount: 1 },
     'full inbox',
   )
 })
