@@ -13,7 +13,7 @@ export class AppendedCalls {
   readonly #scattered = new Map<LogIndex, ProposalCall[]>()
   /** Term of the last entry that was applied. */
   #appliedTerm: Term = 0
-  /** Index of the first entry of `#appliedTerm` that was applied. */
+  /** Index of the first entry of `#appliedTerm` that was applied, or of a snapshot installed since. */
   #termStartIndex: LogIndex = 0
 
   /** Number of waiting calls. Those in `#scattered` count once per index. */
@@ -52,7 +52,7 @@ export class AppendedCalls {
   /** Settles the calls waiting for the applied entry at `index`. Called once per index, in order. */
   onApplied(index: LogIndex, term: Term, result: unknown): void {
     this.#applyOwn(index, term, result)
-    if (term > this.#appliedTerm) this.#onTerm(index, term)
+    if (term > this.#appliedTerm) this.onTerm(index, term)
     if (this.#scattered.size === 0) return
     const calls = this.#scattered.get(index)
     if (calls === undefined) return
@@ -76,10 +76,10 @@ export class AppendedCalls {
   }
 
   /**
-   * Called when the first entry of a new term is applied at `index`. Rejects calls from earlier terms that are waiting
-   * for a later index: terms never decrease along a log, so their entries must have been overwritten.
+   * Called when the first entry of a new term is applied at `index`, or a snapshot ends there. Rejects calls from earlier
+   * terms that are waiting for a later index: terms never decrease along a log, so their entries were overwritten.
    */
-  #onTerm(index: LogIndex, term: Term): void {
+  onTerm(index: LogIndex, term: Term): void {
     this.#appliedTerm = term
     this.#termStartIndex = index
     if (this.#own.size > 0 && this.#ownTerm < term) for (const call of this.#own.toArray()) call.onTerm(index, term)
