@@ -31,6 +31,11 @@ export const COMPACTION_VOLUME_SHARE: number = 1 / 20
 /** A smaller volume can't spare the headroom. One of 128 MiB is still above this after its file system's overhead. */
 const MIN_VOLUME_BYTES: number = 100 * 1024 * 1024
 
+/** Returns the most space that a compaction of a `LevelState`, or of the log beside it, needs on a volume. */
+export function stateCompactionBytes({ totalBytes }: VolumeSpace): number {
+  return Math.min(Math.floor(totalBytes * COMPACTION_VOLUME_SHARE), MAX_STATE_COMPACTION_BYTES)
+}
+
 /**
  * Returns the space to leave free in addition to the default reserve, so that a LevelDB compaction still fits once the
  * node accepts no entries. The cap keeps a volume writable while half of it is free.
@@ -38,8 +43,7 @@ const MIN_VOLUME_BYTES: number = 100 * 1024 * 1024
 export function compactionHeadroomBytes(volume: VolumeSpace, hasLevelState = false): number {
   if (volume.totalBytes < MIN_VOLUME_BYTES) return 0
   const reserveBytes = defaultReserveBytes(volume)
-  const stateBytes = Math.min(Math.floor(volume.totalBytes * COMPACTION_VOLUME_SHARE), MAX_STATE_COMPACTION_BYTES)
-  const neededBytes = hasLevelState ? Math.max(COMPACTION_BYTES, stateBytes) : COMPACTION_BYTES
+  const neededBytes = hasLevelState ? Math.max(COMPACTION_BYTES, stateCompactionBytes(volume)) : COMPACTION_BYTES
   const missingBytes = neededBytes - Math.floor(reserveBytes * FLOOR_SHARE)
   return Math.min(Math.max(0, missingBytes), reserveBytes)
 }

@@ -9,23 +9,23 @@ import { codeTokensOf } from './code-tokens.js'
 const TOTAL = 406_236
 /** Tokens allowed in each folder of `src`. `.` stands for the files in `src` itself. */
 const BUDGETS: Readonly<Record<string, number>> = {
-  '.': 2_491,
-  'abstract-level': 32_363,
-  bullmq: 8_542,
-  cli: 11_391,
-  cluster: 79_302,
-  codec: 8_648,
-  core: 22_990,
-  interfaces: 838,
-  node: 85_932,
+  '.': 2_490,
+  'abstract-level': 32_358,
+  bullmq: 8_541,
+  cli: 11_390,
+  cluster: 79_291,
+  codec: 8_647,
+  core: 22_987,
+  interfaces: 843,
+  node: 85_973,
   opentelemetry: 251,
   prometheus: 2_320,
-  'state-machines': 6_959,
-  'status-page': 7_121,
-  stores: 29_892,
-  testing: 92_605,
+  'state-machines': 6_958,
+  'status-page': 7_120,
+  stores: 29_887,
+  testing: 92_591,
   'try-out': 2,
-  transports: 14_589,
+  transports: 14_587,
 }
 
 const SOURCES = fileURLToPath(new URL('../../src', import.meta.url))

@@ -6,6 +6,7 @@ import {
   compactionHeadroomBytes,
   defaultReserveBytes,
   FLOOR_SHARE,
+  stateCompactionBytes,
   type VolumeSpace,
 } from '../../interfaces/volume-space.js'
 import type { Settings } from '../options/settings.js'
@@ -43,6 +44,8 @@ export class DiskSpace {
   #volume: VolumeSpace | null = null
   #defaultReserveBytes = 0
   #headroomBytes = 0
+  /** The space for a compaction of a log with an enlarged write buffer. Like that buffer, it is fixed at startup. */
+  #logCompactionBytes: number | undefined
   #stateBytes = 0
   /** The space that the last refused snapshot needed, and the states' size then. */
   #refused = { sizeBytes: 0, stateBytes: 0 }
@@ -108,10 +111,18 @@ export class DiskSpace {
     this.#refused = { sizeBytes, stateBytes: this.#stateBytes }
   }
 
-  /** Returns a volume's free bytes, less the headroom for LevelDB's compactions. A configured reserve gets no headroom. */
+  /**
+   * Returns a volume's free bytes, less the headroom for LevelDB's compactions. A configured reserve gets headroom only
+   * if it was lowered after startup, and is now too small for the log's write buffer.
+   */
   freeBytesOf(volume: VolumeSpace): number {
-    if (this.#context.settings.limits.diskReserveBytes !== undefined) return volume.freeBytes
-    return Math.max(0, volume.freeBytes - this.#headroomBytes)
+    const { diskReserveBytes } = this.#context.settings.limits
+    if (diskReserveBytes === 0) return volume.freeBytes
+    const headroomBytes =
+      diskReserveBytes === undefined
+        ? this.#headroomBytes
+        : Math.max(0, (this.#logCompactionBytes ?? 0) - Math.floor(diskReserveBytes * FLOOR_SHARE))
+    return Math.max(0, volume.freeBytes - headroomBytes)
   }
 
   /** Returns the bytes that the node leaves free on a volume. */
@@ -157,7 +168,7 @@ export class DiskSpace {
       this.#measuringVolume = null
       this.#volumeMark = mark
       this.#volume = volume
-      if (volume !== null) this.#headroomBytes = this.#headroomOf(volume)
+      if (volume !== null) this.#updateHeadroom(volume)
       this.#volumeDue = dueAfter(mark, VOLUME_INTERVAL_MS, this.freeBytes)
       if (volume !== null) this.#defaultReserveBytes = defaultReserveBytes(volume)
       if (wasShort || this.spareBytes < 0) this.#context.wake()
@@ -165,11 +176,16 @@ export class DiskSpace {
     return this.#measuringVolume
   }
 
-  #headroomOf(volume: VolumeSpace): number {
+  #updateHeadroom(volume: VolumeSpace): void {
     const { logStore, stateMachine } = this.#context.options
     const hasLevelState = stateMachine.disks?.hasLevelDb
-    const hasLevelDb = hasLevelState || 'hasLevelDb' in (logStore.storePlace ?? {})
-    return hasLevelDb ? compactionHeadroomBytes(volume, hasLevelState) : 0
+    const hasLevelLog = 'hasLevelDb' in (logStore.storePlace ?? {})
+    this.#headroomBytes = hasLevelState || hasLevelLog ? compactionHeadroomBytes(volume, hasLevelState) : 0
+    if (!hasLevelState || !hasLevelLog) return
+    // The buffer is sized for a compaction of 12 buffers. The usual one takes 4, so half of that space suffices, and
+    // lowering the reserve still lets a full node resume.
+    const floorBytes = (this.#context.settings.limits.diskReserveBytes || Number.POSITIVE_INFINITY) * FLOOR_SHARE
+    this.#logCompactionBytes ??= Math.floor(Math.min(floorBytes, stateCompactionBytes(volume)) / 2)
   }
 
   #measureStates(): Promise<void> {

@@ -98,6 +98,24 @@ describe('the headroom for LevelDB compactions', { tags: 'slow' }, () => {
     expect(await node.propose('add')).toMatchObject({ result: 'applied' })
   })
 
+  it("a reserve that is lowered after startup leaves room to compact the log's enlarged write buffer", async () => {
+    const cases: [Partial<Setup>, reserveMib: number, headroomMib: number][] = [
+      [{}, 400, 100],
+      [{ limits: { diskReserveBytes: 1_600 * MIB } }, 400, 100],
+      [{ limits: { diskReserveBytes: 400 * MIB } }, 400, 0],
+      [{}, 800, 0],
+      [{}, 0, 0],
+      [{ store: 'walStorage' }, 400, 0],
+      [{ hasLevelState: false }, 400, 0],
+    ]
+    for (const [setup, reserveMib, headroomMib] of cases) {
+      const node = await startNode({ totalMib: 100_000, freeMib: 1_000, hasLevelState: true, ...setup })
+      node.reconfigure({ limits: { diskReserveBytes: reserveMib * MIB } })
+      const freeMib = node.status().diskSpace!.freeBytes / MIB
+      expect(freeMib, JSON.stringify({ setup, reserveMib })).toBeCloseTo(1_000 - headroomMib)
+    }
+  })
+
   it('a LevelState counts the headroom as reserve, so that it compacts before additions are refused', async () => {
     mockVolume({ totalMib: 100, freeMib: 50 })
     const tables = levelTables(tempDirectory(), { level: vi.fn(), tableBytes: MIB, reserveBytes: undefined })
