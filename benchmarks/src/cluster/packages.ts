@@ -13,7 +13,7 @@ import {
   rmSync,
   symlinkSync,
 } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { extractArchive } from '../../../scripts/build/programs.mjs'
 import type { Progress } from '../measure/rounds.js'
 import { buildsOf, THIS_CHECKOUT, usePackages } from './checkouts.js'
@@ -56,7 +56,7 @@ export function packageOf(checkout: string, progress: Progress, cache: string = 
 
 function pack({ checkout, stage }: { readonly checkout: string; readonly stage: string }): string {
   const tarball = execFileSync(process.execPath, [join(checkout, PACK_SCRIPT), stage], { encoding: 'utf8' }).trim()
-  extractArchive(readFileSync(tarball), stage)
+  extractArchive(readFileSync(resolve(stage, tarball)), stage)
   const extracted = join(stage, 'package')
   // Each package runs with the dependencies of its own checkout.
   symlinkSync(realpathSync(join(checkout, 'node_modules')), join(extracted, 'node_modules'), 'junction')
