@@ -130,15 +130,9 @@ describe('socketIoAdapter', () => {
   it("the Socket.IO adapter emits a 'missed' event when a broadcast from another process is lost in a network partition", async () => {
     const { network, a, b } = await two()
     const told = once(b.io.of('/').adapter, 'missed')
-    // Wait until no other message is in flight, so that the partition drops only the test's packet. The adapters
-    // announce themselves whenever a configuration commits. The last configuration of a startup sets the newest state
-    // version, and `status()` shows it before it commits, so also wait until the log is applied. `fetchSockets` then
-    // waits for the replies to the announcements.
-    for (const { cluster } of [a, b]) {
-      await cluster.node.waitFor(
-        ({ configuration, lastApplied, lastIndex }) => configuration.stateVersion === 7 && lastApplied === lastIndex,
-      )
-    }
+    // The partition must drop only the test's packet. The adapters announce themselves whenever a configuration
+    // commits, which a new cluster may do at any time, so stop that. `fetchSockets` waits for the outstanding replies.
+    for (const { io } of [a, b]) vi.spyOn(io.of('/').adapter, 'init').mockImplementation(() => {})
     await b.io.fetchSockets()
     network.partition(['a'], ['b'])
     a.io.emit('news', 1)
