@@ -5,25 +5,25 @@ import { join } from 'node:path'
 import { filesOf } from '../build/bundle-library.mjs'
 
 /** Maximum tarball size, in bytes. Like the limits of the entry points, it is slightly above the current size. */
-const PACKED_MAX = 3_095_700
+const PACKED_MAX = 3_126_000
 /** Maximum size of the unpacked files, in bytes, and their maximum number. */
 const UNPACKED_MAX = 10 * 2 ** 20
 const FILES_MAX = 1_500
 /** Maximum bytes of JavaScript loaded per entry point, excluding dependencies. */
 const LOADED_MAX = {
-  '.': 953_000,
-  './core': 161_300,
-  './level': 178_600,
+  '.': 984_800,
+  './core': 166_400,
+  './level': 184_000,
   './wal': 172_500,
   './files': 63_900,
   './tcp': 163_400,
   './prometheus': 33_400,
-  './cluster': 1_734_600,
-  './abstract-level': 324_700,
-  './bullmq': 570_400,
+  './cluster': 1_775_200,
+  './abstract-level': 336_900,
+  './bullmq': 575_100,
   './status-page': 114_600,
   './opentelemetry': 12_100,
-  './testing': 2_263_400,
+  './testing': 2_340_000,
 }
 
 const bytesOf = (files) => files.reduce((sum, file) => sum + statSync(file).size, 0)

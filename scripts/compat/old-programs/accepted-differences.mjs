@@ -104,4 +104,5 @@ export const ACCEPTED_DIFFERENCES = {
   ],
   '4c4e4d7e': [],
   '692621eb': [],
+  '761343a4': [],
 }
