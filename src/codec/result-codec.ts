@@ -13,10 +13,12 @@ import { plainResult, type ResultRules } from './plain-result.js'
  * results to decide whether the session's next command runs. So here the built-in codecs don't use the longer encodings
  * that preserve -0 and a leading U+FEFF.
  */
-export function resultCodecOf<Result>(codec: Codec<Result>, onBigint?: () => void): Codec<Result> {
+export function resultCodecOf<Result>(codec: Codec<Result>, onConverted?: ResultRules['onConverted']): Codec<Result> {
   const given: Codec<unknown> = codec as Codec<unknown>
-  if (given === msgpackCodec) return lenientCodec(msgpackResultCodec, { ...MSGPACK_RULES, onBigint }) as Codec<Result>
-  return given === jsonCodec ? (lenientCodec(jsonResultCodec, { ...JSON_RULES, onBigint }) as Codec<Result>) : codec
+  if (given === msgpackCodec) {
+    return lenientCodec(msgpackResultCodec, { ...MSGPACK_RULES, onConverted }) as Codec<Result>
+  }
+  return given === jsonCodec ? (lenientCodec(jsonResultCodec, { ...JSON_RULES, onConverted }) as Codec<Result>) : codec
 }
 
 function lenientCodec(codec: Codec<unknown>, rules: ResultRules): Codec<unknown> {

@@ -6,8 +6,8 @@ import type { SnapshotData, SnapshotMeta, StateMachine } from '../interfaces/sta
 import type { ApplyContext } from '../interfaces/state-machine.js'
 import type { DiskState } from '../node/disks/disk-state.js'
 import { findDisks, type NamedDiskStates } from '../node/disks/find-disks.js'
-import { memoized } from '../node/platform/hook-memo.js'
 import { isThenable } from '../node/platform/promises.js'
+import { beforeProposeOf } from '../node/platform/before-propose.js'
 
 /** The version of a state machine that declares none. */
 const FIRST_VERSION = 1
@@ -34,9 +34,8 @@ export class Part {
   damage: string | null = null
   /** Whether a restored snapshot contained this part. One from before the part was added doesn't. */
   wasInSnapshot = false
-  readonly #beforePropose = memoized((command, context) =>
-    this.machine.beforePropose === undefined ? command : this.machine.beforePropose(command, context),
-  )
+  readonly isAdopted: boolean
+  readonly #beforePropose: ReturnType<typeof beforeProposeOf>
 
   /** @param isAdopted - whether it once ran alone. Its state on disk then keeps the name and folder of that time */
   constructor(name: string, machine: AnyStateMachine, isAdopted: boolean) {
@@ -45,6 +44,8 @@ export class Part {
     const found = findDisks(machine, isAdopted ? undefined : name)
     this.machine = found.machine
     this.diskStates = found.states
+    this.isAdopted = isAdopted
+    this.#beforePropose = beforeProposeOf(this.machine, machine, `the part '${name}'`)
   }
 
   /** The newest version that this program can apply. */

@@ -9,8 +9,7 @@ export const EXCLUSIONS = [
 /** Single tests that expect the result of a bug that has since been fixed. `title` matches a part of the test's title. */
 export const CORRECTED_RESULTS = [
   {
-    title: /behind only because no leader is left to bring it up to date/,
-    reason:
-      'It gets a cluster without a leader from an unforced removal that counts a wiped voter, which is now refused.',
+    title: /warns once when it converts a bigint/,
+    reason: 'It expects no warning when a session converts a Set.',
   },
 ]

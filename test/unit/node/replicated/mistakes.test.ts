@@ -65,7 +65,7 @@ it.each([
   ['jsonCodec', jsonCodec],
 ])('a session with %s warns once when it converts a bigint', async (_, resultCodec) => {
   const { start, warnings } = createRestarts()
-  const results = [new Set([5]), { sum: [5n] }, 5n]
+  const results = [[undefined, { none: undefined }], { sum: [5n] }, 5n]
   const machine = createStateMachine({ initialState: {}, apply: (_state, at: number) => results[at] })
   const node = await start(machine, { resultCodec })
   const session = await node.openSession()
@@ -76,6 +76,46 @@ it.each([
   expect(warnings).toEqual([expect.stringMatching(/bigint.*resultCodec/)])
   expect((await session.propose(2)).result).toBe('5')
   expect(warnings).toHaveLength(1)
+})
+
+it.each<[string, unknown]>([
+  ['a Set', new Set([5])],
+  ['a Map', new Map([['bolts', 1]])],
+  ['a Date', new Date(0)],
+  ['a RangeError', new RangeError('sold out')],
+  ['a URL', new URL('file:a')],
+  ['a Float64Array', Float64Array.of(1)],
+  ['a function', () => 1],
+  ['an object with toJSON', { toJSON: () => 1 }],
+  ["an object with the key '__proto__'", JSON.parse('{"__proto__":1}')],
+  ['a string with half of a surrogate pair', '\ud800'],
+])('a session that converts %s in a result warns once for each type', async (type, value) => {
+  const { start, warnings } = createRestarts()
+  const node = await start(createStateMachine({ initialState: {}, apply: () => [value, 5n, value] }))
+  const session = await node.openSession()
+  for (const command of [1, 2]) await session.propose(command)
+  expect(warnings).toEqual([type, 'a bigint'].map((each) => expect.stringContaining(`converted ${each} in`)))
+})
+
+const validated = (beforePropose: (command: unknown) => unknown) =>
+  createStateMachine({ initialState: {}, beforePropose, apply: (_state, command) => command })
+
+it.each([
+  ['the state machine', () => validated(Boolean)],
+  ["the part 'orders'", () => combine({ orders: validated(Boolean) })],
+  ["the part 'orders'", () => combine({ orders: validated(Boolean) }, { adopt: 'orders' })],
+])('a beforePropose of %s that turns an object into a boolean causes one warning', async (name, create) => {
+  const { start, warnings } = createRestarts()
+  const node = await start(create())
+  for (const by of [1, 2]) expect((await node.propose({ part: 'orders', command: { by } })).result).toBe(true)
+  expect(warnings).toEqual([expect.stringMatching(`\`beforePropose\` of ${name} .*boolean.*return the command`)])
+})
+
+it('a beforePropose that passes a boolean command on causes no warning, even in an adopted part', async () => {
+  const { run, warnings } = createRestarts()
+  const machine = combine({ flag: validated((command) => command) }, { adopt: 'flag' })
+  expect(await run(machine, { part: 'flag', command: false })).toBe(false)
+  expect(warnings).toEqual([])
 })
 
 it.each([
