@@ -34,6 +34,7 @@ export { checkStep, type StateSummary, summarize } from './step-invariants.js'
 export { hasEntry, type LogTrail, lastTerm, termAt, type TermRun, termRunsOf } from './log-trail.js'
 export type * from './messages.js'
 export type * from './channel-messages.js'
+export type * from './digest-messages.js'
 export {
   type Append,
   type ChangeOutcome,

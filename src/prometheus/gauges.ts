@@ -1,4 +1,5 @@
 // The gauges of helios-raft/prometheus. Each reads one number from a status; docs/how-to/watch-a-cluster.md lists them.
+import { isCompared } from '../node/platform/machine-tree.js'
 import type { PeerStatus } from '../node/reporting/peer-status.js'
 import type { RaftStatus } from '../node/reporting/status.js'
 import { faultToleranceOf } from '../node/reporting/deprecated.js'
@@ -78,6 +79,11 @@ export const NODE_READINGS: readonly Reading<[RaftStatus, NodeParts]>[] = [
   },
   { name: 'raft_snapshot_size_bytes', help: 'Size of the newest snapshot', read: (status) => status.snapshotBytes },
   {
+    name: 'raft_snapshot_consecutive_failures',
+    help: 'Snapshots that have failed since the newest one',
+    read: ({ snapshotFailure }) => snapshotFailure?.count ?? 0,
+  },
+  {
     name: 'raft_pending_proposals',
     help: 'Proposals of this node that have no answer yet',
     read: (status) => status.pendingProposals,
@@ -125,9 +131,9 @@ export const NODE_READINGS: readonly Reading<[RaftStatus, NodeParts]>[] = [
   },
   {
     name: 'raft_diverged',
-    help: 'On the leader, whether members have different states after the same entries: 1 or 0. Needs a digest',
+    help: 'On the leader, whether members have different states after the same entries: 1 or 0. A class needs a digest',
     read: ({ divergence }, { stateMachine }) =>
-      stateMachine && !stateMachine.digest ? null : Number(divergence !== null),
+      stateMachine && !isCompared(stateMachine) ? null : Number(divergence !== null),
   },
 ]
 

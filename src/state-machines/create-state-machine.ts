@@ -32,7 +32,10 @@ export interface PlainStateMachineOptions<State extends object, Command, Result>
   readonly addsData?: ((command: Command) => boolean) | undefined
   /** The state machine's version, as in `StateMachine.version`. @defaultValue 1 */
   readonly version?: number | undefined
-  /** Returns a hash of the state for comparing replicas, as `StateMachine.digest` does. @defaultValue none */
+  /**
+   * Returns a hash of the state for comparing replicas, as `StateMachine.digest` does.
+   * @defaultValue none: the node hashes each top-level field, and only reports a difference
+   */
   readonly digest?: ((state: State, context: { readonly version: number }) => string | Promise<string>) | undefined
 }
 
@@ -103,7 +106,7 @@ export function createStateMachine<State extends object, Command, Result>(
     ...(digest !== undefined && { digest: (context) => digest(state, context) }),
   }
   // Not `initial`, because the application may have filled the state before the start.
-  const origin: Origin = { machine, capture: () => captureState(state) }
+  const origin: Origin = { machine, state, capture: () => captureState(state) }
   return Object.assign(machine, { [ORIGIN]: origin })
 }
 

@@ -66,7 +66,15 @@ const isWhole = having({
   leader: maybe(isMember),
   configuration: having({ members: listOf(isMember), votersOutgoing: listOf(isMember) }),
   peers: listOf(isPeer),
-  divergence: maybe(having({ groups: listOf(listOf(isText)) })),
+  divergence: maybe(
+    having({
+      index: maybe(isNumber),
+      agreedIndex: maybe(isNumber),
+      groups: listOf(listOf(isText)),
+      fields: maybe(listOf(isText)),
+    }),
+  ),
+  snapshotFailure: maybe(having({ reason: isText })),
   ...Object.fromEntries(
     ['currentTerm', 'commitIndex', 'lastApplied', 'firstIndex', 'lastIndex', 'snapshotIndex', 'snapshotBytes'].map(
       (name) => [name, isNumber],

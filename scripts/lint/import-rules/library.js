@@ -21,7 +21,7 @@ export const STATUS_FORMATTING = [
   ...['application-status', 'budget-usage', 'deprecated', 'failure-tolerance'].map(
     (name) => `node/reporting/${name}.ts`,
   ),
-  ...['large-message', 'number', 'progress', 'rollback'].map((name) => `node/reporting/${name}-text.ts`),
+  ...['divergence', 'large-message', 'number', 'progress', 'rollback'].map((name) => `node/reporting/${name}-text.ts`),
 ]
 
 export const library = [
@@ -95,7 +95,13 @@ export const library = [
   },
   {
     zone: 'prometheus',
-    values: [...GROUND, 'option-checks.ts', 'node/runtime/internals.ts', ...STATUS_FORMATTING],
+    values: [
+      ...GROUND,
+      'option-checks.ts',
+      'node/runtime/internals.ts',
+      'node/platform/machine-tree.ts',
+      ...STATUS_FORMATTING,
+    ],
     types: ['core', 'interfaces', 'node'],
     packages: ['prom-client'],
     builtins: BROWSER_SAFE,

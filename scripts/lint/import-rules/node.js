@@ -29,7 +29,10 @@ export const node = [
     values: ['node/platform', 'node/rules', 'node/failures'],
     types: ['core', 'interfaces', 'node/options', 'node/runtime'],
   }),
-  folder('digests', { values: ['node/failures'], types: ['core', 'node/options', 'node/runtime'] }),
+  folder('digests', {
+    values: ['codec', 'node/platform', 'node/failures'],
+    types: ['core', 'node/options', 'node/runtime'],
+  }),
   folder('calls', {
     values: ['core', 'node/platform', 'node/rules', 'node/digests'],
     types: ['interfaces', 'node/options', 'node/runtime'],

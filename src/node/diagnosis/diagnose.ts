@@ -8,9 +8,11 @@ import type { CurrentFinding, Finding } from './finding.js'
 import { lostEntriesFindings } from './rollback-findings.js'
 import {
   clockFindings,
+  divergenceFindings,
   failedNodeFindings,
   lowDiskFindings,
   slowDiskFindings,
+  snapshotFailureFindings,
   otherClusterFindings,
   refusedClusterFindings,
   waitingFindings,
@@ -52,6 +54,8 @@ export function findingsOf(
   const isExplained = (id: string): boolean => noLeader.length > 0 || found.some(({ members }) => members.includes(id))
   const all = [
     ...found,
+    ...divergenceFindings(evidence),
+    ...snapshotFailureFindings(evidence),
     ...waitingFindings(evidence, isExplained),
     ...[lostEntriesFindings, clockFindings, evenVoters, distantVoters].flatMap((find) => find(evidence)),
   ]

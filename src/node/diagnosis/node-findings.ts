@@ -1,6 +1,7 @@
 // Problems of a single node, regardless of who leads: it has failed, its disk is slow or nearly full, its clock is off,
-// or it belongs to another cluster.
+// its snapshots fail, it has found states that differ, or it belongs to another cluster.
 import { bootstrapIdOf } from '../reporting/deprecated.js'
+import { divergenceText, KEEP_COPIES_ADVICE } from '../reporting/divergence-text.js'
 import { SPACE_ADVICE, spaceText } from '../space/space-status.js'
 import type { Evidence } from './evidence.js'
 import { duration, type CurrentFinding, finding, hasOtherAddress, formatIds, wrongAddress } from './finding.js'
@@ -125,22 +126,40 @@ export function clockFindings({ nodes }: Evidence): readonly CurrentFinding[] {
   })
 }
 
+export function divergenceFindings(evidence: Evidence): readonly CurrentFinding[] {
+  const [out, back] = hasAutopilot(evidence) ? ['stop', 'start'] : ['remove', 'add']
+  const fix = `${KEEP_COPIES_ADVICE}. Run the same program on every node. Then ${out} the members whose state is wrong, empty their directories, and ${back} them again.`
+  return [...evidence.nodes.values()].flatMap(({ divergence }) => {
+    if (!divergence) return []
+    return finding('diverged', 'error', { cause: divergenceText(divergence), fix, members: divergence.groups.flat() })
+  })
+}
+
+/** Reports failing snapshots as `lowDisk`, because the log then fills the disk, whereas `failed` means a stopped node. */
+export function snapshotFailureFindings({ nodes }: Evidence): readonly CurrentFinding[] {
+  return [...nodes.values()].flatMap(({ id, snapshotFailure }) => {
+    if (!snapshotFailure) return []
+    return finding('lowDisk', 'warning', {
+      cause: `The last snapshot of '${id}' failed: ${snapshotFailure.reason}.`,
+      fix: 'Fix that cause: without snapshots the log keeps growing, and backups fail. Call takeSnapshot() to try again immediately.',
+      members: [id],
+    })
+  })
+}
+
 /** Reports a node's own `explanation` when no other finding covers that node. */
 export function waitingFindings(evidence: Evidence, isExplained: (id: string) => boolean): readonly CurrentFinding[] {
   const isManaged = hasAutopilot(evidence)
   return [...evidence.nodes.values()].flatMap((status) => {
     const { id, role, explanation, divergence, configuration } = status
     if (explanation === null || isExplained(id)) return []
+    // That explanation is the divergence, which has its own finding.
+    if (divergence && !divergence.fields) return []
     const snapshot = ownSnapshotFinding(status)
     if (snapshot !== null) return snapshot
     const isRemoved = isManaged && !evidence.members.some((member) => member.id === id)
     if (role === 'stopped' && (isRemoved || isAbsenceHarmless(id, evidence))) return []
     const members = [id]
-    if (divergence) {
-      const [out, back] = isManaged ? ['stop', 'start'] : ['remove', 'add']
-      const fix = `Run the same program on every node. Then ${out} the members whose state is wrong, empty their directories, and ${back} them again.`
-      return finding('diverged', 'error', { cause: explanation, fix, members: divergence.groups.flat() })
-    }
     const fix =
       configuration.members.length === 0 && !isManaged
         ? `If it is creating a cluster, start the nodes that it waits for, with the same list. If '${id}' belongs to a running cluster, any member of it can add it.`

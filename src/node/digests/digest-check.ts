@@ -2,21 +2,29 @@
 // entries. The leader periodically asks each member for a digest of its state at the log's last index: under load no
 // member can have passed that index, and in an idle cluster every member has reached it. A member that is past the
 // index, or doesn't reach it soon, is asked again later.
+//
+// A plain state without a digest is compared by hashes that the node computes itself. Their result is only reported: it
+// never outvotes a member, because the application didn't ask for the comparison.
+import { HASHES_SINCE } from '../../codec/message-layout.js'
+import type { DigestRequest, DigestResponse } from '../../core/digest-messages.js'
 import type { Message } from '../../core/messages.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import { isRaftError, textOf } from '../../errors.js'
 import type { ResolvedReadOptions } from '../options/call-options.js'
-import { type Divergence, divergenceOf, holdsMajority } from './divergence.js'
+import { type Divergence, DivergenceTracker, holdsMajority, summarizeHashes } from './divergence.js'
 import { divergedError } from '../failures/failures.js'
+import { isCompared, ORIGIN } from '../platform/machine-tree.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
+import { DIGEST_SCOPE, type Hashes, StateHashes } from './state-hashes.js'
 
 /** Interval between two comparisons, in election timeouts. */
 const INTERVAL_TIMEOUTS = 20
 /** Maximum length of a valid digest, in characters. */
 export const MAX_DIGEST_LENGTH = 256
 
-/** The node runtime, plus the callback that `DigestCheck` uses to report a divergence. */
+/** The node runtime, plus what `DigestCheck` needs from the components above it. */
 export interface DigestCheckRuntime extends NodeRuntime {
+  readonly peers: { protocolOf(peer: NodeId): number | null }
   onDiverged(divergence: Divergence): void
 }
 
@@ -26,6 +34,7 @@ interface Comparison {
   readonly term: Term
   readonly index: LogIndex
   readonly digests: Map<NodeId, string>
+  readonly hashes: Map<NodeId, Hashes>
 }
 
 export class DigestCheck {
@@ -33,9 +42,12 @@ export class DigestCheck {
   readonly #read: Read
   /** Digests the whole current state; undefined if the state machine has no digest. */
   readonly #digest: (() => unknown) | undefined
+  readonly #isCompared: boolean
+  readonly #stateHashes: StateHashes
+  readonly #byDigests: DivergenceTracker
+  readonly #byHashes: DivergenceTracker
   #comparison: Comparison | null = null
-  #agreedIndex: LogIndex = 0
-  /** The result of the last comparison, among the members that answered. */
+  /** The result of the last comparison of digests, among the members that answered. */
   #verdict: Divergence | null = null
   /**
    * Last index for which this node has reported a state digest since it started. The leader's comparison result for any
@@ -44,27 +56,40 @@ export class DigestCheck {
   #answeredIndex: LogIndex = 0
   #nextAt = 0
   #isClosed = false
-  /** The latest divergence that this leader detected; null if the members agree. */
-  divergence: Divergence | null = null
   /** The index at which a leader found that a majority's state differs from this node's; 0 if none. */
   outvotedAt: LogIndex = 0
 
   constructor(runtime: DigestCheckRuntime, read: Read) {
     this.#runtime = runtime
     this.#read = read
-    this.#digest = runtime.options.stateMachine.stateDigest
+    const { stateDigest, tree } = runtime.options.stateMachine
+    this.#digest = stateDigest
+    this.#isCompared = isCompared(tree.given)
+    this.#stateHashes = new StateHashes(tree, (field, reason) =>
+      runtime.report('warn', 'A field of the state is not compared: give its state machine a digest', {
+        field,
+        reason,
+      }),
+    )
+    this.#byDigests = new DivergenceTracker((found) => runtime.onDiverged(found))
+    this.#byHashes = new DivergenceTracker((found) => runtime.onDiverged(found))
+  }
+
+  /** The latest divergence that this leader detected; null if the members agree. */
+  get divergence(): Divergence | null {
+    return this.#byDigests.current ?? this.#byHashes.current
   }
 
   /** Starts a comparison if this node is the leader and one is due. Called at the end of each turn. */
   compareIfDue(): void {
     const { state, settings } = this.#runtime
-    if (state.now < this.#nextAt || this.#digest === undefined || this.#isClosed) return
+    if (state.now < this.#nextAt || !this.#isCompared || this.#isClosed) return
     this.#nextAt = state.now + INTERVAL_TIMEOUTS * settings.electionTimeoutMs
     if (state.role !== 'leader') {
       this.#comparison = null
-      this.#agreedIndex = 0
       this.#verdict = null
-      this.divergence = null
+      this.#byDigests.reset()
+      this.#byHashes.reset()
       return
     }
     if (this.#comparison?.term === state.currentTerm) this.#evaluate(this.#comparison)
@@ -73,7 +98,7 @@ export class DigestCheck {
 
   /** Handles digest requests and responses. Returns false for any other message. */
   intercepts(from: NodeId, message: Message): boolean {
-    if (message.type === 'digestRequest') void this.#respond(from, message.term, message.index, message.outvotedAt)
+    if (message.type === 'digestRequest') void this.#respond(from, message)
     else if (message.type === 'digestResponse') this.#onResponse(from, message)
     else return false
     return true
@@ -84,20 +109,20 @@ export class DigestCheck {
   }
 
   async #compare(): Promise<void> {
-    const { options, state } = this.#runtime
-    const { currentTerm: term, log } = state
-    const comparison: Comparison = { term, index: log.lastIndex, digests: new Map() }
-    this.#comparison = comparison
+    const { options, state, peers } = this.#runtime
+    const term = state.currentTerm
+    const index = state.log.lastIndex
+    this.#comparison = { term, index, digests: new Map(), hashes: new Map() }
+    let needsOwnHashes = false
     for (const peer of state.progress.keys()) {
-      this.#runtime.send(peer, {
-        type: 'digestRequest',
-        term,
-        index: comparison.index,
-        outvotedAt: this.#outvoted(peer),
-      })
+      const wantsHashes = ORIGIN in options.stateMachine.tree.given && (peers.protocolOf(peer) ?? 0) >= HASHES_SINCE
+      if (!wantsHashes && this.#digest === undefined) continue
+      needsOwnHashes ||= wantsHashes
+      const outvotedAt = this.#outvoted(peer)
+      this.#runtime.send(peer, { type: 'digestRequest', term, index, outvotedAt, ...(wantsHashes && { wantsHashes }) })
     }
-    const own = await this.#digestAt(comparison.index)
-    if (own !== null) comparison.digests.set(options.id, own)
+    const own = await this.#responseTo({ term, index, wantsHashes: needsOwnHashes })
+    if (own !== null) this.#onResponse(options.id, own)
   }
 
   /** Returns the index at which the member's state differed from the majority's, or 0 if it didn't. */
@@ -107,30 +132,48 @@ export class DigestCheck {
     return verdict.groups.slice(1).some((group) => group.includes(member)) ? verdict.index : 0
   }
 
-  async #respond(leader: NodeId, term: Term, index: LogIndex, outvotedAt: LogIndex): Promise<void> {
+  async #respond(leader: NodeId, request: DigestRequest): Promise<void> {
+    const { term, index, outvotedAt } = request
     if (term < this.#runtime.state.currentTerm) return
     this.#onVerdict(outvotedAt === this.#answeredIndex ? outvotedAt : 0)
-    const digest = await this.#digestAt(index)
-    if (digest !== null && !this.#isClosed) {
+    const response = await this.#responseTo(request)
+    if (response !== null && !this.#isClosed) {
       this.#answeredIndex = index
-      this.#runtime.send(leader, { type: 'digestResponse', term, index, digest })
+      this.#runtime.send(leader, response)
     }
   }
 
-  #onResponse(from: NodeId, { term, index, digest }: { term: Term; index: LogIndex; digest: string }): void {
+  #onResponse(from: NodeId, { term, index, digest, hashes }: DigestResponse): void {
     const comparison = this.#comparison
-    if (comparison?.term === term && comparison.index === index) comparison.digests.set(from, digest)
+    if (comparison?.term !== term || comparison.index !== index) return
+    if (hashes !== undefined) comparison.hashes.set(from, new Map(hashes))
+    if (hashes?.some(([key]) => key === DIGEST_SCOPE) !== false) comparison.digests.set(from, digest)
   }
 
-  /**
-   * Resolves with the digest at `minIndex`, or null if the state is already past that index or doesn't reach it soon.
-   */
-  async #digestAt(minIndex: LogIndex): Promise<string | null> {
-    if (this.#digest === undefined || this.#isClosed) return null
+  /** Resolves with null if the state is already past the requested index or doesn't reach it soon. */
+  async #responseTo({
+    term,
+    index,
+    wantsHashes,
+  }: Omit<DigestRequest, 'type' | 'outvotedAt'>): Promise<DigestResponse | null> {
+    if (this.#isClosed || (this.#digest === undefined && !wantsHashes)) return null
+    let hashes: Hashes | undefined
+    const digest = await this.#digestAt(index, () => {
+      // Before the application's digest, whose failure shouldn't hide a difference in another part.
+      if (wantsHashes && this.#runtime.appliedIndex === index) hashes = this.#stateHashes.compute()
+      return this.#digest === undefined ? '' : this.#digest()
+    })
+    if (digest === null && hashes === undefined) return null
+    if (digest === null) hashes?.delete(DIGEST_SCOPE)
+    return { type: 'digestResponse', term, index, digest: digest ?? '', ...(hashes && { hashes: [...hashes] }) }
+  }
+
+  /** Resolves with what `digest` returns at `minIndex`; null if it fails or runs at another index. */
+  async #digestAt(minIndex: LogIndex, digest: () => unknown): Promise<string | null> {
     const common = { signal: undefined, timeoutMs: 2 * this.#runtime.settings.electionTimeoutMs, isOfNode: true }
     try {
       const options = { ...common, consistency: 'local', minIndex, maxStalenessMs: Number.POSITIVE_INFINITY } as const
-      const { value, index } = await this.#read(this.#digest, options)
+      const { value, index } = await this.#read(digest, options)
       if (typeof value === 'string' && value.length <= MAX_DIGEST_LENGTH) return index === minIndex ? value : null
       throw new Error(`digest must return a string of at most ${MAX_DIGEST_LENGTH} characters`)
     } catch (error) {
@@ -146,23 +189,18 @@ export class DigestCheck {
     }
   }
 
-  #evaluate({ index, digests }: Comparison): void {
-    const found = divergenceOf(digests, { index, agreedIndex: this.#agreedIndex })
-    const before = this.divergence
-    this.#verdict = found
-    const { state } = this.#runtime
-    const own = this.#runtime.options.id
-    const isMissing = (id: NodeId): boolean => (id === own || state.progress.has(id)) && !digests.has(id)
-    if (found === null) {
-      // Keep reporting the earlier divergence until every member involved in it has sent a new digest, apart from
-      // members that were removed.
-      if (before?.groups.flat().some(isMissing) !== true) this.divergence = null
-      if (![own, ...state.progress.keys()].some(isMissing)) this.#agreedIndex = index
-    } else {
-      this.divergence = found
-      if (String(before?.groups) !== String(found.groups)) this.#runtime.onDiverged(found)
-    }
-    this.#onVerdict(this.#outvoted(own))
+  #evaluate({ index, digests, hashes }: Comparison): void {
+    const { state, options } = this.#runtime
+    const members = [options.id, ...state.progress.keys()]
+    this.#byHashes.record(index, members, summarizeHashes(hashes, this.#stateHashes.names))
+    if (this.#digest === undefined) return
+    // While a deployment gives a part a digest, the members' digests cover different parts. Those that cover the same
+    // parts as the leader's are compared, and so are those of older releases, which don't report what they cover.
+    const scopeOf = (id: NodeId): number | undefined => hashes.get(id)?.get(DIGEST_SCOPE)
+    const scope = members.map(scopeOf).find((each) => each !== undefined)
+    const summaries = new Map([...digests].filter(([id]) => (scopeOf(id) ?? scope) === scope))
+    this.#verdict = this.#byDigests.record(index, members, { summaries })
+    this.#onVerdict(this.#outvoted(options.id))
   }
 
   #onVerdict(outvotedAt: LogIndex): void {

@@ -1,6 +1,6 @@
 // The default logger, used when none is given. It drops everything except problems that would otherwise go unnoticed: a
-// node failure with no listener, an application callback that threw, or a call that had no effect. These go to stderr,
-// and errors set the process exit code, as they would without this library.
+// node failure with no listener, an application callback that threw, a call that had no effect, states that differ, or
+// a failed snapshot. These go to stderr, and errors set the process exit code, as they would without this library.
 import { isRaftError, textOf } from '../../errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
@@ -53,7 +53,7 @@ export function reportMistake(logger: Logger, fields: object, message: string): 
   else logger.warn(fields, message)
 }
 
-/** The messages that each node's logger has had. They are constants, which bounds each set. */
+/** The messages that each node's logger has had. They name only parts and types, which bounds each set. */
 const reportedMistakes = new WeakMap<Logger, Set<string>>()
 
 /** Like `reportMistake`, but only once per node and message. Returns whether it has warned now. */
@@ -63,4 +63,10 @@ export function reportMistakeOnce(logger: Logger, fields: object, message: strin
   reportedMistakes.set(logger, messages.add(message))
   reportMistake(logger, fields, message)
   return true
+}
+
+/** Logs a problem that lasts. Without a logger it is printed once, and sets no exit code. */
+export function reportProblem(logger: Logger, level: keyof Logger, fields: object, message: string): void {
+  if (logger instanceof FallbackLogger) reportMistakeOnce(logger, fields, message)
+  else logger[level](fields, message)
 }

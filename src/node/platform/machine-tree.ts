@@ -8,6 +8,8 @@ export interface Origin {
   /** The object that was returned. A copy such as `{ ...machine }` shares its state, but may hold more. */
   readonly machine: object
   readonly parts?: ReadonlyMap<string, Subtree>
+  /** The plain state of `createStateMachine`. */
+  readonly state?: object
   /**
    * Returns a function that brings back the current state, without that of the parts, and reports whether it could.
    * Null if the state can't be copied.
@@ -18,10 +20,14 @@ export interface Origin {
 /** A whole state machine, or one of its parts. */
 export interface Subtree {
   /** The object as the application gave it. */
-  readonly given: { readonly version?: number | undefined; readonly [ORIGIN]?: Origin }
+  readonly given: { readonly version?: number | undefined; readonly digest?: unknown; readonly [ORIGIN]?: Origin }
   readonly diskStates: ReadonlyMap<string, unknown>
   /** False for a part that no restored snapshot contained. */
   readonly wasInSnapshot?: boolean
+  /** True for a part that has never been used, and that other members may not have. */
+  readonly isNew?: boolean
+  /** True for a part that once ran alone. */
+  readonly isAdopted?: boolean
 }
 
 /** Maps a state machine to the function that logs a warning on its latest node. */
@@ -32,4 +38,10 @@ export function subtreesOf(tree: Subtree, path: readonly string[] = []): (readon
   const name = path.length === 0 ? 'the state machine' : `the part '${path.join('/')}'`
   const parts = [...(tree.given[ORIGIN]?.parts ?? [])]
   return [[name, tree], ...parts.flatMap(([key, part]) => subtreesOf(part, [...path, key]))]
+}
+
+/** Whether members compare any of this state machine, by a digest or by hashes. */
+export function isCompared(machine: Subtree['given']): boolean {
+  const { state, parts = [] } = machine[ORIGIN] ?? {}
+  return machine.digest !== undefined || state !== undefined || [...parts].some(([, part]) => isCompared(part.given))
 }

@@ -6,6 +6,8 @@ import type { Output, RoleChange } from '../../core/output.js'
 import type { Configuration, LogIndex, NodeId } from '../../core/types.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { Divergence } from '../digests/divergence.js'
+import { reportProblem } from '../platform/fallback-logger.js'
+import { KEEP_COPIES_ADVICE } from './divergence-text.js'
 import { ElectionMeter, RoleSpans } from './elections.js'
 import type { NodeLogger } from './node-logger.js'
 import type { RaftNodeEvents } from './node-events.js'
@@ -80,9 +82,11 @@ export class EventDispatcher {
   }
 
   onDiverged(divergence: Divergence): void {
-    const { index, agreedIndex, groups } = divergence
-    this.#runtime.report('error', 'Members have different states', { index, agreedIndex, groups })
-    this.#add(() => this.#emit('diverged', structuredClone(divergence)))
+    const { id, logger } = this.#runtime.options
+    const fields = { node: id, ...divergence, advice: KEEP_COPIES_ADVICE }
+    reportProblem(logger, 'error', fields, 'Members have different states')
+    // A listener may stop the node, which only the application's own digest should cause.
+    if (divergence.fields === undefined) this.#add(() => this.#emit('diverged', structuredClone(divergence)))
   }
 
   /** Queues an event for a configuration that was committed since the last call. */

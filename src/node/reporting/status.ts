@@ -19,6 +19,7 @@ import { failureTolerance, weakerHalf } from './failure-tolerance.js'
 import { oneLine } from '../../values.js'
 import { LARGE_MESSAGES_ADVICE, largeMessagesText } from './large-message-text.js'
 import { addDeprecatedStatus } from './deprecated.js'
+import { divergenceText } from './divergence-text.js'
 import type { SnapshotProgress } from '../snapshots/snapshot-progress.js'
 import type { DiskStateStatus } from '../snapshots/state-commits.js'
 import { type DiskSpaceStatus, SPACE_ADVICE, spaceText } from '../space/space-status.js'
@@ -131,6 +132,13 @@ export interface RaftStatus {
   readonly otherClusterPeers?: readonly NodeId[] | undefined
   /** The snapshot that this node is writing, receiving or restoring; absent if there is none. */
   readonly snapshotProgress?: SnapshotProgress | undefined
+  /**
+   * Set from a failed snapshot until the node has a newer one; the log isn't compacted meanwhile. It holds the number of
+   * failures in a row, and the code and message of the last error.
+   */
+  readonly snapshotFailure?:
+    | { readonly count: number; readonly code: RaftErrorCode; readonly reason: string }
+    | undefined
   /** The state machines that keep their state on disk. Absent if there are none, or if the node isn't running. */
   readonly statesOnDisk?: readonly DiskStateStatus[] | undefined
   /** The space on the log's volume. Absent if the store doesn't report it, or if the node isn't running. */
@@ -210,6 +218,7 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
     largeMessagesLostTo: largeMessagesLostTo(state, facts.settings.electionTimeoutMs),
     ...(otherClusterPeers.length > 0 && { otherClusterPeers }),
     ...(facts.snapshotProgress && { snapshotProgress: facts.snapshotProgress }),
+    ...(facts.snapshotFailure && { snapshotFailure: { ...facts.snapshotFailure } }),
     ...(facts.statesOnDisk && { statesOnDisk: facts.statesOnDisk }),
     ...(facts.diskSpace && { diskSpace: facts.diskSpace }),
     ...(facts.stateVersion && { stateVersion: facts.stateVersion }),
@@ -414,12 +423,8 @@ function explainLostEntries(state: CoreView, facts: StatusFacts): string | null 
 
 /** Explains a state divergence; null if none has been detected. */
 function explainDivergence({ digests: { divergence, outvotedAt }, options }: StatusFacts): string | null {
-  if (divergence !== null) {
-    const { index, agreedIndex, groups } = divergence
-    const agreed = agreedIndex === 0 ? '' : `, and agreed at index ${agreedIndex}`
-    const members = groups.map((group) => group.join(', ')).join(' | ')
-    return `The states of members differ at index ${index}${agreed}: ${members}. Some program applies the same commands in another way.`
-  }
+  // Applications may treat an explanation as ill health, which only their own digest should cause.
+  if (divergence !== null && divergence.fields === undefined) return divergenceText(divergence)
   if (outvotedAt === 0) return null
   return `At index ${outvotedAt} a majority had a different state from '${options.id}': some program applies the same commands in another way.`
 }

@@ -1,7 +1,7 @@
-// Tests the optional message fields of protocol version 6, and how snapshot metadata is trimmed to suit its receiver.
+// Tests the optional message fields, and how snapshot metadata is trimmed to suit its receiver.
 import { describe, expect, it } from 'vitest'
 import { decodeMessage, encodedSize, encodeMessage, protocolOf } from '../../../src/codec/message-codec.js'
-import type { AppendEntries, InstallSnapshot } from '../../../src/core/messages.js'
+import type { AppendEntries, InstallSnapshot, Message } from '../../../src/core/messages.js'
 import { MAX_TERM_HISTORY } from '../../../src/core/term-history.js'
 import { snapshotHead } from '../../../src/node/snapshots/snapshot-head.js'
 import { configurationOf } from '../../support/core-cluster.js'
@@ -58,5 +58,27 @@ describe('snapshotHead', () => {
     const { head, spareBytes } = snapshotHead(whole, { protocol: 6, messageBytes: 4_096 })
     expect(head.meta.termHistory).toEqual(whole.meta.termHistory!.slice(-82))
     expect(encodedSize({ ...whole, ...head, chunk: new Uint8Array(spareBytes) })).toBe(4_096)
+  })
+})
+
+describe('hashes in digest messages', () => {
+  const responseWith = (length: number): Message => {
+    const hashes = Array.from({ length }, (_, key) => [key, 2 ** 32 - 1] as const)
+    return { type: 'digestResponse', term: 1, index: 2, digest: '', hashes }
+  }
+  const request: Message = { type: 'digestRequest', term: 1, index: 2, outvotedAt: 0, wantsHashes: true }
+
+  it.each([request, ...[0, 1_023, 1_024].map(responseWith)])(
+    'a $type message about hashes round-trips, and needs protocol version 9',
+    (message) => {
+      const bytes = encodeMessage(message)
+      expect(decodeMessage(bytes)).toEqual(message)
+      expect([bytes.length, protocolOf(message)]).toEqual([encodedSize(message), 9])
+    },
+  )
+
+  it('a digest response with more than 1,024 hashes is neither encoded nor decoded', () => {
+    expect(() => encodeMessage(responseWith(1_025))).toThrow(/at most 1024/)
+    expect(() => decodeMessage(encodeMessage(responseWith(1)).with(-10, 4))).toThrow(/has 1025 items/)
   })
 })

@@ -20,6 +20,7 @@ it('the troubleshooting guide has a section for each common symptom', () => {
     'A follower is far behind',
     'A state on disk does not commit',
     'The disk fills',
+    'Snapshots fail',
     'High CPU load',
     'Writes are slow',
     'Keys, locks or sessions expire early or late',

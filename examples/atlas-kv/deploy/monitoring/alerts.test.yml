@@ -299,10 +299,27 @@ tests:
           - exp_labels: { job: atlas, node: "node-1", severity: critical }
             exp_annotations:
               summary: "Members of atlas have different states after the same entries: clients read different answers."
-              fix: "'diagnose' (Atlas KV: 'atlasctl doctor') names them. Run the same program everywhere, and replace the members that differ."
+              fix: "'diagnose' (Atlas KV: 'atlasctl doctor') names them. Keep a copy of each member's data, run the same program everywhere, and replace the members that differ."
               page: docs/reference/state-machine.md#detect-divergence
       - eval_time: 7m
         alertname: RaftDiverged
+        exp_alerts: []
+  # RaftSnapshotsFail: one node's snapshots keep failing, and another's retry succeeds.
+  - interval: 1m
+    input_series:
+      - { series: 'raft_snapshot_consecutive_failures{job="atlas",node="node-1"}', values: "0 1+1x7 0x3" }
+      - { series: 'raft_snapshot_consecutive_failures{job="atlas",node="node-2"}', values: "0x5 1 1 0x4" }
+    alert_rule_test:
+      - eval_time: 7m
+        alertname: RaftSnapshotsFail
+        exp_alerts:
+          - exp_labels: { job: atlas, node: "node-1", severity: warning }
+            exp_annotations:
+              summary: "The snapshots of node-1 fail: its log keeps growing, and it can't make a backup."
+              fix: "'diagnose' (Atlas KV: 'atlasctl doctor') and the log line 'Snapshot failed' give the reason."
+              page: docs/how-to/find-what-is-wrong.md#snapshots-fail
+      - eval_time: 10m
+        alertname: RaftSnapshotsFail
         exp_alerts: []
   # AtlasNodeAway: a node is down for some minutes.
   - interval: 1m

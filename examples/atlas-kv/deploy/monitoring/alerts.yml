@@ -138,8 +138,17 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Members of {{ $labels.job }} have different states after the same entries: clients read different answers."
-          fix: "'diagnose' (Atlas KV: 'atlasctl doctor') names them. Run the same program everywhere, and replace the members that differ."
+          fix: "'diagnose' (Atlas KV: 'atlasctl doctor') names them. Keep a copy of each member's data, run the same program everywhere, and replace the members that differ."
           page: docs/reference/state-machine.md#detect-divergence
+
+      - alert: RaftSnapshotsFail
+        expr: raft_snapshot_consecutive_failures > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The snapshots of {{ $labels.node }} fail: its log keeps growing, and it can't make a backup."
+          fix: "'diagnose' (Atlas KV: 'atlasctl doctor') and the log line 'Snapshot failed' give the reason."
+          page: docs/how-to/find-what-is-wrong.md#snapshots-fail
 
       - alert: RaftBudgetNearlyFull
         # Caches and done jobs are meant to be full.

@@ -27,9 +27,11 @@ const hello: FuzzTarget = {
   isRefusal: isErrorWithCode('RAFT_CORRUPTION', 'RAFT_VERSION'),
 }
 
+const withHashes = { ...samples.digestResponse, hashes: [[0, 7] as const, [3, 9] as const] }
+
 const messages: FuzzTarget = {
   name: 'messages',
-  samples: () => [...Object.values(samples), commandsOnly].map((message) => encodeMessage(message)),
+  samples: () => [...Object.values(samples), commandsOnly, withHashes].map((message) => encodeMessage(message)),
   feed: (input) => expectRoundTrip(decodeMessage(input), encodeMessage, decodeMessage),
   isRefusal: isErrorWithCode('RAFT_CORRUPTION'),
 }

@@ -1,0 +1,107 @@
+// Hashes each top-level field of the states from `createStateMachine` that have no `digest`, and limits the work of one
+// comparison. A hash is sent under a key that is derived from its field's name, so members compare only the fields that
+// both have hashed.
+import { isMap, isSet } from '../../values.js'
+import { ORIGIN, type Subtree } from '../platform/machine-tree.js'
+import { fieldOf, hashOfText, MAX_COST, StructuralHash } from './structural-hash.js'
+
+/** Maximum number of fields in all parts. With two hashes each, they fit into the smallest TCP frame. */
+const MAX_FIELDS = 200
+
+/** The key of the hash that identifies the parts which a member's digest covers. A member without a digest omits it. */
+export const DIGEST_SCOPE = 0
+
+/** One member's hashes at one index, by key. */
+export type Hashes = Map<number, number>
+
+interface Field {
+  /** The field's name, preceded by the path of its part. */
+  readonly name: string
+  readonly value: unknown
+  readonly state: object
+}
+
+export class StateHashes {
+  /** The field that each key of the latest hashes belongs to. */
+  readonly names: Map<number, string> = new Map()
+  readonly #tree: Subtree
+  readonly #onSkipped: (field: string, reason: string) => void
+  /** The fields of which only the size is compared. */
+  readonly #skippedNames = new Set<string>()
+  /** The fields that are compared in a state with too many, which would take too long to list again. */
+  readonly #firstKeys = new Map<object, readonly string[]>()
+
+  constructor(tree: Subtree, onSkipped: (field: string, reason: string) => void) {
+    this.#tree = tree
+    this.#onSkipped = onSkipped
+  }
+
+  /** Hashes the current state. Called between two applies. */
+  compute(): Hashes {
+    const hashes: Hashes = new Map()
+    this.names.clear()
+    let totalCost = 0
+    let largest = { name: '', cost: 0 }
+    for (const { name, value, state } of this.#listFields(this.#tree, '', [])) {
+      const key = hashOfText(name) >>> 0
+      const sizeKey = ~key >>> 0
+      this.names.set(sizeKey, name).set(key, name)
+      const hasher = new StructuralHash(state)
+      try {
+        hashes.set(sizeKey, sizeOf(value))
+        // The fields after the limit wait for the next comparison.
+        if (totalCost <= MAX_COST && !this.#skippedNames.has(name)) hashes.set(key, hasher.of(value) >>> 0)
+      } catch {
+        // It is past a limit, or can't be read, like a revoked proxy.
+        if (!this.#skippedNames.has(name)) hasher.cost = Number.POSITIVE_INFINITY
+      }
+      totalCost += hasher.cost
+      if (hasher.cost > largest.cost) largest = { name, cost: hasher.cost }
+    }
+    // Skipping the largest field, rather than the last, keeps most fields compared.
+    if (totalCost > MAX_COST) {
+      this.#skippedNames.add(largest.name)
+      this.#onSkipped(largest.name, 'it is too large or too deeply nested, so only its size is compared')
+    }
+    if (this.#tree.given.digest !== undefined) hashes.set(DIGEST_SCOPE, digestScopeOf(this.#tree, '') >>> 0)
+    return hashes
+  }
+
+  /** Appends the fields of a state machine and of its parts to `fields`, and returns that list. */
+  #listFields({ given }: Subtree, path: string, fields: Field[]): readonly Field[] {
+    for (const [name, part] of usedPartsOf(given)) this.#listFields(part, `${path}${name}/`, fields)
+    const state = given[ORIGIN]?.state
+    if (state === undefined || given.digest !== undefined) return fields
+    const allKeys = this.#firstKeys.get(state) ?? Object.keys(state)
+    const keys = allKeys.slice(0, MAX_FIELDS - fields.length)
+    if (keys.length < allKeys.length && !this.#firstKeys.has(state)) {
+      this.#firstKeys.set(state, keys)
+      this.#onSkipped(`${path}*`, `only the first ${MAX_FIELDS} top-level fields are compared`)
+    }
+    for (const key of keys) {
+      if (Object.hasOwn(state, key)) fields.push({ name: path + key, value: fieldOf(state, key), state })
+    }
+    return fields
+  }
+}
+
+/** Leaves out the parts that are newly added, as the digest of a combined state machine does. */
+function usedPartsOf(machine: Subtree['given']): (readonly [string, Subtree])[] {
+  return [...(machine[ORIGIN]?.parts ?? [])].filter(([, part]) => !part.isNew)
+}
+
+function sizeOf(value: unknown): number {
+  if (isMap(value) || isSet(value)) return value.size
+  return Array.isArray(value) ? value.length : 0
+}
+
+/**
+ * Hashes the paths of the parts that have a digest. An adopted part has the empty path, and its `combine` doesn't count,
+ * because its digest starts out as that of the lone state machine.
+ */
+function digestScopeOf({ given }: Subtree, path: string): number {
+  if (given.digest === undefined) return 0
+  let sum = path === '' && given[ORIGIN]?.parts !== undefined ? 0 : hashOfText(path)
+  for (const [name, part] of usedPartsOf(given)) sum += digestScopeOf(part, part.isAdopted ? path : `${path}${name}/`)
+  return sum
+}

@@ -1,0 +1,134 @@
+// A 32-bit hash of plain data, for finding accidental differences between replicas. It uses only integer arithmetic, so
+// every runtime computes the same hash. Members of different releases compare it, so changing it needs a new protocol
+// version.
+//
+// It ignores what may differ between correct replicas: the order of keys, whether bytes are a `Buffer`, and whether
+// equal objects are one object, as a constant is until a restore copies it.
+import { isBytes, isDate, isMap, isPlainObject, isSet } from '../../values.js'
+
+/** The most work that one hash may take. Each key and each value costs 1, plus the surcharges below. */
+export const MAX_COST = 625_000
+const OBJECT_COST = 2
+/** The cost of one byte, or of one character of a string. */
+const BYTE_COST = 1 / 8
+/** The cost of each ancestor that is searched for a cycle. */
+const ANCESTOR_COST = 1 / 64
+/** V8 stores an object with more keys as a dictionary, whose keys it has to sort whenever they are listed. */
+const MAX_FAST_KEYS = 128
+const DICTIONARY_KEY_COST = 8
+/** Maximum nesting of objects, which keeps the recursion well within the stack. */
+const MAX_DEPTH = 1_000
+/** An object that costs less is hashed again for each reference, which is faster than caching every small record. */
+const MIN_CACHED_COST = 64
+
+/** The seed for each type of value. */
+const SEEDS = { string: 1, number: 2, bigint: 3, other: 4, array: 5, bytes: 6, date: 7, map: 8, set: 9, object: 10 }
+
+const float = new DataView(new ArrayBuffer(8))
+
+/** Hashes one top-level field of a state. */
+export class StructuralHash {
+  /** The work done so far. */
+  cost = 0
+  /** The objects that are being hashed, outermost first. */
+  readonly #ancestors: object[] = []
+  readonly #cache = new Map<object, number>()
+  /** How often an ancestor or a cached object was reached. */
+  #revisitCount = 0
+
+  /** @param state - a reference to it isn't followed, because its other fields may differ during a deployment */
+  constructor(state: object) {
+    this.#cache.set(state, 0)
+  }
+
+  /** @throws RangeError past `MAX_COST` or `MAX_DEPTH` */
+  of(value: unknown): number {
+    if (typeof value === 'string') {
+      this.#charge(1 + value.length * BYTE_COST)
+      return hashOfText(value)
+    }
+    this.#charge(1)
+    if (typeof value === 'number') return hashOfNumber(value)
+    if (typeof value === 'object' && value !== null) return this.#ofObject(value)
+    if (typeof value === 'bigint') return mix(SEEDS.bigint, this.of(value.toString(16)))
+    return mix(SEEDS.other, [undefined, null, false, true].indexOf(value as boolean))
+  }
+
+  #ofObject(value: object): number {
+    const ancestors = this.#ancestors
+    this.#charge(ancestors.length * ANCESTOR_COST)
+    const position = ancestors.indexOf(value)
+    const knownHash = position < 0 ? this.#cache.get(value) : position - ancestors.length
+    if (knownHash !== undefined) {
+      this.#revisitCount += 1
+      return knownHash
+    }
+    const costBefore = this.cost
+    const revisitsBefore = this.#revisitCount
+    this.#charge(ancestors.push(value) > MAX_DEPTH ? MAX_COST : OBJECT_COST)
+    const hash = this.#ofContents(value)
+    ancestors.pop()
+    // The hash of an object on a cycle depends on the path to it. So it is cached whatever it has cost, because costs
+    // may differ between replicas.
+    if (this.#revisitCount > revisitsBefore || this.cost - costBefore > MIN_CACHED_COST) this.#cache.set(value, hash)
+    return hash
+  }
+
+  #ofContents(value: object): number {
+    let hash = 0
+    if (Array.isArray(value)) {
+      for (let at = 0; at < value.length; at++) hash = mix(hash, this.of(value[at]))
+      return mix(SEEDS.array, hash)
+    }
+    if (isPlainObject(value)) {
+      const keys = Object.keys(value)
+      if (keys.length > MAX_FAST_KEYS) this.#charge(keys.length * DICTIONARY_KEY_COST)
+      for (const key of keys) hash = (hash + mix(this.of(key), this.of(fieldOf(value, key)))) | 0
+      return mix(SEEDS.object, hash)
+    }
+    if (isMap(value)) {
+      for (const [key, item] of value) hash = (hash + mix(this.of(key), this.of(item))) | 0
+      return mix(SEEDS.map, hash)
+    }
+    if (isSet(value)) {
+      for (const item of value) hash = (hash + mix(SEEDS.set, this.of(item))) | 0
+      return mix(SEEDS.set, hash)
+    }
+    if (isBytes(value)) {
+      this.#charge(value.length * BYTE_COST)
+      for (let at = 0; at < value.length; at++) hash = mix(hash, value[at] as number)
+      return mix(SEEDS.bytes, hash)
+    }
+    // Any other class may hold data of its process, and fails snapshots anyway.
+    return isDate(value) ? mix(SEEDS.date, hashOfNumber(value.getTime())) : SEEDS.other
+  }
+
+  #charge(cost: number): void {
+    this.cost += cost
+    if (this.cost > MAX_COST) throw new RangeError('the value is too large to hash')
+  }
+}
+
+/** Reads a field without calling a getter, which could change the state. */
+export function fieldOf(object: object, key: string): unknown {
+  return Object.getOwnPropertyDescriptor(object, key)?.value
+}
+
+export function hashOfText(text: string): number {
+  let hash = mix(SEEDS.string, text.length)
+  for (let at = 0; at < text.length; at++) hash = mix(hash, text.charCodeAt(at))
+  return hash
+}
+
+function hashOfNumber(value: number): number {
+  // The bits of NaN depend on the processor and on how it was computed.
+  if (Number.isNaN(value)) return SEEDS.number
+  float.setFloat64(0, value)
+  return mix(mix(SEEDS.number, float.getInt32(0)), float.getInt32(4))
+}
+
+/** Adds a word to a hash. Changing only one of the two always changes the result. */
+function mix(hash: number, word: number): number {
+  const product = Math.imul(Math.imul(hash + 1, 0x85ebca6b) ^ word, 0x9e3779b1)
+  return product ^ (product >>> 15)
+}

@@ -1,0 +1,12 @@
+// The wording for members whose states differ, shared by the log, the status and `diagnose`.
+import type { Divergence } from '../digests/divergence.js'
+
+export const KEEP_COPIES_ADVICE =
+  "Keep a copy of each member's data before any repair, because the majority may be wrong: see docs/reference/state-machine.md#detect-divergence"
+
+export function divergenceText({ index, agreedIndex, groups, fields }: Divergence): string {
+  const where = fields ? ` in '${fields.join("', '")}'` : ''
+  const agreed = agreedIndex === 0 ? '' : `, and agreed at index ${agreedIndex}`
+  const members = groups.map((group) => group.join(', ')).join(' | ')
+  return `The states of members differ${where} at index ${index}${agreed}: ${members}. Some program applies the same commands in another way.`
+}

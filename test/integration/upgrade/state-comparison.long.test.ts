@@ -1,0 +1,47 @@
+// Mixes this build with the last release that doesn't hash plain states.
+import { join } from 'node:path'
+import { createRequire } from 'node:module'
+import { expect, test } from 'vitest'
+import { ComparedCluster, IDS, PLACEMENTS, THIS_BUILD } from '../../support/compared-cluster.js'
+import { buildRelease, hasRevision } from './release.mjs'
+
+const RELEASE = '761343a4'
+
+function loadRelease(): typeof THIS_BUILD {
+  const load = createRequire(join(buildRelease(RELEASE).folder, 'package.json'))
+  return { ...load('./dist/index.js'), openCluster: load('./dist/cluster/index.js').openCluster }
+}
+
+const counterOf = (build: typeof THIS_BUILD) =>
+  build.createStateMachine({ initialState: { count: 0 }, apply: (state, by: number) => (state.count += by) })
+
+test.skipIf(!hasRevision(RELEASE)).each(PLACEMENTS)(
+  "a rolling upgrade and rollback with onDivergence: 'stop' reports no difference under a leader of either release (%s)",
+  { timeout: 180_000 },
+  async (placement) => {
+    const earlier = loadRelease()
+    const cluster = await new ComparedCluster(placement).start(() => ({ main: counterOf(earlier) }), earlier)
+    for (const build of [THIS_BUILD, earlier]) {
+      for (const id of IDS) {
+        await cluster.settled(cluster.node(id).takeSnapshot())
+        await cluster.restart(id, { main: counterOf(build) }, build)
+        for (const leader of ['a', 'c']) {
+          await cluster.lead(leader)
+          await cluster.propose(1)
+          await cluster.compare()
+        }
+      }
+    }
+    expect([cluster.lines, cluster.alarms]).toEqual([[], []])
+
+    // Two upgraded members do compare their states beside an older one.
+    const main = counterOf(THIS_BUILD)
+    await cluster.restart('a', { main: counterOf(THIS_BUILD) })
+    await cluster.restart('b', { main })
+    await cluster.lead('a')
+    expect(main.state.count).toBe(12)
+    main.state.count += 1
+    await cluster.compare()
+    expect([cluster.lines, cluster.alarms]).toMatchObject([[{ groups: [['a'], ['b']] }], []])
+  },
+)

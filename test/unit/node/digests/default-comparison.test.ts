@@ -1,0 +1,141 @@
+// A `createStateMachine` without a `digest` is compared by hashes, and a difference is only reported.
+import { combine, createStateMachine, diagnose } from 'helios-raft'
+import { prometheusInstrumentation } from 'helios-raft/prometheus'
+import { Registry } from 'prom-client'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { ComparedCluster, IDS, type Machines, PLACEMENTS } from '../../../support/compared-cluster.js'
+
+const DEFAULTS = Object.freeze({ sort: 'name' })
+
+function counter({ excess = 0, fields = {}, ...options }: Record<string, any> = {}) {
+  return createStateMachine({
+    initialState: { ...(fields as object), count: 0, users: [] as object[] },
+    apply(state, by: number) {
+      state.users.push({ settings: DEFAULTS, all: state.users, state })
+      state.count += by + excess
+    },
+    ...options,
+  })
+}
+
+const digest = ({ count }: { count: number }) => String(count)
+const wrongOnC = (options?: object) => (id: string) => ({ main: counter({ excess: Number(id === 'c'), ...options }) })
+
+describe.each(PLACEMENTS)('a plain state (%s)', { tags: 'slow' }, (placement) => {
+  const field = placement === 'alone' ? 'count' : 'main/count'
+
+  it("a difference reaches the log, diagnose and raft_diverged until its repair, and stops no node despite onDivergence: 'stop'", async () => {
+    const register = new Registry()
+    const instrumentation = [prometheusInstrumentation({ register })]
+    const cluster = await new ComparedCluster(placement, { instrumentation }).start(wrongOnC())
+    await cluster.propose(1)
+    await cluster.compare()
+    await cluster.compare()
+    const advice = expect.stringContaining("Keep a copy of each member's data")
+    expect(cluster.lines).toMatchObject([{ node: 'a', groups: [['a', 'b'], ['c']], fields: [field], advice }])
+    expect(diagnose(cluster.statuses)).toMatchObject([
+      { kind: 'diverged', cause: expect.stringMatching(`in '${field}' .*: a, b \\| c`), fix: advice, members: IDS },
+    ])
+    expect(await register.metrics()).toContain('raft_diverged{node="a"} 1')
+    expect(cluster.alarms).toEqual([])
+    expect(cluster.statuses).toMatchObject(IDS.map(() => ({ ready: true, explanation: null })))
+
+    await cluster.restart('c', { main: counter() })
+    await cluster.compare()
+    expect(diagnose(cluster.statuses)).toEqual([])
+    expect(await register.metrics()).toContain('raft_diverged{node="a"} 0')
+  })
+
+  it('a constant digest turns the comparison off', async () => {
+    const cluster = await new ComparedCluster(placement).start(wrongOnC({ digest: () => '' }))
+    await cluster.propose(1)
+    await cluster.compare()
+    expect([cluster.lines, cluster.alarms]).toEqual([[], []])
+  })
+
+  it("the application's own digest still stops an outvoted member", async () => {
+    const cluster = await new ComparedCluster(placement).start(wrongOnC({ digest }))
+    await cluster.propose(1)
+    await cluster.compare()
+    expect(cluster.alarms).toMatchObject([{ groups: [['a', 'b'], ['c']] }, { code: 'RAFT_STATE_MACHINE' }])
+    expect(cluster.lines).toHaveLength(1)
+  })
+
+  it.each<[string, () => Machines]>([
+    ['top-level field and version', () => ({ main: counter({ fields: { refunds: new Map() }, version: 2 }) })],
+    ['part', () => ({ other: counter(), main: counter(), digested: counter({ digest }) })],
+    ['digest', () => ({ main: counter({ digest }) })],
+  ])('deploying a new %s from snapshots raises no alarm under an old or a new leader', async (_, create) => {
+    const cluster = await new ComparedCluster(placement).start(() => ({ main: counter() }))
+    await cluster.propose(1)
+    for (const id of IDS) {
+      await cluster.settled(cluster.node(id).takeSnapshot())
+      await cluster.restart(id, create())
+      for (const leader of ['a', 'c']) {
+        await cluster.lead(leader)
+        await cluster.propose(1)
+        await cluster.compare()
+      }
+    }
+    expect([cluster.lines, cluster.alarms]).toEqual([[], []])
+  })
+})
+
+it.each([
+  ['hashes', {}],
+  ['digests', { digest }],
+])('without a logger, different %s are printed once and set no exit code', async (_, options) => {
+  const print = vi.spyOn(console, 'error').mockImplementation(() => {})
+  onTestFinished(() => print.mockRestore())
+  const { exitCode } = process
+  const cluster = new ComparedCluster('alone', { logger: undefined, onDivergence: 'report' })
+  await cluster.start(wrongOnC(options))
+  await cluster.propose(1)
+  await cluster.compare()
+  await cluster.restart('b', { main: counter({ ...options, excess: 2 }) })
+  await cluster.compare()
+  expect(cluster.node('a').status().divergence?.groups).toHaveLength(3)
+  expect(print.mock.calls).toEqual([[expect.stringMatching(/Members have different states.*Keep a copy/)]])
+  expect(process.exitCode).toBe(exitCode)
+})
+
+it("a difference in a nested part is named by its path, although another part's digest throws", async () => {
+  const cluster = await new ComparedCluster('combine').start((id) => ({
+    main: combine({ inner: wrongOnC()(id).main, broken: counter({ digest: () => JSON.parse('{') }) }),
+  }))
+  for (const part of ['inner', 'broken']) await cluster.propose({ part, command: 1 })
+  await cluster.compare()
+  expect(cluster.node('a').status().divergence?.fields).toEqual(['main/inner/count'])
+  expect(cluster.alarms).toEqual([])
+})
+
+it('a field that only some members skip as too large raises no alarm, and its size is still compared', async () => {
+  const create = () =>
+    createStateMachine({
+      initialState: { files: [] as Uint8Array[] },
+      apply: (state, size: number) => void (state.files = [new Uint8Array(size)]),
+    })
+  const cluster = await new ComparedCluster('alone').start(() => ({ main: create() }))
+  await cluster.propose(6_000_000)
+  await cluster.compare()
+  await cluster.propose(1)
+  const main = create()
+  await cluster.restart('c', { main })
+  await cluster.compare()
+  expect(cluster.lines).toMatchObject(IDS.map(() => ({ field: 'files', reason: expect.stringMatching(/too large/) })))
+  main.state.files.pop()
+  await cluster.compare()
+  expect(cluster.lines.slice(3)).toMatchObject([{ fields: ['files'], groups: [['a', 'b'], ['c']] }])
+})
+
+it('diagnose reports a divergence even if the leader has another finding', async () => {
+  const cluster = await new ComparedCluster('alone', { onDivergence: 'report' }).start(wrongOnC({ digest }))
+  await cluster.propose(1)
+  await cluster.compare()
+  const findings = diagnose([{ ...cluster.node('a').status(), slowestWriteMs: 900 }])
+  expect(findings.map(({ kind }) => kind)).toEqual(['diverged', 'slowDisk'])
+})
+
+it('a state machine that is compared by hashes has no digest', () => {
+  expect([counter().digest, combine({ main: counter() }).digest]).toEqual([undefined, undefined])
+})

@@ -1,0 +1,228 @@
+// The hashes of a plain state: what changes them, what doesn't, and their limits.
+import { runInNewContext } from 'node:vm'
+import fc from 'fast-check'
+import { combine, createStateMachine, encodeMessage } from 'helios-raft'
+import { expect, it } from 'vitest'
+import { DIGEST_SCOPE, StateHashes } from '../../../../src/node/digests/state-hashes.js'
+import { hashOfText, MAX_COST, StructuralHash } from '../../../../src/node/digests/structural-hash.js'
+
+const hashOf = (value: unknown) => new StructuralHash({}).of(value)
+const machineOf = (fields: object = {}) => {
+  const machine = createStateMachine({ initialState: {} as Record<string, unknown>, apply() {} })
+  Object.assign(machine.state, fields)
+  return machine
+}
+
+function watch(given: object) {
+  const skipped: string[] = []
+  const hashes = new StateHashes({ given, diskStates: new Map() }, (field) => skipped.push(field))
+  const hashedFields = () => {
+    const computed = hashes.compute()
+    return [...new Set(hashes.names.values())].filter((name) => computed.has(hashOfText(name) >>> 0))
+  }
+  return { skipped, hashedFields, compute: () => hashes.compute() }
+}
+
+const primitive = fc.oneof(
+  fc.constantFrom(undefined, null, true, false, 0, -0, 1, Number.NaN, '', '0', '\0', '\ud800', '\ufeffa', 0n),
+  fc.double(),
+  fc.bigInt(),
+  fc.string({ unit: 'binary' }),
+)
+const { value: plainData } = fc.letrec((tie) => ({
+  value: fc.oneof(
+    { maxDepth: 3 },
+    primitive,
+    fc.date(),
+    fc.uint8Array({ maxLength: 4 }),
+    fc.array(tie('value'), { maxLength: 3 }),
+    fc.array(tie('value'), { maxLength: 3 }).map((items) => new Set(items)),
+    fc.array(fc.tuple(tie('value'), tie('value')), { maxLength: 3 }).map((entries) => new Map(entries)),
+    fc.dictionary(fc.string(), tie('value'), { maxKeys: 3 }),
+  ),
+}))
+
+function objectsIn(root: object): object[] {
+  const objects = new Set([root])
+  for (const object of objects) {
+    const isCollection = object instanceof Map || object instanceof Set
+    for (const item of isCollection ? [...object.keys(), ...object.values()] : Object.values(object)) {
+      if (Object(item) === item) objects.add(item)
+    }
+  }
+  return [...objects]
+}
+
+/** A function that builds a small state, whose extra links make shared references and cycles. */
+const smallState = fc
+  .tuple(fc.array(plainData, { minLength: 1, maxLength: 3 }), fc.array(fc.tuple(fc.nat(), fc.nat()), { maxLength: 3 }))
+  .map(([items, links]) => () => {
+    const data = structuredClone(items)
+    const objects = objectsIn(data)
+    const arrays = objects.filter((each) => Array.isArray(each))
+    for (const [from, to] of links) arrays[from % arrays.length]!.push(objects[to % objects.length])
+    return data
+  })
+
+/** Lists every way to add, remove, rename or replace one thing in an object. */
+function editsOf(object: any, other: unknown): (() => unknown)[] {
+  const unlike = (old: unknown) => (Object.is(old, other) ? [other] : other)
+  if (object instanceof Date) return [() => object.setTime(object.getTime() > 0 ? object.getTime() - 1 : 1)]
+  if (object instanceof Uint8Array) return [...object].map((byte, at) => () => (object[at] = byte ^ 1))
+  if (object instanceof Set) return [() => object.add([other]), ...[...object].map((item) => () => object.delete(item))]
+  if (object instanceof Map) {
+    const changes = [...object].flatMap(([key, item]) => [
+      () => object.delete(key),
+      () => object.set(key, unlike(item)),
+      () => object.set([key], item).delete(key),
+    ])
+    return [() => object.set([], other), ...changes]
+  }
+  const changes = Object.keys(object).flatMap((key) => [
+    () => (object[key] = unlike(object[key])),
+    () => (Array.isArray(object) ? object.splice(Number(key), 1) : Reflect.deleteProperty(object, key)),
+  ])
+  return [() => (Array.isArray(object) ? object.push(other) : (object['a key that is new'] = other)), ...changes]
+}
+
+it('a restored state has the hashes of the original, also with shared references and cycles', async () => {
+  const property = fc.asyncProperty(smallState, async (build) => {
+    const data = build()
+    const original = machineOf({ data, first: data[0] })
+    const restored = machineOf()
+    await restored.restore(await original.snapshot({} as never), {} as never)
+    expect(watch(restored).hashedFields()).toEqual(['data', 'first'])
+    expect(watch(restored).compute()).toEqual(watch(original).compute())
+  })
+  await fc.assert(property, { seed: 1, numRuns: 200 })
+})
+
+it('every single edit of a small state changes its hash', () => {
+  const property = fc.property(smallState, primitive, (build, other) => {
+    const allEdits = (data: object) => objectsIn(data).flatMap((object) => editsOf(object, other))
+    const before = hashOf(build())
+    for (const at of allEdits(build()).keys()) {
+      const data = build()
+      allEdits(data)[at]!()
+      expect(hashOf(data)).not.toBe(before)
+    }
+  })
+  fc.assert(property, { seed: 1, numRuns: 200 })
+})
+
+it('a shared constant hashes like copies of it, even if it has cycles', () => {
+  const property = fc.property(smallState, (build) => {
+    const constant = build()
+    expect(hashOf([constant, { constant }])).toBe(hashOf([build(), { constant: build() }]))
+  })
+  fc.assert(property, { seed: 1, numRuns: 200 })
+})
+
+const SAMPLE = `({ text: 'é😀', numbers: [0, -0, 1.5, NaN, -7n], none: [undefined, null, false, true],
+  map: new Map([[1, new Set(['a'])]]), at: new Date(5), bytes: Uint8Array.of(1, 255), get unread() { throw 1 } })`
+
+it('the hashes of a sample state from another realm are those of protocol version 9', () => {
+  const sample = runInNewContext(SAMPLE)
+  sample.self = sample
+  expect([...watch(machineOf({ sample })).compute()]).toMatchInlineSnapshot(`
+    [
+      [
+        3003637127,
+        0,
+      ],
+      [
+        1291330168,
+        2334115139,
+      ],
+    ]
+  `)
+})
+
+it.each([
+  ['the order of keys', { a: 1, b: new Set([1, 2]) }, { b: new Set([2, 1]), a: 1 }],
+  ['the class of bytes', Buffer.of(1), Uint8Array.of(1)],
+  ['the bits of NaN', Number.NaN, new Float64Array(new Int32Array([1, -1]).buffer)[0]],
+  ['the contents of a class instance', new URL('file:a'), new URL('file:b')],
+])('the hash ignores %s', (_, one, other) => {
+  expect(hashOf(one)).toBe(hashOf(other))
+})
+
+it('values that differ only in their type or position have different hashes', () => {
+  const empties = [[], {}, new Map(), new Set(), new Uint8Array(), '', [[]], 0, 0n, new Date(0), Uint8Array.of(0)]
+  const values = [
+    ...empties,
+    [1, 2],
+    [2, 1],
+    { a: 1, b: 2 },
+    { a: 2, b: 1 },
+    { a: 'b' },
+    { b: 'a' },
+    ['ab'],
+    ['a', 'b'],
+  ]
+  expect(new Set(values.map(hashOf)).size).toBe(values.length)
+})
+
+it('a small state with exponentially many paths is hashed whole', () => {
+  const friends = Array.from({ length: 50 }, () => [] as unknown[])
+  for (const each of friends) each.push(...friends)
+  const doubled = friends.reduce((inner) => [inner, inner], [])
+  expect(watch(machineOf({ friends, doubled })).hashedFields()).toEqual(['friends', 'doubled'])
+})
+
+it('a state of 30,000 small records is hashed whole', { tags: 'slow' }, () => {
+  const users = new Map()
+  for (let id = 0; id < 30_000; id++) {
+    users.set(`user-${id}`, { email: `user-${id}@example.com`, balance: id * 1.5, tags: ['a', 'b'] })
+  }
+  const { hashedFields, skipped } = watch(machineOf({ users, count: 0 }))
+  expect([hashedFields(), skipped]).toEqual([['users', 'count'], []])
+})
+
+const textCosting = (cost: number) => 'x'.repeat(8 * (cost - 1))
+const nested = (depth: number) => Array.from({ length: depth }).reduce((inner) => [inner], 0)
+
+it.each([
+  ['size', (excess: number) => textCosting(MAX_COST + excess)],
+  ['depth', (excess: number) => nested(1_000 + excess)],
+])('a field is hashed up to the limit of its %s, and skipped past it', { tags: 'slow' }, (_, create) => {
+  const hashed = [-1, 0, 1].map((excess) => watch(machineOf({ data: create(excess) })).hashedFields())
+  expect(hashed).toEqual([['data'], ['data'], []])
+})
+
+it('when fields exceed the limit together, the largest is skipped from then on and reported once', () => {
+  const machine = machineOf({ large: textCosting(400_000), medium: textCosting(300_000), count: 0 })
+  const { hashedFields, skipped } = watch(machine)
+  expect(hashedFields()).toEqual(['large', 'medium'])
+  expect(hashedFields()).toEqual(['medium', 'count'])
+  machine.state['large'] = ''
+  expect([hashedFields(), skipped]).toEqual([['medium', 'count'], ['large']])
+})
+
+it("a field that can't be read is reported once, and the others are hashed", () => {
+  const { proxy, revoke } = Proxy.revocable({}, {})
+  const { hashedFields, skipped } = watch(machineOf({ draft: proxy, count: 0 }))
+  revoke()
+  hashedFields()
+  expect([hashedFields(), skipped]).toEqual([['count'], ['draft']])
+})
+
+it.each([199, 200, 201])('of %i top-level fields at most 200 are hashed, which fit the smallest frame', (length) => {
+  const { hashedFields, compute, skipped } = watch(machineOf(Array.from({ length }, () => 0)))
+  expect(hashedFields()).toHaveLength(Math.min(length, 200))
+  const message = {
+    type: 'digestResponse',
+    term: 1,
+    index: 1,
+    digest: 'x'.repeat(256),
+    hashes: [...compute()],
+  } as const
+  expect(encodeMessage(message).length).toBeLessThan(4_000)
+  expect(skipped).toEqual(length > 200 ? ['*'] : [])
+})
+
+it("an adopted part's digest has the scope of the lone state machine's", () => {
+  const create = () => ({ ...machineOf(), digest: () => 'same' })
+  const adopting = combine({ orders: create(), stock: create() }, { adopt: 'orders' })
+  expect([...watch(adopting).compute()]).toEqual([[DIGEST_SCOPE, watch(create()).compute().get(DIGEST_SCOPE)]])
+})
