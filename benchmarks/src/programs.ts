@@ -2,6 +2,7 @@
 // result to a file.
 import { packCheckouts } from './cluster/packages.js'
 import { catchUpBenchmark } from './scenarios/catch-up.js'
+import { comparisonBenchmark } from './scenarios/comparison.js'
 import { costBenchmark } from './scenarios/cost.js'
 import { failoverBenchmark } from './scenarios/failover.js'
 import { largeCommandsBenchmark } from './scenarios/large-commands.js'
@@ -63,6 +64,7 @@ const PROGRAMS: Programs = {
   queue: queueBenchmark,
   'queue-kills': queueKillsBenchmark,
   web: webBenchmark,
+  comparison: comparisonBenchmark,
   'map-reads': mapReadsBenchmark,
   'map-writes': mapWritesBenchmark,
   instrumentation: async (...args) =>

@@ -197,6 +197,10 @@ export const BENCHMARKS = {
       requests: 50_000,
     },
   },
+  comparison: {
+    description: 'CPU time and pause of comparing plain states between members',
+    defaults: { ...COMMON, rounds: 5, records: [1_000, 30_000, 300_000] },
+  },
   'map-reads': {
     description: 'read time and memory of a replicated map, compared with a plain Map',
     defaults: { ...COMMON, rounds: 15, keys: 100_000 },
@@ -283,6 +287,7 @@ const FLAGS: { readonly [field: string]: Flag } = {
   proposals: { flag: 'proposals', help: 'number of proposals', range: count(1, 1e9) },
   writes: { flag: 'writes', help: 'writes that the node misses', range: count(1, 1e9) },
   keys: { flag: 'keys', help: 'keys that make up the state', range: count(1, 1e8) },
+  records: { flag: 'records', help: 'numbers of records in the state', range: count(1, 1e7) },
   mebibytes: { flag: 'mib', help: 'size of the snapshot, MiB', range: count(1, 1e6) },
   stateMebibytes: { flag: 'mib', help: 'sizes of the state, MiB; ratios are to the smallest', range: count(1, 1e8) },
   restarts: { flag: 'restarts', help: 'kills at each size', range: count(1, 1_000) },
