@@ -4,11 +4,13 @@ declare module 'node:sqlite' {
 
   export interface StatementSync {
     all(...values: Value[]): Record<string, Value>[]
+    iterate(): IterableIterator<Record<string, Value>>
   }
 
   export class DatabaseSync {
     constructor(path: string, options?: { readOnly?: boolean })
     exec(sql: string): void
+    function(name: string, implementation: () => Value): void
     prepare(sql: string): StatementSync
     close(): void
   }

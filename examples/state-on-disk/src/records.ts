@@ -1,4 +1,4 @@
-// The format of the SQLite bank's snapshots: a stream of key-value pairs, each preceded by its two lengths. Encoding
+// The framing of a SQLite state's snapshots: a stream of key-value pairs, each preceded by its two lengths. Encoding
 // and decoding hold at most one chunk and one record in memory.
 
 export type Pair = readonly [key: Uint8Array, value: Uint8Array]

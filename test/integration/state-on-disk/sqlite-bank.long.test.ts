@@ -22,6 +22,8 @@ const inProject = (path: string) => new URL(`../../../${path}`, import.meta.url)
 if (isBuiltin('node:sqlite')) {
   const { SqliteBank } = await import('../../../examples/state-on-disk/src/sqlite-bank.js')
   describe('the bank on SQLite', () => testBank('sqlite', () => new SqliteBank()))
+  await import('./sqlite-state-tests.js')
+  await import('./sqlite-released-tests.js')
 
   const { DatabaseSync } = createRequire(import.meta.url)('node:sqlite') as { DatabaseSync: { prototype: Database } }
 
