@@ -13,6 +13,7 @@ const TESTS = [
   'test/unit/docs/',
   ...[
     'api-examples',
+    'apply-throws',
     'bullmq-guide',
     'cluster-guides',
     'commands',
@@ -28,6 +29,7 @@ const TESTS = [
     'security',
     'shortest-program',
     'simulations',
+    'state-machine-guides',
     'state-machines',
     'types',
     'without-redis',

@@ -27,7 +27,12 @@ const order = record({ cents: fc.nat(20_000) })
 const COMMANDS: Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>> = {
   'README.md': [amount],
   'docs/how-to/embed.md': [record({ account: name, amount })],
-  'docs/how-to/implement-a-state-machine.md': [name],
+  'docs/how-to/implement-a-state-machine.md': [name, record({ type: oneOf('add', 'take'), count: small })],
+  'docs/how-to/recover-when-apply-throws.md': [record({ id: name, email: oneOf('Ann@example.com', 'no address') })],
+  'docs/how-to/wrap-existing-code.md': [
+    record({ type: oneOf('add', 'remove'), text: name }),
+    oneOf('192.0.2.1', '192.0.2.2', '198.51.100.1', 'no address'),
+  ],
   'docs/reference/api/abstract-level.md': [name],
   'docs/reference/api/helios-raft.md': [amount, record({ type: oneOf('sale', 'refund'), cents: fc.nat(20_000) })],
   'docs/reference/api/raft-node.md': [amount],

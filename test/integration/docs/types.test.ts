@@ -19,6 +19,26 @@ const compilerOptions = {
   allowImportingTsExtensions: true,
 }
 
+/** Type tests for the guide's wrapper, and for its advice on `beforePropose`. */
+const TYPED_COMMANDS = `import { createStateMachine, memoryStorage, MemoryNetwork, RaftNode } from 'helios-raft'
+import { expectTypeOf } from 'vitest'
+import { send, stock } from './typed-stock.mts'
+
+const node = new RaftNode({ id: 'a', stateMachine: stock, transport: new MemoryNetwork().transport('a'), ...memoryStorage() })
+expectTypeOf(await send(node, { type: 'add', count: 1 })).toEqualTypeOf<number>()
+expectTypeOf(await send(node, { type: 'take', count: 1 })).toEqualTypeOf<'taken' | 'sold out'>()
+// @ts-expect-error: there is no such command
+await send(node, { type: 'tkae', count: 1 })
+// @ts-expect-error: the count is missing
+await send(node, { type: 'add' })
+
+const initialState = { count: 0 }
+createStateMachine({ initialState, apply: (state, by: number) => state.count + by, beforePropose: (by) => by })
+createStateMachine({ initialState, beforePropose: (by: number) => by, apply: (state, by: number) => state.count + by })
+// @ts-expect-error: the command is inferred as unknown
+createStateMachine({ initialState, beforePropose: (by) => by, apply: (state, by: number) => state.count + by })
+`
+
 /**
  * Returns the `code` group of each match of `pattern` in the pages and programs of these folders, with a file name that identifies
  * its page and line.
@@ -65,6 +85,7 @@ it('the TypeScript samples in the guides, the `restore` methods shown in the doc
   for (const name of ['map-values.ts', 'snapshot-types.ts']) {
     cpSync(join(root, 'test/package/fixture/src', name), join(directory, name))
   }
+  writeFileSync(join(directory, 'typed-commands.mts'), TYPED_COMMANDS)
   writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
   const compiler = join(root, 'node_modules/typescript-native/bin/tsc')
   expect(await run(directory, [compiler])).toEqual({ code: 0, printed: '' })
