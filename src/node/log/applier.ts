@@ -312,7 +312,8 @@ function stateMachineError({ index, term }: LogEntry, cause: unknown): RaftError
   return new RaftError(
     'RAFT_STATE_MACHINE',
     `the state machine failed at entry ${index} of term ${term}: ${text}; this node stops, because skipping the entry ` +
-      'would make its state differ from the others: fix the state machine (to refuse a command, return a value), then restart',
+      'would make its state differ from the others. A restart replays earlier entries, which must keep their effect, ' +
+      'or acknowledged writes are lost: before you change the state machine, read docs/how-to/recover-when-apply-throws.md',
     { cause },
   )
 }

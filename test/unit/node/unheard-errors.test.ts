@@ -39,6 +39,13 @@ describe('a node that fails', () => {
     expect(error.message).toMatch(/the state machine failed at entry 2 of term 1: no such account/)
   })
 
+  it('the error for an apply that throws warns of the replay, and names the page on recovery', async () => {
+    const { leader } = await startFailingCluster()
+    const { message } = await errorOf(cluster.settled(leader.propose(bytes(1))))
+    expect(message).toContain('replays earlier entries, which must keep their effect')
+    expect(message).toContain('docs/how-to/recover-when-apply-throws.md')
+  })
+
   it('with a logger, a fatal error is logged with its stack and the exit code is not set', async () => {
     const { leader } = await startFailingCluster(consoleLogger('error'))
     await errorOf(cluster.settled(leader.propose(bytes(1))))
