@@ -6,8 +6,11 @@ import type { CoreView } from '../../core/state.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotContext, SnapshotMeta } from '../../interfaces/state-machine.js'
+import { ignore, isThenable } from '../../node/platform/promises.js'
 import { hex } from '../../stores/snapshot-rules.js'
 import { ORIGINS } from '../disk/states-on-disk.js'
+import { printSorted } from '../states/difference.js'
+import { BYTES_ADVICE } from '../states/snapshot-difference.js'
 import type { Check } from './checks.js'
 import type { CheckerContext } from './committed-log.js'
 
@@ -16,6 +19,8 @@ type Contents = Map<LogIndex, { readonly digest: string; readonly by: NodeId }>
 
 /** Checks the snapshots of one simulation. */
 export class SnapshotChecker {
+  /** Calls the user's option `digest` with a node's state machine; null without that option. */
+  userDigestOf: ((id: NodeId) => unknown) | null = null
   readonly #context: CheckerContext
   /**
    * Digests of the first snapshot taken at each index. Snapshots that omit different states on disk are tracked
@@ -24,6 +29,8 @@ export class SnapshotChecker {
   readonly #contents = new Map<string, Contents>()
   /** Digests of only the state machine's data in the first snapshot taken at each index. */
   readonly #states: Contents = new Map()
+  /** The distinct values of the option `digest` on the nodes that took a snapshot at each index. */
+  readonly #userDigests = new Map<LogIndex, Set<string>>()
 
   constructor(context: CheckerContext) {
     this.#context = context
@@ -35,6 +42,7 @@ export class SnapshotChecker {
    */
   checkRequest(id: NodeId, lastApplied: LogIndex, { index, term }: SnapshotContext): void {
     const { committed } = this.#context
+    this.#recordUserDigest(id, index)
     if (index < lastApplied) {
       return this.#fail(
         'snapshot-place',
@@ -121,6 +129,20 @@ export class SnapshotChecker {
     }
   }
 
+  #recordUserDigest(id: NodeId, index: LogIndex): void {
+    if (this.userDigestOf === null) return
+    const texts = this.#userDigests.get(index) ?? new Set()
+    this.#userDigests.set(index, texts)
+    try {
+      const value = this.userDigestOf(id)
+      // An asynchronous digest may see later commands, so it is compared only after the run.
+      if (isThenable(value)) value.then(ignore, ignore)
+      else texts.add(printSorted(value))
+    } catch {
+      // The checks after the run report a digest that throws. Here it would only make the node's snapshot fail.
+    }
+  }
+
   /** Describes how a snapshot's metadata differs from the committed log, or returns null if they match (H59). */
   #problemOf(meta: SnapshotMeta): string | null {
     const { committed } = this.#context
@@ -148,8 +170,10 @@ export class SnapshotChecker {
     const first = contents.get(index)
     if (first === undefined) contents.set(index, { digest: found, by: id })
     else if (first.digest !== found) {
+      const userDigests = this.#userDigests.get(index)
+      if (userDigests !== undefined && userDigests.size <= 1) return
       const problem = `${id}: the snapshot of ${index} has other content than that of ${first.by}: ${found}, ${first.digest}`
-      this.#fail('same-states', problem)
+      this.#fail('same-states', this.userDigestOf === null ? problem + BYTES_ADVICE : problem)
     }
   }
 

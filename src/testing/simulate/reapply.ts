@@ -5,7 +5,7 @@ import { isRaftError, textOf } from '../../errors.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { findDisks } from '../../node/disks/find-disks.js'
 import type { SnapshotPolicy } from '../../node/options/snapshot-policy.js'
-import { findFault, findMutatedResult, type MachineUnderTest } from '../states/find-fault.js'
+import { findFault, findMutatedResult, type MachineUnderTest, messageOf } from '../states/find-fault.js'
 import { isLevelState } from '../states/level-state-watch.js'
 import { withoutOwnState } from '../states/own-state.js'
 import { OpenedMachines } from './opened-machines.js'
@@ -44,7 +44,9 @@ export async function reapplyLog(
     const machines = new OpenedMachines(create)
     const opened = { ...tried, create: machines.create, takesSnapshots: takesSnapshots(cluster.options.snapshot) }
     const found = await findFault(opened).finally(() => machines.release())
-    if (found.fault !== null || found.isUntried) return { ...UNTESTED, ...found }
+    if (found.fault !== null || found.isUntried) {
+      return { ...UNTESTED, fault: messageOf(found), warnings: found.warnings }
+    }
     const rehearsal = await runSnapshotScenario({ ...cluster, tried: { ...tried, create } })
     if (rehearsal.fault !== null) {
       // A result that later commands mutate differs between the scenario's nodes, and deserves its own message.

@@ -23,11 +23,14 @@ import { checkSimulationOptions, generatedWorkloads, watched } from './simulatio
 import { explainFailure, isDivergenceCheck, type RunViolation } from './simulation-failure.js'
 import type { TraceWriter } from '../trace/trace-writer.js'
 import { CommandRecorder } from '../states/command-recorder.js'
+import { digestDifferenceOf } from '../states/difference.js'
+import { ON_TWO_NODES } from '../states/find-fault.js'
 import { LevelStateWatch } from '../states/level-state-watch.js'
+import { adviceOnBytes, BYTES_ADVICE } from '../states/snapshot-difference.js'
 import { warnOnce } from '../states/warn-once.js'
 import type { SnapshotScenarioResult } from './snapshot-scenario.js'
 import { namedQueriesOf, reapplyForResults, reapplyLog } from './reapply.js'
-import { isPromise } from '../../values.js'
+import { equalBytes, isPromise } from '../../values.js'
 import type { SnapshotData } from '../../interfaces/state-machine.js'
 import { readAll, snapshotChunks } from '../../node/platform/snapshot-chunks.js'
 
@@ -76,6 +79,13 @@ export async function simulate<SM extends AnyStateMachine, Query = never, Answer
   })
 }
 
+/** A node's state machine and its snapshot at the end of a run. */
+interface FinalState<SM> {
+  readonly id: NodeId
+  readonly stateMachine: SM
+  readonly bytes: Uint8Array
+}
+
 class Simulation<SM extends AnyStateMachine, Query, Answer> {
   readonly cluster: Cluster<CommandOf<SM>, ResultOf<SM>, SM>
   readonly #options: SimulationOptions<SM, Query, Answer>
@@ -95,12 +105,21 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     this.#options = { ...options, stateMachine: watched(options.stateMachine, this.#watch) }
     this.#seed = seed
     this.#random = new SimulationRandom(seed)
-    const { stateMachine, cluster: shape = DEFAULTS.cluster } = this.#options
+    const { stateMachine, digest, cluster: shape = DEFAULTS.cluster } = this.#options
     const invariant = this.#guardedInvariant()
     const codec: Codec<CommandOf<SM>> = options.codec ?? (msgpackCodec as Codec<CommandOf<SM>>)
     this.#log = new CommandRecorder(codec)
     const onCommand = this.#log.record.bind(this.#log)
-    this.cluster = new Cluster({ shape, stateMachine, invariant, codec, onCommand, random: this.#random, traceWriter })
+    this.cluster = new Cluster({
+      shape,
+      stateMachine,
+      invariant,
+      digest,
+      codec,
+      onCommand,
+      random: this.#random,
+      traceWriter,
+    })
     const { timeline, trace, coverage, history, invariants } = this.cluster
     const encode = (command: CommandOf<SM>): Uint8Array => codec.encode(command)
     this.#caller = new Caller({
@@ -171,7 +190,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     if (fault === null) return found
     return found === null
       ? { violation: fault, check: 'same-states' }
-      : { ...found, violation: `${fault} (${found.violation.replace(DIGESTS, '')})` }
+      : { ...found, violation: `${fault} (${found.violation.replace(BYTES_ADVICE, '').replace(DIGESTS, '')})` }
   }
 
   async #runAll(): Promise<void> {
@@ -257,15 +276,15 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
   }
 
   /**
-   * Checks that the nodes' snapshots are byte-identical, because equal command results may hide different states. Only
-   * nodes at the same applied index are compared, since some may never catch up without a quorum.
+   * Checks that the nodes have the same snapshot, or else the same `digest`, because equal command results may hide
+   * different states. Only nodes at the same applied index are compared, since some may never catch up without a quorum.
    */
   async #expectSameSnapshots(): Promise<void> {
     const { processes, invariants } = this.cluster
     // A node calls `snapshot` only once its states on disk are committed.
     const isCommitted = (): boolean => processes.every(({ isUp, states }) => !isUp || states.isCommitted)
     await this.#runUntil(this.cluster.nowMs + CALL_TIMEOUT_MS, isCommitted)
-    const firsts = new Map<LogIndex, { readonly id: string; readonly bytes: Uint8Array }>()
+    const firsts = new Map<LogIndex, FinalState<SM>>()
     for (const { id, isUp, current, states } of processes) {
       const state = current?.observer.state ?? null
       if (!isUp || current === null || state === null || !states.isCommitted || !isMember(this.cluster, id)) continue
@@ -276,14 +295,20 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
         readAll(snapshotChunks((await current.stateMachine.snapshot(context)) as SnapshotData)),
       )
       if (bytes === null) return
-      const first = firsts.get(state.lastApplied) ?? { id, bytes }
-      firsts.set(state.lastApplied, first)
-      if (bytes.length === first.bytes.length && bytes.every((byte, at) => byte === first.bytes[at])) continue
-      invariants.fail(
-        'same-states',
-        `the snapshots of ${first.id} and ${id} at index ${state.lastApplied} differ: apply is not deterministic`,
-      )
+      const final = { id, bytes, stateMachine: current.stateMachine }
+      const first = firsts.get(index) ?? final
+      firsts.set(index, first)
+      const reason = await this.#differenceOf(first, final)
+      if (reason === null) continue
+      invariants.fail('same-states', `the snapshots of ${first.id} and ${id} at index ${index} differ: ${reason}`)
     }
+  }
+
+  async #differenceOf(one: FinalState<SM>, other: FinalState<SM>): Promise<string | null> {
+    if (equalBytes(one.bytes, other.bytes)) return null
+    const { digest } = this.#options
+    if (!digest) return `apply is not deterministic${await adviceOnBytes([one.bytes, other.bytes])}`
+    return digestDifferenceOf([await digest(one.stateMachine), await digest(other.stateMachine)], ON_TWO_NODES)
   }
 
   async #snapshotOf(id: NodeId, take: () => Promise<Uint8Array>): Promise<Uint8Array | null> {

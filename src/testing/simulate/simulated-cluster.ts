@@ -22,6 +22,7 @@ import { checkClusterOptions, guardStateMachine, watched } from './simulation-op
 import { resolveSeed } from '../base/seed.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { CommandRecorder } from '../states/command-recorder.js'
+import type { MachineUnderTest } from '../states/find-fault.js'
 import { LevelStateWatch } from '../states/level-state-watch.js'
 import { warnOnce } from '../states/warn-once.js'
 import { reapplyLog } from './reapply.js'
@@ -130,6 +131,7 @@ export class SimulatedCluster<
       shape,
       stateMachine,
       codec,
+      digest: options.digest as MachineUnderTest['digest'],
       onCommand: (command, context) => this.#log.record(command, context),
       random: new SimulationRandom(this.#seed),
       traceWriter: this.#trace.writer,
@@ -277,7 +279,7 @@ export class SimulatedCluster<
     const { commands: log } = this.#log
     if (log.length === 0) return
     const { stateMachine: create, digest = null, codec, cluster } = this.#options
-    const tried = { create, log, digest: digest as ((machine: AnyStateMachine) => unknown) | null }
+    const tried = { create, log, digest: digest as MachineUnderTest['digest'] }
     const random = new SimulationRandom(this.#seed).fork('rehearsal')
     const options = { codec: codec as Codec<unknown>, options: cluster?.options ?? {}, random }
     const { fault, warnings } = await reapplyLog(tried, options)

@@ -4,6 +4,7 @@
 import type { Codec } from '../../interfaces/codec.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { DEFAULTS } from '../../node/options/options.js'
+import { ignore } from '../../node/platform/promises.js'
 import type { SimulationRandom } from '../base/prng.js'
 import { Cluster } from '../cluster/cluster.js'
 import type { ClusterShape } from '../cluster/fault-plan.js'
@@ -55,7 +56,9 @@ class SnapshotScenario {
     const snapshot = { ...options.snapshot, trailingEntries: 0 }
     const maxVersion = tried.log[0]?.context.version ?? 1
     const shape = { voters: 1, learners: 2, options: { ...options, snapshot, maxVersion } }
-    this.cluster = new Cluster({ shape, codec, random, stateMachine: () => this.#create() })
+    // `run` compares by the user's digest, so different bytes must not end the scenario before that.
+    const digest = tried.digest && ignore
+    this.cluster = new Cluster({ shape, codec, random, digest, stateMachine: () => this.#create() })
   }
 
   /** The voter keeps running as the original, because a custom `disk` can't be read after a crash. */

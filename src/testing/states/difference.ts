@@ -37,6 +37,16 @@ export function exactDifferenceOf(name: string, values: Pair, contrast: Contrast
   return `\`${part.name}\` ${contrast(...printPair(part.values))}`
 }
 
+/** Describes how two values of the option `digest` differ, or returns null if the states count as equal. */
+export function digestDifferenceOf(digests: Pair, contrast: Contrast): string | null {
+  return isDeepStrictEqual(...digests) ? null : exactDifferenceOf('digest', digests, contrast)
+}
+
+/** Formats a value in full, whatever the order of its keys. Unlike a view of the state, the text can be compared later. */
+export function printSorted(value: unknown): string {
+  return inspect(value, { ...IN_FULL, sorted: true })
+}
+
 /** Formats a value on one line. */
 export function print(value: unknown): string {
   if (isEmptyObject(value)) return 'empty'

@@ -6,11 +6,11 @@ import { textOf } from '../../errors.js'
 import { isThenable } from '../../node/platform/promises.js'
 import { isSet } from '../../values.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
-import { type Contrast, differenceOf, exactDifferenceOf, Printed, print, printPair } from './difference.js'
+import { type Contrast, differenceOf, digestDifferenceOf, type Pair, Printed, print, printPair } from './difference.js'
 import { adviceFor, detectImpurity, inOtherTimeZone } from './impurity-detector.js'
 import { isAlike, isNothing, ownStateOf, partsOf, textOfState } from './own-state.js'
 import { ContractViolation, type LoggedCommand, Replica, UntestableError } from './replica.js'
-import { hasSameBytes, snapshotDifferenceOf } from './snapshot-difference.js'
+import { adviceOnBytes, hasSameBytes, snapshotDifferenceOf } from './snapshot-difference.js'
 
 /**
  * Maximum number of commands to reapply. Cutting a longer log short is safe, because any prefix of a log is also a
@@ -18,7 +18,7 @@ import { hasSameBytes, snapshotDifferenceOf } from './snapshot-difference.js'
  */
 const MAX_COMMANDS = 300
 
-const ON_TWO_NODES: Contrast = (one, other) => `is ${one} on one node and ${other} on another`
+export const ON_TWO_NODES: Contrast = (one, other) => `is ${one} on one node and ${other} on another`
 const BEFORE_AND_AFTER: Contrast = (one, other) => `was ${one} and is ${other}`
 const WITHOUT_AND_WITH: Contrast = (one, other) => `is ${one} without the restore and ${other} with it`
 const WITH_PAUSES_AND_WITHOUT: Contrast = (one, other) =>
@@ -66,6 +66,8 @@ export interface TriedMachine extends Omit<MachineUnderTest, 'create'> {
 /** The result of the checks: a one-sentence description of any bug, and warnings about possible ones. */
 export interface StateCheckResult {
   readonly fault: string | null
+  /** Text to append to `fault`, with the remedy in case the state machine is correct. */
+  readonly advice?: string | undefined
   readonly warnings: readonly string[]
   /** Whether `restore` could not be tested at all. */
   readonly isUntried?: boolean
@@ -78,10 +80,9 @@ export async function findFault(tried: TriedMachine): Promise<StateCheckResult> 
     if (fault === null && tried.takesSnapshots === false) {
       throw new UntestableError('`restore` was not tried, because `cluster.options.snapshot` turns snapshots off')
     }
-    if (fault === null) return { fault: await trial.compareRestored(), warnings: [...trial.warnings] }
-    return { fault, warnings: [...trial.warnings] }
+    return trial.resultOf(fault ?? (await trial.compareRestored()))
   } catch (error) {
-    if (error instanceof ContractViolation) return { fault: error.message, warnings: [...trial.warnings] }
+    if (error instanceof ContractViolation) return trial.resultOf(error.message)
     if (!(error instanceof UntestableError)) throw error
     return { fault: null, warnings: [...trial.warnings, error.message], isUntried: true }
   }
@@ -117,17 +118,28 @@ export async function findMutatedResult({
  * Describes how a replica restored from a snapshot (second) differs from the original (first), or returns null if they
  * match.
  */
-export function compareStates(tried: MachineUnderTest, replicas: readonly [Replica, Replica]): Promise<string | null> {
+export async function compareStates(tried: MachineUnderTest, replicas: Pair<Replica>): Promise<string | null> {
   replicas[1].moveTo(replicas[0])
-  return new Trial(tried).stateThatDiffers(replicas, BEFORE_AND_AFTER)
+  const trial = new Trial(tried)
+  return messageOf(trial.resultOf(await trial.stateThatDiffers(replicas, BEFORE_AND_AFTER)))
+}
+
+/** Returns the fault with its advice, or null if there is no fault. */
+export function messageOf({ fault, advice = '' }: StateCheckResult): string | null {
+  return fault && fault + advice
 }
 
 class Trial {
   readonly warnings = new Set<string>()
   readonly #tried: TriedMachine
+  #advice: string | undefined
 
   constructor(tried: TriedMachine) {
     this.#tried = tried
+  }
+
+  resultOf(fault: string | null): StateCheckResult {
+    return { fault, advice: this.#advice, warnings: [...this.warnings] }
   }
 
   /** Applies the log to two state machines on different machines, and compares them. */
@@ -146,7 +158,7 @@ class Trial {
     }
     let difference = resultThatDiffers(log, [answers, others], ON_TWO_NODES)
     // This comes before the states are compared, which runs the queries.
-    if (difference === null) await this.#expectPureQueries(one)
+    if (difference === null) await this.#expectPureQueries([one, other])
     difference ??= await this.stateThatDiffers([one, other], ON_TWO_NODES)
     await this.#release(one, other)
     if (difference === null) return await this.#lateChange(answers)
@@ -156,16 +168,25 @@ class Trial {
     return `\`${method}\` reads ${[...read].join(' and ')}, so nodes that applied the same commands differ: ${difference}. Instead, ${adviceFor(read)}`
   }
 
-  /** @throws ContractViolation if a query changes the snapshot */
-  async #expectPureQueries(replica: Replica): Promise<void> {
-    const { questions = new Map(), takesSnapshots } = this.#tried
+  /**
+   * Runs the queries on the first replica. Its twin keeps the earlier state, because `digest` may return a view.
+   * @throws ContractViolation if a query changes the state
+   */
+  async #expectPureQueries([replica, twin]: Pair<Replica>): Promise<void> {
+    const { digest, questions = new Map(), takesSnapshots } = this.#tried
     if (questions.size === 0 || takesSnapshots === false) return
     const before = await replica.snapshot()
     // A snapshot may hold the time, or a counter.
     if (!isDeepStrictEqual(before, await laterSnapshot(replica))) return
+    const findChange = async (): Promise<string | null> =>
+      digest === null
+        ? this.#bytesThatDiffer('the snapshot', [before, await replica.snapshot()], BEFORE_AND_AFTER)
+        : this.#contentThatDiffers([twin, replica], BEFORE_AND_AFTER)
+    // If the twins differ already, no query is to blame.
+    if (digest !== null && (await findChange()) !== null) return
     for (const [name, ask] of questions) {
       ask(replica.stateMachine)
-      const change = await snapshotDifferenceOf('the snapshot', [before, await replica.snapshot()], BEFORE_AND_AFTER)
+      const change = await findChange()
       if (change !== null) {
         throw new ContractViolation(`\`${name}\` changes the state, but runs on one node only: ${change}`)
       }
@@ -259,8 +280,7 @@ class Trial {
   async #contentThatDiffers([one, other]: readonly [Replica, Replica], contrast: Contrast): Promise<string | null> {
     const { digest, questions = new Map() } = this.#tried
     if (digest !== null) {
-      const values = [await digest(one.stateMachine), await digest(other.stateMachine)] as const
-      return isDeepStrictEqual(...values) ? null : exactDifferenceOf('digest', values, contrast)
+      return digestDifferenceOf([await digest(one.stateMachine), await digest(other.stateMachine)], contrast)
     }
     // Fields that differ but may be harmless caches, each with a description of its difference. Such a field is
     // reported as a bug only if query results or snapshots differ too.
@@ -271,7 +291,7 @@ class Trial {
       const difference = differenceOf(name, values, contrast)
       if (difference === null) continue
       if (!mayBeCaches(...values) || (await this.#isState(name))) {
-        const isSeen = contrast === ON_TWO_NODES || (await this.#snapshotThatDiffers([one, other], contrast)) !== null
+        const isSeen = contrast === ON_TWO_NODES || (await differentSnapshotsOf([one, other])) !== null
         return isSeen ? difference : difference + UNSEEN
       }
       suspects.set(name, difference)
@@ -281,20 +301,18 @@ class Trial {
       const difference = differenceOf(name, [ask(one.stateMachine), ask(other.stateMachine)], contrast)
       if (difference !== null) return suspect ?? difference
     }
-    const difference = await this.#snapshotThatDiffers([one, other], contrast)
-    if (difference !== null) return suspect ?? difference
+    const snapshots = await differentSnapshotsOf([one, other])
+    if (snapshots !== null) {
+      return suspect ?? (await this.#bytesThatDiffer('what `snapshot` gives', snapshots, contrast))
+    }
     for (const name of suspects.keys()) this.warnings.add(cacheWarningOf(name))
     return null
   }
 
-  async #snapshotThatDiffers([one, other]: readonly [Replica, Replica], contrast: Contrast): Promise<string | null> {
-    const first = await one.snapshot()
-    const again = await laterSnapshot(one)
-    const second = await other.snapshot()
-    // Report no difference if two snapshots of the same replica already differ (they may embed a timestamp or counter),
-    // or if the replicas' snapshots hold the same bytes in another order.
-    if (!hasSameBytes(first, again) || hasSameBytes(first, second)) return null
-    return await snapshotDifferenceOf('what `snapshot` gives', [first, second], contrast)
+  async #bytesThatDiffer(name: string, snapshots: Pair<Uint8Array>, contrast: Contrast): Promise<string | null> {
+    const difference = await snapshotDifferenceOf(name, snapshots, contrast)
+    if (difference !== null) this.#advice = await adviceOnBytes(snapshots)
+    return difference
   }
 
   /**
@@ -387,6 +405,16 @@ function continued(log: readonly LoggedCommand[]): readonly LoggedCommand[] {
   return log.map(({ decode }, at) => {
     return { decode, context: { term, version, index: index + at + 1, timestamp: timestamp + at + 1 } }
   })
+}
+
+/** Returns the replicas' snapshots if they suggest different states, and otherwise null. */
+async function differentSnapshotsOf([one, other]: Pair<Replica>): Promise<Pair<Uint8Array> | null> {
+  const first = await one.snapshot()
+  const again = await laterSnapshot(one)
+  const second = await other.snapshot()
+  // Report no difference if two snapshots of the same replica already differ (they may embed a timestamp or counter),
+  // or if the replicas' snapshots hold the same bytes in another order.
+  return !hasSameBytes(first, again) || hasSameBytes(first, second) ? null : [first, second]
 }
 
 function laterSnapshot(replica: Replica): Promise<Uint8Array> {

@@ -1,5 +1,6 @@
 // Describes how two snapshots differ. The formats of `combine`, `LevelState` and `createStateMachine` are decoded, so
 // that the description names the part, and the key or field. Any other snapshot is compared as bytes.
+import { isDeepStrictEqual } from 'node:util'
 import { splitKey } from '../../abstract-level/keys.js'
 import { valueOf } from '../../abstract-level/state/records.js'
 import { decodeSnapshot } from '../../abstract-level/state/snapshot-format.js'
@@ -10,6 +11,10 @@ import { createStateMachine } from '../../state-machines/create-state-machine.js
 import { readTable, SectionReader } from '../../state-machines/sections.js'
 import { equalBytes } from '../../values.js'
 import { type Contrast, exactDifferenceOf, type Pair, print, printBytes, printPair } from './difference.js'
+
+/** Ends a message whose only evidence is a snapshot's bytes. Those of SQLite or `v8.serialize` vary for equal states. */
+export const BYTES_ADVICE =
+  ' (if equal states can differ in the bytes of their snapshots, pass the option `digest`, a function that returns the data to compare)'
 
 /** The snapshot of one state machine that isn't combined. */
 export interface PartSnapshot {
@@ -39,6 +44,18 @@ export async function snapshotDifferenceOf(
     if (version !== other) return inPart(path, `the active version ${contrast(String(version), String(other))}`)
   }
   return `${name} ${contrast(...printPair(snapshots))}`
+}
+
+/** Returns `BYTES_ADVICE` for two different snapshots, or '' if decoding them shows that the states do differ. */
+export async function adviceOnBytes(snapshots: Pair<Uint8Array>): Promise<string> {
+  const others = await splitSnapshot(snapshots[1])
+  for (const [path, { bytes }] of await splitSnapshot(snapshots[0])) {
+    const other = others.get(path)?.bytes ?? bytes
+    for (const decode of [decodeLevel, decodePlain]) {
+      if (!isDeepStrictEqual(await decode(bytes), await decode(other))) return ''
+    }
+  }
+  return BYTES_ADVICE
 }
 
 /** Returns the snapshot of each part by its path, such as `shop/orders`. A snapshot that isn't combined has the path ''. */

@@ -2,7 +2,7 @@
 // apply the same log produce the same bytes, snapshots and restores are complete, and apply doesn't retain its input.
 import { isDeepStrictEqual } from 'node:util'
 import { Printed, printPair } from '../states/difference.js'
-import { findFault } from '../states/find-fault.js'
+import { findFault, messageOf } from '../states/find-fault.js'
 import { adviceFor, isForbidden } from '../states/impurity-detector.js'
 import { ContractViolation } from '../states/replica.js'
 import { warnOnce } from '../states/warn-once.js'
@@ -31,9 +31,10 @@ const applying: readonly StateMachineCase[] = [
     input: (fixture) => fixture.longLog(),
     upgradeAfter: (log) => Math.floor(log.length / 2),
     body: async (fixture, log) => {
-      const { fault, warnings } = await findFault(await fixture.underTest(log))
+      const found = await findFault(await fixture.underTest(log))
+      const fault = messageOf(found)
       if (fault !== null) throw new ContractViolation(fault)
-      warnOnce(warnings)
+      warnOnce(found.warnings)
     },
   }),
   ...HOOK_CASES,

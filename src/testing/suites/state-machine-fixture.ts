@@ -4,12 +4,12 @@ import { isDeepStrictEqual } from 'node:util'
 import { textOf } from '../../errors.js'
 import { oneLine } from '../../values.js'
 import type { Arbitrary, FastCheck } from '../base/fast-check.js'
-import { type Contrast, exactDifferenceOf, type Pair, printPair } from '../states/difference.js'
+import { type Contrast, digestDifferenceOf, type Pair, printPair } from '../states/difference.js'
 import { DIGEST_ADVICE, type TriedMachine } from '../states/find-fault.js'
 import { withPatchedSources } from '../states/impurity-detector.js'
 import { LevelStateWatch } from '../states/level-state-watch.js'
 import { ContractViolation, type LoggedCommand } from '../states/replica.js'
-import { snapshotDifferenceOf } from '../states/snapshot-difference.js'
+import { adviceOnBytes, snapshotDifferenceOf } from '../states/snapshot-difference.js'
 import { warnOnce } from '../states/warn-once.js'
 import {
   arbStepMs,
@@ -304,9 +304,12 @@ export class StateMachineFixture {
   /** Describes how two results of `Replica.state` differ, or returns null if they are equal. */
   async stateDifference(states: Pair, contrast: Contrast = MUST_BE): Promise<string | null> {
     if (this.#options.digest === null) {
-      return await snapshotDifferenceOf('the state', states as Pair<Uint8Array>, contrast)
+      const snapshots = states as Pair<Uint8Array>
+      const difference = await snapshotDifferenceOf('the state', snapshots, contrast)
+      return difference && difference + (await adviceOnBytes(snapshots))
     }
-    return isDeepStrictEqual(...states) ? null : `the state's ${exactDifferenceOf('digest', states, contrast)}`
+    const difference = digestDifferenceOf(states, contrast)
+    return difference && `the state's ${difference}`
   }
 
   expectEqual(what: string, actual: unknown, expected: unknown): void {

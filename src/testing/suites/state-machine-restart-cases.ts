@@ -9,6 +9,8 @@ import type { StateMachineFixture } from './state-machine-fixture.js'
 import { rule, type StateMachineCase } from './state-machine-rule.js'
 
 const BEFORE_AND_AFTER: Contrast = (one, other) => `was ${one}, and is ${other}`
+const AFTER_RESTART: Contrast = (one, other) =>
+  `${BEFORE_AND_AFTER(one, other)} after a restart, which applies the commands again`
 
 export const RESTART_CASES: readonly StateMachineCase[] = [
   {
@@ -55,8 +57,8 @@ async function findReplayProblem(fixture: StateMachineFixture, log: readonly unk
       'if the earlier instance still holds the folder, release it in `Symbol.asyncDispose` or the option `cleanup`'
     return `the restart failed with '${textOf(error)}' (${release})`
   }
-  const difference = await fixture.stateDifference([state, await replica.state()], BEFORE_AND_AFTER)
-  if (difference !== null) return `${difference} after a restart, which applies the commands again`
+  const difference = await fixture.stateDifference([state, await replica.state()], AFTER_RESTART)
+  if (difference !== null) return difference
   for (const [index, result] of replayed) {
     const first = results[index - firstIndex]
     if (isDeepStrictEqual(result, first)) continue
