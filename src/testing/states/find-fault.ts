@@ -7,7 +7,14 @@ import { isThenable } from '../../node/platform/promises.js'
 import { isSet } from '../../values.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { type Contrast, differenceOf, digestDifferenceOf, type Pair, Printed, print, printPair } from './difference.js'
-import { adviceFor, detectImpurity, inOtherTimeZone } from './impurity-detector.js'
+import {
+  adviceFor,
+  describeCallers,
+  detectImpurity,
+  inOtherTimeZone,
+  type Reads,
+  SKEW_MS,
+} from './impurity-detector.js'
 import { isAlike, isNothing, ownStateOf, partsOf, textOfState } from './own-state.js'
 import { ContractViolation, type LoggedCommand, Replica, UntestableError } from './replica.js'
 import { adviceOnBytes, hasSameBytes, snapshotDifferenceOf } from './snapshot-difference.js'
@@ -66,7 +73,7 @@ export interface TriedMachine extends Omit<MachineUnderTest, 'create'> {
 /** The result of the checks: a one-sentence description of any bug, and warnings about possible ones. */
 export interface StateCheckResult {
   readonly fault: string | null
-  /** Text to append to `fault`, with the remedy in case the state machine is correct. */
+  /** Text to append to `fault`, such as the remedy in case the state machine is correct. */
   readonly advice?: string | undefined
   readonly warnings: readonly string[]
   /** Whether `restore` could not be tested at all. */
@@ -147,9 +154,9 @@ class Trial {
     const { log, method = 'apply' } = this.#tried
     const one = await this.#create()
     const other = await this.#create()
-    const read = new Set<string>()
+    const read: Reads = new Map()
     const answers = await detectImpurity(read, () => resultsOf(one, log))
-    const elsewhere = (): Promise<unknown[]> => detectImpurity(new Set(), () => resultsOf(other, log), true)
+    const elsewhere = (): Promise<unknown[]> => detectImpurity(null, () => resultsOf(other, log), SKEW_MS)
     // Changing the time zone is slow and affects the whole process, so it needs a reason.
     const others = await (read.size > 0 ? inOtherTimeZone(elsewhere) : elsewhere())
     const error = answers.at(-1)
@@ -165,7 +172,8 @@ class Trial {
     if (read.size === 0) {
       return `two state machines that applied the same commands differ: ${difference}. Do they share something, such as a module-level variable, or does the factory read a clock or random numbers?`
     }
-    return `\`${method}\` reads ${[...read].join(' and ')}, so nodes that applied the same commands differ: ${difference}. Instead, ${adviceFor(read)}`
+    this.#advice = `${this.#advice ?? ''}. ${describeCallers(read.values())}`
+    return `\`${method}\` reads ${[...read.keys()].join(' and ')}, so nodes that applied the same commands differ: ${difference}. Instead, ${adviceFor(read.keys())}`
   }
 
   /**
@@ -418,5 +426,5 @@ async function differentSnapshotsOf([one, other]: Pair<Replica>): Promise<Pair<U
 }
 
 function laterSnapshot(replica: Replica): Promise<Uint8Array> {
-  return detectImpurity(new Set(), () => replica.snapshot(), true)
+  return detectImpurity(null, () => replica.snapshot(), SKEW_MS)
 }

@@ -7,6 +7,9 @@ import nodeCrypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
 import os from 'node:os'
 
+/** Maps the description of each source that was read to its caller. The user's code takes precedence over a dependency. */
+export type Reads = Map<string, string>
+
 type Callable = (this: unknown, ...args: unknown[]) => unknown
 
 interface Source {
@@ -14,13 +17,19 @@ interface Source {
   readonly name: string
   readonly what: string
   /** Returns what the function would on another machine. @defaultValue the same as here */
-  readonly elsewhere?: (call: (...args: unknown[]) => unknown, args: unknown[]) => unknown
+  readonly elsewhere?: (call: (...args: unknown[]) => unknown, args: unknown[], skewMs: number) => unknown
   /** Whether a call with these arguments reads the source. @defaultValue every call does */
   readonly isRead?: (args: unknown[]) => boolean
 }
 
-/** The other machine. Its clock is about 400 days ahead, so that every field of a date differs. */
-const OTHER = { skewMs: 34_567_890_123, timeZone: 'Pacific/Chatham', locale: 'sv', hostname: 'other-host' } as const
+/** How far the other machine's clock is ahead: about 400 days, so that every field of a date differs. */
+export const SKEW_MS = 34_567_890_123
+
+/** The settings of the other machine. */
+const OTHER = { timeZone: 'Pacific/Chatham', locale: 'sv', hostname: 'other-host' } as const
+
+/** Matches the first frame of a stack trace that has a position in a file, and isn't part of Node.js. */
+const CALLER_FRAME = /^\s+at (?!node:|.*\(node:)(.+:\d+\)?)$/m
 
 /** How the description of each source of the wall clock begins. */
 export const WALL_CLOCK = 'the wall clock'
@@ -41,7 +50,7 @@ const CRYPTO_NAMES = ['randomBytes', 'randomInt', 'randomUUID', 'getRandomValues
 
 /** Returns the methods whose result depends on more than their arguments. */
 function sources(): readonly Source[] {
-  const later: Source['elsewhere'] = (call) => (call() as number) + OTHER.skewMs
+  const later: Source['elsewhere'] = (call, _, skewMs) => (call() as number) + skewMs
   const localized = (owner: object, name: string, at = 0): Source => ({
     owner,
     name,
@@ -73,6 +82,14 @@ export function isForbidden(source: string): boolean {
   return [WALL_CLOCK, CLOCK, CHANCE].some((kind) => source.startsWith(kind))
 }
 
+export function isDependency(caller: string): boolean {
+  return /[\\/]node_modules[\\/]/.test(caller)
+}
+
+export function describeCallers(callers: Iterable<string>): string {
+  return `The call came from ${[...callers].join(' and ')}`
+}
+
 /** Returns what to do instead of using these sources. */
 export function adviceFor(used: Iterable<string>): string {
   const adviceOf = (source: string): string => {
@@ -85,8 +102,8 @@ export function adviceFor(used: Iterable<string>): string {
 }
 
 interface Reading {
-  readonly found: Set<string>
-  readonly isElsewhere: boolean
+  readonly found: Reads | null
+  readonly skewMs: number
 }
 
 /** Tracks, per async context, which clocks and random functions the monitored code has called. */
@@ -99,15 +116,12 @@ let watchCount = 0
 const zone = { userCount: 0, own: process.env.TZ }
 
 /**
- * Runs `body`, waits for its result, and adds a description of each source that it read to `found`.
- * @param isElsewhere - whether `body` sees the clocks and settings of another machine
+ * Runs `body`, waits for its result, and adds each source that it read to `found`.
+ * @param found - null if the reads aren't needed, which saves a stack trace for each
+ * @param skewMs - unless 0, `body` sees the settings of another machine, whose clocks are this far ahead
  */
-export async function detectImpurity<T>(
-  found: Set<string>,
-  body: () => T | Promise<T>,
-  isElsewhere = false,
-): Promise<T> {
-  return withPatchedSources(async () => readings.run({ found, isElsewhere }, body))
+export async function detectImpurity<T>(found: Reads | null, body: () => T | Promise<T>, skewMs = 0): Promise<T> {
+  return withPatchedSources(async () => readings.run({ found, skewMs }, body))
 }
 
 /** Runs `body` in another time zone. That applies to the whole process, because nothing less is consistent. */
@@ -144,37 +158,42 @@ export async function withPatchedSources<T>(body: () => Promise<T>): Promise<T> 
   }
 }
 
-/** Records that the monitored code used a source, and returns whether it must see another machine's. */
-function recordUse(what: string): boolean {
-  const reading = readings.getStore()
-  reading?.found.add(what)
-  return reading?.isElsewhere === true
+/**
+ * Records that the monitored code used a source, and returns the skew of the machine that it must see.
+ * @param trap - the function that the monitored code called
+ */
+function recordUse(what: string, trap: CallableFunction): number {
+  const { found, skewMs = 0 } = readings.getStore() ?? {}
+  const caller = found?.get(what)
+  if (caller === undefined || isDependency(caller)) found?.set(what, callerOf(trap))
+  return skewMs
+}
+
+/** Cuts the stack trace at `trap`, because a path can't identify our own frames once the library is installed or bundled. */
+function callerOf(trap: CallableFunction): string {
+  const trace = new Error()
+  Error.captureStackTrace(trace, trap)
+  return CALLER_FRAME.exec(String(trace.stack))?.[1] ?? 'unknown code'
 }
 
 function replaceMethod({ owner, name, what, elsewhere, isRead }: Source): () => void {
+  const apply = (original: Callable, self: unknown, args: unknown[]): unknown => {
+    const skewMs = isRead?.(args) === false ? 0 : recordUse(what, apply)
+    return skewMs > 0 && elsewhere ? elsewhere(original.bind(self), args, skewMs) : original.apply(self, args)
+  }
   // A proxy keeps the function's properties, such as process.hrtime.bigint.
-  const watched = new Proxy((owner as Record<string, Callable>)[name] as Callable, {
-    apply: (original, self, args: unknown[]) =>
-      isRead?.(args) !== false && recordUse(what) && elsewhere !== undefined
-        ? elsewhere(original.bind(self), args)
-        : original.apply(self, args),
-  })
-  return replace(owner, name, watched)
+  return replace(owner, name, new Proxy((owner as Record<string, Callable>)[name] as Callable, { apply }))
 }
 
 /** `new Date(0)` and `Date.UTC(…)` are pure; `new Date()` and `Date()` are not. */
 function replaceDate(): () => void {
   const Original = Date
-  const now = (call: string): number =>
-    new Original().getTime() + (recordUse(`${WALL_CLOCK} (${call})`) ? OTHER.skewMs : 0)
-  const watched = new Proxy(Date, {
-    construct: (target, args, newTarget): object => {
-      if (args.length > 0) return Reflect.construct(target, args, newTarget) as object
-      return Reflect.construct(target, [now('new Date()')], newTarget) as object
-    },
-    apply: (): unknown => String(new Original(now('Date()'))),
-  })
-  return replace(globalThis, 'Date', watched)
+  const now = (call: string, trap: CallableFunction): number =>
+    new Original().getTime() + recordUse(`${WALL_CLOCK} (${call})`, trap)
+  const construct = (target: DateConstructor, args: unknown[], newTarget: NewableFunction): object =>
+    Reflect.construct(target, args.length > 0 ? args : [now('new Date()', construct)], newTarget) as object
+  const apply = (): string => String(new Original(now('Date()', apply)))
+  return replace(globalThis, 'Date', new Proxy(Date, { construct, apply }))
 }
 
 /** Replaces a property and returns a function that restores it. A no-op on a frozen object. */

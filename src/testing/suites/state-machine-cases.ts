@@ -1,9 +1,17 @@
 // Conformance cases for StateMachine, one per rule of its contract in interfaces/state-machine.ts: two instances that
 // apply the same log produce the same bytes, snapshots and restores are complete, and apply doesn't retain its input.
 import { isDeepStrictEqual } from 'node:util'
+import { textOf } from '../../errors.js'
 import { Printed, printPair } from '../states/difference.js'
 import { findFault, messageOf } from '../states/find-fault.js'
-import { adviceFor, isForbidden } from '../states/impurity-detector.js'
+import {
+  adviceFor,
+  describeCallers,
+  isDependency,
+  isForbidden,
+  type Reads,
+  SKEW_MS,
+} from '../states/impurity-detector.js'
 import { ContractViolation } from '../states/replica.js'
 import { warnOnce } from '../states/warn-once.js'
 import { DISK_COMMIT_CASES, DISK_SNAPSHOT_CASES } from './state-machine-disk-cases.js'
@@ -12,7 +20,7 @@ import { type Invariant, invariantCase } from './state-machine-invariant.js'
 import { MISTAKE_CASES } from './state-machine-mistake-cases.js'
 import { RELEASE_CASES } from './state-machine-release-cases.js'
 import { RESTART_CASES } from './state-machine-restart-cases.js'
-import { MANUAL, rule, type StateMachineCase } from './state-machine-rule.js'
+import { type Fixture, MANUAL, rule, type StateMachineCase } from './state-machine-rule.js'
 import { SNAPSHOT_CASES } from './state-machine-snapshots.js'
 import { isBytes, isMap, isSet } from '../../values.js'
 
@@ -42,29 +50,13 @@ const applying: readonly StateMachineCase[] = [
     name: 'apply reads no clock and draws no random numbers',
     contract: DETERMINISTIC,
     input: (fixture) => fixture.longLog(),
-    body: async (fixture, log) => {
-      const { impurities } = await fixture.applied(log, MANUAL)
-      const { method } = await fixture.traits()
-      const forbidden = [...impurities].filter(isForbidden)
-      if (forbidden.length > 0) throw new Error(`${method} read ${forbidden.join(' and ')}: ${adviceFor(forbidden)}`)
-      const warningOf = (source: string): string =>
-        `${method} uses ${source}, so nodes may diverge if that affects the state or a result: ${adviceFor([source])}`
-      warnOnce([...impurities].map(warningOf))
-    },
+    body: expectPureApply,
   }),
   rule({
     name: 'two instances that apply one log give the same results and hold the same state',
     contract: DETERMINISTIC,
     input: (fixture) => fixture.longLog(),
-    body: async (fixture, log) => {
-      const one = await fixture.create(MANUAL)
-      const other = await fixture.create(MANUAL)
-      for (const [at, command] of log.entries()) {
-        const results = [await other.apply(command), await one.apply(command)] as const
-        fixture.expectEqual(`the result of command ${at + 1} on a second instance`, ...results)
-      }
-      await fixture.expectSame('a second instance that applied the same log', other, { replica: one })
-    },
+    body: expectSameTwins,
   }),
   rule({
     name: 'apply does not modify its command',
@@ -140,6 +132,41 @@ export const stateMachineCases = (invariant: Invariant | null): readonly StateMa
   ...MISTAKE_CASES,
   ...COVERAGE_CASES,
 ]
+
+/** A dependency may time itself, which the user can't change. So its reads only cause a warning if they have no effect. */
+async function expectPureApply(fixture: Fixture, log: readonly unknown[]): Promise<void> {
+  const reads: Reads = new Map()
+  const replica = await fixture.create(MANUAL)
+  replica.impurities = reads
+  await replica.applyAll(log)
+  const { method } = await fixture.traits()
+  const forbidden = new Map([...reads].filter(([source]) => isForbidden(source)))
+  if (forbidden.size > 0) {
+    const sources = [...forbidden.keys()]
+    const message = `${method} read ${sources.join(' and ')}: ${adviceFor(sources)}. ${describeCallers(forbidden.values())}`
+    if (![...forbidden.values()].every(isDependency)) throw new Error(message)
+    await expectSameTwins(fixture, log, SKEW_MS).catch((error: unknown) => {
+      throw new Error(`${message}. With another clock, ${textOf(error)}`, { cause: error })
+    })
+  }
+  for (const [source, caller] of reads) {
+    warnOnce([
+      `${method} uses ${source}, so nodes may diverge if that affects the state or a result: ${adviceFor([source])}. ${describeCallers([caller])}`,
+    ])
+  }
+}
+
+/** @param jumpMs - how far the second instance's clocks jump before each command, so that whatever can expire does */
+async function expectSameTwins(fixture: Fixture, log: readonly unknown[], jumpMs = 0): Promise<void> {
+  const one = await fixture.create(MANUAL)
+  const other = await fixture.create(MANUAL)
+  for (const [at, command] of log.entries()) {
+    other.skewMs += jumpMs
+    const results = [await other.apply(command), await one.apply(command)] as const
+    fixture.expectEqual(`the result of command ${at + 1} on a second instance`, ...results)
+  }
+  await fixture.expectSame('a second instance that applied the same log', other, { replica: one })
+}
 
 /** Recursively overwrites all byte arrays in a value. */
 function scribble(value: unknown, seen: Set<object> = new Set()): void {

@@ -2,7 +2,7 @@
 // all replicas make alike. This one varies the log time between commands, so that deadlines of any length pass.
 import { textOf } from '../../errors.js'
 import type { ApplyContext } from '../../interfaces/state-machine.js'
-import { detectImpurity, WALL_CLOCK } from '../states/impurity-detector.js'
+import { detectImpurity, type Reads, WALL_CLOCK } from '../states/impurity-detector.js'
 import { ContractViolation } from '../states/replica.js'
 import { warnOnce } from '../states/warn-once.js'
 import { expectUnaffected } from './state-machine-hook-cases.js'
@@ -61,7 +61,7 @@ async function applyAndCheck(
 ): Promise<void> {
   const proposal = replica.propose(command)
   const context = replica.nextContext
-  const read = new Set<string>()
+  const read: Reads = new Map()
   await replica.applyProposal(proposal)
   if (proposal.decode === null) return
   try {
@@ -73,7 +73,7 @@ async function applyAndCheck(
     throw new ContractViolation(`the invariant does not hold ${when}: ${reason}`, { cause: error })
   } finally {
     // Log time is unrelated to the wall clock, so such an invariant may pass or fail for no reason.
-    const clocks = [...read].filter((source) => source.startsWith(WALL_CLOCK))
+    const clocks = [...read.keys()].filter((source) => source.startsWith(WALL_CLOCK))
     warnOnce(clocks.map((clock) => `the invariant reads ${clock}, which isn't log time: use \`context.timestamp\``))
   }
 }

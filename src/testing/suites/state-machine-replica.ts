@@ -6,7 +6,7 @@ import type { ApplyContext, SnapshotMeta } from '../../interfaces/state-machine.
 import { ignore } from '../../node/platform/promises.js'
 import { isBytes, kindOf } from '../../values.js'
 import { print } from '../states/difference.js'
-import { detectImpurity } from '../states/impurity-detector.js'
+import { detectImpurity, type Reads } from '../states/impurity-detector.js'
 import { snapshotChunks } from '../../node/platform/snapshot-chunks.js'
 import { type History, type Position, type Start, wantedVersionOf } from './state-machine-history.js'
 import type { Instance, Machine } from './state-machine-instances.js'
@@ -48,8 +48,10 @@ interface RunningSnapshot {
 /** One instance of the state machine, with its last applied index. */
 export class Replica {
   readonly instance: Instance
-  /** Clocks and sources of randomness that `apply` has read. */
-  readonly impurities: Set<string> = new Set()
+  /** If set, receives the clocks and sources of randomness that `apply` reads. */
+  impurities: Reads | null = null
+  /** How far the clocks that `apply` reads are ahead. */
+  skewMs = 0
   readonly #options: ReplicaOptions
   /** Null until the replica is opened. */
   #position: Position | null = null
@@ -288,7 +290,7 @@ export class Replica {
     let result: unknown = REFUSED
     try {
       if (proposal.decode !== null) {
-        result = await detectImpurity(this.impurities, () => this.#applyIn(context, command))
+        result = await detectImpurity(this.impurities, () => this.#applyIn(context, command), this.skewMs)
       }
     } catch (error) {
       const message = `${method} threw '${textOf(error)}', which stops the node: to refuse a command, return a value`
