@@ -5,10 +5,17 @@ import { refuse } from '../../option-checks.js'
 import { isBytes } from '../../values.js'
 import { type Contrast, print } from '../states/difference.js'
 import { hasSameBytes } from '../states/snapshot-difference.js'
+import { warnOnce } from '../states/warn-once.js'
 import { type Replica, streamOf } from './state-machine-replica.js'
 import { type Fixture, MANUAL, type StateMachineCase } from './state-machine-rule.js'
 
 type Log = readonly unknown[]
+
+/** The commands before and after a snapshot. */
+interface Input {
+  readonly log: Log
+  readonly next: Log
+}
 
 const CONTRACT = 'until the version rises, nodes of both releases apply one log and send each other snapshots'
 const KEEP_RULE =
@@ -86,9 +93,25 @@ async function openedByPrevious(fixture: Fixture, log: Log, version: number): Pr
   return at < 0 ? [] : log.slice(at)
 }
 
+/** Returns the position of the first command for which only the previous release throws, or null if there is none. */
+async function findFixedCommand(fixture: Fixture, log: Log, version: number): Promise<number | null> {
+  const current = await fixture.create({ ...MANUAL, version })
+  const previous = await fixture.create({ ...MANUAL, version, isPrevious: true })
+  try {
+    for (const [at, command] of log.entries()) {
+      await current.apply(command)
+      const [outcome] = await Promise.allSettled([previous.apply(command)])
+      if (outcome.status === 'rejected') return at
+    }
+    return null
+  } finally {
+    for (const replica of [current, previous]) await fixture.release(replica)
+  }
+}
+
 function releaseCase(
   name: string,
-  body: (fixture: Fixture, input: { readonly log: Log; readonly next: Log }, version: number) => Promise<void>,
+  body: (fixture: Fixture, input: Input, version: number) => Promise<void>,
 ): StateMachineCase {
   return {
     name: `previous, if given: ${name}`,
@@ -101,13 +124,21 @@ function releaseCase(
         refuse(`\`previous\` has version ${version}, which is newer than ${newestVersion}: swap the two factories`)
       }
       const input = fixture.fc.record({ log: fixture.longLog(), next: fixture.log() })
-      await fixture.check({ contract: CONTRACT, hasUpgrades: false }, input, async ({ log, next }) => {
-        await body(
-          fixture,
-          { log: previous.isCombined ? await openedByPrevious(fixture, log, version) : log, next },
-          version,
-        )
-      })
+      const warnings: string[] = []
+      const compare = async ({ log: generated, next }: Input): Promise<void> => {
+        const log = previous.isCombined ? await openedByPrevious(fixture, generated, version) : generated
+        const commands = [...log, ...next]
+        const at = await findFixedCommand(fixture, commands, version)
+        if (at === null) return await body(fixture, { log, next }, version)
+        const problem = `in the previous release, ${previous.method} threw for ${print(commands[at])}, which stops the nodes that still run it`
+        // A fix can't use a new version, because the failed entry keeps its own. So this is likely a new command.
+        if (version < newestVersion) throw new Error(`${problem}: ${KEEP_RULE}; release a fix without a new version`)
+        warnings[0] ??= `${problem}. That is expected if this release fixes it. Otherwise, ${KEEP_RULE}`
+        // Start again without the command, which may have changed a part of the state before it threw.
+        await compare({ log: log.toSpliced(at, 1), next: next.filter((_, each) => log.length + each !== at) })
+      }
+      await fixture.check({ contract: CONTRACT, hasUpgrades: false }, input, compare)
+      warnOnce(warnings)
     },
   }
 }

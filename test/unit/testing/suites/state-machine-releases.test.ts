@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import { type ApplyContext, combine, createStateMachine, type SnapshotContext } from 'helios-raft'
 import { text } from 'node:stream/consumers'
 import { describe, expect, it } from 'vitest'
+import { recordWarnings } from '../../../support/process-warnings.js'
 import { outcomeOf } from './disk-machines.js'
 
 const RESULTS = 'both releases give the same results'
@@ -92,5 +93,36 @@ describe('the option `previous` with `combine`', () => {
   it.each([RESULTS, SNAPSHOTS])('a release that adopts the previous state machine passes "%s"', async (name) => {
     const create = () => combine({ sum: new Sum(), added: new Sum() }, { adopt: 'sum' })
     expect(await outcome(name, create, { command, previous: () => new Sum() })).toBe('passed')
+  })
+})
+
+describe('the option `previous` with a release that throws', { tags: 'slow' }, () => {
+  const refusing =
+    (refused: readonly number[], version = 1) =>
+    () =>
+      createStateMachine({
+        version,
+        initialState: { count: 0 },
+        apply(state, amount: number) {
+          if (refused.includes(amount)) return 'invalid'
+          state.count += 1
+          if (amount === 0) throw new Error('no amount')
+          return state.count
+        },
+      })
+  const options = { command: fc.nat(2), previous: refusing([]) }
+
+  it('a fix that changes only the command that threw passes with a warning', async () => {
+    const warnings = recordWarnings()
+    for (const name of [RESULTS, SNAPSHOTS]) expect(await outcome(name, refusing([0]), options)).toBe('passed')
+    expect(warnings).toEqual([expect.stringContaining('in the previous release, apply threw for 0')])
+  })
+
+  it('a fix that also refuses a command that used to work fails', async () => {
+    expect(await outcome(RESULTS, refusing([0, 2]), options)).toContain("the result of 2 is 'invalid', it must be 1")
+  })
+
+  it('a new version fails if it proposes a command that stops the previous release', async () => {
+    expect(await outcome(RESULTS, refusing([0], 2), options)).toMatch(/threw for 0.+`sinceVersion`/)
   })
 })
