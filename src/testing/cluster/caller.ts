@@ -5,6 +5,7 @@ import { isRaftError } from '../../errors.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { Proposed, ReadConsistency } from '../../node/options/call-options.js'
 import type { Session } from '../../node/sessions/session.js'
+import { refuse } from '../../option-checks.js'
 import type { Check } from '../checkers/checks.js'
 import type { Coverage } from '../checkers/coverage.js'
 import type { CallRecord, History } from '../checkers/history.js'
@@ -100,7 +101,9 @@ export class Caller<Command, Result, SM extends StateMachine<Command, Result>> {
     const { action, client, process } = call
     const isRead = action.type === 'read'
     const isOnce = action.type === 'propose' && action.isOnce === true
-    const commands = action.type === 'read' ? [] : action.commands.map(encode)
+    // The codec may only take what `beforePropose` returns. `#propose` then replaces these placeholders.
+    const bytesOf = incarnation.prepared === undefined ? encode : (): Uint8Array => new Uint8Array()
+    const commands = action.type === 'read' ? [] : action.commands.map(bytesOf)
     const caller = { client, node: process.id, incarnation: incarnation.number }
     const start = { ...caller, input: action.input, commands, isRead, isOnce }
     const record = history.begin(start, timeline.nowMs)
@@ -125,8 +128,8 @@ export class Caller<Command, Result, SM extends StateMachine<Command, Result>> {
     record: CallRecord,
     end: (settle: () => void) => void,
   ): void {
-    const { node, prepared, refusals } = incarnation
-    const { history, timeline, lend, encode } = this.#options
+    const { node, prepared = [], refusals } = incarnation
+    const { history, timeline, lend } = this.#options
     prepared.length = 0
     const given = lend === undefined ? commands : commands.map((command) => lend.copy(command))
     const placed = asMany
@@ -135,12 +138,22 @@ export class Caller<Command, Result, SM extends StateMachine<Command, Result>> {
           ? this.#proposeOnce(incarnation, client, commands[0] as Command, timeoutMs)
           : node.propose(given[0] as Command, { timeoutMs })
         ).then((one) => [one])
-    history.prepared(record, prepared.map(encode))
-    if (lend !== undefined) for (const command of given) lend.scribble(command)
     placed.then(
       (results) => end(() => history.proposed(record, results, timeline.nowMs)),
       (error: unknown) => end(() => history[refusals.has(error) ? 'refused' : 'failed'](record, error, timeline.nowMs)),
     )
+    // This may throw, so it comes after the node's rejection has a handler.
+    history.prepared(record, this.#encodePrepared(prepared))
+    if (lend !== undefined) for (const command of given) lend.scribble(command)
+  }
+
+  #encodePrepared(prepared: readonly Command[]): Uint8Array[] {
+    try {
+      return prepared.map(this.#options.encode)
+    } catch (error) {
+      if (prepared.includes(undefined as Command)) refuse('beforePropose returned undefined: return the command')
+      throw error
+    }
   }
 
   /**

@@ -11,7 +11,7 @@ export interface Incarnation<Command, Result, SM> {
   readonly node: RaftNode<Command, Result>
   readonly stateMachine: SM
   /** The commands as rewritten by the state machine's `beforePropose`, if it has one. */
-  readonly prepared: Command[]
+  readonly prepared: Command[] | undefined
   /** The errors with which `beforePropose` has refused commands. */
   readonly refusals: Set<unknown>
   /** Describes the command that the state machine was last given. Omitted if the state machine isn't checked. */
