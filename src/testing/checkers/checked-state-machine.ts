@@ -14,6 +14,7 @@ import { diskOfParts, type NamedDiskStates } from '../../node/disks/find-disks.j
 import { isThenable } from '../../node/platform/promises.js'
 import { partVersionsOf } from '../../node/replicated/part-versions.js'
 import { print } from '../states/difference.js'
+import { isVerdict, VERDICT_WARNING } from '../states/likely-mistakes.js'
 import type { Invariants } from './invariants.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import { snapshotChunks } from '../../node/platform/snapshot-chunks.js'
@@ -62,6 +63,7 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
       try {
         const prepared = inner.beforePropose?.(command, context)
         this.prepared.push(prepared as Command)
+        if (isVerdict(command, prepared)) options.invariants.warnings.add(VERDICT_WARNING)
         return prepared
       } catch (error) {
         this.refusals.add(error)

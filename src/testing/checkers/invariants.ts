@@ -39,6 +39,8 @@ export class Invariants {
   readonly snapshots: SnapshotChecker = new SnapshotChecker(this)
   readonly configurations: ConfigurationChecker = new ConfigurationChecker(this)
   readonly transfers: TransferHistory = new TransferHistory()
+  /** Likely mistakes of the user's state machine, which don't fail the run. */
+  readonly warnings: Set<string> = new Set()
   /** Number of the current simulation event, incremented for each event. */
   eventNumber = 0
   /**

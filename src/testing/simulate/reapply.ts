@@ -7,6 +7,7 @@ import { findDisks } from '../../node/disks/find-disks.js'
 import type { SnapshotPolicy } from '../../node/options/snapshot-policy.js'
 import { findFault, findMutatedResult, type MachineUnderTest, messageOf } from '../states/find-fault.js'
 import { isLevelState } from '../states/level-state-watch.js'
+import { findLikelyMistakes } from '../states/likely-mistakes.js'
 import { withoutOwnState } from '../states/own-state.js'
 import { OpenedMachines } from './opened-machines.js'
 import { type SnapshotScenarioResult, runSnapshotScenario } from './snapshot-scenario.js'
@@ -59,7 +60,8 @@ export async function reapplyLog(
       : [
           'no node was restarted from a snapshot, or none received one from a peer: `restore` was tested only in isolation',
         ]
-    return { ...rehearsal, warnings: [...found.warnings, ...missing] }
+    const mistakes = await findLikelyMistakes(opened).finally(() => machines.release())
+    return { ...rehearsal, warnings: [...found.warnings, ...mistakes, ...missing] }
   } catch (error) {
     if (failure === null) throw error
     const warning = `\`restore\` was not tried, because the option \`stateMachine\` made no more state machines: ${failure}`

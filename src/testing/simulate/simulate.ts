@@ -185,7 +185,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     const { codec = msgpackCodec, cluster = DEFAULTS.cluster } = this.#options
     const random = this.#random.fork('rehearsal')
     const again = await reapplyLog(tried, { codec: codec as Codec<unknown>, options: cluster.options, random })
-    this.reapplied = again
+    this.reapplied = { ...again, warnings: [...this.cluster.invariants.warnings, ...again.warnings] }
     const fault = again.fault ?? (found?.check === 'same-results' ? await reapplyForResults(tried) : null)
     if (fault === null) return found
     return found === null

@@ -283,7 +283,7 @@ export class SimulatedCluster<
     const random = new SimulationRandom(this.#seed).fork('rehearsal')
     const options = { codec: codec as Codec<unknown>, options: cluster?.options ?? {}, random }
     const { fault, warnings } = await reapplyLog(tried, options)
-    warnOnce(warnings)
+    warnOnce([...this.#cluster.invariants.warnings, ...warnings])
     if (fault === null) return
     this.#cluster.invariants.fail('same-states', fault)
     this.#check()

@@ -3,7 +3,7 @@
 const WARNED = new Set<string>()
 
 /** Emits each distinct message once, as a process warning. */
-export function warnOnce(warnings: readonly string[]): void {
+export function warnOnce(warnings: Iterable<string>): void {
   for (const warning of warnings) {
     if (WARNED.has(warning)) continue
     WARNED.add(warning)

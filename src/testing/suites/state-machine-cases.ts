@@ -17,7 +17,7 @@ import { warnOnce } from '../states/warn-once.js'
 import { DISK_COMMIT_CASES, DISK_SNAPSHOT_CASES } from './state-machine-disk-cases.js'
 import { COVERAGE_CASES, HOOK_CASES } from './state-machine-hook-cases.js'
 import { type Invariant, invariantCase } from './state-machine-invariant.js'
-import { MISTAKE_CASES } from './state-machine-mistake-cases.js'
+import { MISTAKE_CASES, warnOfLikelyMistakes } from './state-machine-mistake-cases.js'
 import { RELEASE_CASES } from './state-machine-release-cases.js'
 import { RESTART_CASES } from './state-machine-restart-cases.js'
 import { type Fixture, MANUAL, rule, type StateMachineCase } from './state-machine-rule.js'
@@ -44,6 +44,7 @@ const applying: readonly StateMachineCase[] = [
       if (fault !== null) throw new ContractViolation(fault)
       warnOnce(found.warnings)
     },
+    afterPass: warnOfLikelyMistakes,
   }),
   ...HOOK_CASES,
   rule({

@@ -1,8 +1,9 @@
 // Cases of testStateMachine for ordinary JavaScript mistakes. They only warn, because every node makes such a mistake
-// alike, so it breaks no rule of the contract.
+// alike, or because correct code can show the same signs.
 import { isDeepStrictEqual } from 'node:util'
 import { ORIGIN } from '../../node/platform/machine-tree.js'
 import { type Pair, print, Printed } from '../states/difference.js'
+import { findLikelyMistakes } from '../states/likely-mistakes.js'
 import { isAlike, partsOf } from '../states/own-state.js'
 import { nameOfPart, partsByPath } from '../states/parts.js'
 import { warnOnce } from '../states/warn-once.js'
@@ -11,10 +12,21 @@ import type { Fixture, StateMachineCase } from './state-machine-rule.js'
 
 const CHECK = { contract: 'apply takes the commands as the codec decodes them, and changes the state in place' }
 
+/** Limits `numRuns` where every object of the state is inspected, which is slow. */
+const MAX_INSPECTED_RUNS = 20
+
 export const MISTAKE_CASES: readonly StateMachineCase[] = [
   { name: 'a warning if a command has another effect once it is decoded', body: warnOfDecodedForm },
   { name: 'a warning if apply returns a new state and never changes the real one', body: warnOfReducer },
 ]
+
+/** Warns of a result that belongs to the state, and of a class instance that a restore changes. */
+export async function warnOfLikelyMistakes(fixture: Fixture): Promise<void> {
+  if ((await fixture.traits()).hasDisk) return
+  await fixture.check({ ...CHECK, maxRuns: MAX_INSPECTED_RUNS }, fixture.longLog(), async (log) => {
+    warnOnce(await findLikelyMistakes(await fixture.underTest(log)))
+  })
+}
 
 async function warnOfDecodedForm(fixture: Fixture): Promise<void> {
   const warnings: string[] = []

@@ -7,7 +7,9 @@ import { encoderOf } from '../../node/proposals/encoder.js'
 import { NODE_RULES } from '../../node/rules/node-rules.js'
 import { isPlainObject } from '../../values.js'
 import { print } from '../states/difference.js'
+import { isVerdict, VERDICT_WARNING } from '../states/likely-mistakes.js'
 import { nameOfPart } from '../states/parts.js'
+import { warnOnce } from '../states/warn-once.js'
 import type { Machine } from './state-machine-instances.js'
 
 /** A warning is emitted if `beforePropose` accepts less than this share of the commands. */
@@ -68,6 +70,7 @@ export class Proposer {
       return { decode: null }
     }
     tally.acceptedCount += 1
+    if (isVerdict(command, prepared)) warnOnce([VERDICT_WARNING])
     const decode = this.#decoderOf(prepared, generated)
     try {
       machine.addsData?.(command)

@@ -21,6 +21,8 @@ export interface Rule<Input> extends CheckOptions<Input> {
   readonly input: (fixture: Fixture) => Arbitrary<Input>
   /** Checks the property for one generated input, and rejects if it doesn't hold. */
   readonly body: (fixture: Fixture, input: Input) => Promise<void>
+  /** Runs once the property has held for all inputs. */
+  readonly afterPass?: (fixture: Fixture) => Promise<void>
 }
 
 /** Creates a StateMachine conformance case that checks a property with fast-check. */
@@ -31,6 +33,7 @@ export function rule<Input>(options: Rule<Input>): StateMachineCase {
     body: async (fixture) => {
       if (appliesTo?.(await fixture.traits()) === false) return
       await fixture.check(options, input(fixture), (value) => body(fixture, value))
+      await options.afterPass?.(fixture)
     },
   }
 }

@@ -1,0 +1,77 @@
+// The harness warns of mistakes that change data although all replicas agree, and not of the correct alternatives.
+// Each text is emitted once in a process, so this file needs one of its own, as long tests have.
+import { json } from 'node:stream/consumers'
+import fc from 'fast-check'
+import { combine, createStateMachine } from 'helios-raft'
+import { simulate } from 'helios-raft/testing'
+import { expect, it } from 'vitest'
+import type { AnyStateMachine } from '../../../../src/interfaces/state-machine-types.js'
+import { recordWarnings } from '../../../support/process-warnings.js'
+import { caseOutcome, proposals } from './harness.js'
+
+class Account {
+  balance = 0
+  readonly #history: number[] = []
+  deposit(): void {
+    this.#history.push(this.balance++)
+  }
+}
+
+class Connection {
+  static count = 0
+  readonly id = Connection.count++
+}
+
+/** Its snapshot omits the account's history. */
+class Bank {
+  readonly connection = new Connection()
+  account = new Account()
+  apply(): void {
+    this.account.deposit()
+  }
+  snapshot(): Uint8Array {
+    return Buffer.from(JSON.stringify(this.account))
+  }
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    this.account = Object.assign(new Account(), await json(chunks))
+  }
+}
+
+const validating = () => createStateMachine({ initialState: {}, beforePropose: Boolean, apply: () => null })
+
+const returning = (resultOf: (user: object) => unknown) => () =>
+  createStateMachine({
+    initialState: { users: new Map<number, object>() },
+    apply({ users }) {
+      const user = { id: users.size }
+      users.set(user.id, user)
+      return resultOf(user)
+    },
+  })
+
+async function simulatedWarnings(stateMachine: () => AnyStateMachine, command: unknown, options: object = {}) {
+  return (await simulate({ stateMachine, workload: proposals(command), seed: 1, ...options })).warnings
+}
+
+it.each<[string, () => AnyStateMachine, string]>([
+  ['a beforePropose that returns a verdict', validating, 'into a boolean'],
+  ['a snapshot that omits a field of an instance', () => new Bank(), '`Account.#history`'],
+  ['a result that the state also holds', returning((user) => ({ user })), 'the state also holds'],
+])('testStateMachine and simulate pass %s with a warning', async (_, create, text) => {
+  const warnings = recordWarnings()
+  const expected = [expect.stringContaining(text)]
+  const command = { by: 1 }
+  expect(await caseOutcome('all nodes hold the same state', create, { command: fc.constant(command) })).toBe('passed')
+  expect(warnings).toEqual(expected)
+  expect(await simulatedWarnings(create, command)).toEqual(expected)
+  expect(await simulatedWarnings(() => combine({ only: create() }), { part: 'only', command })).toEqual(expected)
+})
+
+it.each<[string, () => AnyStateMachine, object]>([
+  ['a command that is a boolean', validating, {}],
+  ['a field of an instance that the digest omits', () => new Bank(), { digest: (bank: Bank) => bank.account.balance }],
+  ['a copied result', returning((user) => ({ ...user })), {}],
+  ['a frozen result', returning(Object.freeze), {}],
+])("simulate doesn't warn of %s", async (_, create, options) => {
+  expect(await simulatedWarnings(create, true, options)).toEqual([])
+})
