@@ -49,7 +49,6 @@ export function printSorted(value: unknown): string {
 
 /** Formats a value on one line. */
 export function print(value: unknown): string {
-  if (isEmptyObject(value)) return 'empty'
   return excerpt(oneLine(inspect(value, { ...ONE_LINE, depth: 3, maxArrayLength: 8 })), 0)
 }
 

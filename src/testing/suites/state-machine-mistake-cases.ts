@@ -2,6 +2,7 @@
 // alike, or because correct code can show the same signs.
 import { isDeepStrictEqual } from 'node:util'
 import { ORIGIN } from '../../node/platform/machine-tree.js'
+import { isMap } from '../../values.js'
 import { type Pair, print, Printed } from '../states/difference.js'
 import { findLikelyMistakes } from '../states/likely-mistakes.js'
 import { isAlike, partsOf } from '../states/own-state.js'
@@ -39,7 +40,7 @@ async function warnOfDecodedForm(fixture: Fixture): Promise<void> {
       const proposal = replica.propose(command)
       const decoded = proposal.decode?.()
       const original = proposal.original?.()
-      if (!isDeepStrictEqual(original, decoded)) change = `${print(original)} reaches apply as ${print(decoded)}`
+      if (!isPreserved(original, decoded)) change = `${print(original)} reaches apply as ${print(decoded)}`
       const result = await replica.applyProposal(proposal)
       const [outcome] = await Promise.allSettled([twin.applyProposal(proposal, original)])
       // An `apply` that only takes the decoded form was written for it.
@@ -56,6 +57,15 @@ async function warnOfDecodedForm(fixture: Fixture): Promise<void> {
     }
   })
   warnOnce(warnings)
+}
+
+/** Whether decoding kept everything that the command had. A codec that adds fields fills in defaults on purpose. */
+function isPreserved(original: unknown, decoded: unknown): boolean {
+  if (isDeepStrictEqual(original, decoded)) return true
+  const fields = partsOf(original)
+  const decodedFields = partsOf(decoded)
+  if (fields === null || decodedFields === null || isMap(original) || isMap(decoded)) return false
+  return [...fields].every(([key, value]) => decodedFields.has(key) && isPreserved(value, decodedFields.get(key)))
 }
 
 /** Avoids the snapshots of `createStateMachine`, which differ even if a `Buffer` or `undefined` is merely stored. */

@@ -99,3 +99,21 @@ it("testStateMachine accepts a state machine whose snapshot can hold only a comm
   }
   expect(await warningsOf(() => new Values(), { kept: 1, absent: undefined })).toEqual([])
 })
+
+it('testStateMachine shows both forms of a command whose only field is undefined', async () => {
+  const create = plain((_, patch: object) => Object.keys(patch).length)
+  expect(await warningsOf(create, { a: undefined })).toEqual([
+    expect.stringContaining('{ a: undefined } reaches apply as {}'),
+  ])
+})
+
+it("testStateMachine doesn't warn of a codec that fills in defaults", async () => {
+  const warnings = recordWarnings()
+  const codec = {
+    encode: (command: object) => msgpackCodec.encode(command),
+    decode: (bytes: Uint8Array): object => ({ by: 1, ...(msgpackCodec.decode(bytes) as object) }),
+  }
+  const create = plain((_, command: object) => 'by' in command)
+  await testStateMachine(create, { command: fc.constant({ item: 'nuts' }), codec, seed: 1, numRuns: 3 })
+  expect(warnings).toEqual([])
+})
