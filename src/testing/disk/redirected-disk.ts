@@ -116,6 +116,7 @@ function never(): Promise<never> {
 function realIoError(name: string, method: string): RaftError {
   const text =
     `\`${method}\` of the state '${name}' waits for real I/O or a timer, whose timing no seed can repeat: a simulation runs a ` +
-    'LevelState, or a `disk` that does its I/O synchronously, such as one on SQLite; test this one with testStateMachine'
+    'LevelState, or a `disk` that does its I/O synchronously, also in `snapshot` and `restore` (with SQLite, ' +
+    'use `serialize()` or `VACUUM INTO` instead of `backup()`, and no file streams); or test this one with testStateMachine'
   return new RaftError('RAFT_INVALID_OPTION', text)
 }

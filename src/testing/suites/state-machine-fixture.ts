@@ -61,6 +61,9 @@ const realSetTimeout = setTimeout
 
 const AWAITS_ALL = 'the transaction ends when `execute` returns, or when its promise settles'
 
+const NOT_REPEATABLE =
+  "  possible cause: the same input passed when it ran again, so the cause may be a clock or random numbers, even outside JavaScript, such as SQL's CURRENT_TIMESTAMP"
+
 const MUST_BE: Contrast = (actual, expected) => `is ${actual}, it must be ${expected}`
 
 export interface FixtureOptions extends InstanceOptions {
@@ -257,8 +260,12 @@ export class StateMachineFixture {
     if (!details.failed) return
     const { counterexample, errorInstance, numShrinks } = details
     const { value, upgrades = [], stepMs } = counterexample?.[0] ?? {}
+    // A clock that can't be patched fails whichever case is running when it ticks.
+    const examples = counterexample === null ? [] : [counterexample]
+    const repeated = await fc.check(property, { examples, numRuns: 1, endOnFailure: true })
     const lines = [
       textOf(errorInstance),
+      ...(repeated.failed ? [] : [NOT_REPEATABLE]),
       ...ignoredDisks.map(({ text }) => `  possible cause: ${text}`),
       `  contract: ${errorInstance instanceof MissingAwait ? AWAITS_ALL : contract}`,
       `  counterexample, shrunk ${numShrinks} times: ${oneLine(fc.stringify(value))}`,

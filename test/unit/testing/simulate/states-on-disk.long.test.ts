@@ -247,5 +247,6 @@ describe('simulate with a custom disk', () => {
     }
     const run = simulate({ stateMachine: () => new Streaming(), workload, seed: 1 })
     await expect(run).rejects.toThrow(/^`snapshot` of the state 'main' waits for real I\/O/)
+    await expect(run).rejects.toThrow('instead of `backup()`')
   })
 })
