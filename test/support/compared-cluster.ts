@@ -26,7 +26,9 @@ export class ComparedCluster {
   readonly lines: Record<string, unknown>[] = []
   /** Each `diverged` and `fatal` event, and each message that its receiver couldn't decode. */
   readonly alarms: unknown[] = []
-  readonly #network = new raft.MemoryNetwork()
+  /** Changes each message on its way. */
+  rewrite = (message: raft.Message): raft.Message => message
+  readonly network = new raft.MemoryNetwork()
   readonly #storages = new Map<string, raft.RaftStorage>(IDS.map((id) => [id, raft.memoryStorage()]))
   readonly #members = new Map<string, Member>()
   readonly #builds = new Map<string, typeof THIS_BUILD>()
@@ -59,6 +61,16 @@ export class ComparedCluster {
   async restart(id: string, machines: Machines, build = THIS_BUILD): Promise<void> {
     await this.settled(this.#members.get(id)!.stop())
     await this.settled(this.#open(id, machines, build))
+  }
+
+  /** Removes a follower of `a`, and adds it again with empty stores. Not for `openCluster`. */
+  async replace(id: string, machines: Machines): Promise<void> {
+    await this.settled(this.#members.get(id)!.stop())
+    await this.settled(this.node('a').removeMember(id))
+    this.#storages.set(id, raft.memoryStorage())
+    await this.settled(
+      Promise.all([this.#open(id, machines, THIS_BUILD), this.node('a').addMember({ id, address: id })]),
+    )
   }
 
   async lead(id: string): Promise<void> {
@@ -105,7 +117,7 @@ export class ComparedCluster {
     } else {
       const isAlone = this.#placement === 'alone'
       const stateMachine: AnyStateMachine = isAlone ? machines.main : build.combine(machines)
-      const bootstrap = IDS.map((each) => ({ id: each, address: each }))
+      const bootstrap = this.#members.has(id) ? undefined : IDS.map((each) => ({ id: each, address: each }))
       const node = new build.RaftNode<unknown>({ ...options, id, bootstrap, stateMachine, transport, ...storage })
       const propose = (command: unknown) => node.propose(isAlone ? command : { part: 'main', command })
       this.#members.set(id, { node, propose, stop: () => node.stop() })
@@ -117,11 +129,11 @@ export class ComparedCluster {
   }
 
   #transport(id: string, build: typeof THIS_BUILD): raft.Transport {
-    const transport = this.#network.transport(id)
+    const transport = this.network.transport(id)
     const send = transport.send.bind(transport)
     transport.send = (to, message) => {
       try {
-        send(to, (this.#builds.get(to.id) ?? build).decodeMessage(build.encodeMessage(message)))
+        send(to, (this.#builds.get(to.id) ?? build).decodeMessage(build.encodeMessage(this.rewrite(message))))
       } catch (error) {
         this.alarms.push(error)
       }

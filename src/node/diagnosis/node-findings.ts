@@ -128,7 +128,7 @@ export function clockFindings({ nodes }: Evidence): readonly CurrentFinding[] {
 
 export function divergenceFindings(evidence: Evidence): readonly CurrentFinding[] {
   const [out, back] = hasAutopilot(evidence) ? ['stop', 'start'] : ['remove', 'add']
-  const fix = `${KEEP_COPIES_ADVICE}. Run the same program on every node. Then ${out} the members whose state is wrong, empty their directories, and ${back} them again.`
+  const fix = `${KEEP_COPIES_ADVICE}. Run the same program on every node, and compact the leader's log as that page describes. Then ${out} the members whose state is wrong, empty their directories, and ${back} them again.`
   return [...evidence.nodes.values()].flatMap(({ divergence }) => {
     if (!divergence) return []
     return finding('diverged', 'error', { cause: divergenceText(divergence), fix, members: divergence.groups.flat() })
@@ -141,7 +141,7 @@ export function snapshotFailureFindings({ nodes }: Evidence): readonly CurrentFi
     if (!snapshotFailure) return []
     return finding('lowDisk', 'warning', {
       cause: `The last snapshot of '${id}' failed: ${snapshotFailure.reason}.`,
-      fix: 'Fix that cause: without snapshots the log keeps growing, and backups fail. Call takeSnapshot() to try again immediately.',
+      fix: 'Fix that cause: without snapshots the log keeps growing, and backups fail. Then take a snapshot or a backup on that node.',
       members: [id],
     })
   })

@@ -48,7 +48,7 @@ export class StateHashes {
       this.names.set(sizeKey, name).set(key, name)
       const hasher = new StructuralHash(state)
       try {
-        hashes.set(sizeKey, sizeOf(value))
+        hashes.set(sizeKey, sizeOf(value) >>> 0)
         // The fields after the limit wait for the next comparison.
         if (totalCost <= MAX_COST && !this.#skippedNames.has(name)) hashes.set(key, hasher.of(value) >>> 0)
       } catch {

@@ -299,7 +299,7 @@ tests:
           - exp_labels: { job: atlas, node: "node-1", severity: critical }
             exp_annotations:
               summary: "Members of atlas have different states after the same entries: clients read different answers."
-              fix: "'diagnose' (Atlas KV: 'atlasctl doctor') names them. Keep a copy of each member's data, run the same program everywhere, and replace the members that differ."
+              fix: "'diagnose' (Atlas KV: 'atlasctl doctor') names them. Keep a copy of each member's data, then follow the page to replace the members that differ."
               page: docs/reference/state-machine.md#detect-divergence
       - eval_time: 7m
         alertname: RaftDiverged
@@ -315,8 +315,8 @@ tests:
         exp_alerts:
           - exp_labels: { job: atlas, node: "node-1", severity: warning }
             exp_annotations:
-              summary: "The snapshots of node-1 fail: its log keeps growing, and it can't make a backup."
-              fix: "'diagnose' (Atlas KV: 'atlasctl doctor') and the log line 'Snapshot failed' give the reason."
+              summary: "The last snapshot of node-1 failed: its log keeps growing until one succeeds."
+              fix: "'diagnose' (Atlas KV: 'atlasctl doctor') and the log line 'Snapshot failed' give the reason. Fix it, then take a snapshot or a backup on that node."
               page: docs/how-to/find-what-is-wrong.md#snapshots-fail
       - eval_time: 10m
         alertname: RaftSnapshotsFail

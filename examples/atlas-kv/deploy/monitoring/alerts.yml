@@ -138,7 +138,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Members of {{ $labels.job }} have different states after the same entries: clients read different answers."
-          fix: "'diagnose' (Atlas KV: 'atlasctl doctor') names them. Keep a copy of each member's data, run the same program everywhere, and replace the members that differ."
+          fix: "'diagnose' (Atlas KV: 'atlasctl doctor') names them. Keep a copy of each member's data, then follow the page to replace the members that differ."
           page: docs/reference/state-machine.md#detect-divergence
 
       - alert: RaftSnapshotsFail
@@ -146,8 +146,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The snapshots of {{ $labels.node }} fail: its log keeps growing, and it can't make a backup."
-          fix: "'diagnose' (Atlas KV: 'atlasctl doctor') and the log line 'Snapshot failed' give the reason."
+          summary: "The last snapshot of {{ $labels.node }} failed: its log keeps growing until one succeeds."
+          fix: "'diagnose' (Atlas KV: 'atlasctl doctor') and the log line 'Snapshot failed' give the reason. Fix it, then take a snapshot or a backup on that node."
           page: docs/how-to/find-what-is-wrong.md#snapshots-fail
 
       - alert: RaftBudgetNearlyFull

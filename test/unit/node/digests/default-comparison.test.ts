@@ -136,6 +136,82 @@ it('diagnose reports a divergence even if the leader has another finding', async
   expect(findings.map(({ kind }) => kind)).toEqual(['diverged', 'slowDisk'])
 })
 
+it('a member that is past the requested index sends no hashes', async () => {
+  const cluster = await new ComparedCluster('alone').start(() => ({ main: counter() }))
+  await cluster.propose(1)
+  const types = new Set<string>()
+  cluster.rewrite = (message) => {
+    types.add(message.type)
+    return message.type === 'digestRequest' ? { ...message, index: message.index - 1 } : message
+  }
+  await cluster.compare()
+  expect([...types].filter((type) => type.startsWith('digest'))).toEqual(['digestRequest'])
+})
+
+it('a digest that comes without hashes, as from an older release, is still compared', async () => {
+  const cluster = await new ComparedCluster('combine').start(wrongOnC({ digest }))
+  cluster.rewrite = (message) => (message.type === 'digestRequest' ? { ...message, wantsHashes: false } : message)
+  await cluster.propose(1)
+  await cluster.compare()
+  expect(cluster.node('c').status().role).toBe('failed')
+})
+
+it('a member whose digest throws is not outvoted', async () => {
+  const cluster = await new ComparedCluster('alone').start((id) => ({
+    main: counter({ digest: id === 'c' ? () => JSON.parse('{') : digest }),
+  }))
+  await cluster.compare()
+  expect(cluster.lines[0]).toMatchObject({ node: 'c', message: expect.stringMatching(/^Digest failed/) })
+  expect(cluster.alarms).toEqual([])
+})
+
+it('the status prefers different digests to different hashes, and a former leader reports neither', async () => {
+  const cluster = await new ComparedCluster('combine', { onDivergence: 'report' }).start((id) => ({
+    main: combine({ hashed: wrongOnC()(id).main, digested: wrongOnC({ digest })(id).main }),
+  }))
+  for (const part of ['hashed', 'digested']) await cluster.propose({ part, command: 1 })
+  await cluster.compare()
+  expect(cluster.lines).toHaveLength(2)
+  expect([cluster.node('a').status().divergence]).toEqual(cluster.alarms)
+  await cluster.lead('b')
+  await cluster.compare()
+  expect(cluster.node('a').status().divergence).toBeNull()
+})
+
+it("the manual's repair gives a replaced member the majority's state after the rules changed without a version", async () => {
+  const cluster = await new ComparedCluster('alone').start(wrongOnC())
+  await cluster.propose(1)
+  await cluster.compare()
+  expect(cluster.lines).toHaveLength(1)
+  for (const id of ['a', 'b']) {
+    await cluster.settled(cluster.node(id).takeSnapshot())
+    await cluster.restart(id, { main: counter({ excess: 1 }) })
+  }
+  await cluster.lead('a')
+  cluster.node('a').reconfigure({ snapshot: { trailingEntries: 0 } })
+  await cluster.propose(1)
+  await cluster.settled(cluster.node('a').takeSnapshot())
+  const main = counter({ excess: 1 })
+  await cluster.replace('c', { main })
+  await cluster.compare()
+  expect([main.state.count, diagnose(cluster.statuses)]).toEqual([3, []])
+})
+
+it("a snapshot from the leader ends the report of a follower's failed snapshot", async () => {
+  const cluster = await new ComparedCluster('alone', { snapshot: { trailingEntries: 0 } }).start((id) => ({
+    main: { ...counter(), ...(id === 'c' && { snapshot: () => JSON.parse('{') }) },
+  }))
+  await expect(cluster.settled(cluster.node('c').takeSnapshot())).rejects.toThrow(/JSON/)
+  expect(cluster.node('c').status().snapshotFailure?.count).toBe(1)
+  cluster.network.partition(['a', 'b'], ['c'])
+  await cluster.propose(1)
+  await cluster.compare()
+  const { lastIncludedIndex } = await cluster.settled(cluster.node('a').takeSnapshot())
+  cluster.network.heal()
+  const status = await cluster.settled(cluster.node('c').waitFor((each) => each.snapshotIndex === lastIncludedIndex))
+  expect(status).not.toHaveProperty('snapshotFailure')
+})
+
 it('a state machine that is compared by hashes has no digest', () => {
   expect([counter().digest, combine({ main: counter() }).digest]).toEqual([undefined, undefined])
 })

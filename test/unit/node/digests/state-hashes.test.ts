@@ -3,6 +3,7 @@ import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
 import { combine, createStateMachine, encodeMessage } from 'helios-raft'
 import { expect, it } from 'vitest'
+import { summarizeHashes } from '../../../../src/node/digests/divergence.js'
 import { DIGEST_SCOPE, StateHashes } from '../../../../src/node/digests/state-hashes.js'
 import { hashOfText, MAX_COST, StructuralHash } from '../../../../src/node/digests/structural-hash.js'
 
@@ -225,4 +226,32 @@ it("an adopted part's digest has the scope of the lone state machine's", () => {
   const create = () => ({ ...machineOf(), digest: () => 'same' })
   const adopting = combine({ orders: create(), stock: create() }, { adopt: 'orders' })
   expect([...watch(adopting).compute()]).toEqual([[DIGEST_SCOPE, watch(create()).compute().get(DIGEST_SCOPE)]])
+})
+
+it('the keys of a large plain object count more toward the limit than those of a Map', { tags: 'slow' }, () => {
+  const entries = Array.from({ length: 70_000 }, (_, at) => [`k${at}`, 0] as const)
+  const hashed = [new Map(entries), Object.fromEntries(entries)].map((data) =>
+    watch(machineOf({ data })).hashedFields(),
+  )
+  expect(hashed).toEqual([['data'], []])
+})
+
+it("a Map whose size isn't a number still gives hashes that can be sent", () => {
+  const data = Object.defineProperty(new Map(), 'size', { value: () => 1 })
+  expect([...watch(machineOf({ data })).compute().values()].every(Number.isInteger)).toBe(true)
+})
+
+it.each([
+  [['total', 'refunds'], { a: '1', b: '2', old: '1' }],
+  [['refunds', 'total'], { a: '3,1', b: '4,2' }],
+])('a member that lacks one of the differing fields %j never gets a group of its own for that', (order, expected) => {
+  const hashesOf = (fields: object) =>
+    new Map(Object.entries(fields).map(([name, hash]) => [order.indexOf(name), hash]))
+  const members = {
+    a: hashesOf({ total: 1, refunds: 3 }),
+    b: hashesOf({ total: 2, refunds: 4 }),
+    old: hashesOf({ total: 1 }),
+  }
+  const { summaries } = summarizeHashes(new Map(Object.entries(members)), new Map(order.entries()))
+  expect(Object.fromEntries(summaries)).toEqual(expected)
 })
