@@ -3,6 +3,7 @@ declare module 'node:sqlite' {
   type Value = null | number | string | Uint8Array
 
   export interface StatementSync {
+    readonly sourceSQL: string
     all(...values: Value[]): Record<string, Value>[]
     iterate(): IterableIterator<Record<string, Value>>
   }

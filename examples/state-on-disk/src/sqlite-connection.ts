@@ -26,6 +26,7 @@ const MAX_STATEMENTS: number = 1_000
 const SQLITE_ERROR: number = 1
 const SQLITE_CORRUPT: number = 11
 const SQLITE_CONSTRAINT: number = 19
+const SQLITE_MISMATCH: number = 20
 
 export class SqliteConnection {
   readonly path: string
@@ -52,7 +53,7 @@ export class SqliteConnection {
   query(sql: string, ...values: Value[]): Row[] {
     return this.#guarded(() => {
       if (this.#statements.size >= MAX_STATEMENTS) this.#statements.clear()
-      const statement = this.#statements.get(sql) ?? this.#db.prepare(sql)
+      const statement = this.#statements.get(sql) ?? prepareOne(this.#db, sql)
       this.#statements.set(sql, statement)
       return statement.all(...values)
     })
@@ -73,7 +74,7 @@ export class SqliteConnection {
       change()
     } catch (error) {
       // Another error, such as a full disk, may occur on this node alone, so it must not become a result.
-      if (resultCodeOf(error) !== SQLITE_CONSTRAINT) throw error
+      if (!isBadValue(resultCodeOf(error))) throw error
       this.query('ROLLBACK TO attempt')
       isApplied = false
     }
@@ -101,13 +102,21 @@ export class SqliteConnection {
       const code = resultCodeOf(error)
       // An invalid argument has no code. It never reaches SQLite, and must not stop the node.
       if (code === undefined) throw error
-      const isBadStatement = code === SQLITE_ERROR || code === SQLITE_CONSTRAINT
+      const isBadStatement = code === SQLITE_ERROR || isBadValue(code)
       if (!isBadStatement || !isInTransaction(this.#db)) this.#failure = error
       // Report corruption explicitly, because errors reach the node only from `apply`, not from a query.
       if (code === SQLITE_CORRUPT) this.#context.reportCorruption(error)
       throw error
     }
   }
+}
+
+/** SQLite itself would silently ignore everything after the first statement. */
+function prepareOne(db: DatabaseSync, sql: string): StatementSync {
+  const statement = db.prepare(sql)
+  const rest = sql.slice(statement.sourceSQL.length).replace(/--.*|\/\*[^]*?\*\/|[;\s]/g, '')
+  if (rest !== '') throw new Error('query takes one statement: call it once for each')
+  return statement
 }
 
 /** SQLite evaluates these three keywords by calling the functions of the same name, also in a column's default. */
@@ -123,6 +132,11 @@ function replaceClock(db: DatabaseSync, now: () => number): void {
 function resultCodeOf(error: unknown): number | undefined {
   const { errcode } = error as { errcode?: number }
   return errcode === undefined ? undefined : errcode & 0xff
+}
+
+/** Whether SQLite refused a value, which it does alike on every node. */
+function isBadValue(code: number | undefined): boolean {
+  return code === SQLITE_CONSTRAINT || code === SQLITE_MISMATCH
 }
 
 /** Node.js 22.13 has no `isTransaction`, but SQLite refuses to begin a transaction within another. */

@@ -30,8 +30,8 @@ export async function loadSnapshot(
 ): Promise<void> {
   const db = new DatabaseSync(path, LOAD_OPTIONS)
   try {
-    // A row may arrive before the row that it refers to.
-    db.exec(`${SYNC_EACH_COMMIT}; PRAGMA foreign_keys = OFF; BEGIN`)
+    // A row may arrive before the row that it refers to, and a check against the clock may no longer hold.
+    db.exec(`${SYNC_EACH_COMMIT}; PRAGMA foreign_keys = OFF; PRAGMA ignore_check_constraints = ON; BEGIN`)
     let loadRecord: RecordLoader | undefined
     for await (const record of decodeRecords(chunks)) {
       const [key, value] = record

@@ -35,6 +35,12 @@ export abstract class SqliteState<Command, Result> implements StateMachine<Comma
   #reportCorruption: StateOpenContext['reportCorruption'] | undefined
 
   constructor(options: SqliteStateOptions) {
+    if (options.migrations.slice(1).some((script) => /\bPRAGMA\s+foreign_keys\b/i.test(script))) {
+      throw new Error(
+        'a migration runs in a transaction, where PRAGMA foreign_keys has no effect, so DROP TABLE would delete or change ' +
+          'the rows that refer to that table: use ALTER TABLE, or rebuild the referring tables too and drop them first',
+      )
+    }
     this.#options = options
     this.version = options.migrations.length
   }

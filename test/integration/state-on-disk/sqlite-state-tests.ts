@@ -177,3 +177,26 @@ it("a SqliteState's attempt undoes only the statements of a violation, and throw
   expect(state.rows('SELECT name FROM users')).toEqual([{ name: 'ann' }])
   expect(() => state.apply(["INSERT OR ROLLBACK INTO users (name) VALUES ('ann')"])).toThrow('SQLite failed earlier')
 })
+
+it('a SqliteState refuses a migration that relies on turning foreign keys off', () => {
+  expect(() => new SqlState([BLOG, 'PRAGMA foreign_keys=OFF; DROP TABLE users'])).toThrow(/DROP TABLE would delete/)
+})
+
+it('a value of the wrong type fails only its own query or command in a SqliteState', async () => {
+  const state = await open([BLOG])
+  expect(() => state.rows("SELECT * FROM users LIMIT 'many'")).toThrow(/mismatch/)
+  expect(state.apply(["INSERT INTO users (id) VALUES ('one')"])).toBe(false)
+  expect(state.apply([addUser('ann')])).toBe(true)
+})
+
+it('a SqliteState refuses a query with a second statement, but not one with a trailing comment', async () => {
+  const state = await open([BLOG])
+  expect(() => state.rows('SELECT 1; SELECT 2')).toThrow(/one statement/)
+  expect(state.rows("\n SELECT 'é;' AS text; -- a comment\n")).toEqual([{ text: 'é;' }])
+})
+
+it('a SqliteState restores a row whose check against the clock no longer holds', async () => {
+  const source = await open(['CREATE TABLE tasks (due CHECK (due > CURRENT_TIMESTAMP))'])
+  expect(source.apply(["INSERT INTO tasks VALUES ('1980-01-01')"])).toBe(true)
+  expect((await restoredFrom(source)).rows('SELECT due FROM tasks')).toEqual([{ due: '1980-01-01' }])
+})
