@@ -66,7 +66,7 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
   readonly #leafKeys: number
   readonly #root: DueBranch<Item, Totals>
   /** No item in the tree expires before this time. */
-  #earliest = Number.POSITIVE_INFINITY
+  #cachedEarliest = Number.POSITIVE_INFINITY
 
   constructor({ dueOf, hashOf, totals, leafKeys = LEAF_KEYS }: DueTreeOptions<Item, Totals>) {
     this.#dueOf = dueOf
@@ -86,7 +86,7 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
    * @param totals - the item's contribution to the branch totals, if already computed
    */
   add(name: string, item: Item, totals: Totals = this.#totals.of(name, item)): void {
-    this.#earliest = Math.min(this.#earliest, this.#dueOf(item))
+    this.#cachedEarliest = Math.min(this.#cachedEarliest, this.#dueOf(item))
     this.#insert(this.#root, 0, name, item, totals)
   }
 
@@ -109,10 +109,10 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
 
   /** Removes all items that expire at or before `now`, and returns them as a few branches, however many items there are. */
   takeDue(now: number): readonly DueBranch<Item, Totals>[] {
-    if (now < this.#earliest) return []
+    if (now < this.#cachedEarliest) return []
     const due: DueBranch<Item, Totals>[] = []
     this.#cutDue(this.#root, { level: 0, start: 0, now, due })
-    this.#earliest = this.next() ?? Number.POSITIVE_INFINITY
+    this.#cachedEarliest = this.next() ?? Number.POSITIVE_INFINITY
     return due
   }
 
@@ -122,13 +122,13 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
    */
   takeFirst(now: number, limit: number): readonly (readonly [name: string, item: Item])[] {
     const taken: (readonly [string, Item])[] = []
-    while (taken.length < limit && now >= this.#earliest) {
+    while (taken.length < limit && now >= this.#cachedEarliest) {
       const due = this.#dueInOrder(this.#firstLeaf(), now).slice(0, limit - taken.length)
       if (due.length === 0) break
       for (const [name, item] of due) this.remove(name, item)
       taken.push(...due)
     }
-    if (taken.length > 0) this.#earliest = this.next() ?? Number.POSITIVE_INFINITY
+    if (taken.length > 0) this.#cachedEarliest = this.next() ?? Number.POSITIVE_INFINITY
     return taken
   }
 

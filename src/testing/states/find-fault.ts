@@ -151,7 +151,7 @@ class Trial {
 
   /** Applies the log to two state machines on different machines, and compares them. */
   async compareTwins(): Promise<string | null> {
-    const { log, method = 'apply' } = this.#tried
+    const { log, digest, takesSnapshots, method = 'apply' } = this.#tried
     const one = await this.#create()
     const other = await this.#create()
     const read: Reads = new Map()
@@ -167,6 +167,12 @@ class Trial {
     // This comes before the states are compared, which runs the queries.
     if (difference === null) await this.#expectPureQueries([one, other])
     difference ??= await this.stateThatDiffers([one, other], ON_TWO_NODES)
+    const mayBeHidden = difference === null && digest !== null && read.size > 0 && takesSnapshots !== false
+    if (mayBeHidden && (await differentSnapshotsOf([one, other])) !== null) {
+      this.warnings.add(
+        `\`${method}\` reads ${[...read.keys()].join(' and ')}, and the snapshots of two nodes differ although their digests are equal: include all of the state in the option \`digest\``,
+      )
+    }
     await this.#release(one, other)
     if (difference === null) return await this.#lateChange(answers)
     if (read.size === 0) {

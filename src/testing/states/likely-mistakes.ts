@@ -17,7 +17,7 @@ export const VERDICT_WARNING =
   '`beforePropose` turned an object into a boolean, which replaces the command in the log: return the command, and throw to refuse it'
 
 const SHARED_RESULT_WARNING =
-  '`apply` returned an object that the state also holds, so a caller that changes the result makes its node diverge: return a copy, or freeze it'
+  '`apply` returned an object that the state also holds, so a caller that changes the result makes its node diverge: return a deep copy, as `structuredClone` makes'
 
 /** Returns whether `beforePropose` seems to have returned the outcome of a validation, instead of the command. */
 export function isVerdict(command: unknown, prepared: unknown): boolean {

@@ -19,7 +19,8 @@ interface Input {
 
 const CONTRACT = 'until the version rises, nodes of both releases apply one log and send each other snapshots'
 const KEEP_RULE =
-  'raise `version` for a new rule, and keep the old one for a lower `context.version`; refuse a new command with `sinceVersion`'
+  'raise `version` for a new rule, and keep the old one for a lower `context.version`; refuse a new command with `sinceVersion` ' +
+  '(if nodes have stopped at a command, follow docs/how-to/recover-when-apply-throws.md instead)'
 const WRITE_OLD = '`snapshot({ version })` must write the old format until the version rises'
 const READ_OLD = '`restore` must read the old format too'
 const BY_THIS_AND_PREVIOUS: Contrast = (one, other) =>

@@ -2,7 +2,7 @@
 // Each text is emitted once in a process, so this file needs one of its own, as long tests have.
 import { json } from 'node:stream/consumers'
 import fc from 'fast-check'
-import { combine, createStateMachine } from 'helios-raft'
+import { combine, createStateMachine, DueQueue } from 'helios-raft'
 import { simulate } from 'helios-raft/testing'
 import { expect, it } from 'vitest'
 import type { AnyStateMachine } from '../../../../src/interfaces/state-machine-types.js'
@@ -74,4 +74,33 @@ it.each<[string, () => AnyStateMachine, object]>([
   ['a frozen result', returning(Object.freeze), {}],
 ])("simulate doesn't warn of %s", async (_, create, options) => {
   expect(await simulatedWarnings(create, true, options)).toEqual([])
+})
+
+it('simulate warns of random numbers in a field that the digest omits', async () => {
+  const create = () =>
+    createStateMachine({ initialState: { count: 0, id: 0 }, apply: (state) => void (state.id = Math.random()) })
+  const digest = ({ state }: ReturnType<typeof create>) => state.count
+  expect(await simulatedWarnings(create, 1, { digest })).toEqual([
+    expect.stringMatching(/Math.random.*all of the state/),
+  ])
+})
+
+class Deadline {
+  due = new DueQueue(Number)
+  apply(_: unknown, { index }: { index: number }): void {
+    this.due.remove('only', this.due.next() ?? 0)
+    this.due.add('only', index)
+  }
+  snapshot(): Uint8Array {
+    return Buffer.from(JSON.stringify(this.due.next()))
+  }
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const at = (await json(chunks)) as number | null
+    this.due = new DueQueue(Number)
+    if (at !== null) this.due.add('only', at)
+  }
+}
+
+it("simulate doesn't warn of the internals of a restored DueQueue", async () => {
+  expect(await simulatedWarnings(() => new Deadline(), 1)).toEqual([])
 })
