@@ -106,7 +106,7 @@ export function createStateMachine<State extends object, Command, Result>(
     ...(digest !== undefined && { digest: (context) => digest(state, context) }),
   }
   // Not `initial`, because the application may have filled the state before the start.
-  const origin: Origin = { machine, state, capture: () => captureState(state) }
+  const origin: Origin = { machine, state, initialFields: fields, capture: () => captureState(state) }
   return Object.assign(machine, { [ORIGIN]: origin })
 }
 

@@ -113,9 +113,11 @@ export class DigestCheck {
     const term = state.currentTerm
     const index = state.log.lastIndex
     this.#comparison = { term, index, digests: new Map(), hashes: new Map() }
+    // A lone state machine with a digest has nothing to hash.
+    const hasHashes = this.#digest === undefined || options.stateMachine.tree.given[ORIGIN]?.parts !== undefined
     let needsOwnHashes = false
     for (const peer of state.progress.keys()) {
-      const wantsHashes = ORIGIN in options.stateMachine.tree.given && (peers.protocolOf(peer) ?? 0) >= HASHES_SINCE
+      const wantsHashes = hasHashes && (peers.protocolOf(peer) ?? 0) >= HASHES_SINCE
       if (!wantsHashes && this.#digest === undefined) continue
       needsOwnHashes ||= wantsHashes
       const outvotedAt = this.#outvoted(peer)
@@ -159,8 +161,9 @@ export class DigestCheck {
     if (this.#isClosed || (this.#digest === undefined && !wantsHashes)) return null
     let hashes: Hashes | undefined
     const digest = await this.#digestAt(index, () => {
+      const { appliedIndex, settings } = this.#runtime
       // Before the application's digest, whose failure shouldn't hide a difference in another part.
-      if (wantsHashes && this.#runtime.appliedIndex === index) hashes = this.#stateHashes.compute()
+      if (wantsHashes && appliedIndex === index) hashes = this.#stateHashes.compute(settings.electionTimeoutMs)
       return this.#digest === undefined ? '' : this.#digest()
     })
     if (digest === null && hashes === undefined) return null

@@ -3,8 +3,12 @@
 // both have hashed.
 import { isMap, isSet } from '../../values.js'
 import { ORIGIN, type Subtree } from '../platform/machine-tree.js'
-import { fieldOf, hashOfText, MAX_COST, StructuralHash } from './structural-hash.js'
+import { fieldOf, hashOfText, StructuralHash } from './structural-hash.js'
 
+/** The most work for all fields together, in the units of `StructuralHash`. */
+export const MAX_COST = 625_000
+/** Below this election timeout, the limit shrinks in proportion, or the pause would cause elections. */
+const SHORT_TIMEOUT_MS = 150
 /** Maximum number of fields in all parts. With two hashes each, they fit into the smallest TCP frame. */
 const MAX_FIELDS = 200
 
@@ -15,7 +19,8 @@ export const DIGEST_SCOPE = 0
 export type Hashes = Map<number, number>
 
 interface Field {
-  /** The field's name, preceded by the path of its part. */
+  readonly key: number
+  /** What reports call the field, preceded by the path of its part. */
   readonly name: string
   readonly value: unknown
   readonly state: object
@@ -27,9 +32,9 @@ export class StateHashes {
   readonly #tree: Subtree
   readonly #onSkipped: (field: string, reason: string) => void
   /** The fields of which only the size is compared. */
-  readonly #skippedNames = new Set<string>()
+  readonly #skippedKeys = new Set<number>()
   /** The fields that are compared in a state with too many, which would take too long to list again. */
-  readonly #firstKeys = new Map<object, readonly string[]>()
+  readonly #firstNames = new Map<object, readonly string[]>()
 
   constructor(tree: Subtree, onSkipped: (field: string, reason: string) => void) {
     this.#tree = tree
@@ -37,30 +42,30 @@ export class StateHashes {
   }
 
   /** Hashes the current state. Called between two applies. */
-  compute(): Hashes {
+  compute(electionTimeoutMs: number): Hashes {
+    const maxCost = MAX_COST * Math.min(1, electionTimeoutMs / SHORT_TIMEOUT_MS)
     const hashes: Hashes = new Map()
     this.names.clear()
     let totalCost = 0
-    let largest = { name: '', cost: 0 }
-    for (const { name, value, state } of this.#listFields(this.#tree, '', [])) {
-      const key = hashOfText(name) >>> 0
+    let largest = { key: 0, name: '', cost: 0 }
+    for (const { key, name, value, state } of this.#listFields(this.#tree, '', [])) {
       const sizeKey = ~key >>> 0
       this.names.set(sizeKey, name).set(key, name)
-      const hasher = new StructuralHash(state)
+      const hasher = new StructuralHash(state, maxCost)
       try {
         hashes.set(sizeKey, sizeOf(value) >>> 0)
         // The fields after the limit wait for the next comparison.
-        if (totalCost <= MAX_COST && !this.#skippedNames.has(name)) hashes.set(key, hasher.of(value) >>> 0)
+        if (totalCost <= maxCost && !this.#skippedKeys.has(key)) hashes.set(key, hasher.of(value) >>> 0)
       } catch {
         // It is past a limit, or can't be read, like a revoked proxy.
-        if (!this.#skippedNames.has(name)) hasher.cost = Number.POSITIVE_INFINITY
+        if (!this.#skippedKeys.has(key)) hasher.cost = Number.POSITIVE_INFINITY
       }
       totalCost += hasher.cost
-      if (hasher.cost > largest.cost) largest = { name, cost: hasher.cost }
+      if (hasher.cost > largest.cost) largest = { key, name, cost: hasher.cost }
     }
     // Skipping the largest field, rather than the last, keeps most fields compared.
-    if (totalCost > MAX_COST) {
-      this.#skippedNames.add(largest.name)
+    if (totalCost > maxCost) {
+      this.#skippedKeys.add(largest.key)
       this.#onSkipped(largest.name, 'it is too large or too deeply nested, so only its size is compared')
     }
     if (this.#tree.given.digest !== undefined) hashes.set(DIGEST_SCOPE, digestScopeOf(this.#tree, '') >>> 0)
@@ -70,16 +75,18 @@ export class StateHashes {
   /** Appends the fields of a state machine and of its parts to `fields`, and returns that list. */
   #listFields({ given }: Subtree, path: string, fields: Field[]): readonly Field[] {
     for (const [name, part] of usedPartsOf(given)) this.#listFields(part, `${path}${name}/`, fields)
-    const state = given[ORIGIN]?.state
+    const { state, initialFields } = given[ORIGIN] ?? {}
     if (state === undefined || given.digest !== undefined) return fields
-    const allKeys = this.#firstKeys.get(state) ?? Object.keys(state)
-    const keys = allKeys.slice(0, MAX_FIELDS - fields.length)
-    if (keys.length < allKeys.length && !this.#firstKeys.has(state)) {
-      this.#firstKeys.set(state, keys)
-      this.#onSkipped(`${path}*`, `only the first ${MAX_FIELDS} top-level fields are compared`)
+    const allNames = this.#firstNames.get(state) ?? Object.keys(state)
+    const names = allNames.slice(0, MAX_FIELDS - fields.length)
+    if (names.length < allNames.length && !this.#firstNames.has(state)) {
+      this.#firstNames.set(state, names)
+      this.#onSkipped(`${path}…`, `only the first ${MAX_FIELDS} top-level fields are compared`)
     }
-    for (const key of keys) {
-      if (Object.hasOwn(state, key)) fields.push({ name: path + key, value: fieldOf(state, key), state })
+    for (const name of names.filter((each) => Object.hasOwn(state, each))) {
+      // The name of a field that `apply` has added may be user data (H110).
+      const shownName = initialFields?.includes(name) ? name : '…'
+      fields.push({ key: hashOfText(path + name) >>> 0, name: path + shownName, value: fieldOf(state, name), state })
     }
     return fields
   }

@@ -6,8 +6,7 @@
 // equal objects are one object, as a constant is until a restore copies it.
 import { isBytes, isDate, isMap, isPlainObject, isSet } from '../../values.js'
 
-/** The most work that one hash may take. Each key and each value costs 1, plus the surcharges below. */
-export const MAX_COST = 625_000
+/** Each key and each value costs 1, and an object this much more. */
 const OBJECT_COST = 2
 /** The cost of one byte, or of one character of a string. */
 const BYTE_COST = 1 / 8
@@ -30,6 +29,7 @@ const float = new DataView(new ArrayBuffer(8))
 export class StructuralHash {
   /** The work done so far. */
   cost = 0
+  readonly #maxCost: number
   /** The objects that are being hashed, outermost first. */
   readonly #ancestors: object[] = []
   readonly #cache = new Map<object, number>()
@@ -37,11 +37,12 @@ export class StructuralHash {
   #revisitCount = 0
 
   /** @param state - a reference to it isn't followed, because its other fields may differ during a deployment */
-  constructor(state: object) {
+  constructor(state: object, maxCost: number) {
+    this.#maxCost = maxCost
     this.#cache.set(state, 0)
   }
 
-  /** @throws RangeError past `MAX_COST` or `MAX_DEPTH` */
+  /** @throws RangeError past `maxCost` or `MAX_DEPTH` */
   of(value: unknown): number {
     if (typeof value === 'string') {
       this.#charge(1 + value.length * BYTE_COST)
@@ -65,7 +66,7 @@ export class StructuralHash {
     }
     const costBefore = this.cost
     const revisitsBefore = this.#revisitCount
-    this.#charge(ancestors.push(value) > MAX_DEPTH ? MAX_COST : OBJECT_COST)
+    this.#charge(ancestors.push(value) > MAX_DEPTH ? this.#maxCost : OBJECT_COST)
     const hash = this.#ofContents(value)
     ancestors.pop()
     // The hash of an object on a cycle depends on the path to it. So it is cached whatever it has cost, because costs
@@ -105,7 +106,7 @@ export class StructuralHash {
 
   #charge(cost: number): void {
     this.cost += cost
-    if (this.cost > MAX_COST) throw new RangeError('the value is too large to hash')
+    if (this.cost > this.#maxCost) throw new RangeError('the value is too large to hash')
   }
 }
 

@@ -20,7 +20,7 @@ export function beforeProposeOf(
     // A combined state machine unwraps the commands of an adopted part, which may well be booleans.
     if (typeof prepared === 'boolean' && Object(command) === command && !given[ORIGIN]?.parts) {
       warnerOf.get(given)?.(
-        `The \`beforePropose\` of ${name} turned a command into a boolean, so \`apply\` gets that boolean and the command is lost: return the command, and throw to refuse it`,
+        `The \`beforePropose\` of ${name} turned a command into a boolean, so \`apply\` gets that boolean instead of the command: if it is a verdict, return the command, and throw to refuse it`,
       )
     }
     return prepared

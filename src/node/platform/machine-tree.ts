@@ -10,6 +10,8 @@ export interface Origin {
   readonly parts?: ReadonlyMap<string, Subtree>
   /** The plain state of `createStateMachine`. */
   readonly state?: object
+  /** The top-level fields of its `initialState`. */
+  readonly initialFields?: readonly string[]
   /**
    * Returns a function that brings back the current state, without that of the parts, and reports whether it could.
    * Null if the state can't be copied.

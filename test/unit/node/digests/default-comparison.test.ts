@@ -157,9 +157,10 @@ it('a digest that comes without hashes, as from an older release, is still compa
 })
 
 it('a member whose digest throws is not outvoted', async () => {
-  const cluster = await new ComparedCluster('alone').start((id) => ({
+  const cluster = await new ComparedCluster('combine').start((id) => ({
     main: counter({ digest: id === 'c' ? () => JSON.parse('{') : digest }),
   }))
+  await cluster.propose(1)
   await cluster.compare()
   expect(cluster.lines[0]).toMatchObject({ node: 'c', message: expect.stringMatching(/^Digest failed/) })
   expect(cluster.alarms).toEqual([])

@@ -4,24 +4,25 @@ import fc from 'fast-check'
 import { combine, createStateMachine, encodeMessage } from 'helios-raft'
 import { expect, it } from 'vitest'
 import { summarizeHashes } from '../../../../src/node/digests/divergence.js'
-import { DIGEST_SCOPE, StateHashes } from '../../../../src/node/digests/state-hashes.js'
-import { hashOfText, MAX_COST, StructuralHash } from '../../../../src/node/digests/structural-hash.js'
+import { DIGEST_SCOPE, MAX_COST, StateHashes } from '../../../../src/node/digests/state-hashes.js'
+import { hashOfText, StructuralHash } from '../../../../src/node/digests/structural-hash.js'
 
-const hashOf = (value: unknown) => new StructuralHash({}).of(value)
+const hashOf = (value: unknown) => new StructuralHash({}, MAX_COST).of(value)
 const machineOf = (fields: object = {}) => {
-  const machine = createStateMachine({ initialState: {} as Record<string, unknown>, apply() {} })
+  const initialState = Object.fromEntries<unknown>(Object.keys(fields).map((name) => [name, null]))
+  const machine = createStateMachine({ initialState, apply() {} })
   Object.assign(machine.state, fields)
   return machine
 }
 
-function watch(given: object) {
+function watch(given: object, electionTimeoutMs = 500) {
   const skipped: string[] = []
   const hashes = new StateHashes({ given, diskStates: new Map() }, (field) => skipped.push(field))
   const hashedFields = () => {
-    const computed = hashes.compute()
+    const computed = hashes.compute(electionTimeoutMs)
     return [...new Set(hashes.names.values())].filter((name) => computed.has(hashOfText(name) >>> 0))
   }
-  return { skipped, hashedFields, compute: () => hashes.compute() }
+  return { skipped, hashedFields, compute: () => hashes.compute(electionTimeoutMs) }
 }
 
 const primitive = fc.oneof(
@@ -90,7 +91,7 @@ it('a restored state has the hashes of the original, also with shared references
   const property = fc.asyncProperty(smallState, async (build) => {
     const data = build()
     const original = machineOf({ data, first: data[0] })
-    const restored = machineOf()
+    const restored = machineOf({ data: null, first: null })
     await restored.restore(await original.snapshot({} as never), {} as never)
     expect(watch(restored).hashedFields()).toEqual(['data', 'first'])
     expect(watch(restored).compute()).toEqual(watch(original).compute())
@@ -219,7 +220,7 @@ it.each([199, 200, 201])('of %i top-level fields at most 200 are hashed, which f
     hashes: [...compute()],
   } as const
   expect(encodeMessage(message).length).toBeLessThan(4_000)
-  expect(skipped).toEqual(length > 200 ? ['*'] : [])
+  expect(skipped).toEqual(length > 200 ? ['…'] : [])
 })
 
 it("an adopted part's digest has the scope of the lone state machine's", () => {
@@ -254,4 +255,19 @@ it.each([
   }
   const { summaries } = summarizeHashes(new Map(Object.entries(members)), new Map(order.entries()))
   expect(Object.fromEntries(summaries)).toEqual(expected)
+})
+
+it('an election timeout below 150 ms lowers the limit in proportion', () => {
+  const machine = machineOf({ data: textCosting(MAX_COST / 5) })
+  expect([29, 30].map((timeoutMs) => watch(machine, timeoutMs).hashedFields())).toEqual([[], ['data']])
+})
+
+it("a top-level field that isn't in initialState is hashed, but its name is never reported", () => {
+  const machine = machineOf()
+  const hashes = new StateHashes({ given: machine, diskStates: new Map() }, () => {})
+  machine.state['ann@example.com'] = 1
+  const before = hashes.compute(500)
+  machine.state['ann@example.com'] = 2
+  expect(hashes.compute(500)).not.toEqual(before)
+  expect(new Set(hashes.names.values())).toEqual(new Set(['…']))
 })
