@@ -75,20 +75,32 @@ export class StructuralHash {
     return hash
   }
 
+  /** Each loop has its own method, so that V8 doesn't discard the optimized code of all when it first leaves a long one. */
   #ofContents(value: object): number {
+    if (Array.isArray(value)) return this.#ofArray(value)
+    return isPlainObject(value) ? this.#ofFields(value) : this.#ofInstance(value)
+  }
+
+  #ofArray(items: readonly unknown[]): number {
     let hash = 0
-    if (Array.isArray(value)) {
-      for (let at = 0; at < value.length; at++) hash = mix(hash, this.of(value[at]))
-      return mix(SEEDS.array, hash)
-    }
-    if (isPlainObject(value)) {
-      const keys = Object.keys(value)
-      if (keys.length > MAX_FAST_KEYS) this.#charge(keys.length * DICTIONARY_KEY_COST)
-      for (const key of keys) hash = (hash + mix(this.of(key), this.of(fieldOf(value, key)))) | 0
-      return mix(SEEDS.object, hash)
-    }
+    for (let at = 0; at < items.length; at++) hash = mix(hash, this.of(items[at]))
+    return mix(SEEDS.array, hash)
+  }
+
+  #ofFields(value: object): number {
+    const keys = Object.keys(value)
+    if (keys.length > MAX_FAST_KEYS) this.#charge(keys.length * DICTIONARY_KEY_COST)
+    let hash = 0
+    for (const key of keys) hash = (hash + mix(this.of(key), this.of(fieldOf(value, key)))) | 0
+    return mix(SEEDS.object, hash)
+  }
+
+  #ofInstance(value: object): number {
+    let hash = 0
     if (isMap(value)) {
-      for (const [key, item] of value) hash = (hash + mix(this.of(key), this.of(item))) | 0
+      value.forEach((item, key) => {
+        hash = (hash + mix(this.of(key), this.of(item))) | 0
+      })
       return mix(SEEDS.map, hash)
     }
     if (isSet(value)) {
