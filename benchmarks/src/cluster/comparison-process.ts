@@ -17,8 +17,7 @@ export interface ComparisonSetup {
 export interface ComparisonCalls {
   readonly start: [null, null]
   readonly measure: [durationMs: number, { readonly cpuPercent: number; readonly pauseMs: number }]
-  readonly changeLastRecord: [null, null]
-  readonly hasFoundDifference: [null, boolean]
+  readonly hasSkippedField: [null, boolean]
 }
 
 const { id, addresses, recordCount, isHashed } = JSON.parse(process.argv[2] ?? '') as ComparisonSetup
@@ -33,12 +32,16 @@ const { users } = stateMachine.state
 for (let at = 0; at < recordCount; at += 1) {
   users.set(`user-${at}`, { email: `user-${at}@example.com`, balance: at * 1.5, tags: ['a', 'b'] })
 }
+let hasSkippedField = false
+const warn = (fields: object): void => {
+  hasSkippedField ||= 'field' in fields
+}
 const node = new RaftNode({
   id,
   bootstrap: Object.entries(addresses).map(([member, address]) => ({ id: member, address })),
   stateMachine,
   transport: new TcpTransport({ listen: addresses[id] ?? '' }),
-  logger: consoleLogger('silent'),
+  logger: { ...consoleLogger('silent'), warn },
   ...memoryStorage(),
 })
 
@@ -54,8 +57,5 @@ serveCalls<keyof ComparisonCalls>({
     const cpuMs = (ownCpuUs() - beforeUs) / 1_000
     return { cpuPercent: (100 * cpuMs) / durationMs, pauseMs: longestStall() }
   },
-  async changeLastRecord() {
-    users.set(`user-${recordCount - 1}`, {})
-  },
-  hasFoundDifference: async () => node.status().divergence !== null,
+  hasSkippedField: async () => hasSkippedField,
 })

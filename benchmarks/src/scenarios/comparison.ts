@@ -1,6 +1,6 @@
 // Measures what the default comparison of a plain state costs. Two idle clusters run side by side, and a constant digest
-// turns the comparison off in one. Each has two members, because all members hash at the same moment, and would
-// otherwise compete for two cores.
+// turns the comparison off in one. Members hash at the same moment, and would compete for this machine's cores. So only
+// the measured member holds the records, and its peer's map is empty.
 import { setTimeout as wait } from 'node:timers/promises'
 import { Child } from '../cluster/child.js'
 import type { ComparisonCalls, ComparisonSetup } from '../cluster/comparison-process.js'
@@ -13,7 +13,7 @@ const PROGRAM = new URL('../cluster/comparison-process.js', import.meta.url)
 /** The interval between two comparisons with the default election timeout. */
 const INTERVAL_MS = 10_000
 
-type Members = readonly Child<ComparisonCalls>[]
+type Members = readonly [measured: Child<ComparisonCalls>, peer: Child<ComparisonCalls>]
 
 export async function comparisonBenchmark(
   { records, rounds }: OptionsOf<'comparison'>,
@@ -43,10 +43,8 @@ export async function comparisonBenchmark(
         })
       }
       turns.set(name, rows)
-      const outcome = (await noticesChange(hashed)) ? 'noticed' : 'not noticed'
-      notes.push(
-        `${name}: the first comparison paused for ${Math.round(first.pauseMs)} ms; a changed record was ${outcome}.`,
-      )
+      const outcome = (await hashed[0].request('hasSkippedField', null)) ? 'skipped' : 'hashed whole'
+      notes.push(`${name}: the first comparison paused for ${Math.round(first.pauseMs)} ms; the map was ${outcome}.`)
     } finally {
       await Promise.all(members.map((member) => member.kill()))
     }
@@ -56,20 +54,12 @@ export async function comparisonBenchmark(
 
 async function forkMembers(setup: Pick<ComparisonSetup, 'recordCount' | 'isHashed'>): Promise<Members> {
   const addresses = await memberAddresses(2)
-  return Object.keys(addresses).map((id) => new Child<ComparisonCalls>({ ...setup, id, addresses }, PROGRAM))
+  return [
+    new Child({ ...setup, id: 'a', addresses }, PROGRAM),
+    new Child({ ...setup, id: 'b', addresses, recordCount: 0 }, PROGRAM),
+  ]
 }
 
-/** Resolves with the members' mean CPU use and their longest pause. */
-async function measureInterval(members: Members): Promise<ComparisonCalls['measure'][1]> {
-  const figures = await Promise.all(members.map((member) => member.request('measure', INTERVAL_MS)))
-  return {
-    cpuPercent: figures.reduce((sum, { cpuPercent }) => sum + cpuPercent, 0) / figures.length,
-    pauseMs: Math.max(...figures.map(({ pauseMs }) => pauseMs)),
-  }
-}
-
-async function noticesChange(members: Members): Promise<boolean> {
-  await members[0]?.request('changeLastRecord', null)
-  await wait(2 * INTERVAL_MS)
-  return (await Promise.all(members.map((member) => member.request('hasFoundDifference', null)))).includes(true)
+function measureInterval([measured]: Members): Promise<ComparisonCalls['measure'][1]> {
+  return measured.request('measure', INTERVAL_MS)
 }

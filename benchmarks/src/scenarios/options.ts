@@ -199,7 +199,7 @@ export const BENCHMARKS = {
   },
   comparison: {
     description: 'CPU time and pause of comparing plain states between members',
-    defaults: { ...COMMON, rounds: 5, records: [1_000, 30_000, 300_000] },
+    defaults: { ...COMMON, rounds: 7, records: [1_000, 30_000, 300_000] },
   },
   'map-reads': {
     description: 'read time and memory of a replicated map, compared with a plain Map',
