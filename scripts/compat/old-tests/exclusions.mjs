@@ -7,9 +7,4 @@ export const EXCLUSIONS = [
 ]
 
 /** Single tests that expect the result of a bug that has since been fixed. `title` matches a part of the test's title. */
-export const CORRECTED_RESULTS = [
-  {
-    title: /warns once when it converts a bigint/,
-    reason: 'It expects no warning when a session converts a Set.',
-  },
-]
+export const CORRECTED_RESULTS = []
