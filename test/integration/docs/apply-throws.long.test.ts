@@ -40,7 +40,9 @@ class UsersCluster {
 
   /** Starts the program without the fix. Each member saves one of the earlier users, and then takes its snapshot. */
   async bootstrap(): Promise<void> {
-    this.fixFrom(Number.POSITIVE_INFINITY)
+    const unfixed = this.#source.replace(/^export function isRefused.*/m, '$&\n  return false')
+    expect(unfixed).not.toBe(this.#source)
+    writeFileSync(this.#sample, unfixed)
     await this.start(this.members)
     for (const [at, member] of this.members.entries()) {
       await member.ask('openSession')
