@@ -17,13 +17,6 @@ describe('the churn profile', () => {
     },
   )
 
-  it.each([90n, 191n])(
-    'a process that shuts down gives up its voter role even if a running task delays the shutdown (simulation seed %i)',
-    async (seed) => {
-      expect(await runSeed(seed, { profile })).toMatchObject({ violation: null })
-    },
-  )
-
   it('an initial member that lost its disk and was removed rejoins through the other initial members, once they have rejoined themselves (simulation seed 509)', async () => {
     const { violation, coverage } = await runSeed(509n, { profile })
     expect(violation).toBeNull()

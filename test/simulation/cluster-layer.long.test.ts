@@ -11,12 +11,12 @@ describe('the cluster profile', () => {
     expect(await runSeed(1n, { profile: 'cluster' })).toMatchObject({ traceHash })
   })
 
-  it.each([77n, 226n, 1301n, 3428n])(
-    'scheduled jobs start on time even if a newly started node with a clock set ahead becomes leader (simulation seed %s)',
-    async (seed) => {
-      expect(await runSeed(seed, { profile: 'cluster' })).toMatchObject({ violation: null })
-    },
-  )
+  it('a scheduled job does not run again early when log time jumps ahead (simulation seed 77)', async () => {
+    expect(await runSeed(77n, { profile: 'cluster', bug: 'job-freed-by-jump' })).toMatchObject({
+      check: 'once-in-time',
+    })
+    expect(await runSeed(77n, { profile: 'cluster' })).toMatchObject({ violation: null })
+  })
 
   // Each search starts at a seed that is known to find the bug.
   it.each([

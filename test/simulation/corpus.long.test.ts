@@ -1,10 +1,11 @@
-// The seed corpus: each seed was the first to hit some coverage bucket, so together they quickly reach all required
-// coverage.
+// The seed corpus. Each seed of `corpus.txt` was the first to hit some coverage bucket, so together they quickly reach
+// all required coverage. That file is generated, so the seeds that once failed are in a list of their own.
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { parseCorpus } from '../tools/src/sim/corpus.js'
 import { REQUIRED_BUCKETS } from '../tools/src/sim/required-coverage.js'
 import { runSeed } from '../tools/src/sim/run-seed.js'
+import { PAST_FAILURES } from './corpus-past-failures.js'
 
 const text = readFileSync(new URL('corpus.txt', import.meta.url), 'utf8')
 const renew = 'if the simulator changed: npm run sim -- --seeds 1000 --corpus test/simulation/corpus.txt'
@@ -22,4 +23,13 @@ describe('the corpus', () => {
       renew,
     ).toEqual([])
   }, 600_000)
+
+  it.each(PAST_FAILURES)(
+    'the saved seed $seed of the simulation profile $profile runs without an invariant violation',
+    async ({ profile, seed, like }) => {
+      const flags = `--profile ${profile} --seed ${seed} --seeds 1${like === undefined ? '' : ` --like ${like}`}`
+      const { violation } = await runSeed(seed, { profile, like })
+      expect(violation, `npm run sim -- ${flags}`).toBeNull()
+    },
+  )
 })

@@ -3,10 +3,6 @@ import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('the data profile', () => {
-  it('a cluster whose memory is full under state version 4 reaches the newest version', async () => {
-    expect(await runSeed(216n, { profile: 'data' })).toMatchObject({ violation: null })
-  })
-
   // Each search starts at a seed that is known to find the bug.
   it.each([
     ['failed-jobs-evicted', 'job-accounted-for', 9n],

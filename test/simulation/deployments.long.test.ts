@@ -1,6 +1,8 @@
 // Many simulator runs with processes that join and leave.
 import { describe, expect, it } from 'vitest'
+import { type ClusterRules, clusterRules } from '../../src/cluster/rules.js'
 import { runSeed } from '../tools/src/sim/run-seed.js'
+import { traceSeed } from './trace-seed.js'
 
 const SEEDS = 300
 const SEEDS_PER_TEST = 25
@@ -25,19 +27,26 @@ describe('the deployments profile', () => {
     },
   )
 
-  it.each([
-    [1_157n, 'a wiped member that connected before the leader knew its store id rejoins'],
-    [7_301n, 'a wiped initial member that restarts before it has any entry asks to be added'],
-    [2_228n, 'a joining process does not wait for every address that has since disappeared'],
-    [8_040n, 'voters that close during an election wait until spares have taken over their votes'],
-    [6_510n, 'a paused process readmits a member whose machine lost power'],
-    [3_495n, 'a new leader does not rely on a voter that has never answered it'],
-    [3_703n, 'a joining process gives up on a leader that has exited'],
-    [8_266n, 'a closing voter waits for a leader that was elected at the last moment'],
-    [10_000_010_787n, 'a wiped member keeps asking to join while the leader lists its previous store'],
-    [11_000_007_930n, 'a stalled voter is replaced although leadership moves to a preferred voter meanwhile'],
-  ])('a simulated deployment violates no invariant with regression seed %i: %s', async (seed) => {
-    expect(await runSeed(seed, { profile: 'deployments' })).toMatchObject({ seed, violation: null })
+  it('a new leader that spreads votes over zones does not rely on a voter that has never answered it (simulation seed 3495)', async () => {
+    const seed = 3_495n
+    const wantedVoters: ClusterRules['wantedVoters'] = (seen, wanted) => {
+      const trusted = seen.map((member) => (member.votes ? { ...member, isHealthy: member.isResponsive } : member))
+      return clusterRules.wantedVoters(trusted, wanted)
+    }
+    const broken = await runSeed(seed, { profile: 'deployments', layer: { rules: { wantedVoters } } })
+    expect(broken.check).toBe('change-keeps-zones')
+    expect(await runSeed(seed, { profile: 'deployments' })).toMatchObject({ violation: null })
+  })
+
+  it('a stalled voter is replaced although another leader transfers leadership meanwhile (simulation seed 11000007930)', async () => {
+    const { violation, coverage, steps } = await traceSeed(11_000_007_930n, { profile: 'deployments' })
+    expect(violation).toBeNull()
+    expect(coverage).toMatchObject({ 'deployments.hungApply': 1, 'deployments.stalledReplaced': 1 })
+    const stall = steps.find(({ step }) => step === 'applyStalled')!
+    const whileStalled = steps.filter(({ atMs, state }) => atMs > stall.atMs && state?.voters.includes(stall.node))
+    const transfer = whileStalled.find(({ node, message }) => node !== stall.node && message?.type === 'timeoutNow')
+    const elected = whileStalled.filter(({ step }) => step === 'becomeLeader').map(({ node }) => node)
+    expect(elected.slice(-2)).toEqual([transfer?.node, transfer?.to])
   })
 
   it.each([

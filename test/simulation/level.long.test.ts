@@ -34,11 +34,6 @@ describe('the level profile', () => {
     expect(await runSeed(9n, { profile })).toEqual(await runSeed(9n, { profile }))
   })
 
-  it.each([26n, 44n])(
-    'a node that regains its leader while a command waits for readiness lets time advance (seed %s)',
-    async (seed) => expect((await runSeed(seed, { profile })).violation).toBeNull(),
-  )
-
   it.each([
     ['level-view-leaked', 'views-closed'],
     ['level-read-without-barrier', 'linearizability'],

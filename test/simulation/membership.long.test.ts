@@ -1,4 +1,4 @@
-// Membership changes on virtual time: regressions that the simulator found, and a check that it detects a seeded bug.
+// Membership changes on virtual time: a joining node's snapshots, and a check that the simulator detects a seeded bug.
 import { describe, expect, it } from 'vitest'
 import { SimulatedCluster } from '../../src/testing/index.js'
 import { runSeed } from '../tools/src/sim/run-seed.js'
@@ -24,21 +24,6 @@ describe('a joining node', () => {
 })
 
 describe('the membership profile', () => {
-  // Regression seeds. 2: a joining node stopped at its first snapshot. 90: reads waited for a removed member. 21: the
-  // same snapshot was resent repeatedly although the log had been compacted beyond it. 868: a follower with capacity
-  // for one range waited two heartbeats for each. 1263: a removed leader sent TimeoutNow and appended another entry in
-  // the same step.
-  it.each([2n, 21n, 27n, 90n, 868n, 1263n, 1608n, 2852n])(
-    'the simulation of membership changes violates no invariant with regression seed %i',
-    async (seed) => {
-      expect(await runSeed(seed, { profile: 'membership' })).toMatchObject({ violation: null })
-    },
-  )
-
-  it('the simulator allows an unknown outcome for a call that a learner forwarded to the previous leader', async () => {
-    expect((await runSeed(5000000787n, { profile: 'membership', like: 5000000702n })).violation).toBeNull()
-  })
-
   it('the simulator detects an injected bug in which a leader commits with only one of the two majorities of a joint configuration (H41)', async () => {
     const { check } = await runSeed(38n, { profile: 'membership', bug: 'joint-half-commits' })
     expect(check).toBe('committed-is-durable')

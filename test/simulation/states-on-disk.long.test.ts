@@ -3,29 +3,32 @@ import { describe, expect, it } from 'vitest'
 import { PlanRecorder } from '../tools/src/plan/plan-recorder.js'
 import { parseScript, printScript } from '../tools/src/plan/script.js'
 import { runSeed } from '../tools/src/sim/run-seed.js'
+import { traceSeed } from './trace-seed.js'
 
 describe('states on disk in the simulator', () => {
-  it.each([
-    [15n, 'commands and a backup are refused while disk space is short, and the cluster recovers'],
-    [33n, 'a starting node reports a damaged snapshot header as corruption'],
-    [63n, 'a starting node reports corruption if a part of its state machine is found damaged during a restore'],
-    [114n, 'a starting node reports a damaged snapshot as corruption although the state on disk already holds it'],
-    [239n, 'a leader keeps the log for a lagging peer when its retention limit changes while nothing is applied'],
-    [357n, 'a node writes the marker for a damaged state before it reports the damage, even while a commit hangs'],
-    [
-      11_000_000_564n,
-      'a learner that rejects entries as busy gets them again within a heartbeat interval, and catches up',
-    ],
-  ])('seed %i of the disk profile: %s', async (seed) => {
-    expect(await runSeed(seed, { profile: 'disk' })).toMatchObject({ violation: null })
+  it('commands and a backup are refused while disk space is short, and the cluster recovers (simulation seed 15)', async () => {
+    const { violation, coverage } = await runSeed(15n, { profile: 'disk' })
+    expect(violation).toBeNull()
+    for (const bucket of ['fault.state.space', 'call.propose.rejected.RAFT_NO_SPACE', 'state.backup.RAFT_NO_SPACE']) {
+      expect(coverage[bucket], bucket).toBeGreaterThan(0)
+    }
   })
 
-  it('a full snapshot that is damaged at startup is replaced after the replay, in seed 3000000377', async () => {
-    expect((await runSeed(3000000377n, { profile: 'disk', like: 3000000318n })).violation).toBeNull()
-  })
-
-  it('a hung snapshot that arrives after applying has resumed is discarded, in seed 9000009189', async () => {
-    expect((await runSeed(9000009189n, { profile: 'disk', like: 9000009120n })).violation).toBeNull()
+  it('a leader probes after the entries in flight when an acknowledgement follows a busy response, and the learner catches up (simulation seed 11000000564)', async () => {
+    const { violation, steps } = await traceSeed(11_000_000_564n, { profile: 'disk' })
+    expect(violation).toBeNull()
+    const learner = 'n4'
+    const exchange = steps
+      .filter(({ to, event }) => to === learner || event?.from === learner)
+      .map(({ message, event }) => message ?? event?.message)
+    const probes = exchange.filter((probe, at) => {
+      const rejection = exchange[at - 2]
+      const acknowledgement = exchange[at - 1]
+      if (rejection?.type !== 'appendEntriesResponse' || rejection.outcome !== 'busy') return false
+      if (acknowledgement?.type !== 'appendEntriesResponse' || acknowledgement.outcome !== 'success') return false
+      return probe?.type === 'appendEntries' && probe.entries.length === 0 && probe.prevLogIndex > rejection.index
+    })
+    expect(probes.length).toBeGreaterThan(0)
   })
 
   it('a simulation with states on disk is deterministic, and a replay of its recorded fault script keeps the states on disk too', async () => {

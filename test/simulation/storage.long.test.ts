@@ -11,10 +11,6 @@ import { runSeed } from '../tools/src/sim/run-seed.js'
 const SEEDS = [4n, 9n, 16n, 17n, 21n, 29n, 31n, 40n] as const
 
 describe('the storage profile', () => {
-  it('a write torn by one crash is not mistaken for a complete write after a second crash (seed 2390)', async () => {
-    expect(await runSeed(2390n, { profile: 'storage' })).toMatchObject({ violation: null })
-  })
-
   it('under every kind of disk fault, nodes lose no acknowledged write and recover', async () => {
     const counts: Record<string, number> = {}
     for (const seed of SEEDS) {
@@ -34,11 +30,6 @@ describe('the storage profile', () => {
       expect(counts[name] ?? 0, name).toBeGreaterThan(0)
     }
   }, 360_000)
-
-  // 2107: a snapshot whose commit failed kept its slot in the store, so no other snapshot could be received.
-  it('the simulation of disk faults violates no invariant with regression seed 2107', async () => {
-    expect(await runSeed(2107n, { profile: 'storage' })).toMatchObject({ violation: null })
-  })
 
   it('replaying the recorded script of a disk fault simulation uses the same store settings and produces an identical event trace', async () => {
     const recorder = new PlanRecorder()
