@@ -3,7 +3,7 @@
 import { RaftCore } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { ABANDONED_TIMEOUTS } from '../../../src/core/membership.js'
-import { CoreCluster, ofType, type Packet } from '../../support/core-cluster.js'
+import { CoreCluster, ofType, type Packet, to } from '../../support/core-cluster.js'
 import type { SimulatedNode } from '../../support/core-node.js'
 
 describe('validating a membership change', () => {
@@ -188,6 +188,36 @@ describe('a leader whose only other member is removed', () => {
     asking.change('remove', ['c'])
     cluster.settle()
     expect(leader.voters).toBe('ab/')
+  })
+})
+
+describe('a leader that removes itself', () => {
+  it("a removed leader transfers leadership without first appending a member's store id, which its successor records", () => {
+    const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
+    const leader = cluster.node('a')
+    const storeIdsAt = (node: SimulatedNode): readonly (string | undefined)[] | undefined =>
+      node.state.log.configurations.at(-1)?.configuration.members.map(({ storeId }) => storeId)
+    for (const id of ['a', 'b']) cluster.node(id).peerStatus('c', 'up', 'store of c')
+
+    // c has acknowledged nothing when the removal is appended, so that configuration lacks its store id.
+    cluster.campaign('a')
+    cluster.settle(to('a', 'b'))
+    const id = leader.change('remove', ['a'])
+    cluster.settle(to('a', 'b'))
+    const removalIndex = leader.state.log.lastIndex
+    expect([leader.voters, storeIdsAt(leader)]).toEqual(['bc/', [undefined, undefined]])
+
+    // c's acknowledgements commit the removal, and show the leader which store c has.
+    cluster.settle(to('a', 'c'))
+    expect(leader.state.commitIndex).toBe(removalIndex)
+    expect(leader.state.log.lastIndex).toBe(removalIndex)
+    expect(leader.changes.at(-1)).toMatchObject({ type: 'done', id })
+    expect(leader.state.role).toBe('follower')
+
+    // The successor is elected without waiting for an election timeout.
+    cluster.settle()
+    expect(cluster.leader?.id).toBe('b')
+    expect(storeIdsAt(cluster.node('b'))).toEqual([undefined, 'store of c'])
   })
 })
 
