@@ -1,7 +1,7 @@
 // Processes that start and close at awkward moments, including long after the cluster was bootstrapped.
 import { memoryStorage } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { ProcessCluster, GONE_MS } from '../process-cluster.js'
+import { ALIVE_MS, ProcessCluster, GONE_MS } from '../process-cluster.js'
 
 let sim: ProcessCluster
 
@@ -43,6 +43,71 @@ describe('an initial member that lost its disk, after all initial members have l
     answer()
     await sim.until(() => ids.every((id) => sim.of(id).health().ready))
     expect(ids.map((id) => sim.of(id).map('arrivals').has('f'))).toEqual([true, true, true])
+  })
+})
+
+describe('joining', () => {
+  it('a wiped member is added again although it connected to the next leader before that node knew its store id', {
+    tags: 'slow',
+  }, async () => {
+    await sim.bootstrap(['a', 'b', 'c'])
+    await sim.makeLeader('a')
+    const storeIdAt = (id: string): string | undefined => {
+      const { members } = sim.of(id).node.status().configuration
+      return members.find((member) => member.id === 'd')?.storeId
+    }
+
+    // c misses the entries that add d and record its store id.
+    sim.network.partition(['a', 'b', 'd'], ['c'])
+    await sim.add('d', { join: 'a' })
+    const lostStoreId = storeIdAt('a')
+    expect([lostStoreId, storeIdAt('c')]).toEqual([expect.any(String), undefined])
+
+    // d returns with an empty disk and reaches only c, which has no reason to refuse it.
+    await sim.kill('d')
+    sim.network.partition(['a', 'b'], ['c', 'd'])
+    const wiped = await sim.open('d', { storage: memoryStorage(), join: 'c' })
+    await sim.run(10)
+
+    // c catches up and becomes the leader. Its connection to d stays open, so no handshake reveals the lost disk.
+    sim.network.heal()
+    for (const id of ['a', 'b']) {
+      sim.network.cut('d', id)
+      sim.network.cut(id, 'd')
+    }
+    await sim.makeLeader('c')
+    expect(storeIdAt('c')).toBe(lostStoreId)
+    const peer = sim.leader.node.status().peers.find(({ id }) => id === 'd')
+    expect(peer).toMatchObject({ lostStore: true, refusal: null })
+
+    sim.network.heal()
+    await sim.until(() => wiped.health().ready, 3 * ALIVE_MS)
+    expect(sim.warnings).toContainEqual(expect.stringMatching(/^c: A process came back without its disk/))
+    expect(wiped.map('arrivals').has('d')).toBe(true)
+  })
+
+  it('a joining process whose first request times out skips the members that have exited since it probed them', {
+    tags: 'slow',
+  }, async () => {
+    await sim.bootstrap(['a', 'b', 'c', 'd', 'e'])
+    await sim.makeLeader('a')
+    const asked = new Set<string>()
+    const transport = sim.network.transport('new')
+    const send = transport.send.bind(transport)
+    transport.send = (to, message) => {
+      if (message.type === 'membershipRequest') asked.add(to.id)
+      if (to.id !== 'b') send(to, message)
+    }
+
+    // All three addresses answer the probe. Then b and c exit, before the request to b arrives.
+    await sim.open('new', { join: ['b', 'c', 'a'], transport })
+    await sim.until(() => asked.has('b'))
+    for (const id of ['b', 'c']) await sim.kill(id)
+
+    // An unanswered request is abandoned after 800 ms, so there is time for only one.
+    await sim.run(1_200)
+    expect(sim.members).toContain('new')
+    expect([...asked]).toEqual(['b', 'a'])
   })
 })
 
