@@ -1,8 +1,10 @@
 // Generates the figures in the README and on the results page, from the results that `npm run bench:results` has
 // published. Don't edit them by hand: run `node scripts/readme-figures.mjs`. A row that wasn't measured is left out.
-import { readFileSync, writeFileSync } from 'node:fs'
+// With `--check`, it writes nothing and exits with 1 on any difference.
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { writeOrCheck } from './docs/write-or-check.mjs'
 
 const RESULTS = 'benchmarks/measurements.jsonl'
 const BLOCK = /(<!-- figures: node scripts\/readme-figures\.mjs -->\n)[^]*?(<!-- end of figures -->)/
@@ -240,5 +242,6 @@ function rounded(value) {
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   const root = fileURLToPath(new URL('..', import.meta.url))
-  for (const page of Object.keys(PAGES)) writeFileSync(join(root, page), withFigures(root, page))
+  const files = new Map(Object.keys(PAGES).map((page) => [page, withFigures(root, page)]))
+  writeOrCheck(files, { root, command: 'node scripts/readme-figures.mjs' })
 }

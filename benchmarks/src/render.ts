@@ -36,21 +36,34 @@ export function renderResults({ directory, page, sections }: OptionsOf<'render'>
   }
   const before = readFileSync(page, 'utf8')
   const folder = page.replace(/\.md$/, '')
-  const charts = new Map<string, string>()
   const resultsFile = `${folder}.jsonl`
   const kept = sections.length > 0 ? readPublished(resultsFile) : []
   const reports = NAMES.flatMap((name) => {
     if (!names.includes(name)) return kept.filter(({ benchmark }) => benchmark === name)
     return [publishedPartOf(JSON.parse(readFileSync(fileOf(name), 'utf8')) as Report)]
   })
-  const columns = ['', 'target', 'figure', 'floor', 'goal', 'measured by']
-  const targets = tableLines({ title: 'Figures, floors and goals', columns, rows: reports.flatMap(targetRows) })
-  const details = reports.flatMap((report) => reportLines(report, basename(folder), charts))
-  writeFileSync(page, replaceResults(before, ['## Targets', ...targets, '## Measurements', ...details].join('\n')))
+  const { text, charts } = renderPage(before, reports, basename(folder))
+  writeFileSync(page, text)
   writePublished(resultsFile, reports)
   if (charts.size > 0) mkdirSync(folder, { recursive: true })
   for (const [file, svg] of charts) writeFileSync(join(dirname(page), file), svg)
   return [page, resultsFile, ...[...charts.keys()].map((file) => join(dirname(page), file))]
+}
+
+/**
+ * Returns the page with the reports between its markers, and its charts by their paths relative to the page.
+ * @throws UsageError if the page has no markers
+ */
+export function renderPage(
+  page: string,
+  reports: readonly Published[],
+  chartFolder: string,
+): { readonly text: string; readonly charts: ReadonlyMap<string, string> } {
+  const charts = new Map<string, string>()
+  const columns = ['', 'target', 'figure', 'floor', 'goal', 'measured by']
+  const targets = tableLines({ title: 'Figures, floors and goals', columns, rows: reports.flatMap(targetRows) })
+  const details = reports.flatMap((report) => reportLines(report, chartFolder, charts))
+  return { text: replaceResults(page, ['## Targets', ...targets, '## Measurements', ...details].join('\n')), charts }
 }
 
 /** Returns a report's rows in the table of performance targets. */

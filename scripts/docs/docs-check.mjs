@@ -1,12 +1,14 @@
-// `npm run docs:check`: verifies the documentation against the code. Code samples must run, links must resolve, the
-// reference must match the types, and figures and commands must be reproducible. Prints one line per check, with the
+// `npm run docs:check`: verifies the documentation against the code. Code samples must run, links must resolve,
+// generated pages must be up to date, and figures and commands must be reproducible. Prints one line per check, with the
 // file and line of each failure, and exits with 1 if any check fails.
 import { spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { runChecks } from '../lint/run-checks.mjs'
 import { blocksNotRun, blocksOf } from './docs-check/blocks.mjs'
+import { GENERATED_PAGES } from './generated-pages.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const TESTS = [
@@ -60,6 +62,7 @@ if (process.argv.length > 2) {
   console.error('usage: npm run docs:check (it has no options)')
   process.exit(process.argv[2] === '--help' ? 0 : 2)
 }
+const arePagesCurrent = await runChecks(GENERATED_PAGES)
 console.error('running the programs of the documentation; this takes some minutes ...')
 const directory = mkdtempSync(join(tmpdir(), 'helios-docs-check-'))
 try {
@@ -81,7 +84,7 @@ try {
     )
   }
   if (code !== 0) console.log(`\n${printed.slice(Math.max(0, printed.search(/^.*Failed (?:Tests|Suites)/m)))}`)
-  process.exitCode = code === 0 && idle.length === 0 ? 0 : 1
+  process.exitCode = arePagesCurrent && code === 0 && idle.length === 0 ? 0 : 1
 } finally {
   rmSync(directory, { recursive: true, force: true })
 }

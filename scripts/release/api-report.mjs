@@ -76,13 +76,13 @@ try {
 }
 
 for (const { file, gone, added } of changed) {
-  console.log(`${file.slice(root.length)}: ${gone.length} lines gone, ${added.length} added`)
+  console.log(`${file.slice(root.length)}: ${gone.length} lines removed, ${added.length} added`)
   for (const line of gone) console.log(`- ${line}`)
   for (const line of added) console.log(`+ ${line}`)
 }
 if (isCheck && changed.length > 0) {
   console.error(
-    'The public types are not those of test/golden/api. What is gone breaks programs that use it; if the change is meant, `npm run api` writes it down.',
+    'The API reports in test/golden/api are stale. If you meant to change the public types, run `npm run api`. A removed line may break programs that use it.',
   )
   process.exitCode = 1
 }

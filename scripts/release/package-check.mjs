@@ -1,5 +1,6 @@
 // Checks the package as users will install it: packs it into a temporary directory, inspects its contents, and runs
 // publint on its package.json and attw on its types. Exits with 1 on any problem. Needs a built dist.
+// `--skip-size` leaves out the size budgets, for a run in which `npm run lint` checks them.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -119,6 +120,7 @@ function problemsByAttw(tarball) {
   return status === 0 ? [] : [`attw ended with ${status}:\n${stdout}${stderr}`]
 }
 
+const skipsSize = process.argv.includes('--skip-size')
 const directory = mkdtempSync(join(tmpdir(), 'helios-raft-package-'))
 try {
   const { tarball, paths, sizeBytes } = await packLibrary(directory)
@@ -129,7 +131,7 @@ try {
     ...problemsOfImports(contents, paths),
     ...problemsOfLinks(contents, paths),
     ...problemsOfManifest(manifest),
-    ...problemsOfSize({ contents, manifest, paths, packedBytes: sizeBytes }),
+    ...(skipsSize ? [] : problemsOfSize({ contents, manifest, paths, packedBytes: sizeBytes })),
     ...(await problemsByPublint(tarball)),
     ...problemsByAttw(tarball),
   ]

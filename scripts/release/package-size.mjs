@@ -1,7 +1,7 @@
-// Size budgets for the package and for the JavaScript that each entry point loads. `npm run package:check` fails when
-// one is exceeded. Raising a limit needs a maintainer's approval.
+// Size budgets for the package and for the JavaScript that each entry point loads. `npm run lint` and
+// `npm run package:check` fail when one is exceeded. Raising a limit needs a maintainer's approval.
 import { statSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, posix } from 'node:path'
 import { filesOf } from '../build/bundle-library.mjs'
 
 /** Maximum tarball size, in bytes. Like the limits of the entry points, it is slightly above the current size. */
@@ -34,24 +34,27 @@ const loadedBytes = (entry) => bytesOf([...filesOf(entry)])
 /** Prints all sizes, and returns a message for each exceeded limit. */
 export function problemsOfSize({ contents, manifest, paths, packedBytes }) {
   const entries = Object.entries(manifest.exports).filter(([, { default: file }]) => file !== undefined)
+  const unpackedBytes = bytesOf(paths.map((path) => join(contents, path)))
   const sizes = [
-    ['the packed file', packedBytes, PACKED_MAX],
-    ['the unpacked package', bytesOf(paths.map((path) => join(contents, path))), UNPACKED_MAX],
-    ...entries.map(([subpath, { default: file }]) => {
-      return [
-        join(manifest.name, subpath).replaceAll('\\', '/'),
-        loadedBytes(join(contents, file)),
-        LOADED_MAX[subpath] ?? 0,
-      ]
-    }),
+    { name: 'the packed file', size: packedBytes, limit: PACKED_MAX, constant: 'PACKED_MAX' },
+    { name: 'the unpacked package', size: unpackedBytes, limit: UNPACKED_MAX, constant: 'UNPACKED_MAX' },
+    ...entries.map(([subpath, { default: file }]) => ({
+      name: `the code that ${posix.join(manifest.name, subpath)} loads`,
+      size: loadedBytes(join(contents, file)),
+      limit: LOADED_MAX[subpath] ?? 0,
+      constant: `LOADED_MAX['${subpath}']`,
+    })),
   ]
-  for (const [name, bytes, limit] of sizes) console.log(`${kilobytes(bytes)} of ${kilobytes(limit)}  ${name}`)
-  return [...sizes, ['the package', paths.length, FILES_MAX, 'files']]
-    .filter(([, size, limit]) => size > limit)
-    .map(
-      ([name, size, limit, unit = 'bytes']) =>
-        `${name} has grown to ${size} ${unit}, and ${limit} are allowed. Make it smaller: raising a limit in scripts/release/package-size.mjs needs a maintainer's approval`,
-    )
+  for (const { name, size, limit } of sizes) console.log(`${kilobytes(size)} of ${kilobytes(limit)}  ${name}`)
+  const files = { name: 'the package', size: paths.length, limit: FILES_MAX, constant: 'FILES_MAX', unit: 'files' }
+  return [...sizes, files].filter(({ size, limit }) => size > limit).map(describeExcess)
+}
+
+function describeExcess({ name, size, limit, constant, unit = 'bytes' }) {
+  return (
+    `${name} has ${size} ${unit}, ${size - limit} above its budget of ${limit}. Make it smaller: ` +
+    `raising ${constant} in scripts/release/package-size.mjs needs a maintainer's approval.`
+  )
 }
 
 const kilobytes = (bytes) =>

@@ -1,21 +1,24 @@
-// Keeps `src` from growing. Comments, punctuation and line breaks don't count, so explanations and layout are free.
-import { readdirSync, readFileSync } from 'node:fs'
+// Tests the check that keeps `src` within its token budget.
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
-import { codeTokensOf } from './code-tokens.js'
+import { tempDirectory } from '../support/temp-directory.js'
 
-/** Raising the budget needs a maintainer's approval. */
-const BUDGET = 415_000
+const { codeTokensOf } = await import(new URL('../../scripts/lint/code-tokens.mjs', import.meta.url).href)
+const { checkTokens } = await import(new URL('../../scripts/lint/token-budget.mjs', import.meta.url).href)
 
-const SOURCES = fileURLToPath(new URL('../../src', import.meta.url))
-
-it('src stays within its token budget', { tags: 'slow' }, () => {
-  const tokenCount = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' })
-    .filter((path) => /\.[cm]?[jt]sx?$/.test(path))
-    .reduce((sum, path) => sum + codeTokensOf(readFileSync(join(SOURCES, path), 'utf8')), 0)
-  const advice = `Remove ${tokenCount - BUDGET} tokens from src. Raising the budget needs a maintainer's approval`
-  expect(tokenCount, advice).toBeLessThanOrEqual(BUDGET)
+it('the token budget accepts sources at the limit, and above it names the excess and where the limit is set', () => {
+  const root = tempDirectory('helios-tokens-')
+  mkdirSync(join(root, 'src/core'), { recursive: true })
+  writeFileSync(join(root, 'src/index.ts'), 'one(two)')
+  writeFileSync(join(root, 'src/core/rules.ts'), 'three(four, five)')
+  writeFileSync(join(root, 'src/README.md'), 'Prose is free.')
+  expect(checkTokens(root, 6)).toEqual({ isWithin: true, message: 'src has 5 tokens, 1 below its budget' })
+  expect(checkTokens(root, 5).isWithin).toBe(true)
+  expect(checkTokens(root, 4)).toEqual({
+    isWithin: false,
+    message: expect.stringMatching(/^src has 5 tokens, 1 above its budget of 4\..*scripts\/lint\/token-budget\.mjs/),
+  })
 })
 
 it.each([

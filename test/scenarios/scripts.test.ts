@@ -4,6 +4,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { runScript } from '../support/script.js'
 
+const UPDATE_COMMAND = 'UPDATE_SCRIPTS=1 npx vitest run test/scenarios/scripts.test.ts'
 const folder = new URL('.', import.meta.url)
 const scripts = readdirSync(folder).filter((name) => name.endsWith('.txt') && name !== 'scenario-names.txt')
 
@@ -16,7 +17,7 @@ describe('golden scripts', () => {
     it(`${name}: ${title.replace(/^# /, '')}`, () => {
       const now = runScript(script)
       if (process.env['UPDATE_SCRIPTS'] === '1') writeFileSync(file, now)
-      else expect(now).toBe(script)
+      else expect(now, `if the change is intended, run ${UPDATE_COMMAND}`).toBe(script)
     })
   }
 

@@ -1,9 +1,8 @@
-// Checks the API reference against the type declarations that it is generated from.
+// Checks the contents of the API reference. `npm run lint` checks that it is up to date.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { expect, it } from 'vitest'
-import { expectNoFaults } from './check-report.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const FOLDER = join(root, 'docs/reference/api')
@@ -26,19 +25,6 @@ function hasText(section: string): boolean {
   return lines.some((line) => line !== '' && !/^(?:\||- |#|\[Errors\]|More: |As in )/.test(line))
 }
 
-it('the API reference is up to date with the types and their doc comments', { tags: 'slow' }, () => {
-  const pages = pagesOf(root)
-  const shown = new Map(readdirSync(FOLDER).map((name) => [name, readFileSync(join(FOLDER, name), 'utf8')]))
-  const different = [...new Set([...pages.keys(), ...shown.keys()])].filter(
-    (name) => pages.get(name) !== shown.get(name),
-  )
-  const parts = [...pages.values()].flatMap((text) => text.match(/^#{2,3} /gm) ?? [])
-  const faults = different.map((name) => {
-    return `docs/reference/api/${name}:${firstDifference(pages.get(name) ?? '', shown.get(name) ?? '')}: npm run api:docs writes it anew`
-  })
-  expectNoFaults('reference equals the types', parts.length, faults)
-})
-
 it('the API index lists only names that exist at run time, and only those names have a constructor', {
   tags: 'slow',
 }, async () => {
@@ -58,9 +44,3 @@ it('the API index lists only names that exist at run time, and only those names 
   expect(constructed).toContain('RaftNode')
   expect(constructed.filter((name) => !values.includes(name))).toEqual([])
 })
-
-/** Returns the number of the first line that differs. */
-function firstDifference(due: string, shown: string): number {
-  const lines = shown.split('\n')
-  return 1 + due.split('\n').findIndex((line, at) => line !== lines[at])
-}

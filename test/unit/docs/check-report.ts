@@ -3,7 +3,7 @@
 import { appendFileSync } from 'node:fs'
 import { expect } from 'vitest'
 
-type CheckedKind = 'links resolve' | 'reference equals the types' | 'figures name their command' | 'commands exist'
+type CheckedKind = 'links resolve' | 'figures name their command' | 'commands exist'
 
 /** Records the check and expects no faults. Each fault includes its location as `page:line`. */
 export function expectNoFaults(kind: CheckedKind, count: number, faults: readonly string[]): void {

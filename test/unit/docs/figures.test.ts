@@ -1,7 +1,6 @@
 // Every performance figure must be reproducible: its section names the command that measures it.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { expectNoFaults } from './check-report.js'
@@ -39,11 +38,6 @@ it('every section with a performance figure names the command that measures it',
   const found = pages.flatMap((page) => figuresOf(read(page)))
   expect(found.length).toBeGreaterThan(10)
   expectNoFaults('figures name their command', found.length, faults)
-})
-
-it.each(['README.md', 'docs/reference/benchmark-results.md'])('%s shows the latest benchmark results', (page) => {
-  const root = fileURLToPath(new URL('../../..', import.meta.url))
-  expect(read(page), 'node scripts/readme-figures.mjs rewrites them').toBe(withFigures(root, page))
 })
 
 it('the README compares both stores with the fastest peer of each load, and shows the load under which helios-raft does worst', () => {

@@ -1,21 +1,20 @@
-// Checks that code quoted in the docs matches the sources. `UPDATE_QUOTES=1` updates the quotes instead; afterwards,
-// check that the surrounding text is still true.
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+// Checks that the generator of source quotations finds every quotation. `npm run lint` compares them with the sources.
 import { describe, expect, it } from 'vitest'
-import { filesIn, read } from './references.js'
-import { quotesOf, withUpdatedQuotes, sourceOf } from './quotes.js'
+import { read } from './references.js'
 
-const root = fileURLToPath(new URL('../../..', import.meta.url))
-const pages = filesIn('docs', /\.md$/).filter((page) => read(page).includes('<!-- quote:'))
-const HOW = 'UPDATE_QUOTES=1 npx vitest run test/unit/docs/quotes.test.ts renews the quotations'
+const { pagesWithQuotes, quotesOf, sourceOf, withUpdatedQuotes } = await import(
+  new URL('../../../scripts/docs/quotes/quoted-source.mjs', import.meta.url).href
+)
+const pages: readonly string[] = [...pagesWithQuotes().keys()]
 
 describe('source quotes in the docs', () => {
-  it.each(pages)('the code quoted in %s matches the sources', (page) => {
+  it('an outdated quotation is replaced by the current source', () => {
+    const pageWith = (code: string) => `<!-- quote: src/core/rules.ts mustDepart -->\n\`\`\`ts\n${code}\`\`\`\n`
+    expect(withUpdatedQuotes(pageWith('outdated\n'))).toBe(pageWith(sourceOf('src/core/rules.ts', 'mustDepart')))
+  })
+
+  it.each(pages)('each quotation marker in %s precedes a code block', (page) => {
     const text = read(page)
-    if (process.env['UPDATE_QUOTES'] === '1') writeFileSync(join(root, page), withUpdatedQuotes(text))
-    else expect(text, HOW).toBe(withUpdatedQuotes(text))
     expect(quotesOf(text).length, 'a marker stands right in front of its block').toBe(
       text.split('<!-- quote:').length - 1,
     )

@@ -21,8 +21,12 @@ it('the compatibility table has a row for each tested runtime and a column for e
     .split('\n')
     .filter((line) => line.startsWith('|'))
     .map((line) => line.split('|').map((cell) => cell.trim()))
-  expect(head.slice(2, -1)).toEqual(FEATURES.map(({ name }) => name))
-  expect(rows.map(([, name]) => name)).toEqual(RUNTIMES.map(({ name, version }) => `${name} ${version}`))
+  const advice = 'scripts/compat/README.md is stale: run `npm run runtimes`'
+  expect(head.slice(2, -1), advice).toEqual(FEATURES.map(({ name }) => name))
+  expect(
+    rows.map(([, name]) => name),
+    advice,
+  ).toEqual(RUNTIMES.map(({ name, version }) => `${name} ${version}`))
 })
 
 it('the oldest Node.js versions that package.json allows are among the tested runtimes', async () => {

@@ -1,0 +1,19 @@
+// `npm run lint`: runs the linters, and checks the budgets and the generated files. Exits with 1 if any check fails,
+// after running all of them. Needs all projects built.
+import { GENERATED_PAGES } from '../docs/generated-pages.mjs'
+import { runChecks } from './run-checks.mjs'
+
+const ESLINT_CACHE = ['--cache', '--cache-strategy=content', '--cache-location=node_modules/.cache/eslint/']
+
+/** The slowest come first, so that the others run beside them. */
+const CHECKS = {
+  ESLint: ['eslint', '--concurrency=auto', ...ESLINT_CACHE, '.'],
+  'package budgets': ['node', 'scripts/release/size-check.mjs'],
+  oxlint: ['oxlint', '--type-aware'],
+  knip: ['knip'],
+  'API reports': ['node', 'scripts/release/api-report.mjs', '--check'],
+  'token budget': ['node', 'scripts/lint/token-budget.mjs'],
+  ...GENERATED_PAGES,
+}
+
+process.exitCode = (await runChecks(CHECKS)) ? 0 : 1
