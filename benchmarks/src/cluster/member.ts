@@ -6,10 +6,7 @@ import { importFrom, THIS_CHECKOUT } from './checkouts.js'
 
 const OPEN_MS = 60_000
 const BURST = 64
-/**
- * The number of concurrent calls in the warm-up. After half this many, a cluster asks to switch to the state machine
- * version that batches calls into one log entry.
- */
+/** The number of writes in the warm-up. */
 const CALLS = 20_000
 
 /** Returns loopback addresses for up to three members, named `a`, `b` and `c`. */
@@ -28,10 +25,10 @@ export async function openMember(checkout: string, options: ClusterOptions): Pro
 }
 
 /**
- * Makes enough concurrent writes for the cluster to start batching writes into shared log entries. Otherwise batching
- * would start in the middle of a measurement, or not at all. Every measured checkout makes the same number of writes,
- * so that all are equally warmed up.
- * @throws Error if the cluster runs this checkout and doesn't start batching. Other checkouts may be too old to batch.
+ * Warms up the cluster with bursts of writes, so that V8 has compiled the write path before a measurement. Every
+ * measured checkout makes the same number of writes, so that all are equally warmed up.
+ * @throws Error if the cluster runs this checkout and the last burst doesn't share log entries. Other checkouts may be
+ * too old to batch.
  */
 export async function reachSteadyState(cluster: Cluster, checkout: string): Promise<void> {
   const map = cluster.map('steady-state')

@@ -70,7 +70,7 @@ export async function startCluster(
   const set: Writer = { clock, write: (value) => map.set(nextKey(), value) }
   const put: Writer = { clock, write: (value) => database.put(nextKey(), value) }
   await clock.runUntil(put.write(new Uint8Array(1)), 1)
-  await reachSteadyState(set)
+  await warmUp(set)
   await makeLeader(leader.node, clock)
   return { set, put }
 }
@@ -100,8 +100,8 @@ function withCommitsBetweenTurns(state: LevelState, clock: StillClock): LevelSta
   return state
 }
 
-/** Concurrent calls share entries only in a state version that a cluster may request as late as after 10,000 of them. */
-async function reachSteadyState({ clock, write }: Writer): Promise<void> {
+/** The write budget was measured after this warm-up, so a change here may shift its figures. */
+async function warmUp({ clock, write }: Writer): Promise<void> {
   const value = new Uint8Array(1)
   for (let burst = 0; burst < 11; burst++) {
     await clock.runUntil(Promise.all(Array.from({ length: 1_000 }, () => write(value))), 1)
