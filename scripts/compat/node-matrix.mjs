@@ -20,7 +20,7 @@ async function tracesOf(version, seeds) {
 
 const seeds = process.argv[2] ?? '60'
 if (!/^[1-9]\d{0,5}$/.test(seeds)) {
-  console.error(`'${seeds}' is no number of seeds\nusage: npm run sim:matrix -- [SEEDS]`)
+  console.error(`SEEDS must be an integer from 1 to 999999, but is '${seeds}'\nusage: npm run sim:matrix -- [SEEDS]`)
   process.exit(2)
 }
 const hashes = new Set()

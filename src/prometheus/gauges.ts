@@ -90,7 +90,7 @@ export const NODE_READINGS: readonly Reading<[RaftStatus, NodeParts]>[] = [
   },
   {
     name: 'raft_uncommitted_bytes',
-    help: 'Payload that was proposed here and is not appended yet, on the leader also not applied',
+    help: 'Bytes proposed on this node and not yet in the log, plus on the leader the bytes of entries not yet applied',
     read: (status) => status.uncommittedBytes,
   },
   {
