@@ -21,9 +21,9 @@ export interface ClusterRules {
    */
   isStalled(facts: { readonly hasLease: boolean; readonly idleChecks: number }): boolean
   /** Returns the voters that the closing voter `id` demotes so that the others keep a majority. */
-  votersToRetire(seen: readonly MemberHealth[], id: string): readonly string[]
+  votersToRetire(memberHealth: readonly MemberHealth[], id: string): readonly string[]
   /** Returns the ids of the members that should vote, or null if nothing should change. */
-  wantedVoters(seen: readonly MemberHealth[], wanted: number): readonly string[] | null
+  wantedVoters(memberHealth: readonly MemberHealth[], voterTarget: number): readonly string[] | null
 }
 
 export const clusterRules: ClusterRules = {

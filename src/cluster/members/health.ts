@@ -23,10 +23,10 @@ interface OwnState {
 }
 
 export function healthOf(membersView: MembersView, own: OwnState): Omit<CurrentHealth, 'ready' | 'wanted'> {
-  const { status, seen, outgoing } = membersView
+  const { status, memberHealth, outgoing } = membersView
   // Until this process has caught up and registered, it doesn't know which members are alive.
   const isInside = own.presence.isAlive(status.id) && !own.isStalled
-  const incoming = seen.filter(({ votes }) => votes)
+  const incoming = memberHealth.filter(({ votes }) => votes)
   const silent = isInside ? [...incoming, ...outgoing].filter(({ isResponsive }) => !isResponsive) : []
   const missing = [...new Set(silent.map(({ id }) => id))]
   const majorityZone = majorityZoneOf(incoming)
@@ -54,15 +54,15 @@ export function healthOf(membersView: MembersView, own: OwnState): Omit<CurrentH
   )
   const answer = `${voters.filter(({ isResponsive }) => isResponsive).length} of ${countOf(voters.length)} ${voters.length === 1 ? 'answers' : 'answer'}`
   const more = ['none may fail', 'one more may fail'][faultTolerance] ?? `${faultTolerance} more may fail`
-  const missingNonVoters = seen
+  const missingNonVoters = memberHealth
     .filter(({ id, votes, isStalled }) => !votes && (isStalled || own.presence.wasDeclaredDead(id)))
     .map(({ id }) => id)
     .filter((id) => !missing.includes(id))
   const sentences = [`${answer}: ${more}`]
   if (missing.length > 0) sentences.push(`Missing: ${quoteIds(missing)}`)
   if (missingNonVoters.length > 0) sentences.push(`Missing non-voters: ${quoteIds(missingNonVoters)}`)
-  const spares = seen.filter(({ votes, tags, isResponsive }) => !votes && tags?.votes === 'may' && isResponsive)
-  if (voterCount === 1 && spares.length === 1 && membersView.wanted > 1) {
+  const spares = memberHealth.filter(({ votes, tags, isResponsive }) => !votes && tags?.votes === 'may' && isResponsive)
+  if (voterCount === 1 && spares.length === 1 && membersView.voterTarget > 1) {
     const spare = quoteIds(spares.map(({ id }) => id))
     sentences.push(`${spare} is a spare: writes are confirmed by one disk until a third process joins`)
   }
@@ -97,11 +97,11 @@ export function withStuckTasks(health: CurrentHealth, overruns: Overruns): Curre
 /**
  * Returns the warning to log if closing this voter loses the quorum while other processes keep running; otherwise null.
  */
-export function quorumLossWarning(id: string, seen: readonly MemberHealth[]): string | null {
-  const voters = seen.filter(({ votes }) => votes)
+export function quorumLossWarning(id: string, memberHealth: readonly MemberHealth[]): string | null {
+  const voters = memberHealth.filter(({ votes }) => votes)
   const keepsRunning = (one: MemberHealth): boolean => one.isResponsive && one.id !== id
   const isLast = voters.some((voter) => voter.id === id) && failureTolerance(voters, keepsRunning) === -1
-  if (!isLast || !seen.some(keepsRunning)) return null
+  if (!isLast || !memberHealth.some(keepsRunning)) return null
   const left = voters.filter(keepsRunning).length
   const down = voters.filter((voter) => !voter.isResponsive && voter.id !== id).map((voter) => voter.id)
   const text = `After this ${left} of ${countOf(voters.length)} ${left === 1 ? 'is' : 'are'} left, and nothing can be written`

@@ -54,7 +54,7 @@ export class Members {
     const health = healthOf(membersView, { presence, isStalled, isExcluded })
     const excluded = excludedIds(engine.state)
     const ready = this.#readiness.isReady(membersView, health)
-    const current = { ...health, ...(excluded.length > 0 && { excluded }), wanted: membersView.wanted, ready }
+    const current = { ...health, ...(excluded.length > 0 && { excluded }), wanted: membersView.voterTarget, ready }
     return withStuckTasks(current, engine.overruns)
   }
 
@@ -114,13 +114,13 @@ export class Members {
 
   /** Returns why the cluster couldn't continue without this member, and how to fix that; null if it could continue. */
   #problemWithout(id: string): string | null {
-    const { seen, wanted } = this.#monitor.view()
-    const others = seen.filter((one) => one.id !== id && !one.isExcluded)
+    const { memberHealth, voterTarget } = this.#monitor.view()
+    const others = memberHealth.filter((one) => one.id !== id && !one.isExcluded)
     const voters = others.filter(({ votes }) => votes)
-    const isVoter = seen.some((one) => one.id === id && one.votes)
+    const isVoter = memberHealth.some((one) => one.id === id && one.votes)
     const spares = others.filter(({ votes, tags, isResponsive }) => !votes && tags?.votes === 'may' && isResponsive)
     // A member with `leadership: 'avoid'` (a tiebreaker) can't replace the last voter, unless the option `voters` is 1.
-    const hasSpare = spares.some(({ tags }) => voters.length > 0 || wanted === 1 || tags?.leadership !== 'avoid')
+    const hasSpare = spares.some(({ tags }) => voters.length > 0 || voterTarget === 1 || tags?.leadership !== 'avoid')
     if (!isVoter || hasSpare || failureTolerance(voters, ({ isResponsive }) => isResponsive) >= 0) return null
     if (voters.length === 0) return 'it is the last voter. Start another process with a directory first'
     const down = voters.filter(({ isResponsive }) => !isResponsive).map((voter) => voter.id)

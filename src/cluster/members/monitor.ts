@@ -29,11 +29,11 @@ const MAX_TRACKED = 1_024
 
 export interface MembersView {
   readonly status: RaftStatus
-  readonly seen: readonly MemberHealth[]
+  readonly memberHealth: readonly MemberHealth[]
   /** During joint consensus, the old voters, who also need a quorum. Otherwise empty. */
   readonly outgoing: readonly MemberHealth[]
   /** Target number of voters: an odd number. */
-  readonly wanted: number
+  readonly voterTarget: number
 }
 
 export class MemberMonitor {
@@ -47,7 +47,7 @@ export class MemberMonitor {
   /** When each member was added, or when this process started if that is later. */
   readonly #knownSince = new BoundedMap<string, { readonly addedAt: number; readonly at: number }>(MAX_TRACKED)
   #changes = 0
-  #leadsSince = 0
+  #leaderChangedAt = 0
   #committed: Configuration | null = null
 
   constructor(engine: Engine, tags: MemberTags) {
@@ -63,7 +63,7 @@ export class MemberMonitor {
       this.#onChange()
     })
     node.on('leader', () => {
-      this.#leadsSince = clock.now()
+      this.#leaderChangedAt = clock.now()
       this.#onChange()
     })
   }
@@ -71,7 +71,7 @@ export class MemberMonitor {
   /** How long this node has known the current leader, in ms; infinite while there is none. */
   get leaderKnownMs(): number {
     const { node, clock } = this.engine
-    return node.status().leader === null ? Number.POSITIVE_INFINITY : clock.now() - this.#leadsSince
+    return node.status().leader === null ? Number.POSITIVE_INFINITY : clock.now() - this.#leaderChangedAt
   }
 
   /**
@@ -82,7 +82,7 @@ export class MemberMonitor {
     const { node, clock, state, aliveMs } = this.engine
     const status = node.status()
     this.#stalls.observe(status)
-    const ledMs = node.isLeader ? clock.now() - this.#leadsSince : 0
+    const ledMs = node.isLeader ? clock.now() - this.#leaderChangedAt : 0
     const context = {
       status: by === 'log' ? { ...status, peers: [] } : status,
       presence: this.presence,
@@ -93,15 +93,15 @@ export class MemberMonitor {
       knownMs: (member: Member) => this.#knownMs(member),
     }
     const { members, votersOutgoing } = status.configuration
-    const seen = assessMembers(members, context)
+    const memberHealth = assessMembers(members, context)
     const outgoing = assessMembers(votersOutgoing, context)
     const given = node.isLeader || status.leader === null ? this.tags.voters : tagsOf(status.leader)?.voters
     // Without an explicit `voters` option, the target is at least the current number of voters, so that no voter is
     // demoted.
-    const usual = Math.max(DEFAULT_VOTERS, seen.filter(({ votes }) => votes).length)
-    const eligible = seen.filter(({ votes, tags, isGone }) => votes || (tags?.votes === 'may' && !isGone))
+    const usual = Math.max(DEFAULT_VOTERS, memberHealth.filter(({ votes }) => votes).length)
+    const eligible = memberHealth.filter(({ votes, tags, isGone }) => votes || (tags?.votes === 'may' && !isGone))
     const target = Math.max(given ?? usual, requestedVoters(eligible))
-    return { status, seen, outgoing, wanted: target + 1 - (target % 2) }
+    return { status, memberHealth, outgoing, voterTarget: target + 1 - (target % 2) }
   }
 
   /**

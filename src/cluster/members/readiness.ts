@@ -53,13 +53,13 @@ export class Readiness {
 
   #isSafe(membersView: MembersView, { faultTolerance, voters }: Counts): boolean {
     const { tags, presence, engine } = this.#monitor
-    const { status, wanted } = membersView
+    const { status, voterTarget } = membersView
     if (!status.ready || !status.quorumOk || !presence.isAlive(status.id)) return false
     if (tags.votes !== 'may') return true
     if (voters >= 3 && (faultTolerance <= 0 || this.#awaitsVoters)) return false
     // A process that joins a cluster of two voters is always promoted, so it isn't ready until its promotion. A process
     // that joins a sole voter stays a non-voter.
-    if (status.suffrage !== 'voter' && voters === 2 && wanted > 2) return false
+    if (status.suffrage !== 'voter' && voters === 2 && voterTarget > 2) return false
     if (!this.#monitor.isVoterChangePending(status) && !this.#isDueVote(membersView)) return true
     // Limit the wait for a promotion, so that it can't block a rollout. The leader knows more about the other members,
     // and may never make the change that this process expects.
@@ -67,8 +67,8 @@ export class Readiness {
     return engine.clock.now() - this.#awaitsVoteSince >= GONE * engine.aliveMs
   }
 
-  #isDueVote({ status, seen, wanted }: MembersView): boolean {
+  #isDueVote({ status, memberHealth, voterTarget }: MembersView): boolean {
     if (status.suffrage === 'voter') return false
-    return this.#monitor.engine.rules.wantedVoters(seen, wanted)?.includes(status.id) === true
+    return this.#monitor.engine.rules.wantedVoters(memberHealth, voterTarget)?.includes(status.id) === true
   }
 }

@@ -99,10 +99,10 @@ export class SelfRegistration {
     })
   }
 
-  async #step({ status, seen, wanted }: MembersView, call: CallOptions): Promise<void> {
+  async #step({ status, memberHealth, voterTarget }: MembersView, call: CallOptions): Promise<void> {
     const { engine, presence } = this.#monitor
     const { node, clock, liveness, aliveMs } = engine
-    const tags = { ...this.#monitor.tags, keepsSpare: keepsSpare(seen, node.id) }
+    const tags = { ...this.#monitor.tags, keepsSpare: keepsSpare(memberHealth, node.id) }
     if (status.configuration.members.length === 0) return
     const own = status.configuration.members.find(({ id }) => id === node.id)
     this.#recordExclusion(status)
@@ -130,7 +130,7 @@ export class SelfRegistration {
     else if (own.suffrage === 'learner' && tags.votes === 'may' && !leaderHasAutopilot(status)) {
       // A leader on an older release doesn't promote learners automatically, so this process requests its own
       // promotion.
-      if (seen.filter(({ votes }) => votes).length < wanted) await node.promote(node.id, call)
+      if (memberHealth.filter(({ votes }) => votes).length < voterTarget) await node.promote(node.id, call)
     }
   }
 
@@ -150,7 +150,9 @@ export class SelfRegistration {
     const { rules } = engine
     const { status: first } = this.#monitor.view()
     // During an election no heartbeat reaches the log, so a healthy spare would wrongly appear silent.
-    const healthyIds = new Set(this.#monitor.view('log').seen.flatMap(({ id, isHealthy }) => (isHealthy ? id : [])))
+    const healthyIds = new Set(
+      this.#monitor.view('log').memberHealth.flatMap(({ id, isHealthy }) => (isHealthy ? id : [])),
+    )
     const assumeHealthy = (one: MemberHealth): MemberHealth =>
       healthyIds.has(one.id) && presence.isAlive(one.id) ? { ...one, isResponsive: true, isHealthy: true } : one
     if (tags.votes !== 'may' || (first.leader !== null && !leaderHasAutopilot(first))) return
@@ -158,11 +160,11 @@ export class SelfRegistration {
     // entry to be applied, so that any such promotion is visible here.
     if (first.suffrage === 'learner') await engine.tick({ signal })
     while (!signal.aborted) {
-      const { status, seen, wanted } = this.#monitor.view('log')
+      const { status, memberHealth, voterTarget } = this.#monitor.view('log')
       const isChanging = this.#monitor.isVoterChangePending(status)
       if (
         !isChanging &&
-        (status.suffrage !== 'voter' || rules.wantedVoters(seen.map(assumeHealthy), wanted) === null)
+        (status.suffrage !== 'voter' || rules.wantedVoters(memberHealth.map(assumeHealthy), voterTarget) === null)
       ) {
         return
       }
@@ -176,7 +178,8 @@ export class SelfRegistration {
     const { node, rules, logger } = engine
     // Use this process's current tags, because those in the configuration may be from its previous start.
     const withOwnTags = (one: MemberHealth): MemberHealth => (one.id === node.id ? { ...one, tags } : one)
-    const next = (): string | undefined => rules.votersToRetire(this.#monitor.view().seen.map(withOwnTags), node.id)[0]
+    const next = (): string | undefined =>
+      rules.votersToRetire(this.#monitor.view().memberHealth.map(withOwnTags), node.id)[0]
     for (let id = next(); id !== undefined && !signal.aborted; id = next()) {
       const retired = id
       const demote = async (): Promise<void> => {
@@ -195,15 +198,15 @@ export class SelfRegistration {
   async #warnOfQuorumLoss(): Promise<void> {
     const { engine, presence } = this.#monitor
     const { node, logger } = engine
-    const unregistered = this.#monitor.view().seen.flatMap(({ id }) => (presence.isAlive(id) ? [] : id))
-    const seen = await this.#countVoters()
+    const unregistered = this.#monitor.view().memberHealth.flatMap(({ id }) => (presence.isAlive(id) ? [] : id))
+    const memberHealth = await this.#countVoters()
     // A process that has just started registers only once it has caught up, which may happen during the wait.
     const isRunning = ({ id, isResponsive }: MemberHealth): boolean =>
       !presence.hasClosed(id) && (isResponsive || (unregistered.includes(id) && presence.isAlive(id)))
     const warningNow = (): string | null =>
       quorumLossWarning(
         node.id,
-        seen.map((one) => ({ ...one, isResponsive: isRunning(one) })),
+        memberHealth.map((one) => ({ ...one, isResponsive: isRunning(one) })),
       )
     const wait = { what: 'the others to close', timeoutMs: OTHERS_CLOSING_MS }
     await this.#monitor.until(() => warningNow() === null, wait).catch(() => {})
@@ -224,20 +227,20 @@ export class SelfRegistration {
   async #countVoters(): Promise<readonly MemberHealth[]> {
     const { engine, presence } = this.#monitor
     const { node, aliveMs } = engine
-    const { status, seen } = this.#monitor.view()
+    const { status, memberHealth } = this.#monitor.view()
     if (!status.quorumOk || status.suffrage !== 'voter') return []
-    const voters = seen.filter(({ votes }) => votes)
+    const voters = memberHealth.filter(({ votes }) => votes)
     const others = voters.filter(({ id, isResponsive }) => isResponsive && id !== node.id)
     const majority = Math.floor(voters.length / 2) + 1
-    if (others.length < majority) return seen
+    if (others.length < majority) return memberHealth
     const counting = node.replicas(status.lastApplied, majority + 1, { timeoutMs: aliveMs * VOTER_PROBE_RATIO })
     const count = await counting.catch(() => majority + 1)
-    if (count !== majority) return seen
+    if (count !== majority) return memberHealth
     // The leader has just answered, however old its last heartbeat is.
     const silentMs = ({ id }: MemberHealth): number => (id === status.leader?.id ? -1 : presence.silentMs(id))
     const byAge = others.toSorted((one, other) => silentMs(one) - silentMs(other))
     const down = byAge.slice(count - 1)
-    return seen.map((one) => (down.includes(one) ? { ...one, isResponsive: false } : one))
+    return memberHealth.map((one) => (down.includes(one) ? { ...one, isResponsive: false } : one))
   }
 
   async #within(ms: number, work: (signal: AbortSignal) => Promise<void>): Promise<void> {
@@ -260,9 +263,9 @@ export class SelfRegistration {
 }
 
 /** Whether this process is the sole voter, and another member could vote. */
-function keepsSpare(seen: readonly MemberHealth[], id: string): boolean {
-  const isSoleVoter = seen.every((one) => one.votes === (one.id === id))
-  return isSoleVoter && seen.some(({ votes, tags, isGone }) => !votes && tags?.votes === 'may' && !isGone)
+function keepsSpare(memberHealth: readonly MemberHealth[], id: string): boolean {
+  const isSoleVoter = memberHealth.every((one) => one.votes === (one.id === id))
+  return isSoleVoter && memberHealth.some(({ votes, tags, isGone }) => !votes && tags?.votes === 'may' && !isGone)
 }
 
 /** Whether the leader runs a release of this library that promotes and demotes members automatically. */

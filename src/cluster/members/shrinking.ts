@@ -25,8 +25,8 @@ export function hasResigned({ hasClosed, tags }: MemberHealth): boolean {
  * Returns the voters to demote when voter `id` closes, so that the running voters keep a majority. The list is in order
  * of demotion and ends with `id`. It is empty if nothing should change.
  */
-export function votersToRetire(seen: readonly MemberHealth[], id: string): readonly string[] {
-  const voters = seen.filter(({ votes }) => votes)
+export function votersToRetire(memberHealth: readonly MemberHealth[], id: string): readonly string[] {
+  const voters = memberHealth.filter(({ votes }) => votes)
   const keepsRunning = (voter: MemberHealth): boolean => voter.isResponsive && voter.id !== id
   const resigned = voters.filter(hasResigned).map((voter) => voter.id)
   if (!resigned.includes(id) || failureTolerance(voters, keepsRunning) >= 0) return []

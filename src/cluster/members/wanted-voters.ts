@@ -13,16 +13,16 @@ const MAX_SPARES = 9
 
 /**
  * Returns the ids of the members that should vote, or null if nothing should change.
- * @param wanted - the target number of voters, an odd number
+ * @param voterTarget - the target number of voters, an odd number
  */
-export function wantedVoters(seen: readonly MemberHealth[], wanted: number): readonly string[] | null {
-  const voters = seen.filter(({ votes }) => votes)
-  let best = { set: voters, score: [...scoreOf(voters, wanted), 0] }
-  for (const [out, into] of exchangesOf(voters, sparesAmong(seen))) {
+export function wantedVoters(memberHealth: readonly MemberHealth[], voterTarget: number): readonly string[] | null {
+  const voters = memberHealth.filter(({ votes }) => votes)
+  let best = { set: voters, score: [...scoreOf(voters, voterTarget), 0] }
+  for (const [out, into] of exchangesOf(voters, sparesAmong(memberHealth))) {
     const set = [...voters.filter((voter) => !out.includes(voter)), ...into]
-    const score = [...scoreOf(set, wanted), -out.length - into.length]
-    const exchange = { voters, set, out, wanted }
-    if (isBetter(score, best.score) && isAllowed(exchange) && keepsZones(exchange, seen)) best = { set, score }
+    const score = [...scoreOf(set, voterTarget), -out.length - into.length]
+    const exchange = { voters, set, out, voterTarget }
+    if (isBetter(score, best.score) && isAllowed(exchange) && keepsZones(exchange, memberHealth)) best = { set, score }
   }
   return best.set === voters ? null : best.set.map(({ id }) => id)
 }
@@ -45,8 +45,8 @@ function exchangesOf(
  * Returns the non-voting members that may be promoted. The newest come first, because a rolling deployment stops the
  * older ones next. They are also interleaved by zone: one from each zone comes before a second from any zone.
  */
-function sparesAmong(seen: readonly MemberHealth[]): readonly MemberHealth[] {
-  const spares = seen.filter(
+function sparesAmong(memberHealth: readonly MemberHealth[]): readonly MemberHealth[] {
+  const spares = memberHealth.filter(
     ({ votes, tags, isHealthy, isGone }) => !votes && tags?.votes === 'may' && isHealthy && !isGone,
   )
   const youngestFirst = spares.toSorted((one, other) => other.addedAt - one.addedAt)
@@ -59,14 +59,14 @@ function sparesAmong(seen: readonly MemberHealth[]): readonly MemberHealth[] {
  * Scores a set of voters. Scores compare lexicographically, and higher is better. A voter that has been silent only
  * briefly still counts as available, because it is probably restarting.
  */
-function scoreOf(set: readonly MemberHealth[], wanted: number): readonly number[] {
+function scoreOf(set: readonly MemberHealth[], voterTarget: number): readonly number[] {
   const staying = set.filter(stays)
   const inOneZone = Math.max(
     0,
     ...staying.map((one) => staying.filter((other) => sharesFailureDomain(one, other)).length),
   )
   const hasZones = staying.some((voter) => zoneOf(voter) !== undefined)
-  const tolerance = Math.min(failureTolerance(set, stays), maxFailures(wanted))
+  const tolerance = Math.min(failureTolerance(set, stays), maxFailures(voterTarget))
   return [
     Math.min(tolerance, 1),
     // Rank surviving the loss of any one zone above surviving a second machine failure, because the machines of a zone
@@ -74,9 +74,9 @@ function scoreOf(set: readonly MemberHealth[], wanted: number): readonly number[
     Number(tolerance >= 1 && zonesOf(set).every((zone) => survivesZone(set, zone, stays))),
     tolerance,
     // Prefer at least two running voters, so that acknowledged writes are on two disks.
-    Math.min(staying.length, wanted, 2),
+    Math.min(staying.length, voterTarget, 2),
     Number(set.length < MIN_VOTERS || set.length % 2 === 1),
-    -Math.max(0, set.length - wanted),
+    -Math.max(0, set.length - voterTarget),
     staying.length - set.length,
     Number(hasZones && staying.length - inOneZone > set.length / 2),
     hasZones ? -inOneZone : 0,
@@ -87,26 +87,26 @@ interface Exchange {
   readonly voters: readonly MemberHealth[]
   readonly set: readonly MemberHealth[]
   readonly out: readonly MemberHealth[]
-  readonly wanted: number
+  readonly voterTarget: number
 }
 
-function isAllowed({ voters, set, out, wanted }: Exchange): boolean {
+function isAllowed({ voters, set, out, voterTarget }: Exchange): boolean {
   // Also check fault tolerance counting only the members that respond right now, because the new voter set might drop
   // the responsive ones.
   const toleranceNow = (some: readonly MemberHealth[]): number =>
     failureTolerance(some, ({ isResponsive }) => isResponsive)
-  if (toleranceNow(set) < Math.max(0, Math.min(toleranceNow(voters), maxFailures(wanted)))) return false
+  if (toleranceNow(set) < Math.max(0, Math.min(toleranceNow(voters), maxFailures(voterTarget)))) return false
   // Don't grow from one voter to two, because writes would stop if either failed. The exception is when the option
   // `members` lists exactly these two: the user then wants two copies of the data.
   if (voters.length === 1 && set.length === 2 && !set.every(({ tags }) => tags?.members === 2)) return false
   // Never make a member with `leadership: 'avoid'` (a tiebreaker) the sole voter, because it must not hold the only
   // up-to-date copy of the data.
-  if (set.length === 1 && wanted > 1 && set[0]?.tags?.leadership === 'avoid') return false
+  if (set.length === 1 && voterTarget > 1 && set[0]?.tags?.leadership === 'avoid') return false
   const lost = voters.length - set.length
   // Add voters only while all voters are responsive. A new member may be meant to replace a dead voter, and enlarging
   // the set would keep the dead voter in it.
-  if (lost <= 0) return lost === 0 || (set.length <= wanted && set.every(({ isResponsive }) => isResponsive))
-  if (set.length >= wanted) return true
+  if (lost <= 0) return lost === 0 || (set.length <= voterTarget && set.every(({ isResponsive }) => isResponsive))
+  if (set.length >= voterTarget) return true
   // A rolling deployment temporarily adds voters beyond the requested number. Such surplus voters are dropped once they
   // have shut down. Going below the requested number requires voters that closed with `shrinkOnClose`. A voter that
   // merely stopped responding is never dropped.
@@ -117,9 +117,9 @@ function isAllowed({ voters, set, out, wanted }: Exchange): boolean {
 }
 
 /** Returns whether the new set of voters survives the loss of any zone whose loss the current set survives. */
-function keepsZones({ voters, set, wanted }: Exchange, seen: readonly MemberHealth[]): boolean {
+function keepsZones({ voters, set, voterTarget }: Exchange, memberHealth: readonly MemberHealth[]): boolean {
   // Fewer than three voters tolerate no failure, so there is no zone tolerance to preserve.
-  if (Math.min(voters.length, wanted) < MIN_VOTERS) return true
+  if (Math.min(voters.length, voterTarget) < MIN_VOTERS) return true
   const keeps = (counts: (voter: MemberHealth) => boolean): boolean =>
     zonesOf(set).every((zone) => survivesZone(set, zone, counts) || !survivesZone(voters, zone, counts))
   if (!keeps(stays) || !keeps(({ isResponsive }) => isResponsive)) return false
@@ -130,7 +130,7 @@ function keepsZones({ voters, set, wanted }: Exchange, seen: readonly MemberHeal
   // only member of the third zone is restarting. The added voters couldn't be demoted when that member returns, because
   // the cluster would then tolerate fewer machine failures.
   const grows = set.length >= voters.length + 2
-  const eligible = seen.filter(({ tags, isExcluded }) => !isExcluded && (tags === null || tags.votes === 'may'))
+  const eligible = memberHealth.filter(({ tags, isExcluded }) => !isExcluded && (tags === null || tags.votes === 'may'))
   return !grows || majorityZoneOf(set) === undefined || countFailureDomains(eligible) < MIN_VOTERS
 }
 
