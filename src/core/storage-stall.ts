@@ -1,7 +1,7 @@
 // Handles a stalled disk (H87). A leader with a stalled disk keeps sending heartbeats, so it is never replaced, but it
 // applies none of the commands that it accepts. It therefore transfers leadership automatically with TimeoutNow (thesis
-// §3.10), to a voter that has proved to be faster. The backoff doubles each time, or no leader would last when every
-// disk is slow (H125). A follower with a stalled disk doesn't campaign.
+// §3.10), to a voter that has proved to be faster. It first waits for `patienceMs`, which doubles with each transfer, or
+// no leader would last when every disk is slow (H125). A follower with a stalled disk doesn't campaign.
 import type { Core } from './core.js'
 import type { StorageStalledEvent } from './event.js'
 import { isResponsive } from './progress.js'
@@ -11,8 +11,8 @@ import { beginTransfer, mostUpToDate } from './transfer.js'
 import type { NodeId } from './types.js'
 
 /**
- * The disk counts as healthy again once no write has stalled for this multiple of the current leadership transfer
- * backoff. A single timely write could be luck.
+ * The disk counts as healthy again once no write has stalled for this multiple of `patienceMs`. A single timely
+ * write could be luck.
  */
 const HEALTHY_AFTER_FACTOR = 10
 
@@ -25,7 +25,7 @@ export function onStorageStalled(core: Core, { tookMs, limitMs }: StorageStalled
   checkStorageStall(core)
 }
 
-/** Records a completed log write. Resets the stall history and its backoff after a long period without stalls. */
+/** Records a completed log write. Resets the stall history and `patienceMs` after a long period without stalls. */
 export function recordWriteCompleted(state: CoreState): void {
   const { storageStall } = state
   if (storageStall === NO_STALL) return

@@ -16,11 +16,7 @@ export function snapshotChunks(snapshot: SnapshotData): AsyncIterable<Uint8Array
 /** Concatenates the chunks. Each is copied when it arrives, because its source may reuse the buffer. */
 export async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const pieces: Uint8Array[] = []
-  let sizeBytes = 0
-  for await (const chunk of chunks) {
-    pieces.push(new Uint8Array(chunk))
-    sizeBytes += chunk.length
-  }
+  for await (const chunk of chunks) pieces.push(new Uint8Array(chunk))
   return joined(pieces)
 }
 

@@ -49,7 +49,7 @@ export interface MemberRow {
 export const NO_RESPONSE = 'does not answer'
 
 /** The node to contact, and the credentials to use. */
-interface Asked {
+interface AdminClientOptions {
   readonly node: Address
   readonly login?: Login | undefined
 }
@@ -75,7 +75,7 @@ export class AdminClient {
   /** `host:port`, for messages. */
   readonly address: string
 
-  private constructor({ node }: Asked, trust: Trust | null, key: SigningKey | null) {
+  private constructor({ node }: AdminClientOptions, trust: Trust | null, key: SigningKey | null) {
     this.#client = new NodeClient({ trust: () => trust, key: async () => key })
     this.#trust = trust
     this.#key = key
@@ -84,11 +84,11 @@ export class AdminClient {
   }
 
   /** Reads the password and CA files, and creates a client. Rejects with StartError. */
-  static async open(asked: Asked): Promise<AdminClient> {
-    const { user, password, trust } = await credentialsOf(asked.login)
+  static async open(options: AdminClientOptions): Promise<AdminClient> {
+    const { user, password, trust } = await credentialsOf(options.login)
     const key = password === null ? null : await signingKeyOf(password)
     const identity = { name: user, right: 'admin' as const }
-    return new AdminClient(asked, trust, key === null ? null : { identity, key })
+    return new AdminClient(options, trust, key === null ? null : { identity, key })
   }
 
   /**

@@ -14,7 +14,7 @@ import { unsettled } from './settled.js'
  */
 const HIDDEN_MS = 3_000
 /** Time allowed for the initial members to rejoin, as a multiple of `aliveMs`. */
-const REJOINED = 30
+const REJOIN_TIMEOUT_FACTOR = 30
 
 /**
  * Restarts all initial members with empty disks, unless no process with a disk would survive. A cluster that began with
@@ -24,53 +24,59 @@ export async function emptyFounders(fleet: Fleet, random: SimulationRandom): Pro
   fleet.onEvent = () => {}
   if (fleet.settings.shape.voters === 1) await growToThree(fleet)
   const { cluster, configuration } = fleet
-  const founders = [...fleet.pods.values()].filter(({ id }) => cluster.isListed(id))
-  const survivors = fleet.running.filter((pod) => !founders.includes(pod))
+  const initialMembers = [...fleet.pods.values()].filter(({ id }) => cluster.isListed(id))
+  const survivors = fleet.running.filter((pod) => !initialMembers.includes(pod))
   if (survivors.every(({ tags }) => tags.votes === 'diskless')) return
   const hasQuorum = isQuorumOf(configuration, (id) => survivors.some((pod) => pod.id === id))
   // The leader dials only members, and the autopilot may remove one that has been down at any moment.
-  const willBeDialled = founders.every(
+  const willBeDialled = initialMembers.every(
     ({ id, state }) => state !== 'down' && configuration.members.some((member) => member.id === id),
   )
   fleet.recordEvent('world', 'emptyFounders')
-  for (const pod of founders) {
+  for (const pod of initialMembers) {
     if (pod.state !== 'down') fleet.kill(pod)
     cluster.process(pod.id)?.wipe()
   }
-  if (hasQuorum && willBeDialled && random.chance(0.5)) await restartWithoutJoin(fleet, founders)
-  else await restartHidden(fleet, { founders, survivors, random })
-  const areBack = (): boolean => founders.every((pod) => pod.heardAtMs !== null && fleet.isSound(pod))
+  if (hasQuorum && willBeDialled && random.chance(0.5)) await restartWithoutJoin(fleet, initialMembers)
+  else await restartHidden(fleet, { initialMembers, survivors, random })
+  const areBack = (): boolean => initialMembers.every((pod) => pod.heardAtMs !== null && fleet.isSound(pod))
   if (!hasQuorum) await fleet.run(1)
-  else if (await fleet.poll(REJOINED, areBack)) cluster.coverage.count('deployments.emptyFounders.rejoined')
-  else cluster.invariants.fail('liveness', 'no liveness: the initial members have not rejoined with their empty disks')
+  else if (await fleet.poll(REJOIN_TIMEOUT_FACTOR, areBack)) {
+    cluster.coverage.count('deployments.emptyFounders.rejoined')
+  } else
+    cluster.invariants.fail('liveness', 'no liveness: the initial members have not rejoined with their empty disks')
 }
 
 async function growToThree(fleet: Fleet): Promise<void> {
   while (fleet.running.filter(mayVote).length < 3 && fleet.running.length < MAX_PROCESSES) await fleet.add('may')
-  await fleet.poll(REJOINED, () => unsettled(fleet) === null && fleet.running.every(isReady))
+  await fleet.poll(REJOIN_TIMEOUT_FACTOR, () => unsettled(fleet) === null && fleet.running.every(isReady))
 }
 
 /**
  * Restarts the initial members without `join`. They then know no other address, and depend on being dialled by the
  * leader.
  */
-async function restartWithoutJoin(fleet: Fleet, founders: readonly Pod[]): Promise<void> {
+async function restartWithoutJoin(fleet: Fleet, initialMembers: readonly Pod[]): Promise<void> {
   const { cluster } = fleet
-  await fleet.poll(REJOINED, () => cluster.leader !== null)
+  await fleet.poll(REJOIN_TIMEOUT_FACTOR, () => cluster.leader !== null)
   fleet.foundersHaveJoin = false
-  for (const pod of founders) await fleet.start(pod)
+  for (const pod of initialMembers) await fleet.start(pod)
   cluster.coverage.count('deployments.emptyFounders.withoutJoin')
 }
 
 async function restartHidden(
   fleet: Fleet,
-  { founders, survivors, random }: { founders: readonly Pod[]; survivors: readonly Pod[]; random: SimulationRandom },
+  {
+    initialMembers,
+    survivors,
+    random,
+  }: { initialMembers: readonly Pod[]; survivors: readonly Pod[]; random: SimulationRandom },
 ): Promise<void> {
   const hindrance = random.pick(['cut', 'pause'] as const)
   for (const pod of survivors) fleet.isolate(pod, hindrance)
   fleet.isDnsFailing = random.chance(0.5)
   fleet.cluster.coverage.count(`deployments.emptyFounders.${fleet.isDnsFailing ? 'failingDns' : 'slowCluster'}`)
-  for (const pod of random.shuffle(founders)) await fleet.start(pod)
+  for (const pod of random.shuffle(initialMembers)) await fleet.start(pod)
   await fleet.run(HIDDEN_MS / fleet.settings.aliveMs)
   fleet.isDnsFailing = false
   for (const pod of survivors) fleet.isolate(pod, null)
