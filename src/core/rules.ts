@@ -40,7 +40,7 @@ export interface Rules {
   followerCommit(leaderCommit: LogIndex, lastVerified: LogIndex): LogIndex
   /** §5.3: returns the highest index stored on a majority, based on each voter's matchIndex (H31, H32). */
   replicatedIndex(quorum: Quorum, matchIndexOf: (id: NodeId) => LogIndex): LogIndex
-  /** §5.4.2: replicas are counted only for entries of the leader's own term (figure 8, H21). */
+  /** §5.4.2: replicas are counted only for entries of the leader's own term (figure 8). */
   countsForCommit(entryTerm: Term, currentTerm: Term): boolean
   /** §5.3: a follower acknowledges the last entry of the message, never the last entry of its own log (H25). */
   acknowledgedIndex(prevLogIndex: LogIndex, entries: readonly LogEntry[]): LogIndex
@@ -76,10 +76,7 @@ export interface Rules {
    * gone without acknowledging entries when some were lost (H132).
    */
   isCutOffFromEntries(lostAfterMs: number, patienceMs: number): boolean
-  /**
-   * Returns whether a large forwarded proposal has waited long enough for the follower to report it to the leader
-   * (H132).
-   */
+  /** Returns whether a large forwarded proposal has waited long enough for the follower to report it to the leader. */
   isForwardOverdue(waitedMs: number, electionTimeoutMs: number): boolean
   /** §6, raft-dev 2015: no configuration is appended before an entry of the leader's own term is committed (H39). */
   mayChangeMembers(commitIndex: LogIndex, termFirstIndex: LogIndex): boolean
@@ -97,10 +94,7 @@ export interface Rules {
   isOwnStore(expected: string, own: string): boolean
   /** Thesis §6.4.1: a voter that promised a leader a lease won't help replace it until the promise expires (H117). */
   isPromiseKept(now: number, promisedUntil: number): boolean
-  /**
-   * A lease is promised only once a duration at least as long is durable. Otherwise a restart would lose the promise
-   * (H69).
-   */
+  /** A lease is promised only once a duration at least as long is durable. Otherwise a restart would lose the promise. */
   isPromiseDurable(leaseMs: number, durableMs: number): boolean
   /** Thesis §6.4.1: a lease starts when the leader sent the heartbeat, never when the response arrived (H68). */
   leaseBegins(sentMs: number, receivedMs: number): number

@@ -19,6 +19,11 @@ it('every export in the API reference has a description', () => {
   expect(silent).toEqual([])
 })
 
+it('the API reference cites no hazard number, because the list of hazards is not in the package', () => {
+  const text = readdirSync(FOLDER).map((name) => readFileSync(join(FOLDER, name), 'utf8'))
+  expect(text.join('').match(/^.*\bH\d+\b.*$/gm)).toBeNull()
+})
+
 /** Returns whether the section has any prose besides the declaration. */
 function hasText(section: string): boolean {
   const [, ...lines] = section.replace(/^```[^]*?^```$/gm, '').split('\n')
