@@ -38,11 +38,6 @@ const RULES: readonly Rule[] = [
     example: 'cpSync(from, to, { recursive: true })',
   },
   {
-    pattern: /\b(?:runIf|skipIf)\(process\.platform/,
-    advice: 'skip with has(), which prints the reason',
-    example: "it.skipIf(process.platform === 'win32')",
-  },
-  {
     pattern: /\b(?:spawn|execFile)(?:Sync)?\(\s*'|\bexecSync\(|\bshell: true/,
     guard: /\bhas\('(?:openssl|mkfifo|linux)'\)/,
     advice: 'start process.execPath without a shell, or check for the program with has()',

@@ -10,6 +10,7 @@ import { consoleLogger } from 'helios-raft'
 import { LevelState, type LevelStateOptions, ReplicatedLevel } from 'helios-raft/abstract-level'
 import { openCluster } from 'helios-raft/cluster'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { freeAddresses } from '../../support/free-addresses.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { errorOf } from '../../support/test-cluster.js'
@@ -71,7 +72,7 @@ describe('a LevelState', () => {
     expect(String(await warning)).toContain('verifies all its tables')
   })
 
-  it.skipIf(process.platform === 'win32')(
+  it.runIf(has('unixShell'))(
     'when file descriptors run out, a LevelState makes commits, commands and gets wait, and fails a range read instead of skipping a LevelDB table',
     async () => {
       const limited = [

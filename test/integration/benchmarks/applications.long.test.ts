@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { beforeAll, describe, expect, it } from 'vitest'
 import type { Report, Table } from '../../../benchmarks/src/report/report.js'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
@@ -29,7 +30,7 @@ function measuredRows(table: Table | undefined): readonly unknown[] {
   return rows?.map(([label]) => label) ?? []
 }
 
-describe.runIf(process.platform === 'linux')('the benchmarks of applications', { timeout: TIMEOUT_MS }, () => {
+describe.runIf(has('linux'))('the benchmarks of applications', { timeout: TIMEOUT_MS }, () => {
   // Build the benchmarks here, because `npm test` doesn't.
   beforeAll(() => node('node_modules/typescript-native/bin/tsc', '-b', 'benchmarks').then(() => {}), TIMEOUT_MS)
 

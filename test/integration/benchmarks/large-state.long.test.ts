@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { beforeAll, describe, expect, it } from 'vitest'
 import type { Cell, Report } from '../../../benchmarks/src/report/report.js'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
@@ -27,7 +28,7 @@ function column({ tables }: Report, name: string): readonly (Cell | undefined)[]
   return table.rows.map((row) => row[table.columns.indexOf(name)])
 }
 
-describe.runIf(process.platform === 'linux')('the large-state benchmark', { timeout: TIMEOUT_MS }, () => {
+describe.runIf(has('linux'))('the large-state benchmark', { timeout: TIMEOUT_MS }, () => {
   // Build the benchmarks here, because `npm test` doesn't.
   beforeAll(() => node(COMPILER, '-b', 'benchmarks').then(() => {}), TIMEOUT_MS)
 

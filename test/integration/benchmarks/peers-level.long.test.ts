@@ -7,6 +7,7 @@ import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { packCheckouts } from '../../../benchmarks/src/cluster/packages.js'
 import type { Report } from '../../../benchmarks/src/report/report.js'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
@@ -16,7 +17,7 @@ function node(args: readonly string[], env = process.env): Promise<{ readonly st
   return promisify(execFile)(process.execPath, args, { cwd: ROOT, timeout: TIMEOUT_MS, env })
 }
 
-describe.runIf(process.platform === 'linux')('bench:peers --level', { timeout: TIMEOUT_MS }, () => {
+describe.runIf(has('linux'))('bench:peers --level', { timeout: TIMEOUT_MS }, () => {
   it('without Go, bench:peers --level skips etcd, measures every other load and removes its data', async () => {
     // Build the benchmarks here, because `npm test` doesn't.
     await node(['node_modules/typescript-native/bin/tsc', '-b', 'benchmarks'])

@@ -3,7 +3,7 @@
 //
 //   BULLMQ_CALLS=20000 npm test -- test/integration/bullmq    more calls; BULLMQ_FIRST_SEED for other ones
 //   BULLMQ_SEED=17 npm test -- test/integration/bullmq        one seed, with all its calls in a failure
-import { spawn, spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createRedisBackend } from 'bullmq'
@@ -11,6 +11,7 @@ import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
 import { bullmqBackend } from 'helios-raft/bullmq'
 import { openCluster } from 'helios-raft/cluster'
 import { expect, it, onTestFinished } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { freePorts } from '../../support/free-addresses.js'
 import { SeededRandom } from '../../support/seeded-random.js'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -24,8 +25,6 @@ const ONLY_SEED = process.env['BULLMQ_SEED']
 const CALLS_PER_SEED = 50
 const STARTED = 1_800_000_000_001
 
-const hasRedis = spawnSync('redis-server', ['--version']).status === 0
-if (!hasRedis) console.log('skipped: redis-server is not installed (Debian: apt install redis-server)')
 /** Whether `npm run bullmq` is testing another BullMQ release, whose behaviour may differ from the reviewed one. */
 const isOtherRelease = process.env['BULLMQ_FOLDER'] !== undefined
 
@@ -111,7 +110,7 @@ async function runSeed(seed: number, connection: object, tally: Tally): Promise<
   }
 }
 
-it.skipIf(!hasRedis || isOtherRelease)(
+it.runIf(has('redisServer') && !isOtherRelease)(
   `${CALLS} random BullMQ calls have the same effect on the cluster as on Redis, apart from the known differences`,
   { timeout: 90_000 + 300 * CALLS },
   async () => {

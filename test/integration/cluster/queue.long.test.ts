@@ -3,9 +3,10 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { poll } from '../../support/poll.mjs'
 import { AppProcesses } from './deployments/fleet.mjs'
-import { buildRelease, hasRevision, ROOT } from '../upgrade/release.mjs'
+import { buildRelease, ROOT } from '../upgrade/release.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const INITIAL_MEMBERS = ['a', 'b', 'c']
@@ -117,7 +118,7 @@ test.each([
 })
 
 // A shallow clone doesn't have the earlier release.
-test.skipIf(!hasRevision(EARLIER))(
+test.runIf(has('gitHistory'))(
   'queue.add fails with RAFT_VERSION, naming the outdated member, until all members are upgraded',
   { timeout: 600_000 },
   async () => {

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
 import { openCluster } from 'helios-raft/cluster'
 import { afterEach, describe, expect, it } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { poll } from '../../support/poll.mjs'
 import { cleanUp, killOnCleanUp } from '../docs/samples.js'
 
@@ -21,7 +22,7 @@ async function started(how = '') {
   return { child, ended, says }
 }
 
-describe.skipIf(process.platform === 'win32')('signals: true', () => {
+describe.runIf(has('unixSignals'))('signals: true', () => {
   it.each(['SIGTERM', 'SIGINT'] as const)(
     "with openCluster's `signals` option, %s closes every open cluster before the process terminates with that signal",
     async (signal) => {

@@ -6,8 +6,9 @@ import { MemoryNetwork, memoryStorage } from 'helios-raft'
 import { openCluster } from 'helios-raft/cluster'
 import { statusPage } from 'helios-raft/status-page'
 import { afterAll, afterEach, describe, expect, it, onTestFinished } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { startSlowCluster } from '../../support/slow-cluster.js'
-import { CHROMIUM, closeBrowser, closePages, open } from '../support/browser.js'
+import { closeBrowser, closePages, open } from '../support/browser.js'
 
 afterEach(closePages)
 afterAll(closeBrowser)
@@ -33,7 +34,7 @@ async function listen(handler: ReturnType<typeof statusPage>) {
   return { state, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/` }
 }
 
-describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 120_000 }, () => {
+describe.runIf(has('chromium'))('the status page in Chromium', { timeout: 120_000 }, () => {
   it('the status page is green while the cluster is healthy, and its queue table fits a phone screen', async () => {
     const { cluster, url } = await serve()
     await cluster.queue('a-queue-with-a-name-that-is-too-long-for-a-phone').add({})

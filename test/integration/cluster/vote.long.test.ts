@@ -3,9 +3,10 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { RaftStatus } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { poll } from '../../support/poll.mjs'
 import { cleanUp, root } from '../docs/samples.js'
-import { hasMachines, Machine, Network, stopMachines } from '../support/machines/machine.js'
+import { Machine, Network, stopMachines } from '../support/machines/machine.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const TWO = { a: 'a:7100', b: 'b:7100' }
@@ -52,7 +53,7 @@ async function ask<T>(id: 'a' | 'b', path: string): Promise<T> {
 const statusOf = (id: 'a' | 'b'): Promise<RaftStatus> => ask(id, '/status')
 const membersOf = async (id: 'a' | 'b') => (await statusOf(id)).configuration.members.map((member) => member.id)
 
-describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
+describe.runIf(has('linux'))('helios-raft vote', { timeout: 240_000 }, () => {
   it('with two servers and a `helios-raft vote` tiebreaker node, the surviving server keeps accepting writes when the leader is killed', async () => {
     await startServers(TWO)
     machines.vote.start(JOIN)

@@ -1,5 +1,5 @@
 // Tests the migration script of the BullMQ guide, which moves jobs from a real redis-server into a cluster.
-import { spawn, spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { createRedisBackend, FlowProducer, Queue, setDefaultBackendFactory, Worker } from 'bullmq'
@@ -7,12 +7,12 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { bullmqBackend } from 'helios-raft/bullmq'
 import { openCluster } from 'helios-raft/cluster'
 import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { importExample } from './guide-examples.js'
 import { cleanUp, killOnCleanUp } from './samples.js'
 
 const HOUR_MS = 3_600_000
-const hasRedis = spawnSync('redis-server', ['--version']).status === 0
 
 type MoveJobs = (name: string, redis: object) => Promise<Record<string, number>>
 
@@ -25,7 +25,7 @@ async function startRedis(): Promise<{ readonly path: string }> {
   return { path }
 }
 
-describe.skipIf(!hasRedis)('migrating BullMQ jobs from Redis', () => {
+describe.runIf(has('redisServer'))('migrating BullMQ jobs from Redis', () => {
   let connection: { readonly path: string }
   let from: Queue
   let to: Queue

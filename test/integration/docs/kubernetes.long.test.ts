@@ -3,9 +3,10 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { parseAllDocuments } from 'yaml'
+import { has } from '../../support/facilities.js'
 import { poll } from '../../support/poll.mjs'
 import { cleanUp, root } from './samples.js'
-import { hasMachines, Machine, Network, stopMachines } from '../support/machines/machine.js'
+import { Machine, Network, stopMachines } from '../support/machines/machine.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 interface Manifest {
@@ -238,7 +239,7 @@ it.each([set, deployment])(
   },
 )
 
-it.runIf(hasMachines)(
+it.runIf(has('linux'))(
   'rolling updates of the Deployment and StatefulSet, and scaling the StatefulSet, lose no write and fail no request; liveness probes pass even without a quorum',
   async () => {
     const podsOf = (manifest: Manifest, first = 0, length = manifest.spec.replicas): Pod[] =>

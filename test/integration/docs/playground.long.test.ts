@@ -10,9 +10,10 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import type { Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { CHROMIUM, closeBrowser, closePages, open, type OpenPage } from '../support/browser.js'
+import { closeBrowser, closePages, open, type OpenPage } from '../support/browser.js'
 import { hiddenParts, obscuredLabels } from '../support/playground-geometry.js'
 import { SCENES } from '../../../playground/src/scenes/index.js'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
@@ -33,7 +34,7 @@ let site = ''
 const asked: string[] = []
 
 beforeAll(async () => {
-  if (CHROMIUM === null) return
+  if (!has('chromium')) return
   directory = tempDirectory('playground-')
   await promisify(execFile)(process.execPath, [join(ROOT, 'playground/build.mjs'), join(directory, 'playground.html')])
   server = createServer((request, response) => {
@@ -84,7 +85,7 @@ async function take(page: Page, name: string): Promise<void> {
   await writeFile(new URL(`${name}.webp`, PICTURES), Buffer.from(data, 'base64'))
 }
 
-describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_000 }, () => {
+describe.runIf(has('chromium'))('the playground in Chromium', { timeout: 360_000 }, () => {
   it('the playground runs from a file with only the keyboard: a leader is elected, killed and replaced', async () => {
     const { page, complaints } = await playground('')
     await stepUntil(page, /leads term 1/)

@@ -1,20 +1,17 @@
 // Tests one small round of `npm run endurance` on the built package, and a run that must fail.
-import { spawn, spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { describe, expect, test } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const PROGRAM = fileURLToPath(new URL('../../tools/dist/endurance/endurance-main.js', import.meta.url))
 /** The run has deadlines of its own, whose messages say more. */
 const TIMEOUT_MS = 1_200_000
-
-const canMount = [['--mount'], ['--user', '--map-root-user', '--mount']].some(
-  (flags) => spawnSync('unshare', [...flags, 'true']).status === 0,
-)
 
 async function run(...args: readonly string[]) {
   const directory = tempDirectory()
@@ -24,7 +21,7 @@ async function run(...args: readonly string[]) {
   return { code: await exit, stdout, stderr, left: readdirSync(directory) }
 }
 
-describe.skipIf(!canMount)('npm run endurance (needs unshare)', () => {
+describe.runIf(has('mountNamespace'))('npm run endurance', () => {
   test(
     'a LevelState keeps every value through reboots, a long iterator, a backup, a replaced member, a slow link and large writes',
     async () => {

@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { MemoryNetwork, memoryStorage, RaftNode, type RaftStorage } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { expect, onTestFinished, test } from 'vitest'
+import { has } from '../../support/facilities.js'
 
 const MIB = 1024 * 1024
 const VOLUME_MIB = 128
@@ -16,27 +17,17 @@ const TOLERANCE_BYTES = 3 * MIB
 /** Incompressible, and larger than a LevelDB block, so each copy takes its full size on disk. */
 const COMMAND = createHash('shake256', { outputLength: MIB / 4 }).digest()
 
-/** Mounts a small volume and returns its path, or null if this process can't mount. */
-function tryMount(): string | null {
+/** Mounts a small volume and returns its path. */
+function mount(): string {
   const path = mkdtempSync(join(tmpdir(), 'helios-headroom-'))
-  try {
-    execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${VOLUME_MIB}m`, 'tmpfs', path], { stdio: 'ignore' })
-    return path
-  } catch {
-    rmSync(path, { recursive: true })
-    return null
-  }
+  execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${VOLUME_MIB}m`, 'tmpfs', path])
+  return path
 }
 
 function unmount(path: string): void {
   execFileSync('umount', ['--lazy', path])
   rmSync(path, { recursive: true })
 }
-
-const probe = tryMount()
-const canMount = probe !== null
-if (canMount) unmount(probe)
-else console.warn('the test of compaction headroom is skipped: only root on Linux can mount a small disk')
 
 async function startNode(id: string, network: MemoryNetwork, storage: RaftStorage) {
   const node = new RaftNode<Uint8Array, void>({
@@ -53,10 +44,10 @@ async function startNode(id: string, network: MemoryNetwork, storage: RaftStorag
   return node
 }
 
-test.skipIf(!canMount)(
+test.runIf(has('mount'))(
   'a levelStorage follower on 128 MiB becomes full instead of stopping, and catches up once the volume is enlarged',
   async () => {
-    const volume = tryMount()!
+    const volume = mount()
     onTestFinished(() => unmount(volume))
     const network = new MemoryNetwork()
     const leader = await startNode('leader', network, memoryStorage())

@@ -3,7 +3,7 @@
 // (H78, H86). With a reserve, it keeps running.
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { mkdirSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import {
@@ -18,6 +18,7 @@ import {
 import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
 import { afterAll, afterEach, describe, expect, test } from 'vitest'
+import { has } from '../../support/facilities.js'
 
 const STORES: readonly (readonly [string, (directory: string) => RaftStorage])[] = [
   ['level', (directory) => levelStorage({ directory })],
@@ -29,20 +30,6 @@ const VALUE_BYTES = 32 * 1024
 
 const root = mkdtempSync(join(tmpdir(), 'helios-full-'))
 const mounted: string[] = []
-const canMount = tryMount('probe')
-if (!canMount) console.warn('tests of full disks are skipped: only root on Linux can mount a small one')
-
-function tryMount(name: string): boolean {
-  const path = join(root, name)
-  mkdirSync(path)
-  try {
-    execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${SMALL_MIB}m`, 'tmpfs', path], { stdio: 'ignore' })
-    mounted.push(path)
-    return true
-  } catch {
-    return false
-  }
-}
 
 function unmountAll(): void {
   for (const path of mounted.splice(0)) execFileSync('umount', ['--lazy', path])
@@ -50,9 +37,9 @@ function unmountAll(): void {
 
 /** Mounts a small disk that can be enlarged after it has filled up. */
 function smallDisk(): { readonly path: string; enlarge(): void } {
-  const name = `disk-${mounted.length}-${process.hrtime.bigint()}`
-  if (!tryMount(name)) throw new Error('a file system could be mounted a moment ago, and now it can not')
-  const path = join(root, name)
+  const path = mkdtempSync(join(root, 'disk-'))
+  execFileSync('mount', ['-t', 'tmpfs', '-o', `size=${SMALL_MIB}m`, 'tmpfs', path])
+  mounted.push(path)
   return {
     path,
     enlarge: () => void execFileSync('mount', ['-o', `remount,size=${LARGE_MIB}m`, path]),
@@ -123,7 +110,7 @@ afterAll(() => {
   rmSync(root, { recursive: true, force: true })
 })
 
-describe.skipIf(!canMount).each(STORES)('the %s store on a full disk', (_, storage) => {
+describe.runIf(has('mount')).each(STORES)('the %s store on a full disk', (_, storage) => {
   test('a single node stops with RAFT_STORAGE on a full disk, and restarts with all acknowledged writes once there is space', async () => {
     const disk = smallDisk()
     const network = new MemoryNetwork()
@@ -219,7 +206,7 @@ describe.skipIf(!canMount).each(STORES)('the %s store on a full disk', (_, stora
   })
 })
 
-describe.skipIf(!canMount).each([
+describe.runIf(has('mount')).each([
   // The guide's minimum. A compaction that lags behind the writes takes up to about 25 tables of 1 MiB, which must fit
   // in a quarter of the reserve.
   ['level', levelStorage, { sizeMib: 64, limits: { diskReserveBytes: 128 * 1024 * 1024 } }],

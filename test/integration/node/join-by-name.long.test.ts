@@ -8,8 +8,8 @@ import { type Logger, memoryStorage } from 'helios-raft'
 import { type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { TcpTransport } from 'helios-raft/tcp'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { poll } from '../../support/poll.mjs'
-import { hasMachines } from '../support/machines/machine.js'
 import { makeAuthority, tlsFor } from '../tcp/certificates.js'
 
 const MEMBER = '127.0.0.1'
@@ -49,7 +49,7 @@ async function open(options: ClusterOptions, lines: string[] = []): ReturnType<t
   return cluster
 }
 
-it.runIf(hasMachines).each(['a secret', 'certificates'])(
+it.runIf(has('linux')).each(['a secret', 'certificates'])(
   'a process that authenticates with %s joins through a DNS name with several addresses, without waiting for an unresponsive address to time out',
   async (way) => {
     const authority = await makeAuthority()
@@ -70,7 +70,7 @@ it.runIf(hasMachines).each(['a secret', 'certificates'])(
   },
 )
 
-it.runIf(hasMachines)(
+it.runIf(has('linux'))(
   "a process that joins through a DNS name logs no error when the name also resolves to the process's own address",
   async () => {
     const { port } = await silentServer()

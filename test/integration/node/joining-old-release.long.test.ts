@@ -4,8 +4,9 @@ import { pathToFileURL } from 'node:url'
 import { memoryStorage, RaftNode } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { expect, it, onTestFinished } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { Counter } from '../../support/counter.js'
-import { buildRelease, FIRST_RELEASE, hasRevision } from '../upgrade/release.mjs'
+import { buildRelease, FIRST_RELEASE } from '../upgrade/release.mjs'
 
 type Library = Pick<typeof import('helios-raft'), 'RaftNode' | 'memoryStorage'> &
   Pick<typeof import('helios-raft/tcp'), 'TcpTransport'>
@@ -14,7 +15,7 @@ type Library = Pick<typeof import('helios-raft'), 'RaftNode' | 'memoryStorage'> 
 const timings = { electionTimeoutMs: 1_000, heartbeatIntervalMs: 100 }
 
 // A shallow clone doesn't have the first release.
-it.skipIf(!hasRevision(FIRST_RELEASE))(
+it.runIf(has('gitHistory'))(
   "a node can join a cluster running the library's first release through the leader; joining through a follower reports that the follower is too old",
   async () => {
     const { folder } = buildRelease(FIRST_RELEASE)

@@ -85,6 +85,7 @@ if (isBuiltin('node:sqlite')) {
     )
 
     expect(error, printed).toBeNull()
-    expect(printed).toMatch(/Tests +\d\d+ passed/)
+    // A test that was skipped there would be missing from the report of this run.
+    expect(printed).toMatch(/Tests +\d\d+ passed \(/)
   })
 }

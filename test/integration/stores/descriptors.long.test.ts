@@ -3,11 +3,12 @@ import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const PROGRAM = fileURLToPath(new URL('descriptors/node.mjs', import.meta.url))
 
-it.skipIf(process.platform === 'win32')(
+it.runIf(has('unixShell'))(
   'a node that runs out of file descriptors waits for one, and acknowledges every write',
   async () => {
     const directory = tempDirectory('helios-descriptors-')
@@ -17,7 +18,7 @@ it.skipIf(process.platform === 'win32')(
   },
 )
 
-it.skipIf(process.platform === 'win32')(
+it.runIf(has('unixShell'))(
   'a LevelDB log that runs out of file descriptors waits for one, and keeps every entry',
   async () => {
     const directory = tempDirectory('helios-descriptors-')
@@ -28,7 +29,7 @@ it.skipIf(process.platform === 'win32')(
   },
 )
 
-it.skipIf(process.platform === 'win32')(
+it.runIf(has('unixShell'))(
   'a process that has run out of file descriptors can still renew its lock on the data directory',
   async () => {
     const directory = tempDirectory('helios-descriptors-')
@@ -40,7 +41,7 @@ it.skipIf(process.platform === 'win32')(
   },
 )
 
-it.skipIf(process.platform === 'win32').each(['wal', 'level'])(
+it.runIf(has('unixShell')).each(['wal', 'level'])(
   'a node with the %s log store keeps writing its log and snapshots using reserved file descriptors when clients have used up all the rest',
   async (store) => {
     const directory = tempDirectory('helios-descriptors-')

@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expect, test } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const run = promisify(execFile)
@@ -25,11 +26,11 @@ test("walStorage opens under Node's permission model, in the versions that allow
   `
   const flags = [model, '--allow-fs-read=*', '--allow-fs-write=*', ...net]
   const { stdout } = await run(process.execPath, [...flags, ...script(source)])
-  if (stdout === '') skip()
+  skip(stdout === '', 'this Node.js allows no sync under its permission model')
   expect(stdout).toBe('ok\n')
 })
 
-test.runIf(process.platform === 'linux')(
+test.runIf(has('linux'))(
   'under ulimit -v, walStorage starts no thread, which could abort the process, and names the limit in a warning',
   { timeout: 60_000 },
   async () => {

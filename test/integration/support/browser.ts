@@ -1,18 +1,9 @@
 // Runs the system's Chromium headless for tests of web pages. It can only reach localhost, and its errors and warnings
 // are collected.
-import { existsSync } from 'node:fs'
-import { delimiter, join } from 'node:path'
 import { type Browser, type BrowserContext, type BrowserContextOptions, chromium, type Page } from 'playwright-core'
+import { findChromium } from '../../support/probes.js'
 
-const NAMES = ['chromium', 'chromium-browser', 'google-chrome']
 const FLAGS = ['--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1', '--disable-quic', '--no-pings']
-
-/** Path of Chromium, or null if it isn't installed (`apt-get install chromium`). */
-export const CHROMIUM: string | null =
-  (process.env['PATH'] ?? '')
-    .split(delimiter)
-    .flatMap((directory) => NAMES.map((name) => join(directory, name)))
-    .find(existsSync) ?? null
 
 let browser: Browser | undefined
 const contexts: BrowserContext[] = []
@@ -24,7 +15,7 @@ export interface OpenPage {
 }
 
 export async function open(url: string, options: BrowserContextOptions = {}): Promise<OpenPage> {
-  browser ??= await chromium.launch({ executablePath: CHROMIUM ?? '', chromiumSandbox: false, args: FLAGS })
+  browser ??= await chromium.launch({ executablePath: findChromium() ?? '', chromiumSandbox: false, args: FLAGS })
   const context = await browser.newContext(options)
   contexts.push(context)
   const page = await context.newPage()

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { X509Certificate } from 'node:crypto'
 import { type TcpCredentials, TcpTransport, type TcpTransportOptions } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { makeAuthority, tlsFor } from './certificates.js'
 import { control, Member, RawServer, until } from './support.js'
@@ -117,44 +118,38 @@ describe('TcpTransport credential updates', () => {
     expect([a.statuses, b.statuses]).toEqual([['b up'], ['a up']])
   })
 
-  it.skipIf(process.platform === 'win32')(
-    'credential files that hang on open block only one thread of the thread pool',
-    async () => {
-      const folder = tempDirectory('helios-credentials-')
-      const pipes = ['key', 'cert', 'ca', 'secret'].map((name) => join(folder, name))
-      // The FIFOs have no writer, so opening one blocks.
-      execFileSync('mkfifo', pipes)
-      const [key, cert, ca, secret] = pipes.map((file) => ({ file }))
-      const transport = new TcpTransport({ listen: '127.0.0.1:0', tls: { key: key!, cert: cert!, ca: ca! }, secret })
-      const listening = transport.listen().catch(String)
-      // Opening for both reading and writing never blocks.
-      const release = (): void => pipes.map((pipe) => openSync(pipe, 'r+')).forEach(closeSync)
-      cleanups.push(release)
-      await writeFile(join(folder, 'other'), 'written meanwhile')
-      release()
-      expect(await listening).toMatch(/not a regular file/)
-    },
-  )
+  it.runIf(has('mkfifo'))('credential files that hang on open block only one thread of the thread pool', async () => {
+    const folder = tempDirectory('helios-credentials-')
+    const pipes = ['key', 'cert', 'ca', 'secret'].map((name) => join(folder, name))
+    // The FIFOs have no writer, so opening one blocks.
+    execFileSync('mkfifo', pipes)
+    const [key, cert, ca, secret] = pipes.map((file) => ({ file }))
+    const transport = new TcpTransport({ listen: '127.0.0.1:0', tls: { key: key!, cert: cert!, ca: ca! }, secret })
+    const listening = transport.listen().catch(String)
+    // Opening for both reading and writing never blocks.
+    const release = (): void => pipes.map((pipe) => openSync(pipe, 'r+')).forEach(closeSync)
+    cleanups.push(release)
+    await writeFile(join(folder, 'other'), 'written meanwhile')
+    release()
+    expect(await listening).toMatch(/not a regular file/)
+  })
 
-  it.skipIf(process.platform === 'win32')(
-    'updateCredentials succeeds while a read of the old credential files hangs',
-    async () => {
-      const folder = tempDirectory('helios-credentials-')
-      const file = join(folder, 'key')
-      const pipe = join(folder, 'pipe')
-      await writeFile(file, A.key)
-      vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
-      cleanups.push(() => vi.useRealTimers())
-      const a = await started('a', { tls: { ...A, key: { file } } })
-      execFileSync('mkfifo', [pipe])
-      await rename(pipe, file)
-      cleanups.push(() => closeSync(openSync(file, 'r+')))
-      vi.advanceTimersByTime(1000)
-      await a.transport.updateCredentials({ tls: NEW_A })
-      const b = await started('b', { tls: B })
-      await send(b, a)
-    },
-  )
+  it.runIf(has('mkfifo'))('updateCredentials succeeds while a read of the old credential files hangs', async () => {
+    const folder = tempDirectory('helios-credentials-')
+    const file = join(folder, 'key')
+    const pipe = join(folder, 'pipe')
+    await writeFile(file, A.key)
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+    cleanups.push(() => vi.useRealTimers())
+    const a = await started('a', { tls: { ...A, key: { file } } })
+    execFileSync('mkfifo', [pipe])
+    await rename(pipe, file)
+    cleanups.push(() => closeSync(openSync(file, 'r+')))
+    vi.advanceTimersByTime(1000)
+    await a.transport.updateCredentials({ tls: NEW_A })
+    const b = await started('b', { tls: B })
+    await send(b, a)
+  })
 
   it('a connection attempt in progress does not fall back to the shared secret after updateCredentials has removed that secret', async () => {
     const a = await started('a', { tls: A, secret: SECRET })

@@ -1,22 +1,21 @@
 // Tests listening on all addresses. Such ports are opened only inside a network namespace that nothing else can reach.
-import { execFile, spawnSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
+import { has } from '../../support/facilities.js'
 
 const PROGRAM = fileURLToPath(new URL('ipv6-main.mjs', import.meta.url))
 const UNSHARE = ['--user', '--map-root-user', '--net', 'sh', '-c']
 const LOOPBACK = 'ip link set lo up'
 const NO_IPV6 = 'echo 1 > /proc/sys/net/ipv6/conf/lo/disable_ipv6'
 
-const hasNamespaces = spawnSync('unshare', [...UNSHARE, `${LOOPBACK} && ${NO_IPV6}`]).status === 0
-
 async function runInNamespace(part: string, network = LOOPBACK): Promise<unknown> {
   const line = [...UNSHARE, `${network} && exec "$0" "$@"`, process.execPath, PROGRAM, part]
   return JSON.parse((await promisify(execFile)('unshare', line)).stdout)
 }
 
-describe.skipIf(!hasNamespaces)('IPv6 (needs unshare and ip)', () => {
+describe.runIf(has('networkNamespace'))('IPv6', () => {
   it('a listen address with only a port accepts both IPv4 and IPv6 connections, while 0.0.0.0 accepts only IPv4', async () => {
     expect(await runInNamespace('listeners')).toEqual({
       ':7001': { isBound: true, reachedAt: ['127.0.0.1', '::1'] },

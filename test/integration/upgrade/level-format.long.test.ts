@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { upgradeLevelFormat } from './level-format.mjs'
-import { buildRelease, FIRST_LEVEL_RELEASE, hasRevision } from './release.mjs'
+import { buildRelease, FIRST_LEVEL_RELEASE } from './release.mjs'
 
-test.skipIf(!hasRevision(FIRST_LEVEL_RELEASE))(
+test.runIf(has('gitHistory'))(
   'a LevelState can be rolled back until every member accepts format 2, and loses no write on the way',
   { timeout: 360_000 },
   async () => {

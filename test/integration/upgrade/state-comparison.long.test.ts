@@ -2,8 +2,9 @@
 import { join } from 'node:path'
 import { createRequire } from 'node:module'
 import { expect, test } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { ComparedCluster, IDS, PLACEMENTS, THIS_BUILD } from '../../support/compared-cluster.js'
-import { buildRelease, hasRevision } from './release.mjs'
+import { buildRelease } from './release.mjs'
 
 const RELEASE = '761343a4'
 
@@ -15,7 +16,7 @@ function loadRelease(): typeof THIS_BUILD {
 const counterOf = (build: typeof THIS_BUILD) =>
   build.createStateMachine({ initialState: { count: 0 }, apply: (state, by: number) => (state.count += by) })
 
-test.skipIf(!hasRevision(RELEASE)).each(PLACEMENTS)(
+test.runIf(has('gitHistory')).each(PLACEMENTS)(
   "a rolling upgrade and rollback with onDivergence: 'stop' reports no difference under a leader of either release (%s)",
   { timeout: 180_000 },
   async (placement) => {

@@ -1,9 +1,10 @@
 // Runs earlier releases alongside the current one, under load. `npm run upgrade-test` does the same for longer, from
 // any commit.
 import { describe, expect, test } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { upgradeOpenCluster } from './open-cluster.mjs'
-import { buildRelease, FIRST_RELEASE, FIXED_VOTES_RELEASE, hasRevision, MEMORY_STATES_RELEASE } from './release.mjs'
+import { buildRelease, FIRST_RELEASE, FIXED_VOTES_RELEASE, MEMORY_STATES_RELEASE } from './release.mjs'
 import { repairEarlier, upgrade } from './run.mjs'
 import { upgradeStatesToDisk, upgradeToDisk } from './states-on-disk.mjs'
 
@@ -15,7 +16,7 @@ async function release(revision: string): Promise<{ directory: string; earlier: 
 }
 
 // A shallow clone doesn't have the first release.
-describe.skipIf(!hasRevision(FIRST_RELEASE))('a cluster on the first release', { timeout: 360_000 }, () => {
+describe.runIf(has('gitHistory'))('a cluster on the first release', { timeout: 360_000 }, () => {
   test("a rolling upgrade from the library's first release (leader first or last), followed by a rollback, loses and duplicates no write", async () => {
     const run = await upgrade({ ...(await release(FIRST_RELEASE)), secondsEach: 0.5 })
     expect(run.writes).toBeGreaterThan(100)
@@ -27,29 +28,25 @@ describe.skipIf(!hasRevision(FIRST_RELEASE))('a cluster on the first release', {
   })
 })
 
-describe.skipIf(!hasRevision(FIXED_VOTES_RELEASE))(
-  'an application on an earlier openCluster',
-  { timeout: 360_000 },
-  () => {
-    test.each([
-      { order: 'first', voters: ['a', 'b', 'c'], others: ['diskless', 'spare'] },
-      { order: 'last', voters: ['a', 'b', 'c', 'spare'], others: ['diskless'] },
-    ])(
-      'a rolling upgrade of an openCluster application (leader $order) while new processes join, followed by a rollback, fails no write',
-      async ({ order, ...members }) => {
-        const options = { ...(await release(FIXED_VOTES_RELEASE)), isLeaderFirst: order === 'first', secondsEach: 0.3 }
-        const run = await upgradeOpenCluster(options)
-        expect(run).toMatchObject({ lost: 0, refusals: [] })
-        expect(run.steps.find(({ step }) => step === 'diskless comes in')).toMatchObject(members)
-        expect(Math.min(...run.steps.map(({ voters }) => voters.length))).toBe(3)
-        // Releases that reverted each other's membership changes would write far more entries.
-        expect(run.configurations).toBeLessThan(40)
-      },
-    )
-  },
-)
+describe.runIf(has('gitHistory'))('an application on an earlier openCluster', { timeout: 360_000 }, () => {
+  test.each([
+    { order: 'first', voters: ['a', 'b', 'c'], others: ['diskless', 'spare'] },
+    { order: 'last', voters: ['a', 'b', 'c', 'spare'], others: ['diskless'] },
+  ])(
+    'a rolling upgrade of an openCluster application (leader $order) while new processes join, followed by a rollback, fails no write',
+    async ({ order, ...members }) => {
+      const options = { ...(await release(FIXED_VOTES_RELEASE)), isLeaderFirst: order === 'first', secondsEach: 0.3 }
+      const run = await upgradeOpenCluster(options)
+      expect(run).toMatchObject({ lost: 0, refusals: [] })
+      expect(run.steps.find(({ step }) => step === 'diskless comes in')).toMatchObject(members)
+      expect(Math.min(...run.steps.map(({ voters }) => voters.length))).toBe(3)
+      // Releases that reverted each other's membership changes would write far more entries.
+      expect(run.configurations).toBeLessThan(40)
+    },
+  )
+})
 
-describe.skipIf(!hasRevision(MEMORY_STATES_RELEASE))('a release without states on disk', { timeout: 360_000 }, () => {
+describe.runIf(has('gitHistory'))('a release without states on disk', { timeout: 360_000 }, () => {
   test('a rolling upgrade to an on-disk state machine, and a rollback that wipes each node, neither lose nor duplicate a write', async () => {
     expect(await upgradeToDisk(await release(MEMORY_STATES_RELEASE))).toMatchObject({ ...NOTHING_WRONG, problems: [] })
   })

@@ -9,7 +9,6 @@ import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { helios } from './helios.js'
 
-const hasOpenssl = has('openssl')
 const CA = ['basicConstraints=critical,CA:TRUE', 'keyUsage=critical,keyCertSign']
 
 let directory: string
@@ -28,7 +27,7 @@ function makeAuthority(subject: string, extensions: readonly string[]): void {
   openssl('req', ...flags.split(' '), '-keyout', 'ca.key', '-out', 'ca.crt', '-subj', subject)
 }
 
-it.runIf(hasOpenssl).each([
+it.runIf(has('openssl')).each([
   ['a SHA-1 hash', 'hash'],
   ['another value, as in Go', '0102030405060708090a0b0c0d0e0f1011121314'],
   ['absent', 'none'],
@@ -38,13 +37,13 @@ it.runIf(hasOpenssl).each([
   expect(String(openssl('verify', '-CAfile', 'ca.crt', 'a.crt'))).toContain('a.crt: OK')
 })
 
-it.runIf(hasOpenssl)("the organization of another tool's authority doesn't become the cluster id", async () => {
+it.runIf(has('openssl'))("the organization of another tool's authority doesn't become the cluster id", async () => {
   makeAuthority('/O=Acme/CN=Root', CA)
   await certs('--nodes', 'a')
   expect(problemOfName(certificateOf('a'), { nodeId: 'a', clusterId: 'shop' })).toBeNull()
 })
 
-it.runIf(hasOpenssl).each(['Acme', 'shop'])(
+it.runIf(has('openssl')).each(['Acme', 'shop'])(
   "--cluster %s under another tool's authority also holds after a renewal",
   async (cluster) => {
     makeAuthority('/O=Acme/CN=Root', CA)
@@ -54,7 +53,7 @@ it.runIf(hasOpenssl).each(['Acme', 'shop'])(
   },
 )
 
-it.runIf(hasOpenssl).each([
+it.runIf(has('openssl')).each([
   ['is no authority', ['basicConstraints=CA:FALSE']],
   ['may not sign certificates', ['basicConstraints=CA:TRUE', 'keyUsage=digitalSignature']],
 ])('helios-raft certs writes nothing if ca.crt %s', async (_, extensions) => {
@@ -63,7 +62,7 @@ it.runIf(hasOpenssl).each([
   expect(existsSync(join(directory, 'a.key'))).toBe(false)
 })
 
-it.runIf(hasOpenssl)('helios-raft certs warns if the authority has name constraints', async () => {
+it.runIf(has('openssl'))('helios-raft certs warns if the authority has name constraints', async () => {
   makeAuthority('/CN=Root', [...CA, 'nameConstraints=permitted;DNS:example.com'])
   expect((await certs('--nodes', 'a')).stderr).toContain('openssl verify')
 })

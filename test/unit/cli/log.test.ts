@@ -12,6 +12,7 @@ import type { LogEntry } from '../../../src/core/types.js'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
 import { WalLogStore } from '../../../src/stores/wal/wal-log-store.js'
+import { has } from '../../support/facilities.js'
 import { LOCK_OWNER } from '../../support/directory-locks.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { Collector, flipBit, hashesOf, helios } from './helios.js'
@@ -225,11 +226,7 @@ it.each(['h', 'h:0', 'http://h:7000', '::1:7000'])(
   },
 )
 
-// Not a facility, because CI may run as any user.
-const isRoot = process.getuid?.() === 0
-if (!isRoot) console.log('skipped: the check that needs root')
-
-it.runIf(isRoot)("recover warns root if the directory is another user's", async () => {
+it.runIf(has('root'))("recover warns root if the directory is another user's", async () => {
   await write('wal')
   expect((await helios('recover', data)).stderr).toBe('')
   chownSync(folder, 1234, 1234)

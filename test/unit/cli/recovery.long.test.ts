@@ -22,6 +22,7 @@ import { combine, type LogStore, createStateMachine, MemoryNetwork, RaftNode } f
 import { FileSnapshotStore } from '../../../src/stores/files/file-snapshot-store.js'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { flipBit, hashesOf, helios } from './helios.js'
 
@@ -270,12 +271,14 @@ function onReadOnlyVolume(...command: readonly string[]) {
   })
 }
 
-it.for(['wal', 'level'] as const)('inspect advises copying a %s log on a read-only volume', async (store, { skip }) => {
-  await fill({ store })
-  if (onReadOnlyVolume('true').status !== 0) skip('needs unshare')
-  const { status, stderr } = onReadOnlyVolume(process.execPath, PROGRAM, 'inspect', data)
-  expect([status, stderr]).toEqual([1, expect.stringMatching(/EROFS.*copy a read-only volume first\n$/)])
-})
+it.runIf(has('userNamespace')).each(['wal', 'level'] as const)(
+  'inspect advises copying a %s log on a read-only volume',
+  async (store) => {
+    await fill({ store })
+    const { status, stderr } = onReadOnlyVolume(process.execPath, PROGRAM, 'inspect', data)
+    expect([status, stderr]).toEqual([1, expect.stringMatching(/EROFS.*copy a read-only volume first\n$/)])
+  },
+)
 
 it('export --allow-stale rescues the state of a node whose log cannot be opened', async () => {
   await fill()
@@ -288,19 +291,16 @@ it('export --allow-stale rescues the state of a node whose log cannot be opened'
   expect(hashesOf(data)).toEqual(before)
 })
 
-it.skipIf(process.platform === 'win32')(
-  'export fails if only a part of its last write fits into the output file',
-  async () => {
-    const { node, db } = await start(data, { isNew: true })
-    await db.put(Buffer.from('key'), Buffer.alloc(100_000, 1))
-    await node.stop()
-    // Escaped, the value takes six times the space, so only the output exceeds the limit.
-    const script = `trap '' XFSZ; ulimit -f 500; exec "$0" "$1" export "$2" > "$3"`
-    const args = ['-c', script, process.execPath, PROGRAM, data, join(root, 'out')]
-    const { status, stderr } = spawnSync('bash', args, { encoding: 'utf8' })
-    expect([status, stderr]).toEqual([1, expect.stringMatching(/^helios-raft export: EFBIG/m)])
-  },
-)
+it.runIf(has('unixShell'))('export fails if only a part of its last write fits into the output file', async () => {
+  const { node, db } = await start(data, { isNew: true })
+  await db.put(Buffer.from('key'), Buffer.alloc(100_000, 1))
+  await node.stop()
+  // Escaped, the value takes six times the space, so only the output exceeds the limit.
+  const script = `trap '' XFSZ; ulimit -f 500; exec "$0" "$1" export "$2" > "$3"`
+  const args = ['-c', script, process.execPath, PROGRAM, data, join(root, 'out')]
+  const { status, stderr } = spawnSync('bash', args, { encoding: 'utf8' })
+  expect([status, stderr]).toEqual([1, expect.stringMatching(/^helios-raft export: EFBIG/m)])
+})
 
 describe('a log and a state from different moments', () => {
   /** Writes one more key, and then puts the earlier copy of these folders back. */

@@ -6,6 +6,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, describe, expect, it } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const scripts = fileURLToPath(new URL('../../../scripts', import.meta.url))
@@ -146,7 +147,7 @@ describe('ensure.mjs', () => {
     },
   )
 
-  it.skipIf(process.platform === 'win32')(
+  it.runIf(has('unixSignals'))(
     'the launcher script ensure.mjs stops the program it started when the parent shell of the npm script is terminated',
     async () => {
       const tree = createTree()

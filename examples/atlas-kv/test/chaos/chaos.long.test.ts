@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, onTestFinished, test } from 'vitest'
-import { FIXED_VOTES_RELEASE, hasRevision } from '../../../../test/integration/upgrade/release.mjs'
+import { has } from '../../../../test/support/facilities.js'
 import { readHistory } from './src/checker/history.js'
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
@@ -78,7 +78,7 @@ test.each([
   },
 )
 
-test.skipIf(!hasRevision(FIXED_VOTES_RELEASE))(
+test.runIf(has('gitHistory'))(
   "the chaos test's rolling upgrade moves the cluster to a newer state machine version",
   // This run also builds the earlier release.
   { timeout: 3 * SLOW.timeout },

@@ -1,9 +1,9 @@
 // Tests the Go models on small histories whose verdicts follow from the semantics of the operations. Skipped without
 // Go.
-import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { writeHistory } from '../../../../test/tools/src/sim/history-file.js'
+import { has } from '../../../../test/support/facilities.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import type { ChaosInput, ChaosOutput } from './src/checker/operations.js'
 import { buildPorcupine, ourDecision } from './src/cross-check/both-checkers.js'
@@ -57,7 +57,7 @@ const CASES: readonly (readonly [verdict: string, name: string, ...Step[]])[] = 
   ['illegal', 'a script that runs twice', [{ ...script, expects: {} }, UNKNOWN], [look, ['a', '2']]],
 ]
 
-describe.skipIf(spawnSync('go', ['version']).error !== undefined)('Porcupine (requires Go)', () => {
+describe.runIf(has('go'))('Porcupine', () => {
   let directory: string
   let porcupine: ReturnType<typeof buildPorcupine>
   beforeAll(() => {

@@ -5,6 +5,7 @@ import { type AddressInfo, createServer, type Server } from 'node:net'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
+import { has } from '../../../../test/support/facilities.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { AtlasProcess, cleanUp, freePorts, poll } from './atlas-process.js'
 
@@ -86,7 +87,7 @@ describe('helios-atlasd', () => {
     await fails(await single(tempDirectory(), `--raft-data-dir=${file}`), 1, /\(--raft-data-dir\)/)
   })
 
-  it.runIf(process.platform === 'linux')(
+  it.runIf(has('linux'))(
     'helios-atlasd exits with 1 when the data directory is under /proc, where mkdir always fails',
     async () => {
       await fails(await single('/proc/x/data'), 1, /cannot use directory "\/proc\/x\/data" \(--data-dir\)/)

@@ -1,14 +1,12 @@
 // Typical usage, with three real processes, real clients and real disks.
-import { spawn, spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { Cluster } from 'ioredis'
 import { createClient, createCluster } from 'redis'
 import { afterEach, describe, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
+import { has } from '../../../../test/support/facilities.js'
 import { AtlasCluster, STABLE_LEADER_TIMINGS, cleanUp, poll } from './atlas-process.js'
 import { connect, disconnect } from './redis-clients.js'
-
-const hasRedisTools = spawnSync('redis-cli', ['--version']).status === 0
-if (!hasRedisTools) console.log('skipped in part: redis-cli is not installed (Debian: apt install redis-tools)')
 
 async function run(command: string, args: readonly string[]): Promise<{ code: number | null; output: string }> {
   const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] })
@@ -158,7 +156,7 @@ describe('a cluster of three processes', () => {
     other.destroy()
   })
 
-  it.skipIf(!hasRedisTools)('redis-cli and redis-benchmark work against every node', async () => {
+  it.runIf(has('redisTools'))('redis-cli and redis-benchmark work against every node', async () => {
     const cluster = await AtlasCluster.start()
     for (const { resp } of cluster.nodes) {
       const port = ['-p', String(resp)]

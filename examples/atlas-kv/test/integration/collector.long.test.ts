@@ -11,7 +11,6 @@ import { cleanUp as removeAll, killOnCleanUp } from '../../../../test/integratio
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 const source = fileURLToPath(new URL('../collector', import.meta.url))
-const isWanted = process.env['WITH_COLLECTOR'] === '1'
 
 afterEach(async () => {
   vi.unstubAllEnvs()
@@ -28,7 +27,7 @@ service:
   pipelines: { traces: { receivers: [otlp], exporters: [debug] } }
 `
 
-test.runIf(isWanted)(
+test.runIf(process.env['WITH_COLLECTOR'] === '1')(
   'an OpenTelemetry collector receives the trace of a write sent to a follower',
   async () => {
     const directory = tempDirectory('helios-collector-')

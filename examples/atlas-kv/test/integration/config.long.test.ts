@@ -4,6 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
+import { has } from '../../../../test/support/facilities.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { AtlasProcess, cleanUp, freePorts } from './atlas-process.js'
 
@@ -85,7 +86,7 @@ it('the raft-example program reads its node addresses from the sample config fil
   await nodes[1]?.waitForOutput(`Node node2 started on localhost:${portOf(8082)}`)
 })
 
-it.skipIf(process.platform === 'win32')(
+it.runIf(has('unixSignals'))(
   'SIGHUP reloads the config file, and the server keeps running if the file is invalid',
   async () => {
     const { cwd, portOf } = await configsWithFreePorts()
@@ -104,7 +105,7 @@ it.skipIf(process.platform === 'win32')(
   },
 )
 
-it.skipIf(process.platform === 'win32')('SIGHUP changes nothing on a server without a config file', async () => {
+it.runIf(has('unixSignals'))('SIGHUP changes nothing on a server without a config file', async () => {
   const [port = 0, raft = 0] = await freePorts(2)
   const flags = ['--raft=false', `--listen=127.0.0.1:${port}`, `--raft-addr=127.0.0.1:${raft}`]
   const [server] = await expectCluster(tempDirectory(), [[port, ...flags]])

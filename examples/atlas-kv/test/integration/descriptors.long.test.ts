@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
+import { has } from '../../../../test/support/facilities.js'
 
 const ATLAS = new URL('../../', import.meta.url)
 /** What `bin/helios-atlasd.js` does when the program isn't bundled. */
@@ -10,7 +11,7 @@ const IN_PARTS = `
   const { PARTS, runProgram } = await import('${new URL('bin/run.js', ATLAS)}')
   await runProgram(new URL('${new URL('dist/main.js', ATLAS)}'), PARTS)`
 
-it.skipIf(process.platform === 'win32').each([
+it.runIf(has('unixShell')).each([
   ['from its bin script', [fileURLToPath(new URL('bin/helios-atlasd.js', ATLAS))]],
   ['unbundled', ['--input-type=module', '--eval', IN_PARTS, 'helios-atlasd']],
 ])('the Atlas KV server program (%s) loads with a limit of only 90 open files', async (_, program) => {

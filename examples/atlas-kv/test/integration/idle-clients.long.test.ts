@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { fileURLToPath } from 'node:url'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { has } from '../../../../test/support/facilities.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { freePorts } from './atlas-process.js'
 
@@ -30,7 +31,7 @@ async function startLimited(store: string) {
   return { resp, http, log: () => log }
 }
 
-it.skipIf(process.platform === 'win32').each(['wal', 'level'])(
+it.runIf(has('unixShell')).each(['wal', 'level'])(
   'a server using the %s storage engine rejects new clients before running out of file descriptors, and logs the rejection',
   { timeout: 120_000 },
   async (store) => {

@@ -1,17 +1,16 @@
 // Ports on all interfaces are opened only inside a network namespace that nothing else can reach.
-import { execFile, spawnSync } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
+import { has } from '../../../../test/support/facilities.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 const PROGRAM = fileURLToPath(new URL('ipv6-main.mjs', import.meta.url))
 const UNSHARE = ['--user', '--map-root-user', '--net', '--pid', '--kill-child', 'sh', '-c']
-const LOOPBACK = 'ip link set lo up && ip route get ::1 >&2'
+const LOOPBACK = 'ip link set lo up'
 
-const hasNamespaces = spawnSync('unshare', [...UNSHARE, LOOPBACK]).status === 0
-
-describe.skipIf(!hasNamespaces)('nodes on bare ports (needs unshare and ip)', () => {
+describe.runIf(has('networkNamespace'))('nodes on bare ports', () => {
   it('nodes whose listen addresses specify only a port form a cluster over IPv6, and format IPv6 addresses as Redis does', async () => {
     const directory = tempDirectory('atlas-ipv6-')
     const line = [...UNSHARE, `${LOOPBACK} && exec "$0" "$@"`, process.execPath, PROGRAM, directory]

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
+import { has } from '../../../../test/support/facilities.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { AtlasProcess, cleanUp, freePorts } from './atlas-process.js'
 
@@ -82,19 +83,16 @@ describe('the log of a server', () => {
     expect(await atlasctl('log', 'verify', join(data, 'none'))).toMatchObject({ code: 1, stdout: '' })
   })
 
-  it.skipIf(process.platform === 'win32')(
-    'atlasctl log dump exits cleanly when its output pipe closes early',
-    async () => {
-      const running = server()
-      await running.waitForOutput(/is the LEADER/)
-      for (let i = 0; i < 5; i++) expect(await call('SET', 'large', 'x'.repeat(900_000))).toBe('OK')
-      await running.kill('SIGTERM')
-      const pipe = `"${process.execPath}" "${ATLASCTL}" log dump "${data}" --values | head -c 10; exit \${PIPESTATUS[0]}`
-      const child = spawn('bash', ['-c', pipe], { stdio: ['ignore', 'ignore', 'pipe'] })
-      let stderr = ''
-      child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()))
-      const [code] = (await once(child, 'close')) as [number]
-      expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
-    },
-  )
+  it.runIf(has('unixShell'))('atlasctl log dump exits cleanly when its output pipe closes early', async () => {
+    const running = server()
+    await running.waitForOutput(/is the LEADER/)
+    for (let i = 0; i < 5; i++) expect(await call('SET', 'large', 'x'.repeat(900_000))).toBe('OK')
+    await running.kill('SIGTERM')
+    const pipe = `"${process.execPath}" "${ATLASCTL}" log dump "${data}" --values | head -c 10; exit \${PIPESTATUS[0]}`
+    const child = spawn('bash', ['-c', pipe], { stdio: ['ignore', 'ignore', 'pipe'] })
+    let stderr = ''
+    child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()))
+    const [code] = (await once(child, 'close')) as [number]
+    expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
+  })
 })

@@ -3,9 +3,10 @@
 // and each step reports how long writes were unavailable.
 import { afterEach, describe, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
+import { has } from '../../../../test/support/facilities.js'
 import { AtlasLoad } from './load.js'
 import { AtlasCluster, cleanUp, STABLE_LEADER_TIMINGS } from './atlas-process.js'
-import { endBenchmarks, hasRedisBenchmark, RedisBenchmarks, RUN_COUNT } from './redis-benchmark.js'
+import { endBenchmarks, RedisBenchmarks, RUN_COUNT } from './redis-benchmark.js'
 
 const ELECTION_TIMEOUT_MS = 300
 /**
@@ -16,9 +17,6 @@ const MAX_GAP_MS = 3 * ELECTION_TIMEOUT_MS
 /** Upper bound, regardless of the number of elections. */
 const LONGEST_GAP_MS = 12 * ELECTION_TIMEOUT_MS
 const CLIENTS = 4
-
-const isThere = hasRedisBenchmark()
-if (!isThere) console.log('skipped: redis-benchmark is not installed (Debian: apt install redis-tools)')
 
 afterEach(async () => {
   await endBenchmarks()
@@ -150,7 +148,7 @@ function verdict({ load, benchmarks }: Drill): string {
 }
 
 describe('membership changes under redis-benchmark', () => {
-  it.skipIf(!isThere)(
+  it.runIf(has('redisTools'))(
     'under redis-benchmark load, a cluster grows from 3 to 5 nodes, replaces a killed leader, removes a running leader and shrinks to 3 nodes',
     { timeout: 360_000 },
     async () => {

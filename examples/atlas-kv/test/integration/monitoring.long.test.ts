@@ -4,8 +4,9 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterEach, expect, it, onTestFailed } from 'vitest'
-import { hasPrometheus, promtool } from '../support/prometheus-tools.js'
+import { promtool } from '../support/prometheus-tools.js'
 import { dashboards, MONITORING } from '../unit/monitoring/files.js'
+import { has } from '../../../../test/support/facilities.js'
 import { AtlasLoad } from './load.js'
 import { AtlasCluster, cleanUp, poll, createSecuritySettings } from './atlas-process.js'
 import { Prometheus } from './prometheus-process.js'
@@ -40,7 +41,7 @@ function filled(expression: string, node: string): string {
   })
 }
 
-it.skipIf(!hasPrometheus('the dashboards of Atlas KV in a real Prometheus'))(
+it.runIf(has('prometheus'))(
   'every dashboard panel has data under load after the leader is killed',
   { timeout: 540_000 },
   async () => {
@@ -75,16 +76,12 @@ it.skipIf(!hasPrometheus('the dashboards of Atlas KV in a real Prometheus'))(
   },
 )
 
-it.skipIf(!hasPrometheus('promtool on three nodes of Atlas KV'))(
-  "every node's metrics pass promtool check under load",
-  { timeout: 180_000 },
-  async () => {
-    const { by, cluster } = await underLoad()
-    for (const { http } of cluster.nodes) {
-      const flags = ['-sf', '--cacert', join(by.directory, 'ca.crt'), '--user', `default:${by.password}`]
-      const { stdout } = await promisify(execFile)('curl', [...flags, `https://127.0.0.1:${http}/metrics`])
-      expect(stdout).toContain('raft_commits_total')
-      expect(promtool(['check', 'metrics'], stdout)).toEqual({ status: 0, said: '' })
-    }
-  },
-)
+it.runIf(has('prometheus'))("every node's metrics pass promtool check under load", { timeout: 180_000 }, async () => {
+  const { by, cluster } = await underLoad()
+  for (const { http } of cluster.nodes) {
+    const flags = ['-sf', '--cacert', join(by.directory, 'ca.crt'), '--user', `default:${by.password}`]
+    const { stdout } = await promisify(execFile)('curl', [...flags, `https://127.0.0.1:${http}/metrics`])
+    expect(stdout).toContain('raft_commits_total')
+    expect(promtool(['check', 'metrics'], stdout)).toEqual({ status: 0, said: '' })
+  }
+})

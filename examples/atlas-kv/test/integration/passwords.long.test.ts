@@ -6,11 +6,9 @@ import { join } from 'node:path'
 import { Redis, type RedisOptions } from 'ioredis'
 import { createClient } from 'redis'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { has } from '../../../../test/support/facilities.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { AtlasCluster, AtlasProcess, cleanUp, freePorts, poll } from './atlas-process.js'
-
-const hasRedisTools = spawnSync('redis-cli', ['--version']).status === 0
-if (!hasRedisTools) console.log('skipped in part: redis-cli is not installed (Debian: apt install redis-tools)')
 
 const SECRETS = /first-pass|second-pass|ann-pass|bob-pass/
 let cluster: AtlasCluster
@@ -65,7 +63,7 @@ describe('a cluster with passwords', () => {
     }
   })
 
-  it.skipIf(!hasRedisTools)('redis-cli and redis-benchmark authenticate with a password', () => {
+  it.runIf(has('redisTools'))('redis-cli and redis-benchmark authenticate with a password', () => {
     const port = ['-p', String(cluster.node('node-1').resp)]
     const run = (program: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): string => {
       const { stdout, stderr } = spawnSync(program, [...port, ...args], { env: { ...process.env, ...env } })

@@ -1,15 +1,11 @@
 // Runs the real redis-benchmark repeatedly, each run incrementing its own key. After a successful run, every INCR was
 // acknowledged and the key must equal their count. A run stops at the first error, in which case the key may be lower.
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 
 /** Number of INCRs per run. */
 export const RUN_COUNT = 100
 const CLIENTS = 8
-
-export function hasRedisBenchmark(): boolean {
-  return spawnSync('redis-benchmark', ['--version']).status === 0
-}
 
 /** Result of one redis-benchmark run. */
 interface BenchmarkRun {

@@ -8,11 +8,9 @@ import { connect as connectTls } from 'node:tls'
 import { Redis } from 'ioredis'
 import { createClient } from 'redis'
 import { afterEach, describe, expect, it } from 'vitest'
+import { has } from '../../../../test/support/facilities.js'
 import { fillDirectory } from '../../../../test/support/certificates.js'
 import { AtlasCluster, cleanUp, type SecuritySettings, createSecuritySettings } from './atlas-process.js'
-
-const hasTools = ['redis-cli', 'curl'].every((program) => spawnSync(program, ['--version']).status === 0)
-if (!hasTools) console.log('skipped in part: redis-cli or curl is not installed (Debian: apt install redis-tools curl)')
 
 const clients: Redis[] = []
 
@@ -50,7 +48,7 @@ describe('a cluster with TLS on every port and a password', () => {
     await nodeRedis.connect()
     expect(await nodeRedis.get('k')).toBe('v')
     nodeRedis.destroy()
-    if (!hasTools) return
+    if (!has('redisTools') || !has('curl')) return
     const ca = join(by.directory, 'ca.crt')
     const run = (program: string, ...args: string[]) =>
       String(spawnSync(program, args, { env: { ...process.env, REDISCLI_AUTH: by.password } }).stdout).trim()

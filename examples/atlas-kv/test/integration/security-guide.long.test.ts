@@ -7,15 +7,12 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
 import { cleanUp, commandsOf, root, runShell } from '../../../../test/integration/docs/samples.js'
+import { has } from '../../../../test/support/facilities.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 const PAGE = 'examples/atlas-kv/docs/secure-a-cluster.md'
 const LIBRARY_PAGE = 'docs/how-to/secure-a-cluster.md'
-const { stdout, stderr } = spawnSync('redis-cli', ['--help'], { encoding: 'utf8' })
-const hasClients = /--tls/.test(`${stdout}${stderr}`) && spawnSync('curl', ['--version']).status === 0
-if (!hasClients) {
-  console.log('skipped in part: redis-cli with TLS and curl are needed (Debian: apt install redis-tools)')
-}
+
 afterEach(cleanUp)
 
 it('the security guide starts three Atlas KV nodes that clients reach with TLS and a password', async () => {
@@ -27,7 +24,7 @@ it('the security guide starts three Atlas KV nodes that clients reach with TLS a
   let log = ''
   const knowLeader = () => new Set([...log.matchAll(/Leader is .* node=(\S+)/g)].map(([, id]) => id)).size
   while (knowLeader() < 3) log += String(await once(nodes.stdout ?? nodes, 'data'))
-  if (!hasClients) return
+  if (!has('redisTools') || !has('curl')) return
   const client = runShell(useThem, directory)
   let printed = ''
   for (const stream of [client.stdout, client.stderr]) stream?.on('data', (chunk: Buffer) => (printed += chunk))

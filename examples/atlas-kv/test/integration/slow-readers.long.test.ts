@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { createConnection, type Socket } from 'node:net'
 import { afterEach, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
+import { has } from '../../../../test/support/facilities.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { AtlasProcess, cleanUp, freePorts } from './atlas-process.js'
 
@@ -17,7 +18,7 @@ function residentBytes(pid: number | undefined): number {
   return 1024 * Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1])
 }
 
-it.runIf(process.platform === 'linux')(
+it.runIf(has('linux'))(
   "the server's memory grows by less than 400 MiB when 60 clients each request 60 MB and never read the reply",
   async () => {
     const [resp = 0, raft] = await freePorts(2)

@@ -4,8 +4,9 @@ import { writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type { Page } from 'playwright-core'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
+import { has } from '../../../../test/support/facilities.js'
 import { AtlasCluster, STABLE_LEADER_TIMINGS, cleanUp, poll, createSecuritySettings } from './atlas-process.js'
-import { CHROMIUM, closeBrowser, closePages, open } from '../../../../test/integration/support/browser.js'
+import { closeBrowser, closePages, open } from '../../../../test/integration/support/browser.js'
 import { connect, disconnect } from './redis-clients.js'
 
 const PICTURES = new URL('../../../../docs/images/', import.meta.url)
@@ -69,7 +70,7 @@ async function checkLayout(page: Page, picture: string | null): Promise<void> {
   writeFileSync(fileURLToPath(new URL(`${picture}.webp`, PICTURES)), Buffer.from(data, 'base64'))
 }
 
-describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 600_000 }, () => {
+describe.runIf(has('chromium'))('the status page in Chromium', { timeout: 600_000 }, () => {
   it('the status page updates live when the leader is killed and returns, and reconnects after its own node restarts', async () => {
     const cluster = await AtlasCluster.start()
     const leader = await cluster.leader()

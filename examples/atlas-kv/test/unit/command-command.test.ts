@@ -1,12 +1,13 @@
 // Compares the COMMAND reply with Redis's, field by field, for the commands that both support.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { hasRedis, isRelease70, type RedisConnection, RedisServer } from '../clients/src/differences/redis-server.js'
+import { type RedisConnection, RedisServer } from '../clients/src/differences/redis-server.js'
+import { has } from '../../../../test/support/facilities.js'
 import { CommandRunner } from './resp-commands.js'
 
 /** Names in the reply of COMMAND LIST. */
 const namesIn = (reply: string): string[] => reply.split('\r\n').filter((line) => /^[a-z]/.test(line))
 
-describe.skipIf(!hasRedis)('COMMAND against redis-server', () => {
+describe.runIf(has('redisServer'))('COMMAND against redis-server', () => {
   let server: RedisServer
   let redis: RedisConnection
   const runner = new CommandRunner()
@@ -21,7 +22,7 @@ describe.skipIf(!hasRedis)('COMMAND against redis-server', () => {
   afterAll(() => server.stop())
 
   // Some flags and hints change in every Redis release.
-  it.runIf(isRelease70)(
+  it.runIf(has('redis70'))(
     'COMMAND INFO returns the same ten fields as Redis for each shared command and subcommand',
     async () => {
       const [own, theirs] = (await both('COMMAND', 'LIST')).map(namesIn)

@@ -12,6 +12,7 @@ import { kvCommandCodec } from '../../src/state-machine/command-codec.js'
 import { entryLine } from '../../src/tools/entry-line.js'
 import { runLogCommand } from '../../src/tools/log-commands.js'
 import { encodeSessionEntry } from '../../../../src/node/replicated/session-entry.js'
+import { has } from '../../../../test/support/facilities.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 const configuration = {
@@ -161,13 +162,10 @@ describe('entryLine', () => {
   })
 })
 
-it.skipIf(process.platform === 'win32')(
-  'atlasctl log dump fails if only a part of its output fits into the file',
-  async () => {
-    await write('wal', 60)
-    const program = fileURLToPath(new URL('../../dist/atlasctl.js', import.meta.url))
-    const script = `trap '' XFSZ; ulimit -f 1; exec "$0" "$1" log dump "$2" > "$2/out"`
-    const { status, stderr } = spawnSync('bash', ['-c', script, process.execPath, program, data], { encoding: 'utf8' })
-    expect([status, stderr]).toEqual([1, expect.stringContaining('cannot write the output: EFBIG')])
-  },
-)
+it.runIf(has('unixShell'))('atlasctl log dump fails if only a part of its output fits into the file', async () => {
+  await write('wal', 60)
+  const program = fileURLToPath(new URL('../../dist/atlasctl.js', import.meta.url))
+  const script = `trap '' XFSZ; ulimit -f 1; exec "$0" "$1" log dump "$2" > "$2/out"`
+  const { status, stderr } = spawnSync('bash', ['-c', script, process.execPath, program, data], { encoding: 'utf8' })
+  expect([status, stderr]).toEqual([1, expect.stringContaining('cannot write the output: EFBIG')])
+})

@@ -8,7 +8,8 @@ import { serverStorage } from '../../src/node/storage.js'
 import { RespClient } from '../../src/resp/resp-client.js'
 import { AtlasService } from '../../src/server/atlas-service.js'
 import { freePorts } from '../integration/atlas-process.js'
-import { hasPrometheus, promtool } from '../support/prometheus-tools.js'
+import { promtool } from '../support/prometheus-tools.js'
+import { has } from '../../../../test/support/facilities.js'
 import { samplesIn } from '../../../../test/support/samples.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { accessOf } from './access.js'
@@ -110,15 +111,12 @@ describe('GET /metrics', () => {
     }
   })
 
-  it.skipIf(!hasPrometheus('promtool on the metrics of Atlas KV'))(
-    '/metrics passes promtool check under load',
-    async () => {
-      const written = Array.from({ length: 200 }, (_, at) => client.call('SET', `k${at}`, 'x'))
-      const page = await (await fetch(url)).text()
-      await Promise.all(written)
-      expect(promtool(['check', 'metrics'], page)).toEqual({ status: 0, said: '' })
-    },
-  )
+  it.runIf(has('prometheus'))('/metrics passes promtool check under load', async () => {
+    const written = Array.from({ length: 200 }, (_, at) => client.call('SET', `k${at}`, 'x'))
+    const page = await (await fetch(url)).text()
+    await Promise.all(written)
+    expect(promtool(['check', 'metrics'], page)).toEqual({ status: 0, said: '' })
+  })
 
   it('the --metrics port serves /metrics but no data or admin route', async () => {
     const ask = (path: string) => fetch(`http://127.0.0.1:${ownPort}${path}`)

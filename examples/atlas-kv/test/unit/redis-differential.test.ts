@@ -4,12 +4,13 @@ import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ARGUMENTS, arbCommand, arbInTransactions, NOT_COMPARED } from '../clients/src/differences/arguments.js'
 import { Comparison } from '../clients/src/differences/compare.js'
-import { hasRedis, type RedisConnection, RedisServer } from '../clients/src/differences/redis-server.js'
+import { type RedisConnection, RedisServer } from '../clients/src/differences/redis-server.js'
+import { has } from '../../../../test/support/facilities.js'
 import { sized } from '../../../../test/support/sized.js'
 import { CommandRunner } from './resp-commands.js'
 import { sampleSize } from '../../../../test/support/sample-size.js'
 
-describe.skipIf(!hasRedis)('comparison with redis-server', () => {
+describe.runIf(has('redisServer'))('comparison with redis-server', () => {
   let server: RedisServer
   let redis: RedisConnection
 

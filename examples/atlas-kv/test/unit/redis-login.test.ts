@@ -1,8 +1,9 @@
 // Compares authentication results and messages with a real redis-server that has the same password and users.
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { has } from '../../../../test/support/facilities.js'
 import { accessOf, accessOfUsers } from './access.js'
-import { hasRedis, asRedis70Reply, RedisServer } from '../clients/src/differences/redis-server.js'
+import { asRedis70Reply, RedisServer } from '../clients/src/differences/redis-server.js'
 import { CommandRunner } from './resp-commands.js'
 import { sampleSize } from '../../../../test/support/sample-size.js'
 
@@ -47,7 +48,7 @@ const command = fc.constantFrom(
   'DBSIZE',
 )
 
-describe.skipIf(!hasRedis).each([
+describe.runIf(has('redisServer')).each([
   {
     title: 'with a password and a user',
     settings: ['--requirepass', 'secret', ...READER],

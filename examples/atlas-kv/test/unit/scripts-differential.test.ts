@@ -1,24 +1,20 @@
 // Compares script replies with a real redis-server, byte for byte. If none is installed, the test is skipped and says so.
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import {
-  hasRedis,
-  isRelease70,
-  isX86,
-  type RedisConnection,
-  RedisServer,
-} from '../clients/src/differences/redis-server.js'
+import { type RedisConnection, RedisServer } from '../clients/src/differences/redis-server.js'
 import { SCRIPTS, SCRIPTS_OF_X86 } from '../clients/src/differences/scripts.js'
+import { has } from '../../../../test/support/facilities.js'
 import { CommandRunner } from './resp-commands.js'
 
+const isX86 = has('x86')
 /** Titles of the scripts for which the installed Redis replies differently from 7.0 on x86-64. */
 const LEFT_OUT: readonly string[] = [
-  ...(isRelease70 ? [] : ['versions', 'numbers as arguments']),
+  ...(has('redis70') ? [] : ['versions', 'numbers as arguments']),
   ...(isX86
     ? []
     : ['numbers lose their fractions', 'Lua 5.1 formats numbers', 'struct refuses places that are not in the text']),
 ]
 
-describe.skipIf(!hasRedis)('scripts against redis-server', () => {
+describe.runIf(has('redisServer'))('scripts against redis-server', () => {
   let server: RedisServer
   let redis: RedisConnection
   let runner: CommandRunner

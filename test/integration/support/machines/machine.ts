@@ -14,7 +14,6 @@ const PRELOAD = new URL('hosts.mjs', import.meta.url).href
  * without configuration.
  */
 const NETWORK = `127.${64 + (process.pid % 64)}.${(process.pid >> 6) % 256}`
-export const hasMachines: boolean = process.platform === 'linux'
 
 const running = new Set<ChildProcess>()
 

@@ -1,6 +1,6 @@
 // `npm run clients`: starts a three-node cluster, runs each client library's trial against it, and prints a table.
 // Exits with 0 if all pass, 1 if any fails, and 2 on a usage error. A trial whose prerequisites are missing is listed
-// as not tried.
+// as not tried, which is a failure with REQUIRE_FACILITIES=1.
 import { formatTable } from '../../../dist/tools/table.js'
 import { NotTried, type Trial } from './trial.js'
 import { TrialCluster } from './trial-cluster.js'
@@ -72,7 +72,9 @@ async function outcomeOf(trial: Trial, cluster: TrialCluster): Promise<Outcome> 
     return { version, result: `ok: ${await Promise.race([trial.run(cluster), late])}`, isFailure: false }
   } catch (error) {
     const text = error instanceof Error ? error.message : String(error)
-    if (error instanceof NotTried) return { version, result: `not tried: ${text}`, isFailure: false }
+    if (error instanceof NotTried) {
+      return { version, result: `not tried: ${text}`, isFailure: process.env['REQUIRE_FACILITIES'] === '1' }
+    }
     return { version, result: `FAILED: ${text}`, isFailure: true }
   } finally {
     clearTimeout(timer)

@@ -5,9 +5,10 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { execute, npm } from '../../../../../test/package/user-project.js'
 import { cleanUp } from '../atlas-process.js'
+import { has } from '../../../../../test/support/facilities.js'
 import { tempDirectory } from '../../../../../test/support/temp-directory.js'
 import { buildImage, type Image } from './image.js'
-import { hasMachines, Machine, Network, readText, stopMachines } from './machine.js'
+import { Machine, Network, readText, stopMachines } from './machine.js'
 
 interface Service {
   readonly command: string | readonly string[]
@@ -49,7 +50,7 @@ afterAll(async () => {
   await cleanUp()
 })
 
-it.runIf(hasMachines)(
+it.runIf(has('linux'))(
   'docker-compose.yml bootstraps a cluster that tolerates the loss of any one node',
   async () => {
     const started = Object.entries(services).filter(([, { profiles }]) => profiles === undefined)
@@ -94,7 +95,7 @@ it.runIf(hasMachines)(
   360_000,
 )
 
-it.runIf(hasMachines)(
+it.runIf(has('linux'))(
   "the Docker image's default command runs a standalone server",
   async () => {
     const machine = new Machine({

@@ -1,19 +1,13 @@
 // Runs the commands of the guide to a three-machine cluster exactly as written.
-import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
 import { afterEach, expect, it } from 'vitest'
 import { cleanUp } from '../atlas-process.js'
+import { has } from '../../../../../test/support/facilities.js'
 import { tempDirectory } from '../../../../../test/support/temp-directory.js'
-import { hasMachines, Machine, Network, stopMachines } from './machine.js'
+import { Machine, Network, stopMachines } from './machine.js'
 
 const PAGE = new URL('../../../docs/set-up-a-cluster.md', import.meta.url)
-const execute = promisify(execFile)
-const hasRedisCli = await execute('redis-cli', ['--version']).then(
-  () => true,
-  () => false,
-)
 
 afterEach(async () => {
   await stopMachines()
@@ -28,7 +22,7 @@ function commandsWith(text: string): string {
   return found[0] ?? ''
 }
 
-it.runIf(hasMachines && hasRedisCli)(
+it.runIf(has('linux') && has('redisTools'))(
   "the setup guide's commands start a three-machine cluster that survives losing its leader",
   async () => {
     const network = new Network(tempDirectory())

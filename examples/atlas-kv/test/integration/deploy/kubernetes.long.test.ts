@@ -12,8 +12,9 @@ import { parse, parseAllDocuments } from 'yaml'
 import { root } from '../../../../../test/integration/docs/samples.js'
 import { RespClient } from '../../../src/resp/resp-client.js'
 import { cleanUp, poll } from '../atlas-process.js'
+import { has } from '../../../../../test/support/facilities.js'
 import { tempDirectory } from '../../../../../test/support/temp-directory.js'
-import { hasMachines, Machine, Network, programFolder, readText, stopMachines } from './machine.js'
+import { Machine, Network, programFolder, readText, stopMachines } from './machine.js'
 
 interface Probe {
   readonly httpGet: { readonly path: string; readonly port: string; readonly scheme?: string }
@@ -156,7 +157,7 @@ it('the Kubernetes manifest spreads its pods over machines and zones', () => {
   })
 })
 
-it.runIf(hasMachines)(
+it.runIf(has('linux'))(
   'the StatefulSet bootstraps a cluster that survives pod restarts and accepts a fourth pod',
   async () => {
     const names = Array.from({ length: set.replicas }, (_, at) => `${metadata.name}-${at}`)
@@ -189,7 +190,7 @@ it.runIf(hasMachines)(
   360_000,
 )
 
-it.runIf(hasMachines)(
+it.runIf(has('linux'))(
   "with the security guide's Kubernetes patch for TLS and passwords applied, pods become ready and refuse unauthenticated clients",
   async () => {
     const guide =

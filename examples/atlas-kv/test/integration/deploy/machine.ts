@@ -8,7 +8,7 @@ import {
 } from '../../../../../test/integration/support/machines/machine.js'
 import { type Reply, RespClient } from '../../../src/resp/resp-client.js'
 
-export { hasMachines, Network, stopMachines } from '../../../../../test/integration/support/machines/machine.js'
+export { Network, stopMachines } from '../../../../../test/integration/support/machines/machine.js'
 
 /** Folder of the programs that the image has under /app. */
 export const programFolder: string = fileURLToPath(new URL('../../../bin', import.meta.url))

@@ -3,8 +3,9 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:
 import { dirname, join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
 import { cleanUp } from '../atlas-process.js'
+import { has } from '../../../../../test/support/facilities.js'
 import { tempDirectory } from '../../../../../test/support/temp-directory.js'
-import { deployFolder, hasMachines, Machine, Network, programFolder, stopMachines } from './machine.js'
+import { deployFolder, Machine, Network, programFolder, stopMachines } from './machine.js'
 
 const ATLAS = dirname(deployFolder)
 const ACTIONS = ['start', 'stop', 'status']
@@ -29,7 +30,7 @@ afterEach(async () => {
   await cleanUp()
 })
 
-it.runIf(hasMachines)(
+it.runIf(has('linux'))(
   'the cluster scripts start, report on and stop the nodes, and start only those that are not running',
   async () => {
     machine = machineWithProject()

@@ -5,15 +5,12 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { cleanUp } from '../atlas-process.js'
+import { has } from '../../../../../test/support/facilities.js'
 import { tempDirectory } from '../../../../../test/support/temp-directory.js'
-import { deployFolder, hasMachines, Machine, Network, programFolder, readText, stopMachines } from './machine.js'
+import { deployFolder, Machine, Network, programFolder, readText, stopMachines } from './machine.js'
 
 const FOLDER = join(deployFolder, 'systemd')
 const execute = promisify(execFile)
-const hasSystemd = await execute('systemd-analyze', ['--version']).then(
-  () => true,
-  () => false,
-)
 
 let network: Network
 
@@ -58,7 +55,7 @@ function machine(name: string): Machine {
   return new Machine({ network, name, folders, environment: environmentOf('helios-backup.service') })
 }
 
-it.runIf(hasSystemd)('the systemd units pass systemd-analyze verify and its security threshold', async () => {
+it.runIf(has('systemd'))('the systemd units pass systemd-analyze verify and its security threshold', async () => {
   const copies = join(network.directory, 'units')
   mkdirSync(copies)
   for (const name of readdirSync(FOLDER).filter((file) => /\.(service|timer)$/.test(file))) {
@@ -72,7 +69,7 @@ it.runIf(hasSystemd)('the systemd units pass systemd-analyze verify and its secu
   }
 })
 
-it.runIf(hasMachines)(
+it.runIf(has('linux'))(
   'helios-raft@.service starts the example cluster, one node per instance',
   async () => {
     const here = machine('small')
@@ -89,7 +86,7 @@ it.runIf(hasMachines)(
   180_000,
 )
 
-it.runIf(hasMachines)(
+it.runIf(has('linux'))(
   'the systemd units start a three-machine cluster from the same config file, and take a backup',
   async () => {
     const machines = ['atlas-1', 'atlas-2', 'atlas-3'].map((id) => ({ id, here: machine(id) }))

@@ -7,7 +7,8 @@ import { parse } from 'yaml'
 import { resolveAtlasOptions } from '../../../src/config/options.js'
 import { addAtlasMetrics } from '../../../src/metrics/atlas-metrics.js'
 import { nodeMetrics } from '../../../src/metrics/registry.js'
-import { hasPrometheus, promtool } from '../../support/prometheus-tools.js'
+import { promtool } from '../../support/prometheus-tools.js'
+import { has } from '../../../../../test/support/facilities.js'
 import { dashboards, expressions, MONITORING, rules } from './files.js'
 
 /** Metrics that Prometheus itself provides. */
@@ -112,7 +113,7 @@ describe('alerts', () => {
     expect(metrics.filter((name) => !rules.some(({ expr }) => expr.includes(name)))).toEqual([])
   })
 
-  it.skipIf(!hasPrometheus('alerts of Atlas KV'))('every alert fires and resolves in its promtool unit tests', () => {
+  it.runIf(has('prometheus'))('every alert fires and resolves in its promtool unit tests', () => {
     const { status, said } = promtool(['test', 'rules', `${MONITORING}alerts.test.yml`])
     expect([status, said]).toEqual([0, expect.stringContaining('SUCCESS')])
     const tests = readFileSync(`${MONITORING}alerts.test.yml`, 'utf8')

@@ -3,7 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { hasPrometheus, promtool } from '../../support/prometheus-tools.js'
+import { promtool } from '../../support/prometheus-tools.js'
+import { has } from '../../../../../test/support/facilities.js'
 import { dashboards } from './files.js'
 
 /** The values of each series, one per minute, in promtool's notation. */
@@ -33,7 +34,7 @@ function expectPanel(title: string, series: Series, expected: Readonly<Record<st
   expect(promtool(['test', 'rules', file])).toEqual({ status: 0, said: expect.stringContaining('SUCCESS') })
 }
 
-describe.skipIf(!hasPrometheus('the queries of dashboard panels'))('the cluster dashboard', () => {
+describe.runIf(has('prometheus'))('the cluster dashboard', () => {
   it('"Same state" shows the result of the leader, and nothing while there is no leader to compare states', () => {
     const follower = { 'raft_state{node="a"}': '0x3', 'raft_diverged{node="a"}': '0x3' }
     expectPanel('Same state', follower, {})

@@ -5,14 +5,10 @@ import { createConnection, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-const { status, stdout } = spawnSync('redis-server', ['--version'], { encoding: 'utf8' })
-/** The ports of Redis to Windows have no socket files. */
-export const hasRedis: boolean = status === 0 && process.platform !== 'win32'
+const version = String(spawnSync('redis-server', ['--version']).stdout)
 /** Atlas KV matches Redis 7.0 on x86-64. With any other version or architecture, cases known to differ are skipped. */
-export const isRelease70: boolean = hasRedis && stdout.includes(' v=7.0.')
+const isRelease70 = version.includes(' v=7.0.')
 export const isX86: boolean = process.arch === 'x64'
-if (!hasRedis) console.log('skipped: redis-server for Unix is not installed (Debian: apt install redis-server)')
-else if (!isRelease70 || !isX86) console.log('skipped in part: redis-server is not release 7.0 on x86-64')
 
 /** Errors that later releases have reworded, and their text in 7.0. */
 const REWORDED: readonly (readonly [later: RegExp, text: string])[] = [
