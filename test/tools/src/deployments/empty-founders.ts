@@ -43,8 +43,9 @@ export async function emptyFounders(fleet: Fleet, random: SimulationRandom): Pro
   if (!hasQuorum) await fleet.run(1)
   else if (await fleet.poll(REJOIN_TIMEOUT_FACTOR, areBack)) {
     cluster.coverage.count('deployments.emptyFounders.rejoined')
-  } else
+  } else {
     cluster.invariants.fail('liveness', 'no liveness: the initial members have not rejoined with their empty disks')
+  }
 }
 
 async function growToThree(fleet: Fleet): Promise<void> {
