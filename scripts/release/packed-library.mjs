@@ -1,10 +1,20 @@
 // Builds the package as it is published, with bundled modules and only the files that users can reach. A plain
 // `npm pack` gives an equivalent package with sources and source maps, which is larger and starts more slowly.
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, realpathSync } from 'node:fs'
+import { createHash } from 'node:crypto'
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  writeFileSync,
+} from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { commandLine, extractArchive } from '../build/programs.mjs'
 
@@ -34,8 +44,28 @@ export function unpack(tarball, directory) {
 
 /**
  * Packs the library into `directory`. Resolves with the tarball's path, its file list and its size. Needs a built dist.
+ * `.ci/run` changes no source between its checks, so it names a folder in PACK_CACHE through which they share one pack.
  */
 export async function packLibrary(directory) {
+  const cache = process.env.PACK_CACHE
+  if (!cache) return packAgain(directory)
+  // A copy of the sources that a check packs must not get this checkout's package.
+  const record = join(cache, `${createHash('sha256').update(root).digest('hex')}.json`)
+  if (!existsSync(record)) {
+    // Another process may pack concurrently, so the record appears atomically.
+    const folder = mkdtempSync(join(cache, 'pack-'))
+    const unfinished = join(folder, 'record.json')
+    writeFileSync(unfinished, JSON.stringify(await packAgain(folder)))
+    renameSync(unfinished, record)
+  }
+  const packed = JSON.parse(readFileSync(record, 'utf8'))
+  const tarball = join(directory, basename(packed.tarball))
+  mkdirSync(directory, { recursive: true })
+  copyFileSync(packed.tarball, tarball)
+  return { ...packed, tarball }
+}
+
+async function packAgain(directory) {
   // The bundler reports real paths. Only the native call also expands Windows's short names, such as RUNNER~1.
   const stage = realpathSync.native(mkdtempSync(join(tmpdir(), 'helios-raft-pack-')))
   try {

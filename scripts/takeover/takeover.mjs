@@ -11,7 +11,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { commandLine } from '../build/programs.mjs'
-import { pack } from '../release/packed-library.mjs'
+import { packLibrary } from '../release/packed-library.mjs'
 import { measureHang } from './takeover-hang.mjs'
 
 if (process.argv.length === 3 && process.argv[2] === '--hang') {
@@ -92,7 +92,7 @@ async function takeOver(child, { works, ready, ended }) {
 }
 
 try {
-  const { tarball } = pack(root, folder)
+  const { tarball } = await packLibrary(folder)
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
   npm(['install', '--no-audit', '--no-fund', tarball], folder)
   writeFileSync(join(folder, 'cluster-options.mjs'), sampleOf('cluster-options.mjs'))
