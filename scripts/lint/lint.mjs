@@ -9,6 +9,7 @@ const ESLINT_CACHE = ['--cache', '--cache-strategy=content', '--cache-location=n
 const CHECKS = {
   ESLint: ['eslint', '--concurrency=auto', ...ESLINT_CACHE, '.'],
   'package budgets': ['node', 'scripts/release/size-check.mjs'],
+  'write budget': ['node', 'benchmarks/write-cost.mjs'],
   oxlint: ['oxlint', '--type-aware'],
   knip: ['knip'],
   'API reports': ['node', 'scripts/release/api-report.mjs', '--check'],

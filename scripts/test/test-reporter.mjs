@@ -1,9 +1,14 @@
 // The reporter for `npm test`: one line per group of files as it finishes, then Vitest's own failure report and
 // summary, and how to run the tests that were left out.
+// A larger run also prints each of its longest files, and ends with what it skipped and left out.
 // Passing tests print nothing, except for lines that begin with "skipped" and explain what is missing on this machine.
 import { PassThrough } from 'node:stream'
 import { MinimalReporter } from 'vitest/node'
-import { groupOf } from './test-groups.mjs'
+import { LONGEST_FROM_SECONDS, writeDurations } from './durations.mjs'
+import { FULL_SIZE_ONLY, fullSizeOnlyFiles } from './full-size-only.mjs'
+import { groupOf, pathOf } from './test-groups.mjs'
+
+const isQuick = process.env.TEST_SIZE === 'quick'
 
 export default class GroupReporter extends MinimalReporter {
   /** Groups not yet reported, by name, with their file count and finished files. */
@@ -32,6 +37,9 @@ export default class GroupReporter extends MinimalReporter {
 
   onTestModuleEnd(file) {
     super.onTestModuleEnd(file)
+    if (!isQuick && (secondsOf(file) >= LONGEST_FROM_SECONDS || !file.ok())) {
+      this.log(`   ${file.ok() ? '✓' : '✗'} ${pathOf(file)}  ${Math.round(secondsOf(file))} s`)
+    }
     const name = groupOf(file)
     const { fileCount, ended } = this.#groups.get(name)
     ended.push(file)
@@ -47,12 +55,31 @@ export default class GroupReporter extends MinimalReporter {
     const hasFailed = reason !== 'passed' || errors.length > 0
     if (hasFailed && this.#stderr.length > 0) this.error(`\nstderr of this run:\n${Buffer.concat(this.#stderr)}`)
     super.onTestRunEnd(files, errors, reason)
+    if (isQuick) this.#logHowToRunSlow(files)
+    else this.#logOmissions(files)
+    if (process.env.UPDATE_DURATIONS === '1') writeDurations(files.map((file) => [pathOf(file), secondsOf(file)]))
+  }
+
+  #logHowToRunSlow(files) {
     const slowCount = this.#statesOf(files).filter((state) => state === 'slow').length
     if (slowCount === 0) return
     this.log(`Skipped as slow: ${slowCount}. To run the rest:`)
     this.log('  npm test -- --tagsFilter=slow   the slow tests')
     this.log('  npm test -- PATH                every test in a file or folder')
     this.log('  npm run test:all                every test, including the long ones')
+  }
+
+  /** `.ci/run` repeats these lines at its end. */
+  #logOmissions(files) {
+    // Tests that a tag filter leaves out have the same state, and would bury the others.
+    if (this.ctx.config.tagsFilter !== undefined) return
+    const skipped = files
+      .map((file) => ({ path: pathOf(file), count: [...file.children.allTests('skipped')].length }))
+      .filter(({ count }) => count > 0)
+    for (const { path, count } of skipped) this.log(`skipped: ${counted(count, 'test').trim()} in ${path}`)
+    const listedCount = process.env.TEST_SIZE === 'standard' ? fullSizeOnlyFiles().length : 0
+    const listed = `${listedCount} left to the full size by ${FULL_SIZE_ONLY}`
+    this.log(`test files: ${files.length} run, ${skipped.length} of them with skipped tests; ${listed}`)
   }
 
   #logGroup(name, files) {
@@ -72,8 +99,7 @@ export default class GroupReporter extends MinimalReporter {
  * less than the groups' total.
  */
 function lineOf(name, files, states) {
-  const durationsMs = files.map((file) => file.diagnostic()).map((took) => took.collectDuration + took.duration)
-  const seconds = durationsMs.reduce((sum, ms) => sum + ms, 0) / 1_000
+  const seconds = files.reduce((sum, file) => sum + secondsOf(file), 0)
   const remarks = ['failed', 'slow', 'skipped'].flatMap((state) => {
     const count = states.filter((each) => each === state).length
     return count === 0 ? [] : [`${count} ${state}`]
@@ -81,6 +107,11 @@ function lineOf(name, files, states) {
   const mark = files.every((file) => file.ok()) ? '✓' : '✗'
   const columns = [counted(files.length, 'file'), counted(states.length, 'test'), `${seconds.toFixed(1).padStart(6)} s`]
   return [` ${mark} ${name.padEnd(22)}`, ...columns, ...remarks].join('  ')
+}
+
+function secondsOf(file) {
+  const { collectDuration, duration } = file.diagnostic()
+  return (collectDuration + duration) / 1_000
 }
 
 const counted = (count, noun) => `${String(count).padStart(4)} ${noun}${count === 1 ? ' ' : 's'}`

@@ -1,13 +1,12 @@
 // Runs each fuzz target briefly on a fixed set of inputs, and on every input that once exposed a fault.
 import { describe, expect, test } from 'vitest'
-import { sampleSize } from '../support/sample-size.js'
-import { sized } from '../support/sized.js'
+import { bySize } from '../support/test-size.js'
 import { fuzzTarget } from './src/harness/fuzz-target.js'
 import type { FuzzTarget } from './src/harness/target.js'
 import { runTrial } from './src/harness/trial.js'
 
 export function describeTargets(targets: readonly FuzzTarget[]): void {
-  const inputCount = sized({ quick: sampleSize(40), long: 150 })
+  const inputCount = bySize({ quick: 8, full: 150 })
   describe.each(targets.map((target) => [target.name, target] as const))('%s', (_name, target) => {
     test('the parser rejects mutated inputs only with its documented errors', async () => {
       const { faults, inputs } = await fuzzTarget(target, {

@@ -18,11 +18,8 @@ const THROUGH_HAS = /^(?:\.runIf\(has\('\w+'\)(?: && has\('\w+'\))*\)|skip\(!has
 const OTHER_SKIPS = [
   // The size of the run, and the settings of `.ci/run --long` and `npm run bullmq`.
   '.runIf(bySize(',
-  ".runIf(process.env['WITH_COLLECTOR'] === '1')",
-  ".runIf(process.env['WITH_NEST'] === '1')",
+  '.runIf(isEnabled(',
   ".runIf(has('redisServer') && !isOtherRelease)",
-  // Takes the manual's screenshots on request.
-  '.runIf(TAKES_PICTURES)',
   // has() decides the list.
   'skip(LEFT_OUT.includes(what))',
   // The behaviour doesn't exist in some Node.js releases.

@@ -10,10 +10,7 @@ chai.Assertion.addMethod('toMatchFileSnapshot', function (path) {
   this.equal(readFileSync(path, 'utf8'))
 })
 export const expect = Object.assign((...about) => chai.expect(...about), chai.expect)
-Object.assign(expect, globalThis[ASYMMETRIC_MATCHERS_OBJECT], { getState: () => ({ testPath: file }) })
-
-/** No tag is filtered out. */
-export const TestRunner = { matchesTags: () => true }
+Object.assign(expect, globalThis[ASYMMETRIC_MATCHERS_OBJECT])
 
 /** All tests by their id: `{ id, name, fileName, startPosition, body }`. */
 export const tests = new Map()

@@ -7,6 +7,7 @@ import type { Server } from 'node:http'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { commandLine, extractArchive } from '../../scripts/build/programs.mjs'
+import { isEnabled } from '../support/facilities.js'
 import { createRepository, serveRepository } from './git-repository.js'
 import {
   compile,
@@ -88,7 +89,7 @@ const INSTALL_METHODS: readonly InstallMethod[] = [
 ]
 
 const isWanted = ({ manager, from }: InstallMethod): boolean =>
-  from !== 'git' || manager === 'npm' || process.env['EVERY_INSTALL'] === '1'
+  from !== 'git' || manager === 'npm' || isEnabled('EVERY_INSTALL')
 
 /** Returns a copy of the compiled user project, with nothing installed. */
 function copyProject(): string {

@@ -1,10 +1,10 @@
 // The same scenarios in clusters of three to seven nodes (§5): an election, a leader crash, a lost quorum, a partition,
 // and flapping links.
 import { describe, expect, it } from 'vitest'
-import { sized } from '../support/sized.js'
+import { bySize } from '../support/test-size.js'
 import { ELECTION_TIMEOUT_MS, type Process, ScriptedCluster } from './scripted-cluster.js'
 
-const SIZES = sized({ quick: [3, 4], long: [3, 4, 5, 6, 7] })
+const SIZES = bySize({ quick: [3, 4], full: [3, 4, 5, 6, 7] })
 
 /** Returns up to `count` running processes other than `leader`. */
 function othersThan(sim: ScriptedCluster, leader: Process, count: number): readonly Process[] {

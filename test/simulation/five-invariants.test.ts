@@ -17,7 +17,7 @@ import type { FaultKind } from '../../src/testing/cluster/fault-plan.js'
 import { momentOf } from '../../src/testing/simulate/cluster-moment.js'
 import { runTurns } from '../../src/testing/world/timeline.js'
 import { Counter } from '../unit/testing/property/machines.js'
-import { sized } from '../support/sized.js'
+import { bySize } from '../support/test-size.js'
 
 const INVARIANTS = { electionSafety, leaderAppendOnly, logMatching, leaderCompleteness, stateMachineSafety }
 /** Maximum number of seeds to try before a bug must be found. */
@@ -51,7 +51,7 @@ describe('the five invariants', () => {
   )
 
   it('all five Raft safety properties hold under partitions and crashes when no bug is injected', async () => {
-    for (const [seed, voters] of sized({ quick: [4], long: [4, 5, 5] }).entries()) {
+    for (const [seed, voters] of bySize({ quick: [4], full: [4, 5, 5] }).entries()) {
       const moments = await play(seed + 1, { voters })
       expect(moments.length).toBeGreaterThan(100)
       for (const [name, check] of Object.entries(INVARIANTS)) expect([name, check(moments)]).toEqual([name, null])

@@ -1,10 +1,10 @@
 // Leaders that are repeatedly partitioned, alone or with a follower (§5.2, §5.4; figure 3). Whatever they accepted
 // meanwhile, the run ends with one log, one command order, and one sender of AppendEntries per term.
 import { describe, expect, it } from 'vitest'
-import { sized } from '../support/sized.js'
+import { bySize } from '../support/test-size.js'
 import { ELECTION_TIMEOUT_MS, ScriptedCluster } from './scripted-cluster.js'
 
-const SEEDS = sized({ quick: [1n], long: [1n, 2n, 3n, 4n] })
+const SEEDS = bySize({ quick: [1n], full: [1n, 2n, 3n, 4n] })
 
 describe('a cluster of five whose leader is repeatedly partitioned', () => {
   it.each(SEEDS)(

@@ -5,7 +5,7 @@ import { presets } from 'helios-raft'
 import { replay } from '../../src/testing/flight/replay.js'
 import { traceHeader } from '../../src/testing/trace/format.js'
 import { TraceWriter } from '../../src/testing/trace/trace-writer.js'
-import { sized } from '../support/sized.js'
+import { bySize } from '../support/test-size.js'
 import { type Process, ScriptedCluster } from './scripted-cluster.js'
 
 type Changes = Parameters<NonNullable<Process['current']>['node']['reconfigure']>[0]
@@ -26,7 +26,7 @@ async function changeAll(sim: ScriptedCluster, steps: readonly Changes[]): Promi
 
 describe('changing timings at runtime', () => {
   it("switching a running cluster's timeouts from LAN to WAN values and back, in the documented order, causes no election", async () => {
-    for (let seed = 1n; seed <= sized({ quick: 1n, long: 4n }); seed++) {
+    for (let seed = 1n; seed <= bySize({ quick: 1n, full: 4n }); seed++) {
       const sim = new ScriptedCluster(3, seed)
       sim.cluster.startAll()
       const leader = await sim.leader()
@@ -47,7 +47,7 @@ describe('changing timings at runtime', () => {
     tags: 'slow',
     timeout: 360_000,
   }, async () => {
-    const seedCount = sized({ quick: 2, long: 12 })
+    const seedCount = bySize({ quick: 2, full: 12 })
     let elections = 0
     for (let seed = 1n; seed <= seedCount; seed++) {
       const sim = new ScriptedCluster(seed % 2n === 0n ? 3 : 5, seed)

@@ -14,7 +14,7 @@ import {
 import { ManualClock } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
 import { type Add, Counter } from '../unit/testing/property/machines.js'
-import { sampleSize } from '../support/sample-size.js'
+import { bySize } from '../support/test-size.js'
 
 /** Creates a store whose writes complete when the scheduler releases them. */
 function scheduledStore(id: string, scheduler: fc.Scheduler): LogStore {
@@ -90,7 +90,7 @@ describe('nodes whose store and transport are scheduled by fast-check', () => {
       for (const sum of reads) expect(sum).toBeGreaterThanOrEqual(Math.max(...results))
       expect(Math.max(...reads)).toBeLessThanOrEqual(6)
     })
-    await fc.assert(property, { seed: 3, numRuns: sampleSize(15) })
+    await fc.assert(property, { numRuns: bySize({ quick: 3, full: 15 }) })
   }, 180_000)
 
   it('a cluster returns the same results in two runs in which fast-check orders disk writes and messages from the same seed', async () => {

@@ -8,7 +8,7 @@ import {
   type WorkloadStep,
 } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
-import { sized } from '../support/sized.js'
+import { bySize } from '../support/test-size.js'
 
 type Command = { readonly add: number }
 
@@ -80,7 +80,7 @@ describe('simulate', () => {
       // At the end of the run the leader is killed, along with any requests that it has not answered.
       { atMs: 10_000, type: 'heal' },
     ] as const
-    for (const seed of sized({ quick: [1], long: [1, 2, 3] })) {
+    for (const seed of bySize({ quick: [1], full: [1, 2, 3] })) {
       const report = await simulate({ stateMachine: () => new Counter(), workload, faults: { faults }, seed })
       expect(report.history.map(({ outcome }) => outcome)).toEqual(workload.map(() => 'ok'))
       expect([...report.stateMachines.values()].map(({ sum }) => sum)).toEqual([60, 60, 60])

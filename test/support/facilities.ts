@@ -1,5 +1,5 @@
 // What some tests need, but not every machine has. Make a test portable where that is possible; otherwise guard it with
-// `it.runIf(has(…))`, or a single assertion with `if (has(…))`. .ci/install installs the programs on Debian.
+// `it.runIf(has(…))`, or a single assertion with `if (has(…))`. .ci/install.sh installs the programs on Debian.
 import { realpathSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -71,7 +71,8 @@ const FACILITIES = {
   },
   gitHistory: {
     description: 'the earlier releases in git (git fetch --unshallow)',
-    probe: () => outputOf('git', ['-C', ROOT, 'rev-parse', '--is-shallow-repository']).trim() === 'false',
+    // A clone that has the first release has all later ones.
+    probe: () => succeeds('git', ['-C', ROOT, 'cat-file', '-e', 'dc1e10d^{commit}']),
   },
   script: {
     description: 'the script program of util-linux, for a terminal (Debian: bsdutils)',
@@ -118,5 +119,12 @@ export function has(facility: Facility): boolean {
     )
   }
   console.log(`skipped: the checks that need ${description}`)
+  return false
+}
+
+/** Returns whether a setting of `.ci/run --long` enables checks that take minutes to install. If not, it logs the skip. */
+export function isEnabled(setting: 'EVERY_INSTALL' | 'WITH_COLLECTOR' | 'WITH_NEST'): boolean {
+  if (process.env[setting] === '1') return true
+  console.log(`skipped: the checks that ${setting}=1 enables, as in .ci/run --long`)
   return false
 }

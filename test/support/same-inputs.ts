@@ -1,5 +1,5 @@
-// Fixes the fast-check seed, so that a property test's result depends only on the code. Use
-// `FAST_CHECK_SEED=7 npm test` to try other inputs.
+// Fixes the fast-check seed, so that a property test's result depends only on the code.
 import fc from 'fast-check'
+import { SEED } from './seed.js'
 
-fc.configureGlobal({ ...fc.readConfigureGlobal(), seed: Number(process.env.FAST_CHECK_SEED ?? 1) })
+fc.configureGlobal({ ...fc.readConfigureGlobal(), seed: SEED })

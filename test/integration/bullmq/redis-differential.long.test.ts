@@ -15,11 +15,12 @@ import { has } from '../../support/facilities.js'
 import { freePorts } from '../../support/free-addresses.js'
 import { SeededRandom } from '../../support/seeded-random.js'
 import { tempDirectory } from '../../support/temp-directory.js'
+import { bySize } from '../../support/test-size.js'
 import { type Difference, KNOWN_DIFFERENCES } from './known-differences.js'
 import { type Call, randomCall } from './random-calls.js'
 import { LONG_MS, normalized, Side, type View } from './side.js'
 
-const CALLS = Number(process.env['BULLMQ_CALLS'] ?? 1_500)
+const CALLS = Number(process.env['BULLMQ_CALLS'] ?? bySize({ standard: 500, full: 1_500 }))
 const FIRST_SEED = Number(process.env['BULLMQ_FIRST_SEED'] ?? 1)
 const ONLY_SEED = process.env['BULLMQ_SEED']
 const CALLS_PER_SEED = 50

@@ -2,9 +2,11 @@
 // Timings are printed but never asserted.
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { tempDirectory } from '../../support/temp-directory.js'
+import { bySize } from '../../support/test-size.js'
 import { AppProcesses } from './deployments/fleet.mjs'
 
 const INITIAL_MEMBERS = ['a', 'b', 'c']
+const DEPLOYMENTS = bySize({ standard: 4, full: 10 })
 
 async function startDeployment(options: { readonly aliveMs?: number } = {}): Promise<AppProcesses> {
   const directory = tempDirectory('helios-deployments-')
@@ -55,19 +57,21 @@ const allAtOnce: Deployment = async (fleet, changes) => {
 }
 
 describe('application deployments', { timeout: 600_000 }, () => {
-  test('ten consecutive deployments with new node ids neither reject nor lose a write', async () => {
+  test(`${DEPLOYMENTS} consecutive deployments with new node ids neither reject nor lose a write`, async () => {
     const fleet = await startDeployment({ aliveMs: 4_000 })
-    const three = [startThenStop, stopThenStart, allAtOnce]
-    for (const [at, deploy] of [...three, ...three, ...three, startThenStop].entries()) {
+    const kinds = [startThenStop, stopThenStart, allAtOnce]
+    for (let at = 0; at < DEPLOYMENTS; at++) {
+      const deploy = kinds[at % kinds.length]!
       const changes = fleet.running.map((old, place) => ({ old, fresh: `v${at + 1}-${place}` }))
       await deploy(fleet, changes)
     }
     await expectNoLostOrRejectedWrites(fleet)
+    const recent = [1, 2, 3].map((back) => `v${DEPLOYMENTS - back}-`)
     const { voters, others } = await fleet.until('the earlier ones to be forgotten', (view) =>
-      view.others.every((id) => /^v[789]-/.test(id)),
+      view.others.every((id) => recent.some((prefix) => id.startsWith(prefix))),
     )
-    console.log(`ten deployments: ${figuresOf(fleet)} voters=${voters.join()} others=${others.join()}`)
-    expect(voters).toEqual(['v10-0', 'v10-1', 'v10-2'])
+    console.log(`${DEPLOYMENTS} deployments: ${figuresOf(fleet)} voters=${voters.join()} others=${others.join()}`)
+    expect(voters).toEqual([0, 1, 2].map((place) => `v${DEPLOYMENTS}-${place}`))
   })
 
   test('a fourth, non-voting process is promoted to voter when the leader of three voters is killed', async () => {

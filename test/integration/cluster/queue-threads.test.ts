@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url'
 import { MemoryNetwork, memoryStorage } from 'helios-raft'
 import { openCluster, type Queue } from 'helios-raft/cluster'
 import { expect, it, onTestFinished } from 'vitest'
-import { sized } from '../../support/sized.js'
+import { bySize } from '../../support/test-size.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const JOBS = new URL('./queue-threads.mjs', import.meta.url)
@@ -76,9 +76,9 @@ it('the process keeps its locks while a thread computes for longer than aliveMs'
   tags: 'slow',
   timeout: 60_000,
 }, async () => {
-  const { aliveMs, computeMs } = sized({
+  const { aliveMs, computeMs } = bySize({
     quick: { aliveMs: 2_000, computeMs: 2_500 },
-    long: { aliveMs: 10_000, computeMs: 15_000 },
+    full: { aliveMs: 10_000, computeMs: 15_000 },
   })
   const { cluster, queue } = await opened(aliveMs)
   queue.work(JOBS)
@@ -88,7 +88,7 @@ it('the process keeps its locks while a thread computes for longer than aliveMs'
   })
 })
 
-it.runIf(sized({ quick: false, long: true }))(
+it.runIf(bySize({ quick: false, full: true }))(
   'a worker thread whose job times out and ignores its abort signal is terminated, so the next job can run',
   async () => {
     const { queue } = await opened()

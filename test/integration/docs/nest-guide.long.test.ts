@@ -6,6 +6,7 @@ import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
 import { afterEach, expect, it } from 'vitest'
 import { commandLine } from '../../../scripts/build/programs.mjs'
 import { threeMembers } from '../cluster/web/site.js'
+import { isEnabled } from '../../support/facilities.js'
 import { copyOfExamples, importExample } from './guide-examples.js'
 import { cleanUp, run } from './samples.js'
 
@@ -59,7 +60,7 @@ it('the Better Auth storage recipe gives a one-time token to only one caller, an
   expect(counts).toEqual(counts.map((_, at) => at + 1))
 })
 
-it.runIf(process.env['WITH_NEST'] === '1')(
+it.runIf(isEnabled('WITH_NEST'))(
   'the recipes of the NestJS guide work with the real NestJS and Better Auth packages',
   async () => {
     const directory = copyOfExamples('nest-js')

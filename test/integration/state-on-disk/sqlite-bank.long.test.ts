@@ -77,7 +77,7 @@ if (isBuiltin('node:sqlite')) {
       nodeOf(version: string): unknown
     }
     const node = await binaryOf(nodeOf(NEWER_NODE))
-    const args = ['node_modules/vitest/vitest.mjs', 'run', '--project=long', fileURLToPath(import.meta.url)]
+    const args = ['node_modules/vitest/vitest.mjs', 'run', '--project=long*', fileURLToPath(import.meta.url)]
     const options = { cwd: inProject(''), env: { ...process.env, NO_COLOR: '1' }, signal }
 
     const { error, printed } = await new Promise<{ error: unknown; printed: string }>((resolve) =>

@@ -5,6 +5,7 @@ import { spawn } from 'node:child_process'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
+import { SEED } from '../../support/seed.js'
 
 const PROGRAM = fileURLToPath(new URL('../../tools/dist/crash/crash-main.js', import.meta.url))
 
@@ -18,7 +19,7 @@ async function crash(...args: readonly string[]) {
 test.each(['level', 'wal'])(
   'the %s store loses no acknowledged write and invents no entry when its writer is killed',
   async (store) => {
-    const { code, stdout, stderr } = await crash('--store', store, '--kills', '8', '--seed', String(Date.now()))
+    const { code, stdout, stderr } = await crash('--store', store, '--kills', '8', '--seed', String(SEED))
     expect(stdout, stderr).toMatch(new RegExp(`^store=${store} kills=8 acknowledged=[1-9]\\d* lost=0 invented=0\n$`))
     expect(code).toBe(0)
   },
@@ -27,7 +28,7 @@ test.each(['level', 'wal'])(
 test.each(['level', 'wal'])(
   'a bit flipped in the files of the %s log store is reported as corruption, unless it falls in unused bytes, and never silently changes the log',
   async (store) => {
-    const { code, stdout, stderr } = await crash('--store', store, '--flips', '150', '--seed', String(Date.now()))
+    const { code, stdout, stderr } = await crash('--store', store, '--flips', '150', '--seed', String(SEED))
     expect(stdout, stderr).toMatch(
       new RegExp(`^store=${store} flips=150 reported=[1-9]\\d* unused=\\d+ lost=0 invented=0\n$`),
     )

@@ -4,11 +4,10 @@ import type { ClusterCommand } from '../../../src/cluster/state/cluster-state.js
 import { type BullRequest, type NewJob, ON_FAILURE } from '../../../src/cluster/state/bullmq/commands.js'
 import { RECORD_SIZE } from '../../../src/cluster/state/bullmq/limits.js'
 import { SeededRandom } from '../../support/seeded-random.js'
-import { sized } from '../../support/sized.js'
 import { jobOf, OPEN_CLIENT, Replica } from './replica.js'
-import { sampleSize } from '../../support/sample-size.js'
+import { bySize } from '../../support/test-size.js'
 
-const SEEDS = sized({ quick: sampleSize(12), long: 300 })
+const SEEDS = bySize({ quick: 3, standard: 60, full: 300 })
 const STEPS = 400
 const LIMITS = [{}, { jobs: 12, jobBytes: 1_500, doneJobBytes: 900 }, { memoryBytes: 30_000 }]
 

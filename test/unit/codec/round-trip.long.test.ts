@@ -40,6 +40,6 @@ describe.each([
       deepStrictEqual(msgpackCodec.decode(bytes), value)
       deepStrictEqual(previousCodec.decode(bytes), value)
     })
-    fc.assert(property, { seed: 2, numRuns: 10_000 })
+    fc.assert(property, { numRuns: 10_000 })
   })
 })

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import { resultCodecOf } from '../../../src/codec/result-codec.js'
 import { jsonValues, MARK, msgpackValues, previousCodec } from './plain-values.js'
 
-const RUNS = { seed: 1, numRuns: 200 }
+const RUNS = { numRuns: 200 }
 const LONG = MARK + 'x'.repeat(70)
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 

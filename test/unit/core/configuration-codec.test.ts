@@ -10,7 +10,7 @@ import {
 import { describe, expect, it } from 'vitest'
 import { readConfiguration } from '../../../src/core/configuration-codec.js'
 import { arbConfiguration } from '../codec/message-samples.js'
-import { sampleSize } from '../../support/sample-size.js'
+import { bySize } from '../../support/test-size.js'
 
 const member = (id: string, more: Partial<Member> = {}): Member => ({
   id,
@@ -30,7 +30,7 @@ describe('the configuration codec', () => {
         }
         expect(decodeConfiguration(Uint8Array.from([...bytes, 0]))).toBeNull()
       }),
-      { numRuns: sampleSize(60) },
+      { numRuns: bySize({ quick: 12, full: 60 }) },
     )
   })
 

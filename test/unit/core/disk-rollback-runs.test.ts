@@ -4,9 +4,9 @@ import { RULES } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { SimulationRandom } from '../../../src/testing/base/prng.js'
 import { CoreCluster, type Match } from '../../support/core-cluster.js'
-import { sized } from '../../support/sized.js'
+import { bySize } from '../../support/test-size.js'
 
-const RUNS = Number(process.env['OLD_DISK_RUNS'] ?? sized({ quick: 40, long: 1_000 }))
+const RUNS = Number(process.env['OLD_DISK_RUNS'] ?? bySize({ quick: 40, standard: 250, full: 1_000 }))
 const CONTROLS = 40
 
 /** Runs one seed. Returns what went wrong, or null if all nodes end up with every acknowledged write. */

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { CoreCluster } from '../../support/core-cluster.js'
 import { arbSchedule, healAll, play, repairAll } from '../../support/schedule.js'
-import { sampleSize } from '../../support/sample-size.js'
+import { bySize } from '../../support/test-size.js'
 
 const sizes = fc.constantFrom(['a', 'b', 'c'], ['a', 'b', 'c', 'd'], ['a', 'b', 'c', 'd', 'e'])
 const shapes = fc.record({
@@ -29,7 +29,7 @@ describe('random schedules', () => {
       }
       cluster.checks.checkNothingLost()
     })
-    fc.assert(property, { numRuns: sampleSize(150) })
+    fc.assert(property, { numRuns: bySize({ quick: 30, full: 150 }) })
   })
 
   it('H13, H14: the cluster commits under a stable leader while a minority has permanently broken or one-way links', () => {

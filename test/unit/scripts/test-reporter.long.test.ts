@@ -9,9 +9,14 @@ import { tempDirectory } from '../../support/temp-directory.js'
 const PROGRAM = fileURLToPath(new URL('../../../scripts/test/test.mjs', import.meta.url))
 const CONFIG = "export default { test: { name: 'quick', globals: true, isolate: false, tags: [{ name: 'slow' }] } }"
 const PASSING = "test('passes', () => {})"
-const SAMPLE_SIZE = fileURLToPath(new URL('../../support/sample-size.ts', import.meta.url))
+const WITH_SKIP = `${PASSING}; test.skip('needs a tool', () => {})`
+const TEST_SIZE = fileURLToPath(new URL('../../support/test-size.ts', import.meta.url))
 const WITH_SLOW = {
   'test/paper/a.test.js': `${PASSING}; test('is slow', { tags: 'slow' }, () => expect.fail('the slow test ran'))`,
+}
+const WITH_LISTED = {
+  'test/full-size-only.txt': '# A comment.\ntest/paper/b.long.test.ts  takes a minute\n',
+  'test/paper/b.long.test.ts': "test('is listed', () => expect.fail('the listed file ran'))",
 }
 
 function npmTest(
@@ -19,11 +24,18 @@ function npmTest(
   ...args: string[]
 ): { status: number | null; printed: string } {
   const tree = realpathSync(tempDirectory('reporter-test-'))
-  for (const [name, text] of Object.entries({ ...files, 'vitest.config.mjs': CONFIG })) {
+  for (const [name, text] of Object.entries({ 'test/full-size-only.txt': '', ...files, 'vitest.config.mjs': CONFIG })) {
     mkdirSync(dirname(join(tree, name)), { recursive: true })
     writeFileSync(join(tree, name), text)
   }
-  const env = { ...process.env, NO_COLOR: '1', FORCE_COLOR: undefined, GITHUB_ACTIONS: undefined }
+  const env = {
+    ...process.env,
+    NO_COLOR: '1',
+    FORCE_COLOR: undefined,
+    GITHUB_ACTIONS: undefined,
+    TEST_SIZE: undefined,
+    UPDATE_DURATIONS: undefined,
+  }
   const options = { cwd: tree, env, encoding: 'utf8' } as const
   const { status, stdout, stderr } = spawnSync(process.execPath, [PROGRAM, '--maxWorkers=1', ...args], options)
   return { status, printed: stdout + stderr }
@@ -70,13 +82,42 @@ describe('npm test', () => {
 
   it.each([
     [[], 20],
-    [['test/paper'], 100],
-    [['--project=!long*'], 100],
+    [['test/paper'], 50],
+    [['--project=!long*'], 50],
+    [['--size=standard'], 50],
+    [['--size', 'full'], 100],
+    [['--size=full', '--size=quick', 'test/paper'], 20],
   ])('with the arguments %j, a randomized test tries %i of its 100 inputs', (args, count) => {
-    const text = `import { sampleSize } from ${JSON.stringify(SAMPLE_SIZE)}
-      test('samples', () => expect(sampleSize(100)).toBe(${count}))`
+    const text = `import { bySize } from ${JSON.stringify(TEST_SIZE)}
+      test('samples', () => expect(bySize({ quick: 20, standard: 50, full: 100 })).toBe(${count}))`
     const { status, printed } = npmTest({ 'test/paper/a.test.js': text }, ...args)
     expect(status, printed).toBe(0)
+  })
+
+  it('npm test at the standard size ends with the files that have skipped tests, and counts the files left to the full size', () => {
+    const { status, printed } = npmTest({ ...WITH_LISTED, 'test/paper/a.test.js': WITH_SKIP }, '--size=standard')
+    expect(printed).toMatch(
+      /\nskipped: 1 test in test\/paper\/a\.test\.js\ntest files: 1 run, 1 of them with skipped tests; 1 left to the full size .*\n$/,
+    )
+    expect(status).toBe(0)
+  })
+
+  it.each(['--size=full', 'test/paper'])(
+    'npm test -- %s runs the files that the standard size leaves out',
+    (argument) => {
+      const { status, printed } = npmTest(WITH_LISTED, argument)
+      expect(printed).toContain('AssertionError: the listed file ran')
+      expect(status).toBe(1)
+    },
+  )
+
+  it.each([
+    ['test/paper/renamed.long.test.ts  takes a minute', 'which is not a long test file'],
+    ['test/paper/b.long.test.ts', 'gives no reason for test/paper/b.long.test.ts'],
+  ])("npm test at the standard size refuses the line '%s' in the list of full-size files", (line, message) => {
+    const { status, printed } = npmTest({ ...WITH_LISTED, 'test/full-size-only.txt': line }, '--size=standard')
+    expect(printed).toContain(message)
+    expect(status).toBe(1)
   })
 
   it.each([

@@ -4,8 +4,9 @@ import fc from 'fast-check'
 import { describe, expect, it, test } from 'vitest'
 import { combine, type SnapshotMeta, type StateMachine } from '../../../src/index.js'
 import { testStateMachine } from '../../../src/testing/index.js'
+import { SEED } from '../../support/seed.js'
 import { Blob, Total, type WordCommand, Words } from './samples.js'
-import { sampleSize } from '../../support/sample-size.js'
+import { bySize } from '../../support/test-size.js'
 
 const BLOCK_BYTES = 65_536
 
@@ -42,7 +43,7 @@ describe('a combined state machine', () => {
     fc.record({ part: fc.constant('blob' as const), command: fc.uint8Array({ maxLength: 20 }) }),
   )
   const make = () => combine({ total: new Total(), words: new Words(), blob: new Blob() })
-  void testStateMachine(make, { command, numRuns: sampleSize(50) }, test)
+  void testStateMachine(make, { command, seed: SEED, numRuns: bySize({ quick: 10, full: 50 }) }, test)
 
   it('a state machine built with combine() routes each command to the named sub-state-machine and returns the result', async () => {
     const { parts, apply } = make()

@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { DueQueue } from '../../../src/index.js'
-import { sampleSize } from '../../support/sample-size.js'
+import { bySize } from '../../support/test-size.js'
 
 type Item = { readonly due: number }
 type Named = readonly [name: string, item: Item]
@@ -47,7 +47,7 @@ describe('DueQueue', () => {
           expect(grown.size).toBe(left.length - due.length)
         },
       ),
-      { numRuns: sampleSize(30) },
+      { numRuns: bySize({ quick: 6, full: 30 }) },
     )
   })
 

@@ -10,7 +10,7 @@ import { READ_CHUNK_BYTES } from '../../../src/stores/files/snapshot-file.js'
 import { encodeHeader, FIXED_HEADER_BYTES } from '../../../src/stores/files/snapshot-header.js'
 import { SYNC_BYTES } from '../../../src/stores/files/snapshot-sink.js'
 import { collect, contentOf, metaAt, writeAll } from '../../../src/testing/suites/snapshot-fixture.js'
-import { sized } from '../../support/sized.js'
+import { bySize } from '../../support/test-size.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { withoutFileThreads } from '../../support/without-file-threads.js'
 
@@ -236,7 +236,7 @@ describe('FileSnapshotStore corruption', () => {
     const path = join(directory, nameAt(5, 1))
     const intact = readFileSync(path)
     // A stride of seven bits hits every byte at least once.
-    const stride = sized({ quick: 7, long: 1 })
+    const stride = bySize({ quick: 7, full: 1 })
     for (let bit = 0; bit < intact.length * 8; bit += stride) {
       const bytes = Buffer.from(intact)
       bytes.writeUInt8(bytes.readUInt8(bit >> 3) ^ (1 << (bit & 7)), bit >> 3)

@@ -14,39 +14,50 @@ import type { StoreFactory } from '../../../src/testing/suites/conformance.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
 import { testLogStore } from '../../../src/testing/suites/log-store-suite.js'
 import { WITHOUT_LOCKS } from '../../support/directory-locks.js'
-import { sized } from '../../support/sized.js'
+import { SEED } from '../../support/seed.js'
+import { bySize } from '../../support/test-size.js'
 import { forbidWarnings } from '../../support/process-warnings.js'
 
 forbidWarnings()
 
 describe('MemoryLogStore', () => {
-  void testLogStore(() => {
-    const store = new MemoryLogStore()
-    return { create: async () => store, reopen: async () => store, crash: () => store.close() }
-  }, test)
+  void testLogStore(
+    () => {
+      const store = new MemoryLogStore()
+      return { create: async () => store, reopen: async () => store, crash: () => store.close() }
+    },
+    test,
+    { seed: SEED },
+  )
 })
 
 describe('LevelLogStore over memory-level', () => {
-  void testLogStore(() => {
-    const database = new MemoryLevel<string, string>()
-    const make = async () => new LevelLogStore({ database })
-    return { create: make, reopen: make }
-  }, test)
+  void testLogStore(
+    () => {
+      const database = new MemoryLevel<string, string>()
+      const make = async () => new LevelLogStore({ database })
+      return { create: make, reopen: make }
+    },
+    test,
+    { seed: SEED },
+  )
 })
 
 describe('LevelLogStore over LevelDB', () => {
-  void testLogStore(() => directoryFactory(levelStorage), test)
+  void testLogStore(() => directoryFactory(levelStorage), test, { seed: SEED })
 })
 
 // Each case zero-fills its segments first. At the default size that takes as long as all the other stores together.
-if (sized({ quick: false, long: true })) {
+if (bySize({ quick: false, full: true })) {
   describe('WalLogStore', () => {
-    void testLogStore(() => directoryFactory(walStorage), test)
+    void testLogStore(() => directoryFactory(walStorage), test, { seed: SEED })
   })
 }
 
 describe('WalLogStore with small segments', () => {
-  void testLogStore(() => directoryFactory(({ directory }) => walStorage({ directory, segmentBytes: 4096 })), test)
+  void testLogStore(() => directoryFactory(({ directory }) => walStorage({ directory, segmentBytes: 4096 })), test, {
+    seed: SEED,
+  })
 })
 
 /** Simulates a crash by opening a copy of the live directory, for which nothing was closed or flushed. */

@@ -2,9 +2,10 @@
 // steps (H85).
 import { describe, expect, test } from 'vitest'
 import { HEARTBEAT_MS, SILENCE_MS } from '../../../src/stores/files/directory-lock.js'
+import { SEED } from '../../support/seed.js'
 import { type Owner, SharedDirectory } from './shared-directory.js'
 
-const SEED = Number(process.env.FAST_CHECK_SEED ?? 1) * 1_000_000
+const FIRST_SEED = SEED * 1_000_000
 const RUNS = Number(process.env.SIGN_RUNS ?? 150)
 const MACHINES = 3
 
@@ -34,7 +35,7 @@ describe('Claim', () => {
     tags: 'slow',
   }, async () => {
     let acknowledged = 0
-    for (let seed = SEED; seed < SEED + RUNS; seed++) {
+    for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS; seed++) {
       const directory = new SharedDirectory(seed)
       await injectFaults(directory, 40_000)
       await directory.runUntil(directory.now + 4 * SILENCE_MS)
@@ -51,7 +52,7 @@ describe('Claim', () => {
   })
 
   test('an owner keeps its directory lock and can write when every file operation is slow, as on an overloaded disk', async () => {
-    const directory = new SharedDirectory(SEED)
+    const directory = new SharedDirectory(FIRST_SEED)
     directory.leastStepMs = 700
     const owner = directory.start(1)
     await directory.runUntil(60_000)
@@ -62,7 +63,7 @@ describe('Claim', () => {
   test('a live owner keeps its directory lock while other processes compete for it and the shared file system stalls', {
     tags: 'slow',
   }, async () => {
-    for (let seed = SEED; seed < SEED + RUNS / 3; seed++) {
+    for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS / 3; seed++) {
       const directory = new SharedDirectory(seed)
       const { random } = directory
       const owner = directory.start(1)
@@ -84,7 +85,7 @@ describe('Claim', () => {
   test('exactly one of several processes that start concurrently on different machines gets the directory lock', {
     tags: 'slow',
   }, async () => {
-    for (let seed = SEED; seed < SEED + RUNS / 3; seed++) {
+    for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS / 3; seed++) {
       const directory = new SharedDirectory(seed)
       for (let machine = 1; machine <= MACHINES; machine++) directory.start(machine)
       await directory.runUntil(2 * HEARTBEAT_MS)
@@ -93,7 +94,7 @@ describe('Claim', () => {
   })
 
   test('after the owner of a directory lock is killed, the next process on the same machine gets the lock without waiting', async () => {
-    for (let seed = SEED; seed < SEED + RUNS / 3; seed++) {
+    for (let seed = FIRST_SEED; seed < FIRST_SEED + RUNS / 3; seed++) {
       const directory = new SharedDirectory(seed)
       const owner = directory.start(1)
       // Around the first heartbeat, so that some owners are killed between two steps of a renewal.
@@ -107,7 +108,7 @@ describe('Claim', () => {
   })
 
   test('a process loses its directory lock when its heartbeat file is deleted', async () => {
-    const directory = new SharedDirectory(SEED)
+    const directory = new SharedDirectory(FIRST_SEED)
     const owner = directory.start(1)
     await directory.runUntil(HEARTBEAT_MS)
     expect(owner.outcome).toBe('owner')

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, test, vi } from 'vitest'
+import { isEnabled } from '../../../../test/support/facilities.js'
 import { AtlasCluster, cleanUp, freePorts } from './atlas-process.js'
 import { cleanUp as removeAll, killOnCleanUp } from '../../../../test/integration/docs/samples.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
@@ -27,7 +28,7 @@ service:
   pipelines: { traces: { receivers: [otlp], exporters: [debug] } }
 `
 
-test.runIf(process.env['WITH_COLLECTOR'] === '1')(
+test.runIf(isEnabled('WITH_COLLECTOR'))(
   'an OpenTelemetry collector receives the trace of a write sent to a follower',
   async () => {
     const directory = tempDirectory('helios-collector-')

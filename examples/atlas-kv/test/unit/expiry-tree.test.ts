@@ -4,8 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { ExpiryTree, type ExpiryBranch } from '../../src/state-machine/expiry-tree.js'
 import type { KvEntry } from '../../src/state-machine/stored-value.js'
 import { Totals } from '../../src/state-machine/totals.js'
-import { sized } from '../../../../test/support/sized.js'
-import { sampleSize } from '../../../../test/support/sample-size.js'
+import { bySize } from '../../../../test/support/test-size.js'
 
 /** The keys of a branch and all below it. */
 function keysIn(branch: ExpiryBranch): string[] {
@@ -49,7 +48,7 @@ describe('ExpiryTree', () => {
         const times = [...held.values()].map(({ expireAt }) => expireAt)
         expect(tree.next()).toBe(times.length === 0 ? null : Math.min(...times))
       }),
-      { numRuns: sized({ quick: sampleSize(25), long: 100 }) },
+      { numRuns: bySize({ quick: 5, full: 100 }) },
     )
   })
 

@@ -6,9 +6,8 @@ import { ARGUMENTS, arbCommand, arbInTransactions, NOT_COMPARED } from '../clien
 import { Comparison } from '../clients/src/differences/compare.js'
 import { type RedisConnection, RedisServer } from '../clients/src/differences/redis-server.js'
 import { has } from '../../../../test/support/facilities.js'
-import { sized } from '../../../../test/support/sized.js'
 import { CommandRunner } from './resp-commands.js'
-import { sampleSize } from '../../../../test/support/sample-size.js'
+import { bySize } from '../../../../test/support/test-size.js'
 
 describe.runIf(has('redisServer'))('comparison with redis-server', () => {
   let server: RedisServer
@@ -49,9 +48,9 @@ describe.runIf(has('redisServer'))('comparison with redis-server', () => {
             count += 1
           }
         }),
-        { numRuns: sampleSize(300) },
+        { numRuns: bySize({ quick: 60, full: 300 }) },
       )
-      expect(count).toBeGreaterThan(sampleSize(1_000))
+      expect(count).toBeGreaterThan(bySize({ quick: 200, full: 1_000 }))
     },
   )
 
@@ -86,7 +85,7 @@ describe.runIf(has('redisServer'))('comparison with redis-server', () => {
         },
       ),
       {
-        numRuns: sized({ quick: 20, long: 100 }),
+        numRuns: bySize({ quick: 20, full: 100 }),
         examples: [
           [
             ['', 'a'],

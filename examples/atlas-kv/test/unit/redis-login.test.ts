@@ -5,7 +5,7 @@ import { has } from '../../../../test/support/facilities.js'
 import { accessOf, accessOfUsers } from './access.js'
 import { asRedis70Reply, RedisServer } from '../clients/src/differences/redis-server.js'
 import { CommandRunner } from './resp-commands.js'
-import { sampleSize } from '../../../../test/support/sample-size.js'
+import { bySize } from '../../../../test/support/test-size.js'
 
 const READER = ['--user', 'ann', 'on', '>a', '~*', '+@read', '+@connection', '-@dangerous']
 
@@ -78,7 +78,7 @@ describe.runIf(has('redisServer')).each([
         }
         redis.socket.destroy()
       }),
-      { numRuns: sampleSize(200) },
+      { numRuns: bySize({ quick: 40, full: 200 }) },
     )
   })
 })

@@ -14,7 +14,7 @@ import { PARTS } from '../../src/state-machine/key-table.js'
 import { KvStateMachine } from '../../src/state-machine/kv-state-machine.js'
 import { KvState } from '../../src/state-machine/kv-state.js'
 import { NEVER } from '../../src/state-machine/stored-value.js'
-import { sized } from '../../../../test/support/sized.js'
+import { bySize } from '../../../../test/support/test-size.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { accessOf, OPEN } from './access.js'
 import { applyAll, arbLog, META } from './commands.js'
@@ -236,7 +236,7 @@ describe('watch events', () => {
         expect(known).toEqual(dataOf(machine))
         expect(other).toEqual(known)
       }),
-      { numRuns: sized({ quick: 20, long: 100 }) },
+      { numRuns: bySize({ quick: 20, full: 100 }) },
     )
   })
 })

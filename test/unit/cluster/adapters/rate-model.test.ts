@@ -5,7 +5,7 @@ import { rateLimitStore } from 'helios-raft/cluster'
 import { afterEach, expect, it, vi } from 'vitest'
 import { Rates } from '../../../../src/cluster/state/rates.js'
 import { SimulationRandom } from '../../../../src/testing/base/prng.js'
-import { sized } from '../../../support/sized.js'
+import { bySize } from '../../../support/test-size.js'
 import { type Process, EngineCluster } from '../engine-cluster.js'
 
 const IDS = ['a', 'b', 'c']
@@ -124,7 +124,7 @@ class Flood {
   }
 }
 
-const seeds = Array.from({ length: sized({ quick: 3, long: 40 }) }, (_, at) => at + 1)
+const seeds = Array.from({ length: bySize({ quick: 3, standard: 15, full: 40 }) }, (_, at) => at + 1)
 
 it.each(seeds)(
   'rate limiters never hand out the same slot of a window twice under random faults, seed %i',

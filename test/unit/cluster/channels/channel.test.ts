@@ -7,7 +7,7 @@ import { decodeHello, encodeHello } from '../../../../src/codec/hello.js'
 import type { ChannelBatch } from '../../../../src/core/channel-messages.js'
 import { CHANNEL_LIMITS, weightOf } from '../../../../src/node/channels/limits.js'
 import { type Process, EngineCluster } from '../engine-cluster.js'
-import { sampleSize } from '../../../support/sample-size.js'
+import { bySize } from '../../../support/test-size.js'
 
 const { windowBytes, waitingBytes, batchBytes, messageBytes, names } = CHANNEL_LIMITS
 
@@ -220,7 +220,7 @@ describe('lost messages', () => {
       }
       expect(count).toBe(20)
     })
-    await fc.assert(property, { numRuns: sampleSize(25) })
+    await fc.assert(property, { numRuns: bySize({ quick: 5, full: 25 }) })
   })
 
   it("a sender's restart is not reported as message loss", async () => {

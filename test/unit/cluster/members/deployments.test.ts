@@ -1,9 +1,9 @@
 // Deploys one cluster repeatedly in virtual time, each time with three processes under new ids.
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { sized } from '../../../support/sized.js'
+import { bySize } from '../../../support/test-size.js'
 import { ProcessCluster } from '../process-cluster.js'
 
-const DEPLOYMENTS = Number(process.env['DEPLOYMENTS'] ?? sized({ quick: 3, long: 30 }))
+const DEPLOYMENTS = Number(process.env['DEPLOYMENTS'] ?? bySize({ quick: 3, standard: 10, full: 30 }))
 /** Three voters, plus the eight most recently departed members. */
 const MOST_MEMBERS = 11
 /**

@@ -20,7 +20,7 @@ test("a generated job id is the job's number written in base 36", () => {
   const numbers = fc.oneof(fc.nat(), fc.maxSafeNat(), nearMultipleOf(36 ** 5))
   fc.assert(
     fc.property(numbers, (number) => void expect(idOf(number)).toBe(number.toString(36))),
-    { seed: 1, numRuns: 1_000 },
+    { numRuns: 1_000 },
   )
 })
 
@@ -31,7 +31,7 @@ test('the state checksum hashes a numeric field to the same value as that number
       fc.array(field),
       (fields) => void expect(fingerprintOf(...fields)).toBe(fingerprintOf(fields.join('\u0000'))),
     ),
-    { seed: 1, numRuns: 1_000 },
+    { numRuns: 1_000 },
   )
   expect(fingerprintOf('mails', 1_766_000_000_000_007, 3)).toBe('8b3bdcf4')
 })

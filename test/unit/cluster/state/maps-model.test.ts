@@ -9,8 +9,9 @@ import { MAX_EXPIRIES_PER_ENTRY } from '../../../../src/cluster/state/maps/limit
 import { type MapAnswer, type MapCommand, Maps } from '../../../../src/cluster/state/maps/maps.js'
 import { DEFAULT_LIMITS } from '../../../../src/cluster/state/budgets.js'
 import type { PartContext } from '../../../../src/cluster/state/part.js'
+import { SEED } from '../../../support/seed.js'
 import { contractState, withNewerCommand } from './contract-state.js'
-import { sampleSize } from '../../../support/sample-size.js'
+import { bySize } from '../../../support/test-size.js'
 
 const MAPS = ['settings', 'presence']
 const PROCESSES = [1, 2]
@@ -197,7 +198,7 @@ test('replicated maps behave like a simple reference model under random commands
         }
       },
     ),
-    { numRuns: sampleSize(200) },
+    { numRuns: bySize({ quick: 40, full: 200 }) },
   )
 })
 
@@ -206,7 +207,11 @@ const ofMaps: fc.Arbitrary<ClusterCommand> = fc.oneof(
   { arbitrary: fc.constant<ClusterCommand>(['tick']), weight: 1 },
   { arbitrary: fc.constant<ClusterCommand>(['processes', { type: 'bye', process: 1 }]), weight: 1 },
 )
-void testStateMachine(contractState, { command: withNewerCommand(ofMaps), numRuns: sampleSize(50) }, test)
+void testStateMachine(
+  contractState,
+  { command: withNewerCommand(ofMaps), seed: SEED, numRuns: bySize({ quick: 10, full: 50 }) },
+  test,
+)
 
 test('keys that expire simultaneously are removed in batches, in the same order on every node', {
   tags: 'slow',

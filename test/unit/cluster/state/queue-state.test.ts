@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { type ClusterCommand, ClusterState } from '../../../../src/cluster/state/cluster-state.js'
 import type { QueueCommand } from '../../../../src/cluster/state/queues/commands.js'
 import { SortedBlocks } from '../../../../src/cluster/state/queues/sorted-blocks.js'
-import { sampleSize } from '../../../support/sample-size.js'
+import { bySize } from '../../../support/test-size.js'
 
 const data = Uint8Array.of(1)
 const MEGABYTE = new Uint8Array(1_000_000)
@@ -176,7 +176,7 @@ it('queue state restored from a snapshot behaves identically to the original', a
     expect(after.map(([given, by]) => [step(restored, given, by), restored.state.digest()])).toEqual(answers)
     expect(jobsOf(restored)).toEqual(jobsOf(original))
   })
-  await fc.assert(property, { seed: 44, numRuns: sampleSize(100) })
+  await fc.assert(property, { numRuns: bySize({ quick: 20, full: 100 }) })
 })
 
 it('SortedBlocks returns the smallest item after thousands of insertions and deletions', () => {

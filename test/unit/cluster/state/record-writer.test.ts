@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { RecordWriter } from '../../../../src/cluster/state/record-writer.js'
 import { msgpackCodec } from '../../../../src/codec/msgpack.js'
-import { sampleSize } from '../../../support/sample-size.js'
+import { bySize } from '../../../support/test-size.js'
 
 const EDGES = [0, -0, -1, 31, 32, 127, 128, 255, 256, 65_535, 65_536, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 0.5, Infinity, NaN]
 const field = fc.oneof(
@@ -33,7 +33,7 @@ it('RecordWriter writes each record as a length followed by the same bytes that 
       })
       expect(Buffer.concat(chunks).equals(Buffer.concat([...first, ...second].map(framed)))).toBe(true)
     }),
-    { seed: 1, numRuns: sampleSize(500) },
+    { numRuns: bySize({ quick: 100, full: 500 }) },
   )
 })
 

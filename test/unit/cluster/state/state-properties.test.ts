@@ -4,11 +4,11 @@ import fc from 'fast-check'
 import { testStateMachine } from 'helios-raft/testing'
 import { describe, expect, it, test } from 'vitest'
 import { type ClusterCommand, ClusterState } from '../../../../src/cluster/state/cluster-state.js'
-import { sized } from '../../../support/sized.js'
+import { SEED } from '../../../support/seed.js'
 import { contractState, withNewerCommand } from './contract-state.js'
 import { LockModel } from './lock-model.js'
 import { clusterCommand } from './state-commands.js'
-import { sampleSize } from '../../../support/sample-size.js'
+import { bySize } from '../../../support/test-size.js'
 
 const PLACES = [
   ['locks', 'x'],
@@ -54,7 +54,11 @@ function alive(command: ClusterCommand, { processes }: ClusterState): ClusterCom
 const ofModel = clusterCommand.filter(([part]) => part !== 'orders')
 
 describe('ClusterState', () => {
-  void testStateMachine(contractState, { command: withNewerCommand(clusterCommand), numRuns: sampleSize(50) }, test)
+  void testStateMachine(
+    contractState,
+    { command: withNewerCommand(clusterCommand), seed: SEED, numRuns: bySize({ quick: 10, full: 50 }) },
+    test,
+  )
 
   it('ClusterState agrees with the reference model of locks on random commands', () => {
     fc.assert(
@@ -76,7 +80,7 @@ describe('ClusterState', () => {
           }
         })
       }),
-      { numRuns: sized({ quick: 100, long: 500 }) },
+      { numRuns: bySize({ quick: 100, full: 500 }) },
     )
   })
 
@@ -95,7 +99,7 @@ describe('ClusterState', () => {
           expect(restored.digest()).toBe(state.digest())
         }
       }),
-      { numRuns: sized({ quick: 100, long: 300 }) },
+      { numRuns: bySize({ quick: 100, full: 300 }) },
     )
   })
 })

@@ -96,7 +96,7 @@ it('a restored state has the hashes of the original, also with shared references
     expect(watch(restored).hashedFields()).toEqual(['data', 'first'])
     expect(watch(restored).compute()).toEqual(watch(original).compute())
   })
-  await fc.assert(property, { seed: 1, numRuns: 200 })
+  await fc.assert(property, { numRuns: 200 })
 })
 
 it('every single edit of a small state changes its hash', () => {
@@ -109,7 +109,7 @@ it('every single edit of a small state changes its hash', () => {
       expect(hashOf(data)).not.toBe(before)
     }
   })
-  fc.assert(property, { seed: 1, numRuns: 200 })
+  fc.assert(property, { numRuns: 200 })
 })
 
 it('a shared constant hashes like copies of it, even if it has cycles', () => {
@@ -117,7 +117,7 @@ it('a shared constant hashes like copies of it, even if it has cycles', () => {
     const constant = build()
     expect(hashOf([constant, { constant }])).toBe(hashOf([build(), { constant: build() }]))
   })
-  fc.assert(property, { seed: 1, numRuns: 200 })
+  fc.assert(property, { numRuns: 200 })
 })
 
 const SAMPLE = `({ text: 'é😀', numbers: [0, -0, 1.5, NaN, -7n], none: [undefined, null, false, true],

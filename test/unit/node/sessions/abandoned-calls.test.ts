@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { MAX_ANSWERS } from '../../../../src/node/replicated/session-table.js'
 import { bytes, errorOf, type Sent, type TestNode } from '../../../support/test-cluster.js'
 import { SessionCluster } from './session-cluster.js'
-import { sampleSize } from '../../../support/sample-size.js'
+import { bySize } from '../../../support/test-size.js'
 
 const FORGETTING = { forgetAbandonedCalls: true }
 
@@ -165,7 +165,7 @@ describe('a session with forgetAbandonedCalls', () => {
         }
         await cluster.stop()
       }),
-      { numRuns: sampleSize(25) },
+      { numRuns: bySize({ quick: 5, full: 25 }) },
     )
     expect([...seen].sort()).toEqual(['answered, ran', 'rejected, never ran', 'unknown, never ran', 'unknown, ran'])
   })

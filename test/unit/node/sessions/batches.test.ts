@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import type { BatchingSession } from '../../../../src/node/sessions/session.js'
 import { bytes, errorOf, type TestClusterOptions, type TestNode } from '../../../support/test-cluster.js'
 import { SessionCluster } from './session-cluster.js'
-import { sampleSize } from '../../../support/sample-size.js'
+import { bySize } from '../../../support/test-size.js'
 
 let cluster: SessionCluster
 let follower: TestNode
@@ -247,7 +247,7 @@ describe('a call of a batch that ends early', () => {
         }
         await cluster.stop()
       }),
-      { numRuns: sampleSize(15) },
+      { numRuns: bySize({ quick: 3, full: 15 }) },
     )
     expect([...seen].sort()).toEqual(['answered, ran', 'rejected, never ran', 'unknown, never ran', 'unknown, ran'])
   })

@@ -2,10 +2,11 @@
 // majority of the voters at the same time, not even the first snapshots. A leader that has learned that its snapshots
 // block must transfer leadership before its next snapshot.
 import { afterEach, expect, test } from 'vitest'
+import { bySize } from '../../../support/test-size.js'
 import { BlockingCluster, type BlockingClusterOptions, type Load } from './blocking-cluster.js'
 
 const BLOCK_MS = 600
-const SEEDS = [1, 2, 3]
+const SEEDS = bySize({ standard: [1], full: [1, 2, 3] })
 
 interface Case extends Partial<BlockingClusterOptions> {
   readonly name: string

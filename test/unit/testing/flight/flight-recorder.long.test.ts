@@ -1,6 +1,7 @@
 // Flight recordings of every node of simulated clusters, in several profiles.
 import { describe, expect, it } from 'vitest'
 import { replay } from '../../../../src/testing/index.js'
+import { bySize } from '../../../support/test-size.js'
 import { recordSeed } from './recordings.js'
 
 describe('flightRecorder', () => {
@@ -20,7 +21,7 @@ describe('flightRecorder', () => {
       const maxBytes = 64 * 1024
       let dropped = 0
       // A single run may be too short to fill the buffer.
-      for (const seed of [4n, 5n, 6n, 7n, 8n, 9n]) {
+      for (const seed of bySize({ standard: [4n, 5n], full: [4n, 5n, 6n, 7n, 8n, 9n] })) {
         for (const [node, { recorder, steps }] of await recordSeed(seed, { profile, maxBytes, redactPayloads: true })) {
           const recording = recorder.dump()
           expect(recording.length).toBeLessThanOrEqual(maxBytes)

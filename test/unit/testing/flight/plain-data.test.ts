@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { PlainReader } from '../../../../src/testing/flight/plain-reader.js'
 import { PlainWriter } from '../../../../src/testing/flight/plain-writer.js'
-import { sized } from '../../../support/sized.js'
+import { bySize } from '../../../support/test-size.js'
 
 /** Round-trips the values through one writer and one reader, in sequence. */
 function roundTrip(values: readonly unknown[], isRedacting = false): unknown[] {
@@ -40,7 +40,7 @@ describe('PlainWriter and PlainReader', () => {
         expect(read).toEqual(values.map(withoutNegativeZero))
         expect(JSON.stringify(read)).toBe(JSON.stringify(values))
       }),
-      { seed: 46, numRuns: sized({ quick: 75, long: 300 }) },
+      { numRuns: bySize({ quick: 75, full: 300 }) },
     )
   })
 

@@ -3,7 +3,7 @@ import { checkLinearizability, type KvInput, type KvOutput, models, type Operati
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { arbHistory } from './histories.js'
 import { objects } from './objects.js'
-import { sampleSize } from '../../../support/sample-size.js'
+import { bySize } from '../../../support/test-size.js'
 
 type KvOperation = Operation<KvInput, KvOutput>
 
@@ -131,9 +131,9 @@ describe('pruning of unknown writes', () => {
       expect(checkLinearizability(withoutShortcut, all, { timeoutMs: Infinity }).verdict).toBe(verdict)
       counts[verdict] += 1
     })
-    fc.assert(property, { numRuns: sampleSize(600) })
-    expect(counts.ok).toBeGreaterThan(sampleSize(50))
-    expect(counts.illegal).toBeGreaterThan(sampleSize(50))
+    fc.assert(property, { numRuns: bySize({ quick: 120, full: 600 }) })
+    expect(counts.ok).toBeGreaterThan(bySize({ quick: 10, full: 50 }))
+    expect(counts.illegal).toBeGreaterThan(bySize({ quick: 10, full: 50 }))
   })
 
   it('checkLinearizability reaches a verdict on a history with 300 writes whose outcome is unknown', () => {

@@ -11,7 +11,7 @@ import {
 } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
 import { FAULT_TYPES } from '../../../../src/testing/cluster/fault-plan.js'
-import { sized } from '../../../support/sized.js'
+import { bySize } from '../../../support/test-size.js'
 import { type Add, Counter } from './machines.js'
 
 const command = fc.record({ add: fc.nat(9) })
@@ -32,7 +32,7 @@ describe('simulation arbitraries', { timeout: 360_000 }, () => {
       const query = ({ sum }: Counter): number => sum
       await simulate({ stateMachine: () => new Counter(), query, cluster, faults, workload: steps, seed })
     })
-    await fc.assert(property, { ...SEED, numRuns: sized({ quick: 5, long: 25 }) })
+    await fc.assert(property, { numRuns: bySize({ quick: 5, full: 25 }) })
   })
 
   it.each([1, 2, 3])(

@@ -5,10 +5,11 @@ import { combine, type StateDisk } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { recordWarnings } from '../../../support/process-warnings.js'
-import { sized } from '../../../support/sized.js'
+import { SEED } from '../../../support/seed.js'
+import { bySize } from '../../../support/test-size.js'
 import { Bank, DirectBank, type Mistake, outcomeOf, payment, RebuiltBank, SkippingBank } from './disk-machines.js'
 
-const numRuns = sized({ quick: 1, long: 40 })
+const numRuns = bySize({ quick: 1, standard: 10, full: 40 })
 const GUIDE = 'docs/how-to/keep-the-state-on-disk.md'
 
 const partOf = <Name extends string, Command>(part: Name, command: fc.Arbitrary<Command>) =>
@@ -29,8 +30,13 @@ describe('testStateMachine on correct state machines with a disk', { timeout: 36
   it('testStateMachine accepts a state machine with its state on disk, whether it compares instances by their snapshots or by the digest option', {
     tags: 'slow',
   }, async () => {
-    await testStateMachine(() => new Bank(), { command: payment, numRuns })
-    await testStateMachine(async () => new Bank(), { command: payment, digest: (bank) => bank.balances(), numRuns })
+    await testStateMachine(() => new Bank(), { command: payment, seed: SEED, numRuns })
+    await testStateMachine(async () => new Bank(), {
+      command: payment,
+      digest: (bank) => bank.balances(),
+      seed: SEED,
+      numRuns,
+    })
   })
 
   it('testStateMachine accepts nested combined state machines, on disk and in memory, inside a wrapper that exposes their `disk` property', {
@@ -42,7 +48,7 @@ describe('testStateMachine on correct state machines with a disk', { timeout: 36
       const restore = inner.restore.bind(inner)
       return { apply: inner.apply, snapshot, restore, disk: inner.disk }
     }
-    await testStateMachine(wrapped, { command: mixedCommand, numRuns })
+    await testStateMachine(wrapped, { command: mixedCommand, seed: SEED, numRuns })
   })
 
   it("testStateMachine can restore a new combined state machine's snapshot into an instance whose states on disk already hold data", async () => {
@@ -99,7 +105,7 @@ describe('testStateMachine on faulty state machines with a disk', { timeout: 360
     return () => fc.configureGlobal(before)
   })
 
-  it.each(sized({ quick: ONE_FOR_EACH_CASE, long: MISTAKES }))(
+  it.each(bySize({ quick: ONE_FOR_EACH_CASE, full: MISTAKES }))(
     'testStateMachine catches the mistake "%s" in the case "%s"',
     { tags: 'slow' },
     async (mistake, name, message) => {

@@ -3,6 +3,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { testStateMachine } from 'helios-raft/testing'
 import { describe, expect, expectTypeOf, it } from 'vitest'
+import { SEED } from '../../../support/seed.js'
 import { Bank, DirectBank, type Mistake, outcomeOf, payment, RebuiltBank } from './disk-machines.js'
 
 const TWO = 'two instances that apply one log'
@@ -71,7 +72,7 @@ describe('the factory of testStateMachine', () => {
       if (balance !== undefined && typeof balance !== 'number') throw new TypeError('not a balance')
       return new DirectBank()
     }
-    await testStateMachine(create, { command: payment, numRuns: 1 })
+    await testStateMachine(create, { command: payment, seed: SEED, numRuns: 1 })
     const given: unknown[] = []
     const lenient = (options?: unknown) => {
       given.push(options)
@@ -101,7 +102,7 @@ describe('cleanup in testStateMachine', () => {
     tags: 'slow',
   }, async () => {
     const tally = new Tally()
-    await testStateMachine(() => tally.bank(), { command: payment, numRuns: 1 })
+    await testStateMachine(() => tally.bank(), { command: payment, seed: SEED, numRuns: 1 })
     tally.expectReleased()
   })
 

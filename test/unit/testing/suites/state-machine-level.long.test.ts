@@ -4,6 +4,7 @@ import type { ApplyContext, StateDisk, StateMachine } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
 import { Level } from 'level'
 import { describe, expect, it } from 'vitest'
+import { SEED } from '../../../support/seed.js'
 import { balancesOf, outcomeOf, type Payment, payment } from './disk-machines.js'
 
 const ACCOUNTS = ['a', 'b', 'c']
@@ -94,7 +95,7 @@ describe('testStateMachine on LevelDB', { timeout: 600_000 }, () => {
   it('testStateMachine accepts a state machine whose `disk` property is backed by LevelDB, and leaves no database behind', async () => {
     const banks: LevelBank[] = []
     const create = () => banks[banks.push(new LevelBank()) - 1]!
-    await testStateMachine(create, { command: payment, numRuns: 3 })
+    await testStateMachine(create, { command: payment, seed: SEED, numRuns: 3 })
     const databases = banks.flatMap(({ db }) => db ?? [])
     expect(databases.length).toBeGreaterThan(100)
     expect(databases.filter(({ status, location }) => status !== 'closed' || existsSync(location))).toEqual([])

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import type { StateMachine } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
 import { describe, expect, it, test } from 'vitest'
-import { sized } from '../../../support/sized.js'
+import { bySize } from '../../../support/test-size.js'
 import { Counter } from '../property/machines.js'
 import * as machines from './wrong-machines.js'
 
@@ -12,7 +12,7 @@ const note = fc.record({ key: fc.constantFrom('a', 'b', 'c'), text: fc.string({ 
 const bytes = fc.uint8Array({ maxLength: 4 })
 const SEED = 7
 /** Runs per case when all cases run. A single case that is expected to find a defect uses the default. */
-const numRuns = sized({ quick: 25, long: 100 })
+const numRuns = bySize({ quick: 25, full: 100 })
 
 /** Runs all cases, or `only` one, and returns the failure messages by case name. */
 async function failures(
@@ -32,23 +32,28 @@ async function failures(
 }
 
 describe('testStateMachine on correct state machines', { timeout: 360_000 }, () => {
-  void testStateMachine(() => new machines.Notes(), { command: note, numRuns }, test)
+  void testStateMachine(() => new machines.Notes(), { command: note, seed: SEED, numRuns }, test)
 
   it('testStateMachine supports binary commands, a digest, a codec and an async apply', { tags: 'slow' }, async () => {
-    await testStateMachine(() => new machines.Blobs(), { command: bytes, numRuns })
-    await testStateMachine(() => new machines.Blobs(), { command: bytes, digest: ({ blobs }) => blobs, numRuns })
+    await testStateMachine(() => new machines.Blobs(), { command: bytes, seed: SEED, numRuns })
+    await testStateMachine(() => new machines.Blobs(), {
+      command: bytes,
+      digest: ({ blobs }) => blobs,
+      seed: SEED,
+      numRuns,
+    })
     const codec = {
       encode: (add: { add: number }) => new Uint8Array([add.add]),
       decode: ([add = 0]: Uint8Array) => ({ add }),
     }
-    await testStateMachine(() => new Counter(), { command: fc.record({ add: fc.nat(9) }), codec, numRuns })
+    await testStateMachine(() => new Counter(), { command: fc.record({ add: fc.nat(9) }), codec, seed: SEED, numRuns })
     class Slow extends machines.Notes {
       override async apply(one: machines.Note) {
         await new Promise((resolve) => setImmediate(resolve))
         return super.apply(one)
       }
     }
-    await testStateMachine(() => new Slow(), { command: note, numRuns: 10 })
+    await testStateMachine(() => new Slow(), { command: note, seed: SEED, numRuns: 10 })
   })
 
   it('testStateMachine leaves Date, performance.now, Math.random and the other globals that it patches as they were before the test', async () => {
@@ -77,7 +82,7 @@ describe('testStateMachine on correct state machines', { timeout: 360_000 }, () 
       }
     }
     const running = beside()
-    await testStateMachine(() => new Idle(), { command: note, numRuns: 10 })
+    await testStateMachine(() => new Idle(), { command: note, seed: SEED, numRuns: 10 })
     isOver = true
     await running
   })

@@ -11,6 +11,7 @@ import type { SnapshotMeta } from '../../../../src/interfaces/state-machine.js'
 import { MemoryLogStore, MemorySnapshotStore } from '../../../../src/stores/memory/index.js'
 import { testLogStore } from '../../../../src/testing/suites/log-store-suite.js'
 import { testSnapshotStore } from '../../../../src/testing/suites/snapshot-store-suite.js'
+import { SEED } from '../../../support/seed.js'
 
 const logFactory = (store: LogStore) => () => ({ create: async () => store, reopen: async () => store })
 const freshLogs = (make: () => LogStore) => () => logFactory(make())()
@@ -171,7 +172,11 @@ class StaleTermRuns extends Changed {
 
 describe('testLogStore', () => {
   test('testLogStore runs immediately without a test runner, and accepts a correct store', async () => {
-    await testLogStore(freshLogs(() => new MemoryLogStore()))
+    await testLogStore(
+      freshLogs(() => new MemoryLogStore()),
+      undefined,
+      { seed: SEED },
+    )
   })
 
   test('testLogStore registers each case with the runner, and gives each a fresh store', async () => {
@@ -183,10 +188,14 @@ describe('testLogStore', () => {
       return { ...logFactory(new MemoryLogStore())(), destroy: async () => void destroyed++ }
     }
     const names: string[] = []
-    await testLogStore(factory, (name, body) => {
-      names.push(name)
-      bodies.push(body)
-    })
+    await testLogStore(
+      factory,
+      (name, body) => {
+        names.push(name)
+        bodies.push(body)
+      },
+      { seed: SEED },
+    )
     expect(factories).toBe(0)
     for (const body of bodies) await body()
     expect(new Set(names).size).toBe(bodies.length)
@@ -216,7 +225,13 @@ describe('testLogStore', () => {
   test.each(defects.map((defect) => [defect.name, defect] as const))(
     'testLogStore catches the defect %s',
     async (_, Defect) => {
-      const found = await message(testLogStore(freshLogs(() => new Defect())))
+      const found = await message(
+        testLogStore(
+          freshLogs(() => new Defect()),
+          undefined,
+          { seed: SEED },
+        ),
+      )
       expect(found).toMatch(/^Error: LogStore: .+: /)
     },
   )

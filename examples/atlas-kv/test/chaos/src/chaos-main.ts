@@ -23,6 +23,9 @@ async function main(argv: readonly string[]): Promise<number> {
   if (!isIsolated() && !wantsProxies) {
     const obstacle = whyNotIsolated()
     if (obstacle === null) return await runIsolated()
+    if (process.env['REQUIRE_FACILITIES'] === '1') {
+      throw new Error(`REQUIRE_FACILITIES=1 forbids simulating networks and disks, but namespaces fail: ${obstacle}`)
+    }
     console.log(
       `no networks and disks of its own here: proxies cut the links, and full disks are simulated (${obstacle})`,
     )

@@ -11,14 +11,13 @@ import { QUEUE_LIMITS } from '../../../../../src/cluster/state/queues/limits.js'
 import { RATE_LIMITS } from '../../../../../src/cluster/state/rates.js'
 import { RESERVE } from '../../../../../src/cluster/state/reserved.js'
 import type { ApplyContext, SnapshotMeta } from '../../../../../src/interfaces/state-machine.js'
-import { sized } from '../../../../support/sized.js'
 import { DataCheckers } from '../../../../tools/src/data-profile/data-checkers.js'
 import { nextCommand } from './commands.js'
 import { Draw } from './draw.js'
-import { sampleSize } from '../../../../support/sample-size.js'
+import { bySize } from '../../../../support/test-size.js'
 
-const SEEDS = sized({ quick: sampleSize(6), long: 100 })
-const ENTRIES = sized({ quick: 600, long: 1_500 })
+const SEEDS = bySize({ quick: 2, standard: 20, full: 100 })
+const ENTRIES = bySize({ quick: 600, full: 1_500 })
 
 /**
  * Sequences of state versions. A run goes through one sequence, and applies an equal share of its entries under each

@@ -1,2 +1,0 @@
-// The same tests at their full size: see `sized`.
-import './log-store-conformance.test.js'
