@@ -1,4 +1,4 @@
-# Every push and pull request: all of .ci/run on Linux, and the README's three commands on macOS and Windows.
+# Every push and pull request: .ci/run on Linux, and the README's three commands on macOS and Windows.
 name: ci
 on:
   push:
@@ -19,7 +19,8 @@ jobs:
     container:
       image: node:20-bookworm
       # Without an init process, stopped servers stay zombies, and the tests mistake them for running processes.
-      options: --init
+      # The tests of full disks and of IPv6 mount volumes and create namespaces.
+      options: --init --privileged
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
