@@ -4,7 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 const FILE = new URL('durations.json', import.meta.url)
 
 /** From this time on, starting a file early gains more than reusing a worker for it. */
-export const LONGEST_FROM_SECONDS = 20
+export const LONGEST_FROM_SECONDS = 40
 
 /** Returns the seconds by path. */
 export function readDurations() {

@@ -5,7 +5,7 @@ import { bySize } from '../support/test-size.js'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 import { traceSeed } from './trace-seed.js'
 
-const SEEDS = bySize({ standard: 75, full: 300 })
+const SEEDS = bySize({ standard: 50, full: 300 })
 const SEEDS_PER_TEST = 25
 /** The seed at which the search for each rare bug starts, so that the search takes only a few seconds. */
 const FIRST_SEEDS: Record<string, bigint> = {
