@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { COMMONJS_MARK, COMPILER, isCommonJsStale } from './build/compiler.mjs'
+import { COMMONJS_MARK, COMPILER, isCommonJsStale, writeBuildId } from './build/compiler.mjs'
 import { markInstalled } from './build/installed.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
@@ -24,7 +24,9 @@ const isTemporaryCheckout = process.env._PACOTE_NO_PREPARE_ !== undefined && bas
  */
 function compile() {
   const status = run([COMPILER, '-b', 'src', '--noCheck'])
-  return status === 0 && isCommonJsStale() ? run([join(root, 'scripts/build/commonjs.mjs')]) : status
+  if (status !== 0) return status
+  writeBuildId()
+  return isCommonJsStale() ? run([join(root, 'scripts/build/commonjs.mjs')]) : 0
 }
 
 function run(args) {

@@ -1,14 +1,18 @@
 // What the node may assume about the built-in stores. It can't import them, and a property would become part
 // of the public interface.
+import { buildWide, processWide } from './process-wide.js'
 
 /**
  * The `read` methods of built-in snapshots, which need no further verification. A `synchronous` one never waits for I/O.
  * The key is the function, so that the trust doesn't extend to a user's override or wrapper.
  */
-export const builtInReads: WeakMap<object, 'synchronous' | 'asynchronous'> = new WeakMap()
+export const builtInReads: WeakMap<object, 'synchronous' | 'asynchronous'> = buildWide(
+  'built-in-reads',
+  () => new WeakMap(),
+)
 
 /** Each `MemoryLogStore` that has been opened. */
-export const memoryLogs: WeakSet<object> = new WeakSet()
+export const memoryLogs: WeakSet<object> = processWide('memory-logs', () => new WeakSet())
 
 /** Each `MemorySnapshotStore`, until a node starts on it or it is closed. */
-export const newMemoryStores: WeakSet<object> = new WeakSet()
+export const newMemoryStores: WeakSet<object> = processWide('new-memory-stores', () => new WeakSet())

@@ -1,6 +1,7 @@
 // Locates the project's TypeScript compiler: the native one, which is four times as fast. The `typescript` package is
 // an older JavaScript version, kept because the linter and the API reference generator parse the sources with it.
-import { existsSync, readdirSync, statSync, unlinkSync } from 'node:fs'
+import { createHash } from 'node:crypto'
+import { existsSync, readdirSync, readFileSync, statSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -18,9 +19,14 @@ export const COMMONJS = 'commonjs'
  */
 export const COMMONJS_MARK = at(`dist/${COMMONJS}/.tsbuildinfo`)
 
+const BUILD_ID_FILE = 'dist/process-wide.js'
+const BUILD_ID = /^const BUILD_ID = '\w+'/m
+
 /** Returns whether the library has been recompiled since the last CommonJS build. */
 export const isCommonJsStale = () =>
-  ['dist/core/.tsbuildinfo', 'dist/.src.tsbuildinfo'].some((file) => timeOf(at(file)) > timeOf(COMMONJS_MARK))
+  ['dist/core/.tsbuildinfo', 'dist/.src.tsbuildinfo', BUILD_ID_FILE].some(
+    (file) => timeOf(at(file)) > timeOf(COMMONJS_MARK),
+  )
 
 /**
  * Removes the library's compiled files whose source is gone, which the compiler leaves in `dist` and npm would pack.
@@ -33,4 +39,26 @@ export function removeLeftOvers() {
     if (name === undefined || name.startsWith(COMMONJS + sep)) continue
     if (!existsSync(join(at('src'), `${name}.ts`))) unlinkSync(join(at('dist'), file))
   }
+}
+
+/**
+ * Writes a digest of the sources into the compiled library. Two copies in one process share their internals only if
+ * their digests are equal: see `buildWide` in src/process-wide.ts. Call it after each build.
+ */
+export function writeBuildId() {
+  const file = at(BUILD_ID_FILE)
+  if (!existsSync(file)) return
+  const code = readFileSync(file, 'utf8')
+  if (!BUILD_ID.test(code)) throw new Error(`${file} declares no BUILD_ID: restore it in src/process-wide.ts`)
+  const stamped = code.replace(BUILD_ID, `const BUILD_ID = '${digestOfSources()}'`)
+  if (stamped !== code) writeFileSync(file, stamped)
+}
+
+function digestOfSources() {
+  const paths = readdirSync(at('src'), { recursive: true }).map((path) => path.replaceAll(sep, '/'))
+  const hash = createHash('sha256')
+  for (const path of paths.filter((each) => each.endsWith('.ts')).sort()) {
+    hash.update(`${path}\0${readFileSync(join(at('src'), path), 'utf8')}\0`)
+  }
+  return hash.digest('hex').slice(0, 16)
 }

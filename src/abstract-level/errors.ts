@@ -20,6 +20,8 @@ export type LevelErrorCode =
   | 'LEVEL_OVERLOADED'
   | 'LEVEL_TOO_LARGE'
 
+const BRAND = Symbol.for('helios-raft/LevelError')
+
 /** Thrown by a `ReplicatedLevel`. If the node or LevelDB failed, their error is the `cause`. */
 export class LevelError extends Error {
   /** A machine-readable code for what went wrong. */
@@ -28,6 +30,17 @@ export class LevelError extends Error {
   readonly outcome: 'rejected' | 'unknown'
   /** True when the same call may succeed later. Never true when `outcome` is `unknown`. */
   readonly retryable: boolean
+
+  // A database passes on the errors of its state, which may be from another copy of the library. Subclasses inherit
+  // `hasInstance`, and keep the usual check.
+  static {
+    Object.defineProperty(LevelError.prototype, BRAND, { value: true })
+    Object.defineProperty(LevelError, Symbol.hasInstance, {
+      value(this: typeof LevelError, error: unknown): boolean {
+        return this === LevelError ? BRAND in Object(error) : Error[Symbol.hasInstance].call(this, error)
+      },
+    })
+  }
 
   constructor(
     code: LevelErrorCode,

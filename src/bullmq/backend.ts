@@ -21,6 +21,7 @@ import { isRaftError } from '../errors.js'
 import { BoundedMap } from '../node/platform/bounded-map.js'
 import { TimeSlices } from '../node/platform/time-slices.js'
 import { refuse, show } from '../option-checks.js'
+import { buildWide } from '../process-wide.js'
 import { jobsToClean } from './cleaning.js'
 import { type BackendOptions, textsOf } from './connection.js'
 import { accepted, errorOf } from './errors.js'
@@ -40,7 +41,7 @@ const JOB_SIZE = 100
 /** The number of queues for which a FlowProducer keeps a backend. */
 const MAX_FLOW_QUEUES = 100
 
-const links = new WeakMap<object, Link>()
+const links = buildWide('bullmq-links', () => new WeakMap<object, Link>())
 
 /**
  * Lets BullMQ 6 keep its queues in the cluster, instead of Redis. Pass the result to `setDefaultBackendFactory` before

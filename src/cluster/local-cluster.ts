@@ -6,6 +6,7 @@ import type { CallOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import { applicationOfNode } from '../node/reporting/application-status.js'
 import { checkKeys, isOptions, oneOf, refuse, show } from '../option-checks.js'
+import { buildWide } from '../process-wide.js'
 import { applicationStatusOf } from './application-status.js'
 import { withDeprecatedHealth } from './deprecated.js'
 import { ClusterBudgets } from './budgets/cluster-budgets.js'
@@ -42,6 +43,15 @@ import { write } from './write.js'
 /** State machines of the application, by name. */
 export type ClusterStates = Readonly<Record<string, StateMachine<never, unknown>>>
 
+/** What adapters use of a cluster beyond its public API. */
+interface AdapterAccess {
+  readonly engine: Engine
+  readonly drains: (() => Promise<unknown> | null)[]
+  readonly jobs: OnceRunner
+}
+
+const adapterAccess = buildWide('adapter-access', () => new WeakMap<object, AdapterAccess>())
+
 export class LocalCluster implements Cluster {
   readonly node: AnyRaftNode
   readonly #engine: Engine
@@ -76,6 +86,7 @@ export class LocalCluster implements Cluster {
     this.#budgets = ClusterBudgets.of(engine)
     this.#members = members
     this.#onClosed = onClosed
+    adapterAccess.set(this, { engine, drains: this.#drains, jobs: this.#jobs })
     applicationOfNode.set(this.node, () => applicationStatusOf(engine))
   }
 
@@ -85,8 +96,7 @@ export class LocalCluster implements Cluster {
    * @throws RaftError RAFT_INVALID_OPTION
    */
   static engineOf(cluster: unknown, caller: string): Engine {
-    if (cluster instanceof LocalCluster) return cluster.#engine
-    return refuseCluster(caller, cluster)
+    return adapterAccess.get(cluster as object)?.engine ?? refuseCluster(caller, cluster)
   }
 
   /**
@@ -94,12 +104,12 @@ export class LocalCluster implements Cluster {
    * nothing to wait for
    */
   static beforeClose(cluster: Cluster, drain: () => Promise<unknown> | null): void {
-    if (cluster instanceof LocalCluster) cluster.#drains.push(drain)
+    adapterAccess.get(cluster)?.drains.push(drain)
   }
 
   /** Gives a cron run, including its claim, the grace period of a `once` job. */
   static trackRun(cluster: unknown, key: string, run: Promise<void>): Promise<void> {
-    return cluster instanceof LocalCluster ? cluster.#jobs.track(key, run) : run
+    return adapterAccess.get(cluster as object)?.jobs.track(key, run) ?? run
   }
 
   async sync(options?: CallOptions): Promise<void> {

@@ -1,5 +1,6 @@
 // JSON codec for commands. They stay readable in a log dump, but can't contain binary data.
 import type { Codec } from '../interfaces/codec.js'
+import { builtInCodecs } from './built-in-codecs.js'
 import { plainValue, undecodable } from './plain-value.js'
 
 export const JSON_RULES = { codec: 'jsonCodec', bytes: false, nonFinite: false } as const
@@ -27,6 +28,7 @@ export const jsonCodec: Codec<any> = Object.freeze({
     }
   },
 })
+builtInCodecs.set(jsonCodec, 'json')
 
 /**
  * The JSON codec for the command results that sessions store. Unlike `jsonCodec`, it encodes -0 as 0, so that encoded

@@ -1,8 +1,9 @@
 // The codec for results cached in sessions. A command can be validated before it is proposed, but a result exists only
 // after the command has been applied, when it is too late to reject it.
 import type { Codec } from '../interfaces/codec.js'
-import { JSON_RULES, jsonCodec, jsonResultCodec } from './json.js'
-import { MSGPACK_RULES, msgpackCodec, msgpackResultCodec } from './msgpack.js'
+import { builtInCodecs } from './built-in-codecs.js'
+import { JSON_RULES, jsonResultCodec } from './json.js'
+import { MSGPACK_RULES, msgpackResultCodec } from './msgpack.js'
 import { plainResult, type ResultRules } from './plain-result.js'
 
 /**
@@ -14,11 +15,11 @@ import { plainResult, type ResultRules } from './plain-result.js'
  * that preserve -0 and a leading U+FEFF.
  */
 export function resultCodecOf<Result>(codec: Codec<Result>, onConverted?: ResultRules['onConverted']): Codec<Result> {
-  const given: Codec<unknown> = codec as Codec<unknown>
-  if (given === msgpackCodec) {
+  const name = builtInCodecs.get(codec)
+  if (name === 'msgpack') {
     return lenientCodec(msgpackResultCodec, { ...MSGPACK_RULES, onConverted }) as Codec<Result>
   }
-  return given === jsonCodec ? (lenientCodec(jsonResultCodec, { ...JSON_RULES, onConverted }) as Codec<Result>) : codec
+  return name === 'json' ? (lenientCodec(jsonResultCodec, { ...JSON_RULES, onConverted }) as Codec<Result>) : codec
 }
 
 function lenientCodec(codec: Codec<unknown>, rules: ResultRules): Codec<unknown> {

@@ -1,5 +1,7 @@
 // `combine` builds one state machine from several named ones, because a node has only one. It routes commands to the parts, and joins the
 // parts where needed: in snapshots, in digests and in the overall version.
+import { writeLine } from '../node/platform/console-logger.js'
+import { ORIGIN, type Origin } from '../node/platform/machine-tree.js'
 import { checkGivenKeys, checkMethods, oneOf, refuse, show } from '../option-checks.js'
 import { CombinedStateMachine } from './combined-state-machine.js'
 import type { Combined, CombineOptions, StateMachineParts } from './part-types.js'
@@ -41,13 +43,21 @@ export function combine<Parts extends StateMachineParts>(
   for (const name of names) {
     if (!NAME_PATTERN.test(name)) refuse(`'${name}' can't name a part: use 1 to 64 of A-Z a-z 0-9 . _ -`)
     checkMethods(`the part '${name}'`, parts[name], ['apply', 'snapshot', 'restore'])
-    if (CombinedStateMachine.adopts(parts[name] as object)) {
-      refuse(`the part '${name}' uses the option adopt: only the outermost combine can`)
-    }
+    checkAdoption(name, parts[name] as object)
   }
   checkGivenKeys(options ?? {}, ['adopt', 'adoptedVersion'], 'option of combine')
   const adopt = options?.adopt
   if (adopt !== undefined && !names.includes(adopt)) refuse(`adopt is ${show(adopt)}: use ${oneOf(names)}`)
   if (adopt === undefined && options?.adoptedVersion !== undefined) refuse('adoptedVersion needs the option adopt')
   return new CombinedStateMachine(parts, options ?? {})
+}
+
+/** @throws RaftError RAFT_INVALID_OPTION if the part is a combined state machine with the option `adopt` */
+function checkAdoption(name: string, part: { readonly [ORIGIN]?: Origin }): void {
+  const innerParts = [...(part[ORIGIN]?.parts?.values() ?? [])]
+  if (!innerParts.some(({ isAdopted }) => isAdopted)) return
+  const text = `the part '${name}' uses the option adopt: only the outermost combine can`
+  if (CombinedStateMachine.isOwn(part)) refuse(text)
+  // A part from another copy of the library only warns, because programs with one must keep starting.
+  writeLine('warn', {}, text)
 }

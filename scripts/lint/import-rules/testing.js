@@ -6,6 +6,7 @@ const LIBRARY = [
   'interfaces',
   'errors.ts',
   'values.ts',
+  'process-wide.ts',
   'store-traits.ts',
   'option-checks.ts',
   'codec',

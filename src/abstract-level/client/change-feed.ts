@@ -3,6 +3,7 @@ import type { LogIndex } from '../../core/types.js'
 import { decodedBytesOf } from '../../heap.js'
 import { unlessAborted, unwatchAbort, watchAbort, withAnySignal } from '../../node/platform/abort-watch.js'
 import { ignore } from '../../node/platform/promises.js'
+import { buildWide } from '../../process-wide.js'
 import { Serial } from '../../stores/serial.js'
 import { type Coder, copyFor } from '../encodings.js'
 import { LevelError } from '../errors.js'
@@ -46,7 +47,7 @@ interface Shared {
  */
 type Box<K, V> = LevelChange<K, V>[]
 
-const sharedOfStore = new WeakMap<LevelStore, Shared>()
+const sharedOfStore = buildWide('feed-pacers', () => new WeakMap<LevelStore, Shared>())
 
 /** Creates a change feed. @throws LevelError LEVEL_FEED_GAP, LEVEL_CONNECTION_LOST, LEVEL_DATABASE_NOT_OPEN */
 export function changeFeed<K, V>(link: Link, options: FeedOptions<K, V>): AsyncGenerator<LevelChange<K, V>, void> {

@@ -3,6 +3,7 @@
 // caught up again.
 import type { LogIndex } from '../../core/types.js'
 import { Queue } from '../../node/platform/queue.js'
+import { buildWide } from '../../process-wide.js'
 import type { Range } from '../keys.js'
 import { LEVEL_LIMITS, WRITE_OVERHEAD_BYTES } from '../limits.js'
 import type { LevelStore } from '../state/level-store.js'
@@ -62,7 +63,7 @@ export class Subscription {
   }
 }
 
-const hubs = new WeakMap<LevelStore, Map<string, FeedHub>>()
+const hubs = buildWide('feed-hubs', () => new WeakMap<LevelStore, Map<string, FeedHub>>())
 
 export class FeedHub {
   readonly #store: LevelStore
@@ -88,9 +89,14 @@ export class FeedHub {
     const all = hubs.get(store) ?? new Map<string, FeedHub>()
     const hub = all.get(database) ?? new FeedHub(link, database)
     hubs.set(store, all.set(database, hub))
-    hub.#subscriptions.add(subscription)
-    store.changes.listeners.set(database, (previous) => hub.#wake(previous))
+    hub.add(subscription)
     return hub
+  }
+
+  /** Not private, because `attach` may find a hub that another copy of the library has created. */
+  add(subscription: Subscription): void {
+    this.#subscriptions.add(subscription)
+    this.#store.changes.listeners.set(this.#database, (previous) => this.#wake(previous))
   }
 
   /** The cursor up to which the attached feeds have been served; null until the hub has served a change or caught up. */

@@ -2,7 +2,7 @@
 // synchronously, but the view must first wait until the local state is recent enough (the read barrier).
 import { ignore } from '../../node/platform/promises.js'
 import { rejectThrottled } from '../../node/platform/retry-throttle.js'
-import { MergedView } from '../state/merged-view.js'
+import type { MergedView } from '../state/merged-view.js'
 import type { Link } from './link.js'
 
 export class PinnedView {
@@ -12,7 +12,7 @@ export class PinnedView {
   view: MergedView | null = null
 
   constructor(view: MergedView | Promise<MergedView>, { clock }: Link) {
-    if (view instanceof MergedView) this.view = view
+    if (!('then' in view)) this.view = view
     const pinned = Promise.resolve(view)
     pinned.then((opened) => (this.view = opened), ignore)
     this.ready = () => (this.view === null ? pinned.catch((error: unknown) => rejectThrottled(clock, error)) : pinned)

@@ -4,6 +4,7 @@
 import { AbstractSnapshot } from 'abstract-level'
 import { ignore } from '../../node/platform/promises.js'
 import { refuse, show } from '../../option-checks.js'
+import { buildWide } from '../../process-wide.js'
 import { LevelError } from '../errors.js'
 import type { LevelStore } from '../state/level-store.js'
 import { ExtendedValue, fingerprintOf, type Value } from '../state/extended-values.js'
@@ -17,8 +18,10 @@ import type { ReadQueue } from './read-queue.js'
 /** abstract-level's type declarations omit the constructor of `AbstractSnapshot`. */
 const Base: new (options: object) => AbstractSnapshot = AbstractSnapshot
 
+/** Replaces `instanceof`, because a database of another copy of the library may have made the read snapshot. */
+const storeOfSnapshot = buildWide('snapshot-stores', () => new WeakMap<object, LevelStore>())
+
 export class Snapshot extends Base implements ReplicatedSnapshot {
-  readonly #store: LevelStore
   readonly #pinned: PinnedView
   readonly #feeds: Feeds
   /** The fingerprint of each value read through this read snapshot; null unless the option `track` is set. */
@@ -27,7 +30,7 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
   constructor(options: SnapshotOptions, store: LevelStore, pinned: PinnedView, feeds: Feeds) {
     super(options)
     this.#feeds = feeds
-    this.#store = store
+    storeOfSnapshot.set(this, store)
     this.#pinned = pinned
     this.#reads = options.track === true ? new Map() : null
   }
@@ -37,13 +40,17 @@ export class Snapshot extends Base implements ReplicatedSnapshot {
    * @throws RaftError RAFT_INVALID_OPTION unless `given` is a read snapshot of `store`
    */
   static of(option: string, given: unknown, store: LevelStore): Snapshot {
-    if (given instanceof Snapshot && given.#store === store) return given
+    if (storeOfSnapshot.get(given as object) === store) return given as Snapshot
     return refuse(`${option} is ${show(given)}: give a snapshot of this database, or of another on the same LevelState`)
   }
 
   /** Whether `given` is a read snapshot with the option `track`. */
   static isTracking(given: unknown): boolean {
-    return given instanceof Snapshot && given.#reads !== null
+    return storeOfSnapshot.has(given as object) && (given as Snapshot).hasTrack
+  }
+
+  get hasTrack(): boolean {
+    return this.#reads !== null
   }
 
   /** The recorded reads, as conditions for a write. @throws RaftError RAFT_INVALID_OPTION */

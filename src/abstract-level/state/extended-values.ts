@@ -2,6 +2,7 @@
 // or keep its value in chunks.
 //   kind (1 byte), expiry (binary64), then the value, or else id (binary64), size (4) and the size of a chunk (4)
 import { createHash } from 'node:crypto'
+import { buildWide } from '../../process-wide.js'
 import { type Coder, copyFor } from '../encodings.js'
 import { fingerprint } from '../write-command.js'
 import type { Catalog, Overlay } from './catalog.js'
@@ -29,7 +30,7 @@ export interface ExtendedRecord {
 }
 
 /** A value that was read from an overlay. */
-export class ExtendedValue {
+class OwnExtendedValue {
   readonly record: ExtendedRecord
   /** The value. If it has chunks, nothing else refers to this memory. */
   readonly bytes: Buffer
@@ -43,6 +44,10 @@ export class ExtendedValue {
     return this.bytes.length
   }
 }
+
+export type ExtendedValue = OwnExtendedValue
+/** All copies of the library use one class, so that `instanceof` works on the values of another copy's state. */
+export const ExtendedValue: typeof OwnExtendedValue = buildWide('extended-value', () => OwnExtendedValue)
 
 /** A key's value, as a read returns it. */
 export type Value = Sealed | ExtendedValue

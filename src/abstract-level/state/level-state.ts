@@ -10,6 +10,7 @@ import { memoized } from '../../node/platform/hook-memo.js'
 import { ignore, isThenable } from '../../node/platform/promises.js'
 import { warnerOf } from '../../node/platform/machine-tree.js'
 import { checkCount, checkGivenKeys, refuse, show } from '../../option-checks.js'
+import { buildWide } from '../../process-wide.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { isShortage, notOpenError } from '../errors.js'
 import type {
@@ -38,7 +39,7 @@ const ASYNC_VALIDATE =
   'remove `async`, and do what needs an `await` before you propose'
 
 /** The store of each LevelState. It is kept outside the class, so that it isn't part of the public API. */
-export const storeOfState: WeakMap<object, LevelStore> = new WeakMap()
+export const storeOfState: WeakMap<object, LevelStore> = buildWide('level-stores', () => new WeakMap())
 
 /**
  * A state machine that keeps sorted keys and values in LevelDB, in any number of named databases. Read and write them

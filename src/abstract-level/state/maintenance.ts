@@ -7,9 +7,11 @@ import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import { layerAccess, type StateHost } from '../../node/layer-access.js'
 import type { CallOptions } from '../../node/options/call-options.js'
+import { isForeignNode, warnOfOtherBuild } from '../../node/other-build.js'
 import { ignore } from '../../node/platform/promises.js'
 import { systemClock } from '../../node/platform/system-clock.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
+import { buildWide } from '../../process-wide.js'
 import { DueTicker } from '../../state-machines/due-ticker.js'
 import { LogClock } from '../../state-machines/log-clock.js'
 import { isWriteCommand, tickCommand } from '../write-command.js'
@@ -21,12 +23,12 @@ const OVERDUE_MS = 1_000
 /** The pause after a poll in which members block the upgrade to format 2, and after a failure. */
 const RETRY_MS = 1_000
 
-const maintenances = new WeakMap<LevelStore, Maintenance>()
+const maintenances = buildWide('maintenances', () => new WeakMap<LevelStore, Maintenance>())
 
 export class Maintenance {
   readonly #store: LevelStore
   readonly #host: StateHost
-  readonly #node: AnyRaftNode
+  readonly node: AnyRaftNode
   readonly #clock: Clock
   readonly #logClock: LogClock
   #ticker: DueTicker | null = null
@@ -47,7 +49,7 @@ export class Maintenance {
   private constructor(store: LevelStore, host: StateHost) {
     this.#store = store
     this.#host = host
-    this.#node = host.node as AnyRaftNode
+    this.node = host.node as AnyRaftNode
     this.#clock = layerAccess.get(host.node)?.clock ?? systemClock
     this.#logClock = new LogClock({ logTime: () => store.logTime, now: () => this.#clock.now() })
   }
@@ -55,8 +57,13 @@ export class Maintenance {
   /** Returns the store's maintenance, which runs whenever the store is open. The first host of a node is used. */
   static of(store: LevelStore, host: StateHost): Maintenance {
     const existing = maintenances.get(store)
-    if (existing !== undefined && existing.#node === host.node) return existing
-    if (existing !== undefined) existing.#stop()
+    if (existing?.node === host.node) return existing
+    existing?.stop()
+    if (isForeignNode(host.node)) {
+      warnOfOtherBuild(
+        "A LevelState can't expire keys in the background, or check writes against the limits and the codec of its node",
+      )
+    }
     const maintenance = new Maintenance(store, host)
     maintenances.set(store, maintenance)
     store.onReset = () => maintenance.#restart()
@@ -79,7 +86,7 @@ export class Maintenance {
   calibrate(host: Pick<StateHost, 'propose'>): Promise<unknown> | undefined {
     const canExpire = Number.isFinite(this.#store.catalog.nextExpiry)
     if (!canExpire || this.#skewMs !== null || this.#ticker === null) return undefined
-    if (layerAccess.get(this.#node)?.refusesWrites()) return undefined
+    if (layerAccess.get(this.node)?.refusesWrites()) return undefined
     this.#calibration ??= this.tick(false, host).catch(ignore)
     return this.#calibration
   }
@@ -95,7 +102,7 @@ export class Maintenance {
    */
   async upgrade(options: CallOptions = {}): Promise<readonly NodeId[]> {
     // The read brings the state and the configuration up to date.
-    if (this.#store.catalog.header === null) await this.#node.read(ignore, options)
+    if (this.#store.catalog.header === null) await this.node.read(ignore, options)
     if (this.#store.catalog.header !== null) return []
     this.#upgrading ??= this.#upgrade().finally(() => (this.#upgrading = null))
     return await this.#upgrading
@@ -113,7 +120,7 @@ export class Maintenance {
   }
 
   async #upgrade(): Promise<readonly NodeId[]> {
-    const members = (await layerAccess.get(this.#node)?.formatPoll()?.membersBehind()) ?? [this.#node.id]
+    const members = (await layerAccess.get(this.node)?.formatPoll()?.membersBehind()) ?? [this.node.id]
     if (this.#store.catalog.header !== null) return []
     const behind = [...members, ...(this.#host.restarting?.() ?? [])]
     if (behind.length === 0) await this.tick()
@@ -121,9 +128,9 @@ export class Maintenance {
   }
 
   #restart(): void {
-    const node = this.#node
+    const node = this.node
     const clock = this.#clock
-    this.#stop()
+    this.stop()
     this.#skewMs = null
     this.#calibration = undefined
     if (!this.#store.isOpen || !layerAccess.has(node)) return
@@ -136,7 +143,8 @@ export class Maintenance {
     })
   }
 
-  #stop(): void {
+  /** Not private, because `of` may find a maintenance that another copy of the library has created. */
+  stop(): void {
     this.#ticker?.stop()
     this.#pause?.cancel()
     this.#stopCount += 1
@@ -145,11 +153,11 @@ export class Maintenance {
   #nextDue(): number | null {
     const { header, nextDue } = this.#store.catalog
     if (!this.#store.isReachable) return null
-    if (header === null) return layerAccess.get(this.#node)?.formatPoll()?.holdsBack === true ? null : 0
+    if (header === null) return layerAccess.get(this.node)?.formatPoll()?.holdsBack === true ? null : 0
     if (nextDue === Number.POSITIVE_INFINITY) return null
     if (this.#skewMs === null) return 0
     this.#logClock.observe()
-    return this.#node.isLeader ? nextDue : Math.max(nextDue, header.tickedAt) + OVERDUE_MS
+    return this.node.isLeader ? nextDue : Math.max(nextDue, header.tickedAt) + OVERDUE_MS
   }
 
   async #work(): Promise<void> {
@@ -186,7 +194,7 @@ export class Maintenance {
       })
       this.#ownTickAt = this.#store.catalog.header?.tickedAt ?? -1
       // A follower continues only while no other member ticks, or it would add to a busy leader's work.
-      if (!isMore || !(this.#node.isLeader || isAlone) || stopCount !== this.#stopCount) break
+      if (!isMore || !(this.node.isLeader || isAlone) || stopCount !== this.#stopCount) break
       // Leave half of the time to writes, and to members that apply more slowly.
       await this.#wait(Math.min(this.#clock.now() - sentAt, OVERDUE_MS / 2))
     }

@@ -10,6 +10,7 @@
 import { CRC_TABLE, crc32 } from '../../codec/crc32.js'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
+import { buildWide } from '../../process-wide.js'
 import { LevelError } from '../errors.js'
 import type { Operation } from './database.js'
 
@@ -51,7 +52,7 @@ const SUMMARY_BYTES = 13
  * A value that was read from a record without a checksum of its own (bare), and verified. Nothing else refers to its
  * memory.
  */
-export class BareValue {
+class OwnBareValue {
   readonly bytes: Buffer
   readonly checksum: number
 
@@ -65,6 +66,10 @@ export class BareValue {
     return CHECKSUM_BYTES + this.bytes.length
   }
 }
+
+export type BareValue = OwnBareValue
+/** All copies of the library use one class, so that `instanceof` works on the values of another copy's state. */
+export const BareValue: typeof OwnBareValue = buildWide('bare-value', () => OwnBareValue)
 
 /** A value with the CRC-32 of its key and its content. In a Buffer, the checksum comes first. */
 export type Sealed = Buffer | BareValue

@@ -2,6 +2,7 @@
 // result, and the entry can be run again if a read failed for lack of file descriptors.
 import { refuse, show } from '../../option-checks.js'
 import { ignore } from '../../node/platform/promises.js'
+import { buildWide } from '../../process-wide.js'
 import { isError } from '../../values.js'
 import { type Range, splitKey } from '../keys.js'
 import type { Draft } from './draft.js'
@@ -13,7 +14,10 @@ import { MergedView, type ValueEntry } from './merged-view.js'
  * Maps a store to a function that is notified of each missing `await`. Only the test tools set it. What `execute` left
  * running then neither writes nor throws, because an unhandled rejection would end the test run.
  */
-export const missingAwaitListeners: WeakMap<LevelStore, (text: string) => void> = new WeakMap()
+export const missingAwaitListeners: WeakMap<LevelStore, (text: string) => void> = buildWide(
+  'missing-await-listeners',
+  () => new WeakMap(),
+)
 
 /** The stores for which a missing `await` has been reported as a process warning. */
 const warnedStores = new WeakSet<LevelStore>()

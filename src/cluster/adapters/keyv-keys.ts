@@ -3,6 +3,7 @@
 // Older releases stored such keys without a prefix ("bare"). The prefix of `users:archive` begins with that of `users`,
 // so the colons within a namespace are escaped, from state version 5. Keys in the older forms are still read.
 import { BoundedMap } from '../../node/platform/bounded-map.js'
+import { buildWide } from '../../process-wide.js'
 import { MAX_NAME_LENGTH } from '../engine/check-name.js'
 import { keysOf } from '../maps/map.js'
 import type { StoreMap } from '../maps/store-map.js'
@@ -23,7 +24,7 @@ const CLEAR_CONCURRENCY = 256
 const MAX_NAMESPACES = 10_000
 
 /** The prefixes of the namespaces that this process has opened, by map. */
-const OPENED = new WeakMap<object, BoundedMap<string, true>>()
+const OPENED = buildWide('keyv-namespaces', () => new WeakMap<object, BoundedMap<string, true>>())
 
 export function prefixOf(namespace: string | undefined): string {
   return namespace === undefined ? '' : `${namespace}:`

@@ -3,6 +3,7 @@
 // (`Runs`). The process that succeeds executes the run through `cluster.once`, so that `cluster.runOf` and processes on
 // older releases can see it.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
+import { isForeignNode, warnOfOtherBuild } from '../../node/other-build.js'
 import { checkFunction, checkKeys } from '../../option-checks.js'
 import { oneLine } from '../../values.js'
 import {
@@ -98,6 +99,9 @@ export function runCoordinator(
   checkKeys(options, ['tasks', 'onLost'], 'option of runCoordinator')
   const { tasks, onLost = warnOfLost } = options
   checkFunction('onLost', onLost, 'a function that is called for each lost run')
+  if (isForeignNode((cluster as Partial<Cluster> | undefined)?.node)) {
+    warnOfOtherBuild('runCoordinator can lose a run that it has just claimed when its cluster closes')
+  }
   if (typeof tasks === 'function') return new Coordinator(cluster, tasks, onLost)
   // The map returned by `cron.getTasks()` is live, so it works as well as the function.
   return new Coordinator(cluster, () => tasks ?? new Map(), onLost)

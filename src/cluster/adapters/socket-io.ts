@@ -1,5 +1,6 @@
 // A Socket.IO adapter on top of a channel. Socket.IO is not a dependency: the caller passes in its base class, which
 // handles rooms, acknowledgements and `fetchSockets`. The subclass here only transports the messages between servers.
+import { isForeignNode, warnOfOtherBuild } from '../../node/other-build.js'
 import { checkGivenKeys, checkMs, refuse, show } from '../../option-checks.js'
 import { microtask } from '../../timers.js'
 import { checkCluster } from '../engine/check-cluster.js'
@@ -72,6 +73,9 @@ export function socketIoAdapter<Adapter>(
   const { heartbeatInterval = 5_000, heartbeatTimeout = 10_000 } = options
   if (checkMs('heartbeatTimeout', heartbeatTimeout) <= checkMs('heartbeatInterval', heartbeatInterval)) {
     refuse(`heartbeatTimeout is ${heartbeatTimeout}: use more than heartbeatInterval, which is ${heartbeatInterval}`)
+  }
+  if (isForeignNode(cluster.node)) {
+    warnOfOtherBuild('socketIoAdapter notices a crashed process of its cluster only after heartbeatTimeout')
   }
   const channel = cluster.channel(options.channel ?? 'socket.io')
   const exchanges = new WeakMap<object, Exchange>()

@@ -1,4 +1,5 @@
 // Validates the cluster passed to a store or an adapter. The usual mistake is a forgotten `await`.
+import { isForeignNode, OTHER_BUILD_ADVICE } from '../../node/other-build.js'
 import { isOptions, refuse, show } from '../../option-checks.js'
 import type { Cluster } from '../types.js'
 
@@ -13,5 +14,6 @@ export function checkCluster(caller: string, given: unknown, methods: readonly (
 
 /** @throws RaftError RAFT_INVALID_OPTION */
 export function refuseCluster(caller: string, given: unknown): never {
-  return refuse(`the first argument of ${caller} is ${show(given)}: use what \`await openCluster(…)\` gives`)
+  const advice = isForeignNode((given as Partial<Cluster> | null)?.node) ? `. ${OTHER_BUILD_ADVICE}` : ''
+  return refuse(`the first argument of ${caller} is ${show(given)}: use what \`await openCluster(…)\` gives${advice}`)
 }

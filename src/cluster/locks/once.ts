@@ -24,7 +24,7 @@ const LONGEST_WAIT_MS = 30_000
  * The key of an option of `once` that marks the job as the library's own, so that it may use the reserve. It travels in
  * the options because the node-cron coordinator accepts any object that has the cluster's methods.
  */
-export const RESERVED: unique symbol = Symbol('reserved')
+export const RESERVED: unique symbol = Symbol.for('helios-raft/reserved')
 
 interface OnceOptions {
   readonly forMs: number

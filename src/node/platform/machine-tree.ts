@@ -1,4 +1,5 @@
 // How the node finds the application's own objects in a state machine, which may be combined from parts.
+import { processWide } from '../../process-wide.js'
 
 /** The key of a state machine's `Origin`. Registered globally, so that other copies of the library find it. */
 export const ORIGIN: unique symbol = Symbol.for('helios-raft/origin')
@@ -33,7 +34,7 @@ export interface Subtree {
 }
 
 /** Maps a state machine to the function that logs a warning on its latest node. */
-export const warnerOf: WeakMap<object, (message: string) => void> = new WeakMap()
+export const warnerOf: WeakMap<object, (message: string) => void> = processWide('warners', () => new WeakMap())
 
 /** Lists a state machine and all its parts, each with what a message calls it. */
 export function subtreesOf(tree: Subtree, path: readonly string[] = []): (readonly [string, Subtree])[] {

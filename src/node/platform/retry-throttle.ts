@@ -2,6 +2,7 @@
 // so the loop would block the timers and messages that end the condition, and its own deadline too.
 import { isRaftError } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
+import { buildWide } from '../../process-wide.js'
 
 /** Errors per window that are never delayed. */
 const IMMEDIATE_ERRORS = 16
@@ -21,8 +22,8 @@ interface ThrottleWindow {
   count: number
 }
 
-const windows = new WeakMap<Clock, ThrottleWindow>()
-const cooldownEnds = new WeakMap<Clock, number>()
+const windows = buildWide('throttle-windows', () => new WeakMap<Clock, ThrottleWindow>())
+const cooldownEnds = buildWide('cooldown-ends', () => new WeakMap<Clock, number>())
 
 /** Rejects with `error`: immediately, or at the end of the window if temporary errors keep repeating. */
 export function rejectThrottled(clock: Clock, error: unknown): Promise<never> {

@@ -1,6 +1,7 @@
 // The clocks and timers of the platform. This is the only file of a node that uses them (H106): all others are given a Clock, so
 // that a test or a simulator can control time.
 import type { Clock, Timer } from '../../interfaces/clock.js'
+import { buildWide } from '../../process-wide.js'
 import { after, immediately, monotonicNow } from '../../timers.js'
 import { linuxUptime, wakingClock } from './waking-clock.js'
 
@@ -21,6 +22,9 @@ export const systemClock: Clock = Object.freeze({
     return new SystemTimer(atMs, fire)
   },
 })
+
+/** The `systemClock` of each copy of the library, because an adapter may get another copy's with its node. */
+const systemClocks = buildWide('system-clocks', () => new WeakSet<Clock>()).add(systemClock)
 
 const AWAKE_CLOCK = { now: monotonicNow }
 
@@ -61,7 +65,7 @@ class SystemTimer {
  * uses `schedule(now)`, so that the clock's owner controls the order of all turns.
  */
 export function turnScheduler(clock: Clock): (turn: () => void) => void {
-  if (clock !== systemClock) return (turn) => void clock.schedule(clock.now(), turn)
+  if (!systemClocks.has(clock)) return (turn) => void clock.schedule(clock.now(), turn)
   return immediately ?? messageChannelScheduler()
 }
 

@@ -13,6 +13,7 @@ import { join } from 'node:path'
 import { RaftError } from '../../errors.js'
 import type { LogOpenOptions, StorePlace } from '../../interfaces/log-store.js'
 import type { VolumeSpace } from '../../interfaces/volume-space.js'
+import { processWide } from '../../process-wide.js'
 import { hasCode } from '../../values.js'
 import { DESCRIPTOR_RESERVE } from './descriptor-reserve.js'
 import { retryWhileInUse } from './exhaustion.js'
@@ -50,7 +51,7 @@ const FIRST_POLL_MS = 10
 const MAX_SILENCE_PER_POLL_MS = 500
 const HEARTBEAT_FILE_LOST = 'the heartbeat file of this process was removed or changed'
 
-const owners = new WeakMap<object, string>()
+const owners = processWide('directory-owners', () => new WeakMap<object, string>())
 
 /**
  * Returns the directory's owner, such as `process 7`, if `error` came from a `take` that found the directory in use.

@@ -8,6 +8,7 @@ import { RaftError } from '../../errors.js'
 import type { Codec } from '../../interfaces/codec.js'
 import type { SnapshotData, StateMachine } from '../../interfaces/state-machine.js'
 import type { RaftNode } from '../../node/raft-node.js'
+import { buildWide } from '../../process-wide.js'
 import { Cluster } from '../cluster/cluster.js'
 import { type ClusterMoment, momentOf } from './cluster-moment.js'
 import { stopAll } from '../liveness/final-checks.js'
@@ -70,7 +71,10 @@ export function skipRestoreTest(cluster: object): void {
 }
 
 /** The simulation behind each SimulatedCluster. It is kept outside the class, so that it isn't part of the public API. */
-export const simulationOf: WeakMap<object, Cluster<unknown, unknown, AnyStateMachine>> = new WeakMap()
+export const simulationOf: WeakMap<object, Cluster<unknown, unknown, AnyStateMachine>> = buildWide(
+  'simulations',
+  () => new WeakMap(),
+)
 
 /** A node that is running: not down, paused or failed. */
 export interface LiveNode<Command, Result, SM> {

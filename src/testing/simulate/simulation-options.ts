@@ -1,6 +1,7 @@
 // Validates the options of `simulate` and SimulatedCluster before anything runs. An invalid option is rejected by name,
 // so that it is never mistaken for a failing state machine or a passing simulation.
 import type { NodeId } from '../../core/types.js'
+import { buildWide } from '../../process-wide.js'
 import { checkFaultPlan, checkTarget } from '../cluster/fault-checks.js'
 import {
   checkArray,
@@ -35,7 +36,7 @@ const SIMULATION_KEYS = [
 ]
 
 /** The workloads that `arbWorkload` has made. It is no mistake if one of them applies no command. */
-export const generatedWorkloads: WeakSet<object> = new WeakSet()
+export const generatedWorkloads: WeakSet<object> = buildWide('generated-workloads', () => new WeakSet())
 
 /** Returns the same options, with a guarded `stateMachine`. @throws RaftError RAFT_INVALID_OPTION */
 export function checkSimulationOptions<SM extends AnyStateMachine, Query, Answer>(

@@ -1,6 +1,6 @@
 // Watches subclasses of `LevelState` for the two mistakes that their snapshots don't explain: a missing `await` in
 // `execute`, and state that is kept in a field instead of the transaction.
-import { LevelState, storeOfState } from '../../abstract-level/state/level-state.js'
+import { storeOfState } from '../../abstract-level/state/level-state.js'
 import { missingAwaitListeners } from '../../abstract-level/state/transaction.js'
 import { allFieldsOf, textOfState } from './own-state.js'
 import { partsByPath } from './parts.js'
@@ -15,7 +15,7 @@ interface WatchedState {
 }
 
 export function isLevelState(machine: object): boolean {
-  return machine instanceof LevelState
+  return storeOfState.has(machine)
 }
 
 /** Watches the state machines of one run of a test. */

@@ -1,0 +1,30 @@
+// Reports objects that come from another build of the library. Its internals may differ, so adapters use only their
+// public API, which leaves out some protections.
+import { layerAccess } from './layer-access.js'
+
+/** Ends an error or a warning about such an object. */
+export const OTHER_BUILD_ADVICE =
+  'It seems to come from a second copy of helios-raft, of another build: install only one version, rebuild each bundle that contains it, and restart the process'
+
+/** The warnings so far. Their texts are constants, which bounds the set. */
+const warnings = new Set<string>()
+
+/** Whether `node` looks like a RaftNode, but is not from this build. */
+export function isForeignNode(node: unknown): boolean {
+  return !layerAccess.has(node as object) && hasClassWith(node, 'openSession')
+}
+
+/**
+ * Whether the class of `value` has the method. That is how an object of any build is told from an application's plain
+ * object: earlier builds have no mark, and minifiers rename classes.
+ */
+export function hasClassWith(value: unknown, method: string): boolean {
+  return method in Object(Object(value).constructor?.prototype)
+}
+
+/** Emits a process warning, because the other build's logger is out of reach. Adapters may be created per request. */
+export function warnOfOtherBuild(problem: string): void {
+  // eslint-disable-next-line no-restricted-globals -- only the layers above the node call this, and they need Node.js
+  if (!warnings.has(problem)) process.emitWarning(`${problem}. ${OTHER_BUILD_ADVICE}`, 'HeliosRaftWarning')
+  warnings.add(problem)
+}
