@@ -13,6 +13,7 @@ import { DamagedFile, hasDatabase, verifyDatabase } from '../../stores/level/dir
 import { lacksFiles, OPENING_FILES } from '../../stores/level/failures.js'
 import type { VerifiedJournals } from '../../stores/level/journal-content.js'
 import { JournalWriter, newestJournal } from '../../stores/level/journal-writer.js'
+import { loadLevel } from '../../stores/level/load-level.js'
 import { openWithJournals } from '../../stores/level/skipped-journals.js'
 import { tableBytesFor } from '../../stores/level/table-size.js'
 import { hasCode } from '../../values.js'
@@ -87,6 +88,8 @@ export class GuardedLevel implements Database {
   /** Opens the database in `location`, or creates one. @throws RaftError RAFT_CORRUPTION, RAFT_STORAGE; LevelDB's errors */
   static async open(location: string, options: GuardedLevelOptions): Promise<GuardedLevel> {
     const { cacheBytes, verifiedBytes, reserveBytes } = options
+    // Fail before this start is counted as a crash.
+    await loadLevel('LevelState')
     await ensureDirectory(location)
     const maxFileSize = tableBytesFor(await volumeSpaceOf(location), TUNING.maxFileSize, { bytes: reserveBytes })
     const tuning = { ...TUNING, maxFileSize, writeBufferSize: maxFileSize, cacheSize: cacheBytes }

@@ -14,7 +14,7 @@ const TABLE_BYTES = 2 * 1024 * 1024
 /** Creates the database in `location`. Closing it deletes it. @throws LevelDB's errors */
 export function openScratchLevel(location: string, reserveBytes: number | undefined): Promise<Database> {
   return retryOnExhaustion(async () => {
-    const Level = await loadLevel()
+    const Level = await loadLevel('LevelState')
     const level = new Level<string, Buffer>(location, { keyEncoding: 'utf8', valueEncoding: 'buffer' })
     const destroy = async (): Promise<void> => {
       await level.close()
