@@ -1,8 +1,8 @@
-// Passes a batch to classic-level through its internal methods, because the operations are already encoded. The public
+// Passes a batch to classic-level through its private methods, because the operations are already encoded. The public
 // methods copy each operation to encode it, which took 40 % of a follower's CPU time.
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Level } from 'level'
-import type { NativeBatch } from '../../stores/level/reopening-level.js'
+import { definesMethods, type NativeBatch, reusableBatch } from '../../stores/level/native-batch.js'
 import { notOpenError } from '../errors.js'
 import type { Operation } from './database.js'
 
@@ -25,10 +25,10 @@ export async function writeEncoded(
   options: object,
 ): Promise<void> {
   requireOpen(level)
-  if (operations.length <= OPERATIONS_PER_TURN) {
+  if (operations.length <= OPERATIONS_PER_TURN && definesMethods(level, { _batch: 2 })) {
     return await (level as unknown as NativeLevel)._batch(operations, options)
   }
-  const batch = idleBatches.get(level) ?? (level.batch() as unknown as NativeBatch)
+  const batch = idleBatches.get(level) ?? reusableBatch(level)
   idleBatches.delete(level)
   let sizeBytes = 0
   try {

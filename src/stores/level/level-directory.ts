@@ -23,7 +23,8 @@ import {
 import { type BlockRepair, hasDatabase, verifyDatabase } from './directory-guard.js'
 import { JournalWriter, type JournalWriterOptions, newestJournal } from './journal-writer.js'
 import { loadLevel } from './load-level.js'
-import { type NativeBatch, type OpenedLevel, ReopeningLevel } from './reopening-level.js'
+import { reusableBatch } from './native-batch.js'
+import { type OpenedLevel, ReopeningLevel } from './reopening-level.js'
 import { makeScratchCopy, removeScratchCopy } from './scratch-copy.js'
 import { openWithJournals } from './skipped-journals.js'
 import { tableBytesFor } from './table-size.js'
@@ -131,7 +132,7 @@ export class LevelDirectory implements LevelDatabase {
     })
     try {
       const journal = new JournalWriter(folder, await newestJournal(folder), { lock: this.#lock, ...this.#options })
-      return { level, journal, batch: level.batch() as unknown as NativeBatch }
+      return { level, journal, batch: reusableBatch(level) }
     } catch (error) {
       await level.close()
       throw error

@@ -10,15 +10,7 @@ import type { BytesOptions, LevelDatabase, LevelIterator, LevelRange } from './d
 import { lacksFiles, OPENING_FILES } from './failures.js'
 import { journalsAmong } from './file-names.js'
 import type { JournalWriter } from './journal-writer.js'
-
-/** The internal methods of classic-level's batch. They encode nothing, and crash if the database is closed. */
-export interface NativeBatch {
-  _put(key: Uint8Array | string, value: Uint8Array): void
-  _del(key: Uint8Array | string): void
-  _clear(): void
-  _write(options: object): Promise<void>
-  close(): Promise<void>
-}
+import type { NativeBatch } from './native-batch.js'
 
 /** An open LevelDB instance and its journal writer, replaced on each reopen. */
 export interface OpenedLevel {
