@@ -17,6 +17,11 @@ import { packLibrary, unpack } from './packed-library.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const DEPENDENCIES_MAX = 4
+/** Our types extend theirs, so they need ranges, which let an application share its copy. All others are pinned. */
+const SHARED_DEPENDENCIES = ['abstract-level', 'eventemitter3']
+const PINNED = /^\d+\.\d+\.\d+$/
+/** A caret range, after any single versions that precede an excluded one. */
+const RANGE = /^(\d+\.\d+\.\d+ \|\| )*\^\d+\.\d+\.\d+$/
 /** What npm counts as install scripts of a package that doesn't come from a registry. */
 const INSTALL_SCRIPTS = ['preinstall', 'install', 'postinstall', 'prepare']
 /** Allowlist of the package's files. Anything else was included by mistake. */
@@ -98,12 +103,15 @@ function problemsOfLinks(contents, paths) {
 
 function problemsOfManifest(manifest) {
   const names = Object.keys(manifest.dependencies ?? {})
-  const loose = names.filter((name) => !/^\d+\.\d+\.\d+$/.test(manifest.dependencies[name]))
+  const isShared = (name) => SHARED_DEPENDENCIES.includes(name)
+  const loose = names.filter((name) => !isShared(name) && !PINNED.test(manifest.dependencies[name]))
+  const unshared = names.filter((name) => isShared(name) && !RANGE.test(manifest.dependencies[name]))
   const tooMany = names.length > DEPENDENCIES_MAX ? [`${names.length} dependencies, at most ${DEPENDENCIES_MAX}`] : []
   const hooks = INSTALL_SCRIPTS.filter((name) => manifest.scripts?.[name])
   return [
     ...tooMany,
     ...loose.map((name) => `dependency ${name} is not pinned: ${manifest.dependencies[name]}`),
+    ...unshared.map((name) => `dependency ${name} needs a range such as ^1.2.3: ${manifest.dependencies[name]}`),
     ...hooks.map((name) => `npm would ask users to approve the script '${name}'`),
   ]
 }

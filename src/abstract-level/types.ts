@@ -190,7 +190,17 @@ export type TransactionOperation = AbstractBatchOperation<any, any, any> & Expir
 
 /** A sublevel of a `ReplicatedLevel`, or of another such sublevel. */
 export type ReplicatedSublevel<Parent, K = string, V = string> = SublevelMethods<K, V> &
+  TypedRoot<Parent> &
   AbstractSublevel<Parent, string | Buffer | Uint8Array, K, V>
+
+/**
+ * Gives a sublevel's `db` the type of the root database, which abstract-level 3.1.0 doesn't. With later versions it adds
+ * nothing, because a second declaration exceeds the compiler's depth limit.
+ */
+// eslint-disable-next-line @typescript-eslint/no-explicit-any -- `db` is `any` only if its type depends on the parent
+type TypedRoot<Parent> = unknown extends AbstractSublevel<any, string, string, string>['db']
+  ? unknown
+  : { readonly db: Parent extends { readonly prefix: string; readonly db: infer Root } ? Root : Parent }
 
 /** What a `ReplicatedSublevel` adds to abstract-level's sublevel. Writes run the sublevel's hooks and events. */
 export interface SublevelMethods<K, V> {

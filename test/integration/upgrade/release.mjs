@@ -65,12 +65,14 @@ function publish(unfinished, folder) {
 
 /** Warns if the release wants other dependency versions, because it runs with those installed here. */
 function checkDependencies(folder, revision) {
-  const wanted = (place) => JSON.parse(readFileSync(join(place, 'package.json'), 'utf8')).dependencies
-  const theirs = wanted(folder)
-  const ours = wanted(ROOT)
-  const others = Object.keys(theirs).filter((name) => theirs[name] !== ours[name])
+  const read = (path) => JSON.parse(readFileSync(path, 'utf8'))
+  const theirs = read(join(folder, 'package.json')).dependencies
+  const { packages } = read(join(ROOT, 'package-lock.json'))
+  const installed = (name) => packages[`node_modules/${name}`]?.version ?? 'none'
+  const isSame = (name) => [packages[''].dependencies[name], installed(name)].includes(theirs[name])
+  const others = Object.keys(theirs).filter((name) => !isSame(name))
   if (others.length === 0) return
-  const list = others.map((name) => `${name} ${theirs[name]}, here ${ours[name] ?? 'none'}`).join('; ')
+  const list = others.map((name) => `${name} ${theirs[name]}, here ${installed(name)}`).join('; ')
   console.warn(`${revision} was made for other packages, and runs with those of today: ${list}`)
 }
 
