@@ -1,6 +1,6 @@
 // Tests examples/guides/next-js against a real Next.js. Run `node scripts/next-js-guide.mjs VERSION` on a built package.
-// It installs into a temporary folder, builds an application with and without `cacheComponents`, and runs three servers
-// of each build on loopback.
+// It installs into a temporary folder, builds an application with `cacheComponents`, without it, and for standalone
+// servers, and runs three servers of each build on loopback.
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -11,12 +11,18 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { freePorts } from '../test/support/free-addresses.js'
 import { fileURLToPath } from 'node:url'
 import { commandLine } from './build/programs.mjs'
-import { pack } from './release/packed-library.mjs'
+import { packLibrary } from './release/packed-library.mjs'
 
 const IDS = ['a', 'b', 'c']
 /** A page and a route handler for each kind of cache. */
 const PATHS = ['/', '/used', '/data', '/data?used']
 const TIMEOUT_MS = 30_000
+/** What each build adds to the guide's configuration. */
+const BUILDS = [
+  { extra: 'cacheComponents: true', prepare: prepareNextStart },
+  { extra: 'experimental: { useCache: true }', prepare: prepareNextStart },
+  { extra: "cacheComponents: true, output: 'standalone'", prepare: prepareStandalone },
+]
 
 const APPLICATION = {
   'app/layout.js': 'export default ({ children }) => <html><body>{children}</body></html>',
@@ -42,6 +48,12 @@ const APPLICATION = {
       else revalidateTag('price', profile)
       return new Response('ok')
     }`,
+  'app/copies/route.js': `import { RaftNode } from 'helios-raft'
+    import { connection } from 'next/server'
+    export async function GET() {
+      await connection()
+      return new Response((await globalThis.nextCluster).node instanceof RaftNode ? 'one' : 'two')
+    }`,
 }
 
 const [version] = process.argv.slice(2)
@@ -50,13 +62,14 @@ if (version === undefined || version.startsWith('-')) {
   process.exit(version === '--help' ? 0 : 2)
 }
 const root = fileURLToPath(new URL('..', import.meta.url))
-const folder = mkdtempSync(join(tmpdir(), 'helios-next-'))
+const scratch = mkdtempSync(join(tmpdir(), 'helios-next-'))
+const folder = join(scratch, 'project')
 const next = join(folder, 'node_modules/next/dist/bin/next')
 const env = { ...process.env, NEXT_TELEMETRY_DISABLED: '1', PRICE_FILE: join(folder, 'price') }
 const servers = new Map()
 process.on('exit', () => {
   for (const server of servers.values()) server.kill('SIGKILL')
-  rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
+  rmSync(scratch, { recursive: true, force: true, maxRetries: 5 })
 })
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(130))
 
@@ -78,16 +91,30 @@ function writeGuide(extra) {
   }
 }
 
-/** Starts a server with a fresh copy of the build, keeping any cluster data from its previous run. */
-async function start(id) {
+/** Copies the build for `next start`. Returns the server's folder, and the arguments for Node.js. */
+function prepareNextStart(id) {
   const cwd = join(folder, id)
   rmSync(join(cwd, '.next'), { recursive: true, force: true })
   for (const name of ['.next', 'next.config.mjs', 'shared-cache.mjs', 'cluster-options.mjs']) {
     cpSync(join(folder, name), join(cwd, name), { recursive: true, preserveTimestamps: true })
   }
-  const own = { ...env, INSTANCE: id, CLUSTER_SECRET: 'known to the three servers of this trial' }
-  const flags = ['start', '-H', '127.0.0.1', '-p', `${ports[IDS.indexOf(id)]}`]
-  servers.set(id, spawn(process.execPath, [next, ...flags], { cwd, env: own, stdio: ['ignore', 'ignore', 'inherit'] }))
+  return { cwd, args: [next, 'start', '-H', '127.0.0.1'] }
+}
+
+/** Copies a standalone build out of the project, so that it can't find the project's packages. */
+function prepareStandalone(id) {
+  const cwd = join(scratch, id)
+  for (const name of ['.next', 'node_modules']) rmSync(join(cwd, name), { recursive: true, force: true })
+  cpSync(join(folder, '.next/standalone'), cwd, { recursive: true, preserveTimestamps: true, verbatimSymlinks: true })
+  return { cwd, args: ['server.js'] }
+}
+
+/** Starts a server with a fresh copy of the build, keeping any cluster data from its previous run. */
+async function start(id, prepare) {
+  const { cwd, args } = prepare(id)
+  const address = { HOSTNAME: '127.0.0.1', PORT: `${ports[IDS.indexOf(id)]}` }
+  const own = { ...env, ...address, INSTANCE: id, CLUSTER_SECRET: 'known to the three servers of this trial' }
+  servers.set(id, spawn(process.execPath, args, { cwd, env: own, stdio: ['ignore', 'ignore', 'inherit'] }))
   await eventually(() => assert(existsSync(join(cwd, 'data')), `'${id}' opens its cluster before any request`))
 }
 
@@ -123,14 +150,15 @@ async function change(id, price, how) {
   await eventually(() => shows(price))
 }
 
-async function tryBuild(extra) {
+async function tryBuild({ extra, prepare }) {
   writeGuide(extra)
   write('price', '0')
   for (const name of ['.next', ...IDS]) rmSync(join(folder, name), { recursive: true, force: true })
   execFileSync(process.execPath, [next, 'build'], { cwd: folder, env, stdio: ['ignore', 'ignore', 'inherit'] })
   assert(!existsSync(join(folder, 'data')), 'the build opens no cluster')
-  await Promise.all(IDS.map(start))
+  await Promise.all(IDS.map((id) => start(id, prepare)))
   await eventually(() => shows(0))
+  assert.equal(await ask('a', '/copies'), 'one', 'the handler and the routes share one copy of the library')
   // Check that caching is active, or the checks below would pass even without a cache.
   write('price', '9')
   await shows(0)
@@ -140,7 +168,7 @@ async function tryBuild(extra) {
   await change('c', 3, { profile: 'max' })
   await end('c', 'SIGTERM')
   await change('a', 4, expireNow)
-  await start('c')
+  await start('c', prepare)
   await eventually(() => shows(4))
   await Promise.all([end('b', 'SIGKILL'), end('c', 'SIGKILL')])
   await shows(4)
@@ -150,11 +178,11 @@ async function tryBuild(extra) {
 
 const npm = (flags, cwd) => execFileSync(...commandLine('npm', flags), { cwd, encoding: 'utf8' })
 const ports = await freePorts(6)
-const { tarball } = pack(root, folder)
+const { tarball } = await packLibrary(folder)
 for (const [name, text] of Object.entries({ 'package.json': '{}', ...APPLICATION })) write(name, text)
 npm(['install', '--no-audit', '--no-fund', tarball, `next@${version}`, 'react', 'react-dom'], folder)
 const installed = JSON.parse(readFileSync(join(folder, 'node_modules/next/package.json'), 'utf8')).version
-for (const extra of ['cacheComponents: true', 'experimental: { useCache: true }']) {
-  await tryBuild(extra)
-  console.log(`Next.js ${installed} with ${extra}: all three servers follow each revalidation`)
+for (const build of BUILDS) {
+  await tryBuild(build)
+  console.log(`Next.js ${installed} with ${build.extra}: all three servers follow each revalidation`)
 }

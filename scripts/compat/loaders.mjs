@@ -1,8 +1,8 @@
 // `npm run loaders [-- --check | NAME...]`: packs the package and installs it into an empty folder with test runners,
-// compilers and bundlers. Each tool then opens a cluster and writes to it, from ES modules and from CommonJS. Writes
-// the results table to scripts/compat/README.md. With `--check` it only compares the results with that table. With
-// names, such as Jest, it runs only those tools and prints the table. Exits with 1 if any cell is `no`. Needs a built
-// dist.
+// compilers and bundlers. Each tool then writes to a cluster, and to a `ReplicatedLevel` on `levelStorage`, from ES
+// modules and from CommonJS. Writes the results table to scripts/compat/README.md. With `--check` it only compares the
+// results with that table. With names, such as Jest, it runs only those tools and prints the table. Exits with 1 if any
+// cell is `no`. Needs a built dist.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -9,14 +9,37 @@ export const KINDS = [
 ]
 const [ESM] = KINDS
 
-/**
- * Returns the source of a function `use`, which writes to a cluster on disk and TCP, reopens it, and saves the value
- * that it reads back to the file `read`.
- */
-const use = ({ take }) => `${take('writeFileSync', 'node:fs')}
-${take('consoleLogger', 'helios-raft')}
-${take('openCluster', 'helios-raft/cluster')}
+/** Returns the source of a function `copy`, which passes a value through a `ReplicatedLevel` on `levelStorage`. */
+const throughLevelDb = ({ take }) => `${take('LevelState, ReplicatedLevel', 'helios-raft/abstract-level')}
+${take('levelStorage', 'helios-raft/level')}
 
+async function copy(value = '') {
+  const open = () => openCluster({
+    id: 'a',
+    storage: levelStorage({ directory: 'level-data' }),
+    transport: new MemoryNetwork().transport('a'),
+    states: { data: new LevelState() },
+    node: { logger: consoleLogger('error') },
+  })
+  const first = await open()
+  await new ReplicatedLevel(first.state('data'), 'shop').put('order', value)
+  await first.close()
+  const second = await open()
+  const values = await new ReplicatedLevel(second.state('data'), 'shop').values().all()
+  await second.close()
+  return values.join()
+}
+`
+const withoutLevelDb = () => 'const copy = async (value) => value'
+
+/**
+ * Returns the source of a function `use`, which writes to a cluster on disk and TCP, reopens it, and saves a copy of the
+ * value that it reads back to the file `read`.
+ */
+const use = (kind, copy = throughLevelDb) => `${kind.take('writeFileSync', 'node:fs')}
+${kind.take('consoleLogger, MemoryNetwork', 'helios-raft')}
+${kind.take('openCluster', 'helios-raft/cluster')}
+${copy(kind)}
 async function use(isReady = Promise.resolve(0)) {
   const options = { directory: 'data', node: { logger: consoleLogger('error') } }
   const first = await openCluster(options)
@@ -25,8 +48,9 @@ async function use(isReady = Promise.resolve(0)) {
   await first.close()
   const second = await openCluster(options)
   await second.sync()
-  writeFileSync('read', JSON.stringify(second.map('shop').get('order')))
+  const order = JSON.stringify(second.map('shop').get('order'))
   await second.close()
+  writeFileSync('read', await copy(order))
 }
 `
 /** Expected contents of the `read` file. */
@@ -36,8 +60,8 @@ export const WRITTEN = '{"items":["bolt"]}'
  * A program keeps libuv's pool busy, and writes only once a thread of the log has answered some calls, so that bundling
  * can't break those threads unseen.
  */
-const program = (kind) => `${kind.take('pbkdf2', 'node:crypto')}
-${use(kind)}let replies = 0
+const program = (kind, copy) => `${kind.take('pbkdf2', 'node:crypto')}
+${use(kind, copy)}let replies = 0
 function hash() { if (replies < 8) pbkdf2('a', 'b', 300_000, 32, 'sha256', hash) }
 for (let count = 0; count < 8; count++) hash()
 void use(new Promise((resolve) => process.on('worker', (thread) => {
@@ -68,6 +92,50 @@ const vitest = (name, first) => ({
 const typescript = (module) => ({
   'main.ts': program(ESM),
   'tsconfig.json': JSON.stringify({ compilerOptions: { module, target: 'es2023', strict: true, types: ['node'] } }),
+})
+
+const next = (name, copy, config) => ({
+  name,
+  packages: ['next@16.5.3', 'react@19.3.1', 'react-dom@19.3.1'],
+  // The build runs a static route once, from the bundle that the server would load.
+  files: (kind) => ({
+    'app/route.js': `${kind.take('use', '../use.js')}\nexport const dynamic = 'force-static'\nexport const GET = () => use().then(() => new Response())\n`,
+    'use.js': `${use(kind, copy)}${isEsm(kind) ? 'export { use }' : 'module.exports = { use }'}\n`,
+    'next.config.mjs': `export default ${JSON.stringify(config)}`,
+    // Routes are ES modules in any project, and Next.js refuses them under "type": "commonjs".
+    'package.json': '{}',
+  }),
+  commands: () => [['next/dist/bin/next', 'build']],
+})
+
+/** Lets the CommonJS packages in an ES module bundle load Node's modules. */
+const DEFINE_REQUIRE = "const require = (await import('node:module')).createRequire(import.meta.url);"
+
+const esbuild = (name, copy, optionsFor) => ({
+  name,
+  packages: ['esbuild@0.28.2'],
+  files: (kind) => ({
+    'main.js': program(kind, copy),
+    'build.cjs': `require('esbuild').buildSync({ ...${JSON.stringify(optionsFor(kind))},
+      entryPoints: ['main.js'], bundle: true, platform: 'node', format: '${isEsm(kind) ? 'esm' : 'cjs'}', outdir: 'out' })`,
+  }),
+  commands: () => [['build.cjs'], ['out/main.js']],
+})
+
+/** @param externals - the source of webpack's option */
+const webpack = (name, copy, externals) => ({
+  name,
+  packages: ['webpack@5.114.3'],
+  files: (kind) => ({
+    'main.js': program(kind, copy),
+    'build.cjs': `const isModule = ${isEsm(kind)}
+      const output = { path: __dirname + '/out', filename: 'main.js', module: isModule }
+      const external = { externals: ${externals}, externalsType: isModule ? 'module' : 'commonjs' }
+      require('webpack')({ entry: './main.js', target: 'node20', mode: 'production', output, ...external, experiments: { outputModule: isModule } }, (error, stats) => {
+        if (error || stats.hasErrors() || stats.hasWarnings()) throw error ?? new Error(stats.toString('errors-warnings').trim())
+      })`,
+  }),
+  commands: () => [['build.cjs'], ['out/main.js']],
 })
 
 /**
@@ -114,41 +182,17 @@ export const LOADERS = [
     files: (kind) => typescript(isEsm(kind) ? 'es2022' : 'commonjs'),
     commands: () => [['typescript/bin/tsc', '--moduleResolution', 'node10'], ['main.js']],
   },
-  {
-    name: 'Next.js',
-    packages: ['next@16.5.3', 'react@19.3.1', 'react-dom@19.3.1'],
-    // The build runs a static route once, from the bundle that the server would load.
-    files: (kind) => ({
-      'app/route.js': `${kind.take('use', '../use.js')}\nexport const dynamic = 'force-static'\nexport const GET = () => use().then(() => new Response())\n`,
-      'use.js': `${use(kind)}${isEsm(kind) ? 'export { use }' : 'module.exports = { use }'}\n`,
-      // Routes are ES modules in any project, and Next.js refuses them under "type": "commonjs".
-      'package.json': '{}',
-    }),
-    commands: () => [['next/dist/bin/next', 'build']],
-  },
-  {
-    name: 'esbuild',
-    packages: ['esbuild@0.28.2'],
-    files: (kind) => ({
-      'main.js': program(kind),
-      'build.cjs': `require('esbuild').buildSync({
-        entryPoints: ['main.js'], bundle: true, platform: 'node', format: '${isEsm(kind) ? 'esm' : 'cjs'}', outfile: 'out/main.js' })`,
-    }),
-    commands: () => [['build.cjs'], ['out/main.js']],
-  },
-  {
-    name: 'webpack',
-    packages: ['webpack@5.114.3'],
-    files: (kind) => ({
-      'main.js': program(kind),
-      'build.cjs': `const isModule = ${isEsm(kind)}
-        const output = { path: __dirname + '/out', filename: 'main.js', module: isModule }
-        require('webpack')({ entry: './main.js', target: 'node20', mode: 'production', output, experiments: { outputModule: isModule } }, (error, stats) => {
-          if (error || stats.hasErrors() || stats.hasWarnings()) throw error ?? new Error(stats.toString('errors-warnings').trim())
-        })`,
-    }),
-    commands: () => [['build.cjs'], ['out/main.js']],
-  },
+  next('Next.js without LevelDB', withoutLevelDb, {}),
+  next('Next.js with `helios-raft` external', throughLevelDb, { serverExternalPackages: ['helios-raft'] }),
+  esbuild('esbuild without LevelDB', withoutLevelDb, () => ({})),
+  esbuild('esbuild with `helios-raft` external', throughLevelDb, () => ({ external: ['helios-raft'] })),
+  // This is not the manual's way, but such bundles work. Only ES modules can be split.
+  esbuild('esbuild with `classic-level` external, and code splitting', throughLevelDb, (kind) => ({
+    external: ['classic-level'],
+    ...(isEsm(kind) ? { splitting: true, banner: { js: DEFINE_REQUIRE } } : {}),
+  })),
+  webpack('webpack without LevelDB', withoutLevelDb, '[]'),
+  webpack('webpack with `helios-raft` external', throughLevelDb, '/^helios-raft($|\\/)/'),
 ]
 
 /** Returns a row title that includes the tool's version. */
