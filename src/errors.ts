@@ -42,6 +42,9 @@ const RETRYABLE: ReadonlySet<RaftErrorCode> = new Set<RaftErrorCode>([
   'RAFT_CONFIGURATION_PENDING',
 ])
 
+/** A stack gets this many times the usual frames, because the library's own could fill all ten before the caller's. */
+const STACK_FACTOR = 4
+
 const BRAND: unique symbol = Symbol.for('helios-raft/RaftError')
 
 /** The properties of a `RaftError` other than its code and message. */
@@ -100,6 +103,7 @@ export class RaftError extends Error {
     if (options.sequence !== undefined) this.sequence = options.sequence
     if (options.subcode !== undefined) this.subcode = options.subcode
     Object.defineProperty(this, BRAND, { value: true })
+    captureLongStack(this, new.target)
   }
 }
 
@@ -132,4 +136,13 @@ export function isRaftError(error: unknown, ...codes: readonly string[]): boolea
 /** Returns the message of any thrown value. Internal: not exported from the root. */
 export function textOf(error: unknown): string {
   return isError(error) ? error.message : String(error)
+}
+
+/** Replaces the error's stack with the current one, from the caller of `top` on. Internal: not exported from the root. */
+export function captureLongStack(error: Error, top: object): void {
+  const limit = Error.stackTraceLimit
+  // `Reflect.set` doesn't throw if the intrinsics are frozen.
+  Reflect.set(Error, 'stackTraceLimit', limit * STACK_FACTOR)
+  Error.captureStackTrace?.(error, top as () => void)
+  Reflect.set(Error, 'stackTraceLimit', limit)
 }

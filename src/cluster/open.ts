@@ -20,6 +20,7 @@ import { withSlicedApply } from './engine/sliced-apply.js'
 import { AnnouncedKnowledge } from './engine/version-knowledge.js'
 import { restartingIds } from './engine/version-support.js'
 import { ClusterBudgets } from './budgets/cluster-budgets.js'
+import { inCurrentContext } from './engine/async-context.js'
 import { Engine } from './engine/engine.js'
 import { LocalCluster } from './local-cluster.js'
 import { withTags } from '../node/options/member-tags.js'
@@ -125,7 +126,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
   members.begin()
   startupLogger.follow(node, clock, engine.liveness.closeSignal)
   if (resolved.joinMode === 'alone') logJoinAddress(node, logger, engine.liveness.closeSignal).catch(ignore)
-  const finish = (): unknown => (typeof signals === 'function' ? signals() : undefined)
+  const finish = typeof signals === 'function' ? inCurrentContext(signals) : undefined
   const onClosed = signals === false ? undefined : closeOnSignals({ finish, close: () => cluster.close(), logger })
   const cluster: Cluster = new LocalCluster(engine, states, members, onClosed)
   const restarting = (): readonly string[] => restartingIds(engine)

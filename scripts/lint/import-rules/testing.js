@@ -7,6 +7,7 @@ const LIBRARY = [
   'errors.ts',
   'values.ts',
   'process-wide.ts',
+  'async-context.ts',
   'store-traits.ts',
   'option-checks.ts',
   'codec',

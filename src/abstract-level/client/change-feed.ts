@@ -1,4 +1,5 @@
 // One change feed: the changes in a range of one database, as fast as the application consumes them.
+import { rejectWithCallerStack } from '../../caller-stack.js'
 import type { LogIndex } from '../../core/types.js'
 import { decodedBytesOf } from '../../heap.js'
 import { unlessAborted, unwatchAbort, watchAbort, withAnySignal } from '../../node/platform/abort-watch.js'
@@ -202,7 +203,7 @@ class Feed<K, V> {
         if (error === null && !progress) return
         stop()
         if (error === null) resolve(true)
-        else reject(error)
+        else rejectWithCallerStack({ resolve, reject }, error)
       })
       this.#resume = () => {
         stop()

@@ -32,7 +32,7 @@ export class ConflictRetries {
     let conflict = await attempt()
     let deadline = this.#clock.now() + this.#timeoutMs
     for (let count = 1; conflict !== null; count += 1) {
-      const { line, previous, end } = this.#queueFor(Conflict.keyOf(conflict))
+      const { line, previous, end } = this.#queueFor(conflict.storedKey)
       try {
         deadline = await awaitTurn(this.#clock, line, previous, deadline)
         const startMs = this.#clock.now()

@@ -1,5 +1,6 @@
 // Iterates over a point-in-time view of the database, a page at a time.
 import { AbstractIterator } from 'abstract-level'
+import { withCallerStack } from '../../caller-stack.js'
 import { unlessAborted } from '../../node/platform/abort-watch.js'
 import { copyFor, type FinalEncodings, withStringKeys } from '../encodings.js'
 import { LevelError } from '../errors.js'
@@ -117,6 +118,7 @@ export class ViewIterator extends AbstractIterator<object, unknown, unknown> {
 function abortable<T>(promise: Promise<T>, signal: AbortSignal | null | undefined): Promise<T> {
   if (signal === undefined || signal === null) return promise
   return unlessAborted(promise, signal).catch((error: unknown) => {
-    throw signal.aborted ? new LevelError('LEVEL_ABORTED', 'the iterator was aborted', { cause: signal.reason }) : error
+    if (!signal.aborted) throw withCallerStack(error)
+    throw new LevelError('LEVEL_ABORTED', 'the iterator was aborted', { cause: signal.reason })
   })
 }

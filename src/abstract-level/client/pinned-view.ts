@@ -1,5 +1,6 @@
 // A point-in-time view of a database that may not be ready yet. `db.iterator()` and `db.snapshot()` must return
 // synchronously, but the view must first wait until the local state is recent enough (the read barrier).
+import { withCallerStack } from '../../caller-stack.js'
 import { ignore } from '../../node/platform/promises.js'
 import { rejectThrottled } from '../../node/platform/retry-throttle.js'
 import type { MergedView } from '../state/merged-view.js'
@@ -15,7 +16,8 @@ export class PinnedView {
     if (!('then' in view)) this.view = view
     const pinned = Promise.resolve(view)
     pinned.then((opened) => (this.view = opened), ignore)
-    this.ready = () => (this.view === null ? pinned.catch((error: unknown) => rejectThrottled(clock, error)) : pinned)
+    const fail = (error: unknown): Promise<never> => rejectThrottled(clock, withCallerStack(error))
+    this.ready = () => (this.view === null ? pinned.catch(fail) : pinned)
   }
 
   /** Closes the view without waiting for the read barrier, which can take long without a quorum. */

@@ -2,6 +2,7 @@
 // recent enough (the read barrier). abstract-level promises that a read doesn't return the result of a later write made
 // through the same database object, even if the read isn't awaited. Such a write therefore waits until the read has
 // passed its barrier, which takes one round trip.
+import { rejectWithCallerStack } from '../../caller-stack.js'
 import type { ReadConsistency } from '../../node/options/call-options.js'
 import { Queue } from '../../node/platform/queue.js'
 import type { Direction } from '../state/pinned-scan.js'
@@ -165,7 +166,7 @@ export class ReadQueue {
       for (const waiter of group.views) this.#pin(waiter)
       if (group.gets.length > 0) await this.#get(group)
     } catch (error) {
-      for (const { reject } of [...group.views, ...group.gets]) reject(error)
+      for (const waiter of [...group.views, ...group.gets]) rejectWithCallerStack(waiter, error)
     }
     group.isServed = true
     while (this.#pending.first?.isServed === true) this.#end(this.#pending.shift() as ReadGroup)
@@ -217,7 +218,7 @@ export class ReadQueue {
       },
       (error: unknown) => {
         this.#running.delete(running)
-        for (const { reject } of gets) reject(error)
+        for (const get of gets) rejectWithCallerStack(get, error)
       },
     )
     this.#running.add(running)

@@ -1,6 +1,7 @@
 // `update` and `transact`, for a database and all its sublevels. Both read and write through the public methods of the
 // database or sublevel, so that its encodings, hooks and events apply.
 import type { AbstractBatchOperation, AbstractLevel } from 'abstract-level'
+import { inCurrentContext } from '../../async-context.js'
 import { checkGivenKeys, refuse, show } from '../../option-checks.js'
 import { isBytes } from '../../values.js'
 import { asBuffer, type Coder, copyFor } from '../encodings.js'
@@ -79,7 +80,7 @@ export class Transactions {
   #run(level: Keyspace, attempt: () => Promise<Conflict | null>): Promise<void> {
     const run = (): Promise<void> => this.#retries.run(attempt)
     // Wait for the database to open: `db.snapshot()` doesn't wait, and a deferred `get` would encode its key too late.
-    return this.running.add(level, level.status === 'opening' ? level.deferAsync(run) : run())
+    return this.running.add(level, level.status === 'opening' ? level.deferAsync(inCurrentContext(run)) : run())
   }
 }
 

@@ -3,6 +3,7 @@
 // than per call. A round has several commands only if the writes don't fit in one.
 //
 // That also keeps the order of writes across retries. The price is up to one more round trip for a concurrent write.
+import { rejectWithCallerStack } from '../../caller-stack.js'
 import type { NodeId } from '../../core/types.js'
 import { Queue } from '../../node/platform/queue.js'
 import { rejectThrottled } from '../../node/platform/retry-throttle.js'
@@ -54,19 +55,15 @@ interface Write {
 
 /** The error for a conditional write whose condition failed. */
 export class Conflict extends LevelError {
-  readonly #key: string
+  /** The conflicting key. It isn't enumerable, so that logging the error doesn't log application data. */
+  declare readonly storedKey: string
 
   constructor(key: string) {
     super(
       'LEVEL_CONFLICT',
       'a key has changed since it was read, so nothing was written: read it again, or use update or transact',
     )
-    this.#key = key
-  }
-
-  /** Returns the conflicting key. The key is private, so that logging the error doesn't log application data. */
-  static keyOf(conflict: Conflict): string {
-    return conflict.#key
+    Object.defineProperty(this, 'storedKey', { value: key })
   }
 }
 
@@ -170,6 +167,10 @@ export class WriteQueue {
     return write
   }
 
+  #rejectFirst(error: unknown): void {
+    rejectWithCallerStack(this.#take(), error)
+  }
+
   /** Proposes each group of writes as one command, and settles them. Never rejects. */
   async #send(groups: readonly (readonly Write[])[]): Promise<void> {
     const { clock } = this.#link
@@ -185,7 +186,7 @@ export class WriteQueue {
       this.#provenBytes = 0
       if (at >= lastTaken) return this.#onFailed(group, result.reason)
       // A later command may have been applied, so resending this one would break the order.
-      for (let count = group.length; count > 0; count -= 1) this.#take().reject(result.reason)
+      for (let count = group.length; count > 0; count -= 1) this.#rejectFirst(result.reason)
     }
     if (clock.now() - sentAt > SLOW_ROUND_MS) this.#provenBytes = 0
   }
@@ -214,7 +215,7 @@ export class WriteQueue {
       return this.#onNoSpace(group, error)
     }
     const isTooLarge = isRefusedAsTooLarge(error)
-    if (hasCode(error, 'LEVEL_NOT_SUPPORTED') || (isTooLarge && first.run !== null)) this.#take().reject(error)
+    if (hasCode(error, 'LEVEL_NOT_SUPPORTED') || (isTooLarge && first.run !== null)) this.#rejectFirst(error)
     else if (!isTooLarge) this.#fail(group.length, error)
     else if (group.length === 1) first.run = this.#uploader(first.conditions, first.bytes)
     // The group exceeded the node's command size limit (`commandBytes`), so resend its writes in groups of half the
@@ -254,7 +255,7 @@ export class WriteQueue {
   #onNoSpace(group: readonly Write[], error: LevelError): void {
     this.#separatesPuts = true
     if (group.some((write) => write.hasPuts !== group[0]?.hasPuts)) return
-    for (let count = group.length; count > 0; count -= 1) this.#take().reject(error)
+    for (let count = group.length; count > 0; count -= 1) this.#rejectFirst(error)
   }
 
   #settle(group: readonly Write[], conflicts: Conflicts): void {
@@ -263,8 +264,8 @@ export class WriteQueue {
     if (first.run === null) this.#provenBytes = Math.max(this.#provenBytes, bytesOf(group))
     this.#link.store.refusals.conflicts += conflicts.length
     for (const [batch, condition] of conflicts) {
-      const { conditions, reject } = group[batch] as Write
-      reject(new Conflict((conditions[condition] as Pair)[0]))
+      const write = group[batch] as Write
+      rejectWithCallerStack(write, new Conflict((write.conditions[condition] as Pair)[0]))
     }
     // Resolve the whole group; this has no effect on writes that were just rejected for a conflict.
     for (let count = group.length; count > 0; count -= 1) this.#take().resolve()
@@ -273,7 +274,7 @@ export class WriteQueue {
   /** Rejects the sent writes and all queued ones, which would otherwise each wait out the same outage. */
   #fail(sentCount: number, error: unknown): void {
     if (hasCode(error, 'LEVEL_OVERLOADED')) this.#link.store.refusals.overloads += this.#queued.size
-    for (let count = sentCount; count > 0; count -= 1) this.#take().reject(error)
+    for (let count = sentCount; count > 0; count -= 1) this.#rejectFirst(error)
     const unsent =
       error instanceof LevelError
         ? new LevelError(error.code, unsentText(error), {
@@ -281,7 +282,7 @@ export class WriteQueue {
             retryable: error.retryable || error.code === 'LEVEL_CONNECTION_LOST',
           })
         : error
-    while (this.#queued.size > 0) this.#take().reject(unsent)
+    while (this.#queued.size > 0) this.#rejectFirst(unsent)
   }
 
   #rejectAsOverloaded(): Promise<never> {

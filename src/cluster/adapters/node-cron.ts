@@ -17,6 +17,7 @@ import {
   type Runs,
   withoutRun,
 } from './node-cron-runs.js'
+import { inCurrentContext } from '../engine/async-context.js'
 import { LocalCluster } from '../local-cluster.js'
 import { longestWaitMs, RESERVED } from '../locks/once.js'
 import { CRON_LOCK_PREFIX, CRON_MAP } from '../state/reserved.js'
@@ -118,7 +119,7 @@ class Coordinator implements RunCoordinator {
   constructor(cluster: CronCluster, tasks: () => ReadonlyMap<string, CronTask>, onLost: (run: LostRun) => void) {
     this.#cluster = cluster
     this.#tasks = tasks
-    this.#onLost = onLost
+    this.#onLost = inCurrentContext(onLost)
   }
 
   readonly shouldRun = (key: string, ttlMs: number): Promise<boolean> =>

@@ -1,5 +1,6 @@
 // Condition waits for the cluster layer. Each wait settles once (on its condition, its deadline, its AbortSignal or the
 // cluster closing) and leaks neither a timer nor a listener. All times use the node's clock.
+import { rejectWithCallerStack, withCallerStack } from '../../caller-stack.js'
 import { RaftError } from '../../errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { CallOptions } from '../../node/options/call-options.js'
@@ -43,7 +44,7 @@ export class Waiters {
   async until<T>(check: Check<T>, options: WaitOptions): Promise<T> {
     const { what, timeoutMs = Number.POSITIVE_INFINITY, signal, topic } = options
     if (signal?.aborted) throw abortedError(what, signal.reason)
-    if (this.#end !== null) throw this.#end
+    if (this.#end !== null) throw withCallerStack(this.#end)
     const value = check()
     if (value !== undefined) return value
     if (!(timeoutMs > 0)) return rejectThrottled(this.#clock, timeoutError(what))
@@ -55,7 +56,7 @@ export class Waiters {
       }
       const fail = (error: unknown): void => {
         settle()
-        reject(error)
+        rejectWithCallerStack({ resolve, reject }, error)
       }
       const onAbort = (reason: unknown): void => fail(abortedError(what, reason))
       const waiter: Waiter = {

@@ -45,7 +45,7 @@ export interface Commands<Command, Result> {
    * Runs `query` on this node's state machine once its state is fresh enough. By default it sees every write that was acknowledged anywhere
    * before the call; `consistency` and `maxStalenessMs` allow cheaper reads. Works on any node.
    * @param query - reads the state, and returns what you want to know. No command is applied while it runs; if it returns a promise, the
-   *   next command waits until that settles or the deadline passes. With `consistency: 'lease'` it may run twice
+   *   next command waits until that settles or the deadline passes. It runs in the caller's async context. With `consistency: 'lease'` it may run twice
    * @throws RaftError RAFT_NO_LEADER, RAFT_TIMEOUT, RAFT_STALE (only with `maxStalenessMs`), RAFT_OVERLOADED, RAFT_ABORTED, RAFT_STOPPED,
    *   RAFT_NOT_MEMBER, RAFT_INVALID_OPTION; also what `query` throws
    * @example

@@ -1,5 +1,6 @@
 // Calls that wait for a condition: `ready`, `writable` and `waitFor`. The conditions are checked after every state
 // change, in call order. There is no overhead while no call is waiting.
+import { fromApplication } from '../../caller-stack.js'
 import { RaftError } from '../../errors.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { EndReason } from '../rules/node-rules.js'
@@ -29,7 +30,7 @@ class ConditionCall<T> extends PendingCall<T> {
       const value = this.condition.check()
       if (value !== undefined) this.resolve(value)
     } catch (error) {
-      this.reject(error)
+      this.reject(fromApplication(error))
     }
   }
 

@@ -2,6 +2,7 @@
 // be. The core processes one change at a time and forwards it to the leader; this file turns the outcomes into
 // promises. A call is retried after a leader change, which is safe because it specifies a target state and is therefore
 // idempotent.
+import { inCurrentContext } from '../../async-context.js'
 import { CATCH_UP_ROUNDS, SILENT_TIMEOUTS } from '../../core/membership.js'
 import { LAST_JOIN_NUMBER } from '../../core/membership-calls.js'
 import type { MembershipChange } from '../../core/membership-change.js'
@@ -78,7 +79,8 @@ export class Membership {
     if (this.#open.size + this.#waiting >= MAX_PENDING_CHANGES) throw refusalOf('pending', '')
     this.#checkStores(change)
     this.#checkAddresses(change)
-    const { onProgress, force } = options
+    const { force } = options
+    const onProgress = options.onProgress && inCurrentContext(options.onProgress)
     const { spans } = this.#runtime.options
     const madeAt = this.#runtime.state.log.configurations.at(-1)?.index ?? 0
     const release = (call: ChangeCall) => this.#release(call)

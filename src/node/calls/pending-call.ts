@@ -1,5 +1,6 @@
 // Pending calls: each settles exactly once, by its result, its deadline, its AbortSignal or the node stopping, and leaks no listener or
 // timer (H101, H108).
+import { rejectWithCallerStack } from '../../caller-stack.js'
 import { RaftError, type RaftErrorCode, textOf } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
@@ -130,7 +131,7 @@ export abstract class PendingCall<T> {
   reject(error: unknown): void {
     if (!this.#settle()) return
     this.span?.end(error)
-    this.#reject(error)
+    rejectWithCallerStack({ resolve: this.#resolve, reject: this.#reject }, error)
   }
 
   #settle(): boolean {

@@ -1,5 +1,6 @@
 // A single `read` call: its query, the index that must be applied before it runs, and its errors. A read never modifies
 // the state, so the outcome of a failed read is always `rejected`.
+import { fromApplication } from '../../caller-stack.js'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { ReadResult, ResolvedReadOptions } from '../options/call-options.js'
@@ -61,7 +62,7 @@ export class ReadCall extends PendingCall<ReadResult<unknown>> {
       // Wrap it in a native promise: the application's `then` may throw, never call back, or call back twice.
       if (isThenable(value)) pending = Promise.resolve(value)
     } catch (error) {
-      this.reject(error)
+      this.reject(fromApplication(error))
       return undefined
     }
     if (pending === undefined) {
@@ -70,7 +71,7 @@ export class ReadCall extends PendingCall<ReadResult<unknown>> {
     }
     pending.then(
       (settled) => this.#answer({ value: settled, index }),
-      (error) => this.reject(error),
+      (error) => this.reject(fromApplication(error)),
     )
     // An async query blocks the next apply, but only until the read call settles. Even if the query hangs, the call
     // settles at its deadline.

@@ -4,6 +4,7 @@
 //
 // The tick comes last in its turn, so that no peer counts as silent while its message is in the inbox. No event is
 // deferred to a later turn, because deferring `applied` would make a leader's state look stale.
+import { inCurrentContext } from '../../async-context.js'
 import type { CoreEvent } from '../../core/event.js'
 import type { Message } from '../../core/messages.js'
 import { Output } from '../../core/output.js'
@@ -141,7 +142,7 @@ export class EventLoop implements Component {
   /** Processes the inbox now, instead of in the next turn. */
   drainNow(): void {
     this.#turn()
-    this.#endTurn()
+    this.#endTurnNow()
   }
 
   /**
@@ -165,8 +166,11 @@ export class EventLoop implements Component {
     if (clock === systemClock && clock.now() - state.leaderContactAt > this.#timer.lateMs) void SOON.then(this.#turn)
   }
 
-  /** Runs one turn. The function is reused, because a new closure per turn would never get optimised. */
-  readonly #turn = (): void => {
+  /**
+   * Runs one turn. The function is reused, because a new closure per turn would never get optimised. It is bound to the
+   * async context of `start`, which creates the loop, so that no turn inherits that of the request that woke it.
+   */
+  readonly #turn: () => void = inCurrentContext(() => {
     this.#hasTurn = false
     // A test's clock may run the next turn before any microtask.
     this.#endTurn()
@@ -186,7 +190,7 @@ export class EventLoop implements Component {
     // that the disk and the other members work meanwhile. Only a new role or leader is announced first.
     if (this.#hasStartedIo && role === state.role && leaderId === state.leaderId) void SOON.then().then(this.#endTurn)
     else this.#endTurn()
-  }
+  })
 
   readonly #endTurn = (): void => {
     if (!this.#isEndDue) return
@@ -200,6 +204,9 @@ export class EventLoop implements Component {
       this.#isInTurn = false
     }
   }
+
+  /** `#endTurn`, for callers outside a turn. */
+  readonly #endTurnNow: () => void = inCurrentContext(this.#endTurn)
 
   #takeInbox(): readonly InboxItem[] {
     const items = this.#inbox

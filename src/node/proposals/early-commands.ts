@@ -2,6 +2,8 @@
 // the version in force nor what the other members can apply. Encoding can't wait, because the caller may change a command
 // once `propose` returns. So the commands are encoded for the applied version and for the one that this program wants, and
 // the choice is made once the node is ready.
+import { fromApplication } from '../../caller-stack.js'
+import { inCurrentContext } from '../../async-context.js'
 import { isRaftError } from '../../errors.js'
 import { type Attempt, attempt, HookMemo, resultOf } from '../platform/hook-memo.js'
 import type { ReplicatedState } from '../replicated/replicated-state.js'
@@ -40,8 +42,10 @@ export function encodeEarly({ state, maxVersion, encode }: EarlyContext): Pick<P
     if ('error' in now && isRaftError(now.error, 'RAFT_VERSION') && now.error.retryable) throw now.error
     // If the entries applied meanwhile want a still newer version, the same number may stand for other parts' versions.
     const isUpgraded = state.version >= wanted && Math.min(state.wantedVersion, maxVersion) === wanted
-    return resultOf(isUpgraded ? upgraded : current)
+    const chosen = isUpgraded ? upgraded : current
+    if ('error' in chosen) throw fromApplication(chosen.error)
+    return chosen.value
   }
   const candidates = [current, upgraded].flatMap((each) => ('value' in each ? [each.value] : []))
-  return { commands: candidates.at(-1) ?? resultOf(upgraded), choice: { candidates, choose } }
+  return { commands: candidates.at(-1) ?? resultOf(upgraded), choice: { candidates, choose: inCurrentContext(choose) } }
 }

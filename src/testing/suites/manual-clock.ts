@@ -1,5 +1,6 @@
 // A clock that a test controls: time advances only on request. Together with a fast-check scheduler, which decides the
 // order in which stores and transports respond, it makes a run of real nodes repeatable.
+import { inCurrentContext } from '../../async-context.js'
 import { checkMs } from '../../option-checks.js'
 import { RaftError } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
@@ -44,7 +45,7 @@ export class ManualClock implements Clock {
   }
 
   schedule(atMs: number, fire: () => void): Timer {
-    const timer: Scheduled = { atMs, fire }
+    const timer: Scheduled = { atMs, fire: inCurrentContext(fire) }
     this.#timers.add(timer)
     return { cancel: () => void this.#timers.delete(timer) }
   }

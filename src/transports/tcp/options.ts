@@ -1,6 +1,7 @@
 // Validates the options of TcpTransport, and parses and formats `host:port`. Prevents accidentally opening an
 // unprotected listener that other machines can reach.
 import { BlockList, isIP } from 'node:net'
+import { inCurrentContext } from '../../async-context.js'
 import { RaftError } from '../../errors.js'
 import { checkKeys } from '../../option-checks.js'
 import { CREDENTIAL_KEYS, checkCredentials, type TcpCredentials } from './security/credential-options.js'
@@ -73,7 +74,7 @@ export function resolveOptions(options: TcpTransportOptions): ResolvedTcpOptions
     credentials,
     maxFrameBytes,
     maxQueuedBytes,
-    onWarning: onWarning ?? null,
+    onWarning: onWarning === undefined ? null : inCurrentContext(onWarning),
   })
 }
 

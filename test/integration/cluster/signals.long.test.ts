@@ -38,13 +38,17 @@ describe.runIf(has('unixSignals'))('signals: true', () => {
     expect(await ended).toEqual({ by: 143, printed: 'runs\nheard\na is closed\nb is closed\n' })
   })
 
-  it("a callback given as openCluster's `signals` option runs before any cluster is closed, and the clusters are closed even if it throws", async () => {
+  it("a callback given as openCluster's `signals` option runs in that call's async context before any cluster is closed, and the clusters are closed even if it throws", async () => {
     const { child, ended } = await started('finishes')
     child.kill('SIGINT')
     const { by, printed } = await ended
     expect(by).toBe('SIGINT')
     expect(printed).toContain('The function of the option signals failed')
-    expect(printed.match(/^(finished|. is closed)$/gm)).toEqual(['finished', 'a is closed', 'b is closed'])
+    expect(printed.match(/^(finished.*|. is closed)$/gm)).toEqual([
+      'finished in the context of b',
+      'a is closed',
+      'b is closed',
+    ])
   })
 
   it('SIGINT and SIGTERM in quick succession start one graceful shutdown instead of forcing an exit', async () => {

@@ -1,9 +1,11 @@
 // A program with `signals: true`, for signals.long.test.ts. It opens two clusters, and prints a line when each one's log is
 // closed.
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
 import { openCluster } from 'helios-raft/cluster'
 
 const [how] = process.argv.slice(2)
+const opener = new AsyncLocalStorage()
 
 async function open(id, beforeClose) {
   const storage = memoryStorage()
@@ -15,12 +17,14 @@ async function open(id, beforeClose) {
   }
   const transport = new MemoryNetwork().transport(id)
   const signals = how === 'finishes' && id === 'b' ? finish : true
-  return openCluster({ id, storage, transport, signals, node: { logger: consoleLogger('error') } })
+  return opener.run(id, () =>
+    openCluster({ id, storage, transport, signals, node: { logger: consoleLogger('error') } }),
+  )
 }
 
 async function finish() {
   await first.map('requests').set('last', 1)
-  console.log('finished')
+  console.log(`finished in the context of ${opener.getStore()}`)
   throw new Error('of the last request')
 }
 

@@ -1,6 +1,7 @@
 // Holds this node's certificate, and decides which peer certificates are trusted for which nodes.
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContext } from 'node:tls'
+import { inCurrentContext } from '../../../async-context.js'
 import { textOf } from '../../../errors.js'
 import { revokedOf } from '../deprecated.js'
 import { type Claim, clusterIdOf, problemOfName } from './certificate-ids.js'
@@ -40,7 +41,7 @@ export class Certificates {
     this.#authorities = certificatesIn('tls.ca', ca)
     this.#revoked = fingerprintsOf(revokedOf(tls))
     this.warning = this.#warningAbout(own, between)
-    this.#nodeIds = tls.nodeIds
+    this.#nodeIds = tls.nodeIds && inCurrentContext(tls.nodeIds)
     // `ca` must never be empty, or Node would trust the system's authorities.
     this.pems = { key, cert, ca: this.#authorities.map((each) => each.toString()) }
     try {
