@@ -142,7 +142,7 @@ describe('helios-raft/cluster', () => {
   const CALLS: [string, (cluster: Cluster) => Promise<unknown>][] = [
     ['cluster.sync', (cluster) => cluster.sync()],
     ['cluster.once', (cluster) => cluster.once('job', { forMs: 100 }, () => {})],
-    ['cluster.deleteRuns', (cluster) => cluster.deleteRuns({ prefix: 'job' })],
+    ['cluster.deleteRuns', (cluster) => cluster.deleteRuns({ olderThanMs: 0 })],
     ['cluster.write', (cluster) => cluster.write((writes) => writes.map('names').set('key', 1))],
     ['map.set', (cluster) => cluster.map('names').set('key', 1)],
     ['map.delete', (cluster) => cluster.map('names').delete('key')],

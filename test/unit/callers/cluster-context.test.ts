@@ -76,7 +76,8 @@ describe('helios-raft/cluster', () => {
   )
 
   it("the onLost of runCoordinator runs in that call's async context, not in that of the run that reports the loss", async () => {
-    const [closing, other] = sim.followers.map(({ cluster }) => cluster) as [Cluster, Cluster]
+    const closing = sim.followers[0]!.cluster
+    const other = sim.followers[1]!.cluster
     const keyOf = (name: string, minute: number) => `${name}:${new Date(minute * 60_000).toISOString()}`
     const names = ['billing', 'mails']
     for (const name of names) await sim.settled(runCoordinator(closing).shouldRun(keyOf(name, 1), 3_000))
