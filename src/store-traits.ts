@@ -11,6 +11,9 @@ export const builtInReads: WeakMap<object, 'synchronous' | 'asynchronous'> = bui
   () => new WeakMap(),
 )
 
+/** The digests that snapshot files have reported. Their store verifies the stored bytes, also under a wrapper that encrypts. */
+export const fileDigests: WeakSet<Uint8Array> = processWide('file-digests', () => new WeakSet())
+
 /** Each `MemoryLogStore` that has been opened. */
 export const memoryLogs: WeakSet<object> = processWide('memory-logs', () => new WeakSet())
 

@@ -2,7 +2,7 @@
 import { Sha256 } from '../../codec/sha256.js'
 import { RaftError } from '../../errors.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
-import { builtInReads } from '../../store-traits.js'
+import { builtInReads, fileDigests } from '../../store-traits.js'
 import { equalBytes, isBytes } from '../../values.js'
 import { CORRUPTION_ADVICE } from '../failures/failures.js'
 
@@ -19,8 +19,19 @@ export function isVerifiable({ digest }: StoredSnapshot): boolean {
  */
 export function readVerified(snapshot: StoredSnapshot, fromOffset: number = 0): AsyncIterable<Uint8Array> {
   const chunks = snapshot.read(fromOffset)
-  if (fromOffset > 0 || builtInReads.has(snapshot.read) || !isVerifiable(snapshot)) return chunks
+  const isVerifiedByStore = builtInReads.has(snapshot.read) || fileDigests.has(snapshot.digest)
+  if (fromOffset > 0 || isVerifiedByStore || !isVerifiable(snapshot)) return chunks
   return verified(chunks, snapshot)
+}
+
+/** Hashes the content, for a snapshot whose store reports no digest. @throws the reason of `signal`, or what the store throws */
+export async function computeDigest(snapshot: StoredSnapshot, signal: AbortSignal): Promise<Uint8Array> {
+  const hash = new Sha256()
+  for await (const chunk of snapshot.read(0)) {
+    signal.throwIfAborted()
+    hash.update(chunk)
+  }
+  return hash.digest()
 }
 
 async function* verified(

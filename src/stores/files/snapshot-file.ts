@@ -13,7 +13,7 @@ import { type OpenFile, openFile, readInto, removeFile } from './open-file.js'
 import { readAhead } from './read-ahead.js'
 import { decodeHeader, FIXED_HEADER_BYTES, headerLength, type SnapshotHeader } from './snapshot-header.js'
 import { equalBytes } from '../../values.js'
-import { builtInReads } from '../../store-traits.js'
+import { builtInReads, fileDigests } from '../../store-traits.js'
 
 /**
  * Bytes of each chunk that a read yields; the last one may be smaller. A chunk nearly fills a message of the default
@@ -194,7 +194,9 @@ class FileSnapshot implements StoredSnapshot {
   }
 
   get digest(): Uint8Array {
-    return new Uint8Array(this.#header.digest)
+    const digest = new Uint8Array(this.#header.digest)
+    fileDigests.add(digest)
+    return digest
   }
 
   read(fromOffset: number = 0): AsyncIterable<Uint8Array> {
