@@ -1,6 +1,7 @@
 // HTTP connection slots. When all are taken, a new connection evicts a client that is idle, has sent a partial request,
-// or isn't reading its response. If all connections are active, a few extra ones are admitted for health probes only,
-// so that a busy server never looks dead.
+// isn't reading its response, or has closed its side: one that has left looks the same as one that has half-closed. If
+// all connections are active, a few extra ones are admitted for health probes only, so that a busy server never looks
+// dead.
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { ClientDescriptors } from '../net/client-descriptors.js'
@@ -93,10 +94,11 @@ export class ConnectionSlots {
     }
   }
 
-  /** Closes the least recently active connection that is between requests. Returns false if there is none. */
+  /** Closes the least recently active connection that is between requests or half-closed. Returns false if there is none. */
   closeIdle(faults: ClientFaults | undefined): boolean {
     for (const [socket, exchange] of this.#exchanges) {
-      if (exchange === null || !exchange.request.complete || !exchange.response.writableFinished) continue
+      const isIdle = exchange?.request.complete === true && exchange.response.writableFinished
+      if (!isIdle && !socket.readableEnded) continue
       faults?.add('idleHttp', socket.remoteAddress)
       this.#exchanges.delete(socket)
       socket.destroy()
@@ -120,13 +122,13 @@ export class ConnectionSlots {
   }
 
   /**
-   * Evicts the least recently active connection of the address with the most stalled or idle connections. Returns false
-   * if there is none.
+   * Evicts the least recently active connection of the address with the most stalled, idle or half-closed connections.
+   * Returns false if there is none.
    */
   #evictOne(): boolean {
     const waiting = new Map<string | undefined, Socket[]>()
     for (const socket of this.#exchanges.keys()) {
-      if (!this.#isStalled(socket)) continue
+      if (!this.#isStalled(socket) && !socket.readableEnded) continue
       const others = waiting.get(socket.remoteAddress)
       if (others === undefined) waiting.set(socket.remoteAddress, [socket])
       else others.push(socket)

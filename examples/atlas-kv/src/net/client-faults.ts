@@ -24,7 +24,7 @@ const FAULTS = {
   incompleteCommand:
     'A client was disconnected, because it sent nothing for a minute within a command. Its earlier commands may have run: check whether the client is overloaded',
   idleHttp:
-    'An idle HTTP connection was closed, because a new client needed its file descriptor: raise the limit (ulimit -n, or LimitNOFILE of systemd)',
+    'An idle HTTP connection was closed, or a half-closed one, because a new client needed its file descriptor: raise the limit (ulimit -n, or LimitNOFILE of systemd)',
 } as const
 
 export type ClientFault = keyof typeof FAULTS

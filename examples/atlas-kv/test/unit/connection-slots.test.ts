@@ -41,3 +41,37 @@ describe('Places', () => {
     expect(closed.splice(0)).toEqual(['first of two'])
   })
 })
+
+describe('a write that waits for its answer', () => {
+  /** Fills two slots with such writes. The second one's client has closed its side. */
+  function fillSlots() {
+    const server = new EventEmitter()
+    const slots = new ConnectionSlots(2)
+    slots.watch(server as never)
+    const closed: string[] = []
+    const connect = (name: string, readableEnded = false) => {
+      const socket = Object.assign(new EventEmitter(), { readableEnded, destroy: () => closed.push(name) })
+      server.emit('connection', socket)
+      server.emit('request', { socket, complete: true }, { writableFinished: false })
+      return socket
+    }
+    connect('waiting')
+    const halfClosed = connect('half-closed', true)
+    return { server, slots, closed, connect, halfClosed }
+  }
+
+  it('a new HTTP client takes the slot of a half-closed connection, but not of one that still waits', () => {
+    const { slots, closed, connect } = fillSlots()
+    expect(slots.isSpare(connect('new') as never)).toBe(false)
+    expect(slots.isSpare(connect('one too many') as never)).toBe(true)
+    expect(closed).toEqual(['half-closed'])
+  })
+
+  it('a half-closed HTTP connection is closed for its file descriptor, but not by the timeout', () => {
+    const { server, slots, closed, halfClosed } = fillSlots()
+    server.emit('timeout', halfClosed)
+    expect(closed).toEqual([])
+    expect([slots.closeIdle(undefined), slots.closeIdle(undefined)]).toEqual([true, false])
+    expect(closed).toEqual(['half-closed'])
+  })
+})
