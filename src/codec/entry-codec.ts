@@ -6,7 +6,6 @@ import type { LogEntry, LogIndex } from '../core/types.js'
 import { RaftError } from '../errors.js'
 import { crc32, crc32OfPrefix } from './crc32.js'
 import { float64At, integerAt, putFloat64, putInteger, putUint32, uint32At } from './integers.js'
-import type { SharedChunks } from './shared-chunks.js'
 
 /** Format version, stored in byte 0 of each record. */
 const ENTRY_VERSION = 1
@@ -62,15 +61,10 @@ export function encodeEntry(entry: LogEntry): Uint8Array<ArrayBuffer> {
 type CorruptionErrorFactory = (reason: string, index: LogIndex) => Error
 
 /**
- * Decodes the record stored under `index`. Copies the payload and keeps no view of `record` (H96).
- * @param chunks - takes the copy, which otherwise gets a buffer of its own
+ * Decodes the record stored under `index`, and keeps no view of `record` (H96). The payload gets a buffer of its own,
+ * because a wrapper of the store may read `data.buffer` from its start.
  */
-export function decodeEntry(
-  record: Uint8Array,
-  index: LogIndex,
-  damage: CorruptionErrorFactory,
-  chunks?: SharedChunks,
-): LogEntry {
+export function decodeEntry(record: Uint8Array, index: LogIndex, damage: CorruptionErrorFactory): LogEntry {
   const { byteLength } = record
   if (byteLength < ENTRY_HEADER_BYTES) {
     throw damage(`the record has ${byteLength} bytes, less than its header of ${ENTRY_HEADER_BYTES}`, index)
@@ -90,7 +84,7 @@ export function decodeEntry(
   if (storedIndex !== index) throw damage(`it is the record of index ${storedIndex}`, index)
   const term = integerAt(record, 12)
   if (term < 0) throw damage('its term is not below 2^53', index)
-  const data = chunks?.copy(payload) ?? new Uint8Array(payload)
+  const data = new Uint8Array(payload)
   return { index, term, type, timestamp: float64At(record, 20), data }
 }
 

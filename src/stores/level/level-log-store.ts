@@ -2,7 +2,6 @@
 // and the small index records (H79, H80). Keeps the log's shape in memory, but never the entries. Rejects all calls
 // after a failed write (H78). Startup reads only the two ends of the log (restore.ts).
 import { decodeEntry, encodeEntry, indexInRecord } from '../../codec/entry-codec.js'
-import { SharedChunks } from '../../codec/shared-chunks.js'
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
 import type {
@@ -57,7 +56,6 @@ export class LevelLogStore implements LogStore {
   readonly #location: string
   readonly #serial: Serial = new Serial()
   readonly #fence: ReadFence = new ReadFence()
-  readonly #chunks: SharedChunks = new SharedChunks()
   #opened = false
   #failure: RaftError | null = null
   #shape: LogShape = EMPTY_SHAPE
@@ -430,7 +428,7 @@ export class LevelLogStore implements LogStore {
       const expected = first + found.length
       const isLaterEntry = indexInRecord(record) > expected
       if (isLaterEntry || this.#replacementCount !== replacementCount) return 'mismatch'
-      const entry = decodeEntry(record, expected, damage, this.#chunks)
+      const entry = decodeEntry(record, expected, damage)
       // Check the term as well as the CRC. A corrupt database may return an old, overwritten entry at this index, and
       // its CRC would still be valid (H81).
       if (entry.term !== termAt(this.#shape, expected)) return 'mismatch'

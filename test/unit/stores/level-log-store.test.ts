@@ -406,3 +406,12 @@ describe('LevelLogStore options', () => {
     expect(typed).toBeTypeOf('function')
   })
 })
+
+test.each([64, 65, 4_096])('each entry of %i bytes that LevelLogStore reads has a buffer of its own', async (size) => {
+  const store = new LevelLogStore({ database: new WatchedDatabase() })
+  await store.open()
+  await store.write({ entries: commands(1, 3, 1).map((entry) => ({ ...entry, data: new Uint8Array(size) })) })
+  const entries = await store.read(1, 3, ALL)
+  await store.close()
+  expect(entries.map(({ data }) => data.buffer.byteLength)).toEqual([size, size, size])
+})
