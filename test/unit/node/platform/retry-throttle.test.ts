@@ -44,3 +44,14 @@ test('a burst of refusals ends once it has blocked the timers of a running clock
   now = 10
   expect(await immediateCount(clock, 100)).toBe(0)
 })
+
+test.each([
+  [16, 'that runs, so that a caller keeps its attempts', 0.001],
+  [100, 'that a test advances by 1 ms in between', 0],
+])('of 100 refusals within 10 ms, %i arrive on a clock %s', async (count, _, stepMs) => {
+  let now = 0
+  const clock: Clock = { now: () => (now += stepMs), wallTime: () => now, schedule: () => ({ cancel() {} }) }
+  const firstCount = await immediateCount(clock, 50)
+  now += 1
+  expect(firstCount + (await immediateCount(clock, 50))).toBe(count)
+})
