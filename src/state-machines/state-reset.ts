@@ -1,7 +1,26 @@
 // Brings the state of `createStateMachine` back to an earlier moment. Unlike a restore, it refills the same objects, so
-// references that the application took before its first start stay valid.
+// references that the application took before its first start stay valid. Only a large state is held encoded,
+// and gets new objects.
+import { msgpackCodec, releaseEncodingBuffer } from '../codec/msgpack.js'
+import type { Reset } from '../node/platform/machine-tree.js'
 import { isBytes, isDate, isMap, isSet } from '../values.js'
-import { contentsOf, fill, findLostProperty, type Kind, kindOfObject } from './state-table.js'
+import {
+  contentsOf,
+  fill,
+  findLostProperty,
+  fromTable,
+  type Kind,
+  kindOfObject,
+  replaceFields,
+  type StateTable,
+  toTable,
+} from './state-table.js'
+
+/**
+ * A state with more objects is held encoded, because the copy of a small object takes twice its memory. Strings, numbers
+ * and bytes don't count, because encoding them saves little or nothing.
+ */
+const MAX_COPIED_OBJECTS = 20_000
 
 /** A shallow copy of one object. */
 interface Copy {
@@ -14,11 +33,13 @@ interface Copy {
  * Returns a function that brings back the current state; null if that isn't plain data. The function returns false, and
  * changes nothing, if an object that has changed is sealed or frozen.
  */
-export function captureState(state: object): (() => boolean) | null {
+export function captureState(state: object): Reset | null {
   const copies: Copy[] = []
   // The set grows during the loop.
   const objects = new Set([state])
   for (const value of objects) {
+    const encodedReset = copies.length === MAX_COPIED_OBJECTS ? captureEncoded(state) : null
+    if (encodedReset !== null) return encodedReset
     const kind = kindOfObject(value)
     if (kind === null || findLostProperty(value, kind) !== null) return null
     const contents = isBytes(value) ? new Uint8Array(value) : contentsOf(value, kind)
@@ -31,6 +52,24 @@ export function captureState(state: object): (() => boolean) | null {
     if (!changed.every(({ value }) => Object.isExtensible(value))) return false
     changed.forEach(refill)
     return true
+  }
+}
+
+/** Returns null for a state that only a copy can bring back. */
+function captureEncoded(state: object): Reset | null {
+  if (!Object.isExtensible(state)) return null
+  try {
+    const encoded = new Uint8Array(msgpackCodec.encode(toTable(state, 'state')))
+    releaseEncodingBuffer()
+    return (onReplaced) => {
+      if (!Object.isExtensible(state)) return false
+      replaceFields(state, fromTable(msgpackCodec.decode(encoded) as StateTable, state))
+      onReplaced?.()
+      return true
+    }
+  } catch {
+    // The state holds a value that can't be encoded. Its first snapshot reports that.
+    return null
   }
 }
 

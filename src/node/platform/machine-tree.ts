@@ -13,17 +13,25 @@ export interface Origin {
   readonly state?: object
   /** The top-level fields of its `initialState`. */
   readonly initialFields?: readonly string[]
-  /**
-   * Returns a function that brings back the current state, without that of the parts, and reports whether it could.
-   * Null if the state can't be copied.
-   */
-  capture(): (() => boolean) | null
+  /** Captures the current state, without that of the parts. Null if the state can't be copied. */
+  capture(): Reset | null
 }
+
+/**
+ * Brings back a captured state, and reports whether it could.
+ * @param onReplaced - called if the state gets new objects. An older copy of the library doesn't pass it
+ */
+export type Reset = (onReplaced?: () => void) => boolean
 
 /** A whole state machine, or one of its parts. */
 export interface Subtree {
   /** The object as the application gave it. */
-  readonly given: { readonly version?: number | undefined; readonly digest?: unknown; readonly [ORIGIN]?: Origin }
+  readonly given: {
+    readonly version?: number | undefined
+    readonly digest?: unknown
+    readonly addsData?: unknown
+    readonly [ORIGIN]?: Origin
+  }
   readonly diskStates: ReadonlyMap<string, unknown>
   /** False for a part that no restored snapshot contained. */
   readonly wasInSnapshot?: boolean

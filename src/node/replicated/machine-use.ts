@@ -1,12 +1,12 @@
 // Keeps a state machine that an earlier node has used from getting the log twice unnoticed. It is reset where that is
 // certain to be right. Any other reuse only causes a warning, because a program with idempotent commands works.
 import { processWide } from '../../process-wide.js'
-import { ORIGIN, type Subtree, subtreesOf, warnerOf } from '../platform/machine-tree.js'
+import { ORIGIN, type Reset, type Subtree, subtreesOf, warnerOf } from '../platform/machine-tree.js'
 
 /** What the nodes of this process have done with one object. */
 interface Usage {
   /** Brings back the state at the first start, if that is possible. */
-  readonly reset: (() => boolean) | null | undefined
+  readonly reset: Reset | null | undefined
   /** The nodes that may still change the state. */
   readonly users: Set<object>
   /** The store whose log the state reflects. */
@@ -34,9 +34,13 @@ export class MachineUse {
       const isShared = usage.users.size > 0
       usage.users.add(this)
       warnerOf.set(given, this.#warn)
+      const onReplaced = (): void =>
+        this.#warn(
+          `The reset of ${name} replaced the objects of its large state, so earlier references to them are stale: take them from \`state\` again, or create a new state machine for each restart`,
+        )
       if (!isShared && ((hasSnapshot && wasInSnapshot) || !usage.isChanged)) {
         usage.storeId = storeId
-      } else if (origin?.machine === given && !isShared && usage.storeId === storeId && usage.reset?.()) {
+      } else if (origin?.machine === given && !isShared && usage.storeId === storeId && usage.reset?.(onReplaced)) {
         usage.isChanged = false
       } else if (!usage.hasWarned && !origin?.parts && diskStates.size === 0) {
         // A combined state machine leaves the warning to its parts, and a state on disk skips what it already holds.

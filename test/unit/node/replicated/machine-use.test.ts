@@ -199,3 +199,42 @@ it('a node that restores a snapshot into the state machine of a running node cau
   await start(counter)
   expect(warnings).toEqual([REUSED])
 })
+
+/** A state of `objectCount` objects, which was filled before the first start. */
+function createStock(objectCount: number) {
+  const machine = createStateMachine({
+    initialState: { items: [] as { count: number }[] },
+    apply: ({ items }, by: number) => (items[0]!.count += by),
+  })
+  const { items } = machine.state
+  while (items.length < objectCount - 2) items.push({ count: 5 })
+  return { machine, items }
+}
+
+it.each([19_999, 20_000])('the reset of a state of %i objects keeps references valid', async (objectCount) => {
+  const { run, warnings } = createRestarts()
+  const { machine, items } = createStock(objectCount)
+  for (const count of [105, 205]) expect(await run(machine, 100)).toBe(count)
+  expect(machine.state.items).toBe(items)
+  expect(warnings).toEqual([])
+})
+
+it('each reset of a state of 20,001 objects replaces them, and warns of that', async () => {
+  const { run, warnings } = createRestarts()
+  const { machine, items } = createStock(20_001)
+  for (const count of [105, 205, 305]) expect(await run(machine, 100)).toBe(count)
+  expect([items[0], machine.state.items.length]).toEqual([{ count: 105 }, items.length])
+  const replaced: unknown = expect.stringMatching(/the state machine.*references.*create a new state machine/)
+  expect(warnings).toEqual([replaced, replaced])
+})
+
+it.each([
+  ['is sealed', (state: object) => Object.seal(state)],
+  ['holds a symbol', (state: object) => Object.assign(state, { tag: Symbol() })],
+])('a large state that %s is reset in place', async (_, change) => {
+  const { run, warnings } = createRestarts()
+  const { machine } = createStock(20_001)
+  change(machine.state)
+  for (const count of [6, 7]) expect(await run(machine, 1)).toBe(count)
+  expect(warnings).toEqual([])
+})
