@@ -22,6 +22,7 @@ import type { OwnCommands } from './own-commands.js'
 import { decodeReceipt, encodeReceipt, type KeptResult, type Receipt } from './receipt.js'
 import { SiblingReads } from './sibling-reads.js'
 import { watchAccess } from './watch-access.js'
+import { callAddsData, callBeforePropose } from '../platform/reserved-names.js'
 
 type Machine = StateMachine<unknown, unknown, SnapshotData>
 type Chunks = AsyncIterable<Uint8Array>
@@ -201,13 +202,11 @@ export class DiskState implements Machine {
     if (this.#name === '') throw notOpenError()
     // A session can still propose after its node has stopped. Skip `beforePropose` once the state is closed, so that
     // the node reports the call's real outcome.
-    return this.#owner === null || this.#inner.beforePropose === undefined
-      ? command
-      : this.#inner.beforePropose(command, context)
+    return this.#owner === null ? command : callBeforePropose(this.#inner, command, context, 'a state on disk')
   }
 
   addsData(command: unknown): boolean {
-    return this.#inner.addsData?.(command) !== false
+    return callAddsData(this.#inner, command)
   }
 
   readonly apply = (command: unknown, context: ApplyContext): unknown => {

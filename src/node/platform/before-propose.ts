@@ -3,6 +3,7 @@
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import { memoized } from './hook-memo.js'
 import { ORIGIN, type Subtree, warnerOf } from './machine-tree.js'
+import { callBeforePropose } from './reserved-names.js'
 
 /**
  * Returns a function that gives the value to log for a command.
@@ -16,7 +17,7 @@ export function beforeProposeOf(
 ): ReturnType<typeof memoized> {
   return memoized((command, context) => {
     if (machine.beforePropose === undefined) return command
-    const prepared = machine.beforePropose(command, context)
+    const prepared = callBeforePropose(machine, command, context, name)
     // A combined state machine unwraps the commands of an adopted part, which may well be booleans.
     if (typeof prepared === 'boolean' && Object(command) === command && !given[ORIGIN]?.parts) {
       warnerOf.get(given)?.(

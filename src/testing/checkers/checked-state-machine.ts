@@ -18,6 +18,7 @@ import { isVerdict, VERDICT_WARNING } from '../states/likely-mistakes.js'
 import type { Invariants } from './invariants.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import { snapshotChunks } from '../../node/platform/snapshot-chunks.js'
+import { callAddsData, callBeforePropose } from '../../node/platform/reserved-names.js'
 
 interface CheckedStateMachineOptions<Command, Result> {
   readonly id: NodeId
@@ -61,7 +62,7 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     if (inner.beforePropose === undefined) return
     this.beforePropose = (command, context) => {
       try {
-        const prepared = inner.beforePropose?.(command, context)
+        const prepared = callBeforePropose(inner, command, context)
         this.prepared.push(prepared as Command)
         if (isVerdict(command, prepared)) options.invariants.warnings.add(VERDICT_WARNING)
         return prepared
@@ -77,7 +78,7 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
   }
 
   addsData(command: Command): boolean {
-    return this.#options.inner.addsData?.(command) !== false
+    return callAddsData(this.#options.inner, command)
   }
 
   /** Describes the command that was last passed to `apply`, with the version in force. */

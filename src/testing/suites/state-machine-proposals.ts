@@ -11,6 +11,7 @@ import { isVerdict, VERDICT_WARNING } from '../states/likely-mistakes.js'
 import { nameOfPart } from '../states/parts.js'
 import { warnOnce } from '../states/warn-once.js'
 import type { Machine } from './state-machine-instances.js'
+import { callAddsData, callBeforePropose, checkAddsData } from '../../node/platform/reserved-names.js'
 
 /** A warning is emitted if `beforePropose` accepts less than this share of the commands. */
 const MIN_ACCEPTED_RATIO = 0.1
@@ -62,9 +63,9 @@ export class Proposer {
     const command = copyOf(generated)
     const tally = isCounted ? this.#tallyOf(machine, command) : newTally()
     tally.proposedCount += 1
-    let prepared = command
+    let prepared: unknown
     try {
-      if (machine.beforePropose !== undefined) prepared = machine.beforePropose(command, { version })
+      prepared = callBeforePropose(machine, command, { version })
     } catch (error) {
       tally.firstRefusal ??= `${print(generated)} with ${print(textOf(error))}`
       return { decode: null }
@@ -72,8 +73,9 @@ export class Proposer {
     tally.acceptedCount += 1
     if (isVerdict(command, prepared)) warnOnce([VERDICT_WARNING])
     const decode = this.#decoderOf(prepared, generated)
+    checkAddsData(machine, 'the state machine', (message) => warnOnce([message]))
     try {
-      machine.addsData?.(command)
+      callAddsData(machine, command)
     } catch (error) {
       const text = `addsData threw '${textOf(error)}' for ${print(generated)}`
       throw new Error(`${text}: it must return a boolean for each command that is accepted`, { cause: error })
