@@ -29,7 +29,7 @@ spec:
   template:
     metadata: { labels: { app: core } }
     spec:
-      securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000 }
+      securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, seccompProfile: { type: RuntimeDefault } }
       affinity:
         podAntiAffinity:
           # One core pod per machine, so three machines are needed.
@@ -44,6 +44,7 @@ spec:
       containers:
         - name: core
           image: your-image
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           command: [node, --max-old-space-size=2048, /app/app.mjs, core]
           env:
             # Empty before Kubernetes 1.35.
@@ -82,10 +83,11 @@ spec:
   template:
     metadata: { labels: { app: app } }
     spec:
-      securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000 }
+      securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, seccompProfile: { type: RuntimeDefault } }
       containers:
         - name: app
           image: your-image
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           command: [node, --max-old-space-size=2048, /app/app.mjs]
           env:
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
