@@ -57,10 +57,7 @@ interface InstallMethod {
 }
 
 const allowed = ['--allow-build=classic-level', '--allow-build=msgpackr-extract']
-/**
- * By default, Yarn 4 creates no node_modules and replaces Node's `fs` with its own, which lacks fsync, so no store can
- * open.
- */
+/** By default, Yarn 4 creates no node_modules, which these tests read. */
 const nodeModules = ['config', 'set', 'nodeLinker', 'node-modules']
 const INSTALL_METHODS: readonly InstallMethod[] = [
   { manager: 'npm', from: 'git', commands: () => [['install', '--allow-git=root', `git+file://${sources}`]] },

@@ -64,6 +64,9 @@ export function exhaustionAdvice(error: unknown): string | null {
   if (isFileInUse(error)) {
     return 'Another program may hold the file open: exclude its directory from virus scanners, indexers and backups, and check its permissions'
   }
+  if (hasCode(error, 'ERR_ACCESS_DENIED')) {
+    return "Node's permission model refused the call, and newer releases allow no fsync under it: run without --permission"
+  }
   if (hasCode(error, 'EMFILE')) return RAISE_LIMIT
   if (hasCode(error, 'ENFILE')) {
     return 'The whole machine has too many open files: raise its limit (sysctl fs.file-max) or find out what holds them'

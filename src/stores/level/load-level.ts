@@ -2,6 +2,7 @@
 // that contains this library gets the application's `level`, which may be older than ours, so that is checked first.
 import type { Level } from 'level'
 import { RaftError, textOf } from '../../errors.js'
+import { hasCode } from '../../values.js'
 
 /** The oldest major version of `level` for each use, and a public method that first appeared in that version. */
 const OLDEST_LEVEL = {
@@ -29,6 +30,9 @@ async function importLevel(): Promise<typeof Level | undefined> {
   } catch (cause) {
     const remedy = 'compile it with "npm rebuild classic-level", or use walStorage (--store wal) and no LevelState'
     const text = `LevelDB can't be loaded: ${textOf(cause).trim()}`
-    throw new RaftError('RAFT_STORAGE', `${text}. ${BUNDLING_ADVICE}. Otherwise ${remedy}.`, { cause })
+    const advice = hasCode(cause, 'ERR_DLOPEN_DISABLED')
+      ? 'It is a native addon: run without --permission and --no-addons'
+      : `${BUNDLING_ADVICE}. Otherwise ${remedy}`
+    throw new RaftError('RAFT_STORAGE', `${text}. ${advice}.`, { cause })
   }
 }

@@ -57,3 +57,12 @@ test('the CommonJS build loads LevelDB with require, because Jest refuses import
   const code = readdirSync(COMMONJS).map((name) => readFileSync(join(COMMONJS, name), 'utf8'))
   expect(code.join('').match(/import\("[^"]*level[^"]*"\)|require\("level"\)/g)).toEqual(['require("level")'])
 })
+
+test('the error for a process that may load no addons names the flags that forbid them', async () => {
+  const program = `
+    import { levelStorage } from 'helios-raft/level'
+    await levelStorage({ directory: process.argv[1] }).logStore.open().catch((error) => console.log(error.message))`
+  const all = ['--no-addons', '--input-type=module', '-e', program, tempDirectory()]
+  const { stdout } = await promisify(execFile)(process.execPath, all, { cwd: ROOT })
+  expect(stdout).toContain('without --permission and --no-addons')
+})

@@ -145,6 +145,12 @@ describe('a snapshot store that verifies nothing', () => {
   )
 })
 
+it('the error for a compacted log without a snapshot names `jest -u`, which deletes snapshot files', async () => {
+  const server = await withSnapshot(0, {})
+  server.snapshotStore.latest = () => Promise.resolve(null)
+  await expect(server.restart()).rejects.toThrow(/there is no snapshot.*jest -u/)
+})
+
 describe('the cost of a restore', () => {
   it.each([
     ['MemorySnapshotStore', () => new MemorySnapshotStore()],

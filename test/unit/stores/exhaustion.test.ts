@@ -13,6 +13,7 @@ test.each([
   ['EMFILE', /ulimit -n/],
   ['ENFILE', /whole machine .*fs\.file-max/],
   ['EDQUOT', /quota/],
+  ['ERR_ACCESS_DENIED', /without --permission/],
   ['EIO', /Check the disk/],
 ])('the error message for a file operation that fails with %s gives advice matching %s', (code, advice) => {
   expect(fileFailure('A write failed', systemError(code)).message).toMatch(advice)
