@@ -23,6 +23,7 @@ import { queueBenchmark } from './scenarios/queue.js'
 import { queueKillsBenchmark } from './scenarios/queue-kills.js'
 import { readsBenchmark } from './scenarios/reads.js'
 import { type Report, writeJson } from './report/report.js'
+import { requestContextsBenchmark } from './scenarios/request-contexts.js'
 import { restartBenchmark } from './scenarios/restart.js'
 import type { Progress, Result } from './measure/rounds.js'
 import { evaluateTarget } from './report/targets.js'
@@ -67,6 +68,7 @@ const PROGRAMS: Programs = {
   comparison: comparisonBenchmark,
   'map-reads': mapReadsBenchmark,
   'map-writes': mapWritesBenchmark,
+  'request-contexts': requestContextsBenchmark,
   instrumentation: async (...args) =>
     (await import('./scenarios/instrumentation.js')).instrumentationBenchmark(...args),
   tuning: async (...args) => (await import('./scenarios/tuning.js')).tuningBenchmark(...args),

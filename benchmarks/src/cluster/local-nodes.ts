@@ -18,8 +18,9 @@ export async function withLocalNodes<T>(
   ids: readonly string[],
   optionsOf: (id: string) => Partial<RaftNodeOptions<string, number>>,
   use: (leader: RaftNodeInstance<string, number>) => Promise<T>,
+  checkout: string = THIS_CHECKOUT,
 ): Promise<T> {
-  const { MemoryNetwork, memoryStorage, RaftNode } = await importFrom(THIS_CHECKOUT, '.')
+  const { MemoryNetwork, memoryStorage, RaftNode } = await importFrom(checkout, '.')
   const network = new MemoryNetwork()
   const bootstrap = ids.map((id) => ({ id, address: id }))
   const nodes = ids.map((id) => {

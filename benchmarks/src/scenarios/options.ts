@@ -219,6 +219,10 @@ export const BENCHMARKS = {
       onFollower: false,
     },
   },
+  'request-contexts': {
+    description: 'reads and writes per second, with and without an AsyncLocalStorage',
+    defaults: { ...COMMON, ...CHECKOUTS, rounds: 9, seconds: 0.5, proposers: [1, 64] },
+  },
   instrumentation: {
     description: 'overhead of metrics, traces and the flight recorder',
     defaults: { ...COMMON, rounds: 7, instruments: someOf(INSTRUMENTS), proposals: 4_096 },
