@@ -126,7 +126,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
   members.begin()
   startupLogger.follow(node, clock, engine.liveness.closeSignal)
   if (resolved.joinMode === 'alone') logJoinAddress(node, logger, engine.liveness.closeSignal).catch(ignore)
-  const finish = typeof signals === 'function' ? inCurrentContext(signals) : undefined
+  const finish = typeof signals === 'function' ? inCurrentContext(() => signals()) : undefined
   const onClosed = signals === false ? undefined : closeOnSignals({ finish, close: () => cluster.close(), logger })
   const cluster: Cluster = new LocalCluster(engine, states, members, onClosed)
   const restarting = (): readonly string[] => restartingIds(engine)

@@ -2,7 +2,7 @@
 // if they ran concurrently, only one could succeed in each round, and n callers would need n² attempts.
 import type { Clock } from '../../interfaces/clock.js'
 import { LevelError } from '../errors.js'
-import { Conflict } from './write-queue.js'
+import type { Conflict } from './write-queue.js'
 
 /** The retries that conflicted on one key. */
 interface Line {

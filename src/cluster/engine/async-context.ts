@@ -1,11 +1,11 @@
-// Binds application callbacks to the async context in which they were registered. The cluster may call them while it
-// handles an unrelated request, and unbound they would see that request's `AsyncLocalStorage`.
+// Binds the cluster's callbacks to the async context in which they were registered. Unlike the node's function of this
+// name, it also works on Node.js 22.2, and keeps the calls of one callback apart, because each job is its own request.
 import { AsyncResource } from 'node:async_hooks'
 
 const TYPE = 'helios-raft'
 
 /** Returns a function that runs `callback` in the async context that is current now. */
-export function inCurrentContext<Argument, Result>(
+export function inCurrentContext<Argument = void, Result = void>(
   callback: (argument: Argument) => Result,
 ): (argument: Argument) => Result {
   const context = new AsyncResource(TYPE)

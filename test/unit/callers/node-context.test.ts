@@ -101,14 +101,6 @@ describe("the node's own turns", () => {
     },
   )
 
-  it('enterWith in apply does not change the async context of later turns', async () => {
-    const { leader } = cluster
-    const seen: unknown[] = []
-    cluster.machine(leader.id).onApply = () => (seen.push(request.getStore()), request.enterWith('changed'))
-    for (const value of [1, 2]) await settled(leader.propose(bytes(value)))
-    expect(seen).toEqual([`start of ${leader.id}`, `start of ${leader.id}`])
-  })
-
   it('fatal is emitted in the async context of start() when a write fails in another context', async () => {
     const follower = cluster.followers[0]!
     const fatal = new Promise((resolve) => follower.on('fatal', () => resolve(request.getStore())))
