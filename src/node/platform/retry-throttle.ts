@@ -3,6 +3,7 @@
 import { isRaftError } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import { buildWide } from '../../process-wide.js'
+import { systemClocks } from './system-clock.js'
 
 /** Errors per window that are never delayed. */
 const IMMEDIATE_ERRORS = 16
@@ -20,10 +21,6 @@ interface ThrottleWindow {
   readonly timer: Timer
   readonly delayed: (() => void)[]
   count: number
-  /** The time of the latest error. */
-  lastAt: number
-  /** How often the clock has moved between two errors. */
-  tickCount: number
 }
 
 const windows = buildWide('throttle-windows', () => new WeakMap<Clock, ThrottleWindow>())
@@ -36,22 +33,12 @@ export function rejectThrottled(clock: Clock, error: unknown): Promise<never> {
   const now = clock.now()
   const endsAt = now + WINDOW_MS
   const startTimer = (): Timer => clock.schedule(endsAt, () => endThrottleWindow(clock))
-  const current = windows.get(clock) ?? {
-    endsAt,
-    timer: startTimer(),
-    delayed: [],
-    count: 0,
-    lastAt: now,
-    tickCount: 0,
-  }
+  const current = windows.get(clock) ?? { endsAt, timer: startTimer(), delayed: [], count: 0 }
   windows.set(clock, current)
   current.count += 1
-  if (now !== current.lastAt) current.tickCount += 1
-  current.lastAt = now
-  // Only a stalled clock needs a burst. On a running one, it would use up a caller's attempts before any I/O happens.
-  const isStalled = current.tickCount < IMMEDIATE_ERRORS
-  // A coarse clock passes the end of the window during a burst of slow calls, which must then yield to the timers.
-  const allowsBurst = isStalled && now < current.endsAt && now >= (cooldownEnds.get(clock) ?? now)
+  // Only a test's clock needs a burst. On the system's, it would use up a caller's attempts before any I/O happens. A
+  // custom clock may run too, and pass the end of the window during slow calls, which must then yield to the timers.
+  const allowsBurst = !systemClocks.has(clock) && now < current.endsAt && now >= (cooldownEnds.get(clock) ?? now)
   if (current.count <= (allowsBurst ? BURST_ERRORS : IMMEDIATE_ERRORS)) return Promise.reject(error)
   cooldownEnds.set(clock, now + COOLDOWN_MS)
   return new Promise((_, reject) => current.delayed.push(() => reject(error)))

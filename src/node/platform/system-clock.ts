@@ -24,7 +24,7 @@ export const systemClock: Clock = Object.freeze({
 })
 
 /** The `systemClock` of each copy of the library, because an adapter may get another copy's with its node. */
-const systemClocks = buildWide('system-clocks', () => new WeakSet<Clock>()).add(systemClock)
+export const systemClocks: WeakSet<Clock> = buildWide('system-clocks', () => new WeakSet<Clock>()).add(systemClock)
 
 const AWAKE_CLOCK = { now: monotonicNow }
 

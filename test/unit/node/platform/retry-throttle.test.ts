@@ -2,7 +2,8 @@
 import { type Clock, RaftError } from 'helios-raft'
 import { ManualClock } from 'helios-raft/testing'
 import { expect, test } from 'vitest'
-import { rejectThrottled } from '../../../../src/node/platform/retry-throttle.js'
+import { endThrottleWindow, rejectThrottled } from '../../../../src/node/platform/retry-throttle.js'
+import { systemClock } from '../../../../src/node/platform/system-clock.js'
 import { settle } from '../../../support/test-cluster.js'
 
 const REFUSAL = new RaftError('RAFT_OVERLOADED', 'the queue is full')
@@ -45,13 +46,19 @@ test('a burst of refusals ends once it has blocked the timers of a running clock
   expect(await immediateCount(clock, 100)).toBe(0)
 })
 
-test.each([
-  [16, 'that runs, so that a caller keeps its attempts', 0.001],
-  [100, 'that a test advances by 1 ms in between', 0],
-])('of 100 refusals within 10 ms, %i arrive on a clock %s', async (count, _, stepMs) => {
-  let now = 0
-  const clock: Clock = { now: () => (now += stepMs), wallTime: () => now, schedule: () => ({ cancel() {} }) }
-  const firstCount = await immediateCount(clock, 50)
-  now += 1
-  expect(firstCount + (await immediateCount(clock, 50))).toBe(count)
+test('the system clock gets no burst of refusals, so that a retry loop yields before its attempts are used up', async () => {
+  endThrottleWindow(systemClock)
+  let arrivedCount = 0
+  for (let at = 0; at < 17; at++) rejectThrottled(systemClock, REFUSAL).catch(() => (arrivedCount += 1))
+  await Promise.resolve()
+  expect(arrivedCount).toBe(16)
+  endThrottleWindow(systemClock)
+})
+
+test('a ManualClock that a test advances by a fraction of a millisecond after each refusal still gets the burst', async () => {
+  const clock = new ManualClock()
+  for (let count = 0; count < 50; count++) {
+    expect(await immediateCount(clock, 1)).toBe(1)
+    clock.advance(0.1)
+  }
 })
