@@ -94,7 +94,11 @@ export class RaftError extends Error {
   declare readonly subcode?: 'RAFT_BUSY'
 
   constructor(code: RaftErrorCode, message: string, options: RaftErrorOptions = {}) {
-    super(oneLine(message), options.cause === undefined ? undefined : { cause: options.cause })
+    const text = oneLine(message)
+    const withCause = options.cause === undefined ? undefined : { cause: options.cause }
+    const restoreLimit = raiseStackLimit()
+    super(text, withCause)
+    restoreLimit()
     this.name = 'RaftError'
     this.code = code
     this.outcome = options.outcome ?? 'rejected'
@@ -103,7 +107,6 @@ export class RaftError extends Error {
     if (options.sequence !== undefined) this.sequence = options.sequence
     if (options.subcode !== undefined) this.subcode = options.subcode
     Object.defineProperty(this, BRAND, { value: true })
-    captureLongStack(this, new.target)
   }
 }
 
@@ -138,11 +141,12 @@ export function textOf(error: unknown): string {
   return isError(error) ? error.message : String(error)
 }
 
-/** Replaces the error's stack with the current one, from the caller of `top` on. Internal: not exported from the root. */
-export function captureLongStack(error: Error, top: object): void {
+/**
+ * Makes the stacks of new errors longer, and returns a function that undoes this. Internal: not exported from the root.
+ */
+export function raiseStackLimit(): () => void {
   const limit = Error.stackTraceLimit
   // `Reflect.set` doesn't throw if the intrinsics are frozen.
   Reflect.set(Error, 'stackTraceLimit', limit * STACK_FACTOR)
-  Error.captureStackTrace?.(error, top as () => void)
-  Reflect.set(Error, 'stackTraceLimit', limit)
+  return () => void Reflect.set(Error, 'stackTraceLimit', limit)
 }

@@ -1,6 +1,7 @@
 // The errors of a replicated Level database. They use abstract-level's error codes where a suitable one exists. Like a
 // RaftError, they have an `outcome`, because a write to a cluster can fail without the caller knowing whether it took
 // effect.
+import { fromApplication, ownErrorClasses } from '../caller-stack.js'
 import { isRaftError, type RaftErrorCode, type RaftErrorOptions, textOf } from '../errors.js'
 import { lacksFiles } from '../stores/level/failures.js'
 import { hasCode, oneLine } from '../values.js'
@@ -34,6 +35,7 @@ export class LevelError extends Error {
   // A database passes on the errors of its state, which may be from another copy of the library. Subclasses inherit
   // `hasInstance`, and keep the usual check.
   static {
+    ownErrorClasses.add(LevelError)
     Object.defineProperty(LevelError.prototype, BRAND, { value: true })
     Object.defineProperty(LevelError, Symbol.hasInstance, {
       value(this: typeof LevelError, error: unknown): boolean {
@@ -67,7 +69,9 @@ const CODES: Partial<Record<RaftErrorCode, LevelErrorCode>> = {
 
 /** Converts a RaftError to a LevelError. Programming errors, such as an invalid option, are returned unchanged. */
 export function fromNodeError(error: unknown, knownOutcome?: 'rejected'): unknown {
-  if (!isRaftError(error) || error.code === 'RAFT_INVALID_OPTION') return error
+  const isConverted = error instanceof LevelError && isRaftError(error.cause)
+  if (isConverted) return error
+  if (!isRaftError(error) || error.code === 'RAFT_INVALID_OPTION') return fromApplication(error)
   const code = CODES[error.code] ?? 'LEVEL_CONNECTION_LOST'
   const retryable = error.retryable || isRaftError(error, 'RAFT_TIMEOUT', 'RAFT_SESSION_EXPIRED')
   return new LevelError(code, error.message, { cause: error, outcome: knownOutcome ?? error.outcome, retryable })

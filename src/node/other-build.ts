@@ -4,7 +4,7 @@ import { layerAccess } from './layer-access.js'
 
 /** Ends an error or a warning about such an object. */
 export const OTHER_BUILD_ADVICE =
-  'It seems to come from a second copy of helios-raft, of another build: install only one version, rebuild each bundle that contains it, and restart the process'
+  'It seems to come from a second copy of helios-raft, of another build: install only one version, rebuild each bundle that contains it, and restart the process. If it is your own wrapper or proxy, pass the original instead'
 
 /** The warnings so far. Their texts are constants, which bounds the set. */
 const warnings = new Set<string>()

@@ -3,7 +3,7 @@
 // than per call. A round has several commands only if the writes don't fit in one.
 //
 // That also keeps the order of writes across retries. The price is up to one more round trip for a concurrent write.
-import { rejectWithCallerStack } from '../../caller-stack.js'
+import { ownErrorClasses, rejectWithCallerStack } from '../../caller-stack.js'
 import type { NodeId } from '../../core/types.js'
 import { Queue } from '../../node/platform/queue.js'
 import { rejectThrottled } from '../../node/platform/retry-throttle.js'
@@ -57,6 +57,10 @@ interface Write {
 export class Conflict extends LevelError {
   /** The conflicting key. It isn't enumerable, so that logging the error doesn't log application data. */
   declare readonly storedKey: string
+
+  static {
+    ownErrorClasses.add(Conflict)
+  }
 
   constructor(key: string) {
     super(

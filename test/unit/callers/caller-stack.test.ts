@@ -1,6 +1,7 @@
 // The stack of a rejected call leads to the function that awaits it, and the application's own errors stay as they are.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { isRaftError, msgpackCodec, NotLeaderError, RaftError, type Session } from 'helios-raft'
+import { LevelError, ReplicatedLevel } from 'helios-raft/abstract-level'
 import { type Cluster, keyvStore, rateLimitStore } from '../../../src/cluster/index.js'
 import { Driver } from '../../support/level-driver.js'
 import { bytes, errorOf, TestCluster, TestLogStore, type TestNode } from '../../support/test-cluster.js'
@@ -78,6 +79,17 @@ describe('RaftNode', () => {
     )
     expect([one.code, CALLER.test(one.stack!), one.stack!.includes('otherHandler')]).toEqual([other.code, true, false])
     expect(other.stack).toContain('otherHandler')
+  })
+
+  it('of 101 calls that fail together, the first 100 get the stack of their caller, and all reject in order', async () => {
+    cluster.network.isolate(cluster.leader.id)
+    const order: number[] = []
+    const failures = Array.from({ length: 101 }, (_, at) =>
+      failureOf(() => cluster.leader.propose(bytes(1), SOON)).finally(() => order.push(at)),
+    )
+    const errors = await cluster.settled(Promise.all(failures))
+    expect(errors.map(({ stack }) => CALLER.test(stack!))).toEqual(errors.map((_, at) => at < 100))
+    expect(order).toEqual(errors.map((_, at) => at))
   })
 
   it('the stack of a start whose store fails shows its caller', async () => {
@@ -216,6 +228,26 @@ describe('ReplicatedLevel', () => {
     const error = await failureOf(() => call(db as Database))
     expect(error).toMatchObject({ name: 'LevelError', code: 'LEVEL_CONNECTION_LOST' })
     expect(error.stack).toMatch(CALLER)
+  })
+
+  it("the stack of a ReplicatedLevel's put shows its caller when the session can't be opened", async () => {
+    const { state } = await Driver.open()
+    const timeOut = () => new Promise((_, reject) => setImmediate(reject, new RaftError('RAFT_TIMEOUT', 'late')))
+    const node = { read: timeOut, propose: timeOut, openSession: timeOut } as never
+    const error = await failureOf(() => new ReplicatedLevel({ node, machine: state }, 'db').put('key', 'value'))
+    expect([error.outcome, error.stack]).toEqual(['rejected', expect.stringMatching(CALLER)])
+  })
+
+  class QuotaError extends LevelError {}
+
+  it.each([
+    ['subclass of LevelError', new QuotaError('LEVEL_NO_SPACE', 'over quota')],
+    ['LevelError', new LevelError('LEVEL_NO_SPACE', 'over quota')],
+    ['RaftError for an invalid option', new RaftError('RAFT_INVALID_OPTION', 'denied')],
+  ])("the application's own %s reaches the caller of a ReplicatedLevel's put untouched", async (_, own) => {
+    const driver = await Driver.open()
+    driver.beforeProposal = () => Promise.reject(own)
+    expect(await failureOf(() => driver.level().put('key', 'value'))).toBe(own)
   })
 
   it('the stack of a conditional write that conflicts shows its caller', async () => {

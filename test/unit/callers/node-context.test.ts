@@ -1,5 +1,6 @@
 // The async context in which a node calls the application's functions. The test advances the clock in a context of its
 // own, so an unbound function sees that one, or the other request's.
+import { executionAsyncResource } from 'node:async_hooks'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { MembershipOptions } from 'helios-raft'
 import { ManualClock } from 'helios-raft/testing'
@@ -68,6 +69,11 @@ describe('functions that a call passes', () => {
   it('a query that is bound to its async context still gets no arguments', async () => {
     const { value } = await settled(cluster.leader.read((...given: unknown[]) => given))
     expect(value).toEqual([])
+  })
+
+  it("the async resource of a bound query tells leak detectors that it doesn't keep the process alive", async () => {
+    const { value } = await settled(cluster.leader.read(() => (executionAsyncResource() as NodeJS.Timeout).hasRef()))
+    expect(value).toBe(false)
   })
 
   it('enterWith in one query changes the async context of neither the next query nor apply', async () => {
