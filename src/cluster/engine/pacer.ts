@@ -8,6 +8,7 @@ import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
 import { Queue } from '../../node/platform/queue.js'
 import { rejectThrottled } from '../../node/platform/retry-throttle.js'
+import { inCurrentContext } from './async-context.js'
 
 /** A call's weight is 1, plus 1 for every `BYTES_PER_WEIGHT` bytes of its data. */
 const BYTES_PER_WEIGHT = 512
@@ -153,10 +154,11 @@ export class Pacer {
       }
       const waiter: Waiter = {
         hasTimeout: timeoutMs !== undefined,
-        start: () => {
+        // Another call's end starts this one, whose `beforePropose` must still see its own request.
+        start: inCurrentContext(() => {
           leave()
           resolve(this.#start(lane, plan))
-        },
+        }),
         reject: (error) => {
           leave()
           rejectWithCallerStack({ resolve, reject }, error)

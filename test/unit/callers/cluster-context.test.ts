@@ -1,6 +1,7 @@
 // The async context in which the cluster, its adapters and a ReplicatedLevel call the application's functions.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type Cluster, rateLimitStore, runCoordinator, sessionStore } from '../../../src/cluster/index.js'
+import { Pacer } from '../../../src/cluster/engine/pacer.js'
 import { Driver } from '../../support/level-driver.js'
 import { EngineCluster } from '../cluster/engine-cluster.js'
 import { inTwoRequests, OWN_CONTEXTS, request, useRequests } from './requests.js'
@@ -75,6 +76,15 @@ describe('helios-raft/cluster', () => {
     },
   )
 
+  it('a call that waits for capacity starts in its own async context, not in that of the call that made way', async () => {
+    const { clock, engine } = sim.followers[0]!
+    const pacer = new Pacer({ clock, outageMs: 5_000 })
+    const heavy = request.run('earlier', () => pacer.run(1_000_000, () => engine.tick()))
+    const seen = inTwoRequests((record) => pacer.run(1, async () => record()))
+    expect(pacer.hasWaiting).toBe(true)
+    expect(await sim.settled(heavy.then(() => seen))).toEqual(OWN_CONTEXTS)
+  })
+
   it("the onLost of runCoordinator runs in that call's async context, not in that of the run that reports the loss", async () => {
     const closing = sim.followers[0]!.cluster
     const other = sim.followers[1]!.cluster
@@ -112,4 +122,14 @@ describe.each(['opening', 'open'])('a ReplicatedLevel that is %s', (status) => {
     )
     expect(await seen).toEqual(OWN_CONTEXTS)
   })
+})
+
+it("a ReplicatedLevel's propose runs in the async context in which the database was created, not in a writer's", async () => {
+  const driver = await Driver.open()
+  const seen = new Set<unknown>()
+  driver.beforeProposal = () => seen.add(request.getStore())
+  const db = request.run('creator', () => driver.level())
+  await db.open()
+  await inTwoRequests(() => db.put('key', 'value'))
+  expect([...seen]).toEqual(['creator'])
 })
