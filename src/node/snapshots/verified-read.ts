@@ -1,12 +1,16 @@
 // Reads a stored snapshot without trusting a custom store to detect damage.
 import { Sha256 } from '../../codec/sha256.js'
 import { RaftError } from '../../errors.js'
+import type { Clock } from '../../interfaces/clock.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import { builtInReads, fileDigests } from '../../store-traits.js'
 import { equalBytes, isBytes } from '../../values.js'
 import { CORRUPTION_ADVICE } from '../failures/failures.js'
+import { TimeSlices } from '../platform/time-slices.js'
 
 const DIGEST_BYTES = 32
+/** The most that `computeDigest` hashes in one step. */
+const HASHED_BYTES = 65_536
 
 /** Whether the snapshot's digest can be a SHA-256. */
 export function isVerifiable({ digest }: StoredSnapshot): boolean {
@@ -25,11 +29,16 @@ export function readVerified(snapshot: StoredSnapshot, fromOffset: number = 0): 
 }
 
 /** Hashes the content, for a snapshot whose store reports no digest. @throws the reason of `signal`, or what the store throws */
-export async function computeDigest(snapshot: StoredSnapshot, signal: AbortSignal): Promise<Uint8Array> {
+export async function computeDigest(snapshot: StoredSnapshot, clock: Clock, signal: AbortSignal): Promise<Uint8Array> {
   const hash = new Sha256()
+  // A store that reads without I/O never yields, so a leader would miss its heartbeats (H16).
+  const slices = new TimeSlices(clock)
   for await (const chunk of snapshot.read(0)) {
-    signal.throwIfAborted()
-    hash.update(chunk)
+    for (let at = 0; at < chunk.length; at += HASHED_BYTES) {
+      signal.throwIfAborted()
+      hash.update(chunk.subarray(at, at + HASHED_BYTES))
+      if (slices.isOver()) await slices.next()
+    }
   }
   return hash.digest()
 }

@@ -1,6 +1,8 @@
 // A wrapper that encrypts the snapshots of a built-in store, whose digest is therefore not that of the content.
+import { createHash } from 'node:crypto'
 import { MemoryNetwork, MemorySnapshotStore, memoryStorage, type SnapshotStore, type StoredSnapshot } from 'helios-raft'
 import { expect, it } from 'vitest'
+import { computeDigest } from '../../../../src/node/snapshots/verified-read.js'
 import { FileSnapshotStore } from '../../../../src/stores/files/file-snapshot-store.js'
 import { collect } from '../../../../src/testing/suites/snapshot-fixture.js'
 import { Counter } from '../../../support/counter.js'
@@ -67,4 +69,20 @@ it("encrypted snapshots with their FileSnapshotStore's digest are restored, sent
 it('a snapshot with an empty digest is restored, backed up, and sent to a store that verifies it', async () => {
   const store = encrypted(new MemorySnapshotStore(), () => new Uint8Array())
   expect(await totalOfNewMember(store, new MemorySnapshotStore())).toBe(7)
+})
+
+it('hashing a snapshot that has no digest lets the event loop run, even if the store returns one large chunk at once', async () => {
+  const content = new Uint8Array(4 * 2 ** 20).map((_, at) => at % 251)
+  const snapshot = {
+    async *read() {
+      yield content
+    },
+  }
+  let now = 0
+  let turnCount = 0
+  const schedule = (_: number, fire: () => void) => (turnCount++, setImmediate(fire), { cancel() {} })
+  const clock = { now: () => (now += 10), wallTime: () => now, schedule }
+  const digest = await computeDigest(snapshot as never, clock, new AbortController().signal)
+  expect(Buffer.from(digest)).toEqual(createHash('sha256').update(content).digest())
+  expect(turnCount).toBeGreaterThanOrEqual(4)
 })
