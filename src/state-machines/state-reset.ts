@@ -8,12 +8,12 @@ import {
   contentsOf,
   fill,
   findLostProperty,
+  forEachRow,
   fromTable,
   type Kind,
   kindOfObject,
   replaceFields,
   type StateTable,
-  toTable,
 } from './state-table.js'
 
 /**
@@ -21,6 +21,8 @@ import {
  * and bytes don't count, because encoding them saves little or nothing.
  */
 const MAX_COPIED_OBJECTS = 20_000
+/** Rows that are encoded together. The whole table would take several times the state's memory. */
+const BATCH_ROWS = 256
 
 /** A shallow copy of one object. */
 interface Copy {
@@ -59,11 +61,11 @@ export function captureState(state: object): Reset | null {
 function captureEncoded(state: object): Reset | null {
   if (!Object.isExtensible(state)) return null
   try {
-    const encoded = new Uint8Array(msgpackCodec.encode(toTable(state, 'state')))
-    releaseEncodingBuffer()
+    const batches = encodeInBatches(state)
     return (onReplaced) => {
       if (!Object.isExtensible(state)) return false
-      replaceFields(state, fromTable(msgpackCodec.decode(encoded) as StateTable, state))
+      const table = batches.flatMap((batch) => msgpackCodec.decode(batch) as StateTable)
+      replaceFields(state, fromTable(table, state))
       onReplaced?.()
       return true
     }
@@ -71,6 +73,18 @@ function captureEncoded(state: object): Reset | null {
     // The state holds a value that can't be encoded. Its first snapshot reports that.
     return null
   }
+}
+
+function encodeInBatches(state: object): readonly Uint8Array[] {
+  const batches: Uint8Array[] = []
+  const rows: unknown[] = []
+  const flush = (): void => void batches.push(new Uint8Array(msgpackCodec.encode(rows.splice(0))))
+  forEachRow(state, 'state', (row) => {
+    if (rows.push(row) === BATCH_ROWS) flush()
+  })
+  flush()
+  releaseEncodingBuffer()
+  return batches
 }
 
 /** Only an object that can't be refilled is compared, because a frozen constant is no obstacle. */

@@ -37,6 +37,13 @@ interface Found {
  * @throws RaftError RAFT_INVALID_OPTION with the path of a value that a snapshot would lose
  */
 export function toTable(state: object, name: string): StateTable {
+  const rows: Row[] = []
+  forEachRow(state, name, (row) => rows.push(row))
+  return rows
+}
+
+/** Like `toTable`, but passes on each row instead of holding them all. */
+export function forEachRow(state: object, name: string, use: (row: Row) => void): void {
   const queue: Found[] = [{ value: state, parent: null, at: 0 }]
   const rowNumbers = new Map<object, number>([[state, 0]])
   const fail = (parent: Found | null, at: number, problem: string): never =>
@@ -49,7 +56,6 @@ export function toTable(state: object, name: string): StateTable {
     return [TAGS.object, rowNumbers.get(value)]
   }
 
-  const rows: Row[] = []
   // The queue grows during the loop. Unlike recursion, this can't overflow the stack on a long chain of objects.
   for (const found of queue) {
     const { value, parent, at } = found
@@ -57,9 +63,8 @@ export function toTable(state: object, name: string): StateTable {
     const problem = findLostProperty(value, kind)
     if (problem !== null) fail(parent, at, problem)
     const cells = isBinary(kind) ? [value] : contentsOf(value, kind).map((each, to) => cellOf(each, found, to))
-    rows.push([KINDS.indexOf(kind), ...cells])
+    use([KINDS.indexOf(kind), ...cells])
   }
-  return rows
 }
 
 /**
