@@ -13,20 +13,27 @@ const [ESM] = KINDS
 const throughLevelDb = ({ take }) => `${take('LevelState, ReplicatedLevel', 'helios-raft/abstract-level')}
 ${take('levelStorage', 'helios-raft/level')}
 
-async function copy(value = '') {
-  const open = () => openCluster({
+async function openShop() {
+  const cluster = await openCluster({
     id: 'a',
     storage: levelStorage({ directory: 'level-data' }),
     transport: new MemoryNetwork().transport('a'),
     states: { data: new LevelState() },
     node: { logger: consoleLogger('error') },
   })
-  const first = await open()
-  await new ReplicatedLevel(first.state('data'), 'shop').put('order', value)
-  await first.close()
-  const second = await open()
-  const values = await new ReplicatedLevel(second.state('data'), 'shop').values().all()
-  await second.close()
+  const db = new ReplicatedLevel(cluster.state('data'), 'shop')
+  // abstract-level would open it in queueMicrotask, which Jest's fake timers replace.
+  await db.open()
+  return { cluster, db }
+}
+
+async function copy(value = '') {
+  const first = await openShop()
+  await first.db.put('order', value)
+  await first.cluster.close()
+  const second = await openShop()
+  const values = await second.db.values().all()
+  await second.cluster.close()
   return values.join()
 }
 `
@@ -40,10 +47,14 @@ const use = (kind, copy = throughLevelDb) => `${kind.take('writeFileSync', 'node
 ${kind.take('consoleLogger, MemoryNetwork', 'helios-raft')}
 ${kind.take('openCluster', 'helios-raft/cluster')}
 ${copy(kind)}
-async function use(isReady = Promise.resolve(0)) {
+async function use(isReady = () => true) {
   const options = { directory: 'data', node: { logger: consoleLogger('error') } }
   const first = await openCluster(options)
-  await isReady
+  await first.sync()
+  while (!isReady()) {
+    // These writes only make the log do I/O, and may time out while the thread pool is busy.
+    await first.map('shop').set('visits', 1).catch((error) => { if (error.code !== 'RAFT_TIMEOUT') throw error })
+  }
   await first.lock('door').run({}, () => first.map('shop').set('order', { items: ['bolt'] }))
   await first.close()
   const second = await openCluster(options)
@@ -57,17 +68,21 @@ async function use(isReady = Promise.resolve(0)) {
 export const WRITTEN = '{"items":["bolt"]}'
 
 /**
- * A program keeps libuv's pool busy, and writes only once a thread of the log has answered some calls, so that bundling
- * can't break those threads unseen.
+ * A program keeps libuv's pool busy, and writes until a thread of the log has answered some calls, so that bundling
+ * can't break those threads unseen. It opens the cluster first, which a busy pool would make take a minute.
  */
 const program = (kind, copy) => `${kind.take('pbkdf2', 'node:crypto')}
 ${use(kind, copy)}let replies = 0
+let hashCount = 0
 function hash() { if (replies < 8) pbkdf2('a', 'b', 300_000, 32, 'sha256', hash) }
-for (let count = 0; count < 8; count++) hash()
-void use(new Promise((resolve) => process.on('worker', (thread) => {
+process.on('worker', (thread) => {
   // A first listener on a loader's own thread would keep the process alive.
-  if (thread.listenerCount('message') > 0) thread.on('message', () => ++replies === 8 && resolve(0))
-})))
+  if (thread.listenerCount('message') > 0) thread.on('message', () => replies++)
+})
+void use(() => {
+  for (; hashCount < 8; hashCount++) hash()
+  return replies >= 8
+})
 `
 const testOf = (kind, first = '') => `${use(kind)}it('writes', async () => {\n${first}\nawait use()\n})\n`
 const isEsm = (kind) => kind === ESM
