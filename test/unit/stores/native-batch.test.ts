@@ -137,7 +137,7 @@ test("a LevelState stores a small commit if classic-level's _batch has other par
       return native._batch.call(this, encoded, options)
     }
   }
-  const level = await openLevel(ChangedLevel)
+  const level = await openLevel(ChangedLevel as never)
   await writeEncoded(level, putsOf(1), {})
   expect(await level.keys().all()).toEqual(['é0'])
 })
