@@ -9,6 +9,11 @@ const SEEDS = bySize({ standard: 50, full: 300 })
 const SEEDS_PER_TEST = 25
 /** The seed at which the search for each rare bug starts, so that the search takes only a few seconds. */
 const FIRST_SEEDS: Record<string, bigint> = {
+  'silence-taken-for-absence': 19n,
+  'copy-speaks-first': 21n,
+  'stalled-keeps-beating': 6n,
+  'votes-ignore-zones': 18n,
+  'requested-voters-dropped': 22n,
   'closing-voter-always-shrinks': 47n,
   'shrinks-after-pause': 47n,
   'crash-counts-as-close': 62n,
