@@ -31,9 +31,9 @@ export interface Limits {
   /**
    * Disk space that the node leaves free. Commands that add data are rejected with RAFT_NO_SPACE unless a majority of the
    * voters has more. A copy of the states on disk, for a backup or a peer, fails before it uses the reserve; other
-   * snapshots free space, and may use part of it. 0 turns the reserve off. Unless this option is set, a node with
-   * LevelDB also leaves headroom for compactions: up to 39 MiB on a small volume, and up to 272 MiB for a `LevelState`
-   * on a large one.
+   * snapshots free space, and may use part of it. 0 turns the reserve off, and -1 restores the default. With the
+   * default, a node with LevelDB also leaves headroom for compactions: up to 39 MiB on a small volume, and up to 272 MiB
+   * for a large `LevelState`.
    * @defaultValue 20% of the volume, at most 512 MiB
    */
   diskReserveBytes?: number | undefined
@@ -45,6 +45,8 @@ type FixedLimit = Exclude<keyof Limits, 'diskReserveBytes'>
 export type ResolvedLimits = { readonly [Key in FixedLimit]: number } & { readonly diskReserveBytes?: number }
 
 const MIB = 1024 * 1024
+/** Asks for the default reserve. Undefined can't, because `reconfigure` then keeps the current value. */
+const USE_DEFAULT = -1
 
 export const DEFAULT_LIMITS: ResolvedLimits = Object.freeze({
   uncommittedBytes: 64 * MIB,
@@ -95,12 +97,13 @@ export function resolveLimits(
   for (const name of names) {
     const value = given[name]
     if (value === undefined) continue
-    const min = name === 'diskReserveBytes' ? 0 : 1
+    const min = name === 'diskReserveBytes' ? USE_DEFAULT : 1
     if (!Number.isSafeInteger(value) || value < min) {
       refuse(`limits.${name} is ${show(value)}: use a whole number from ${min}`)
     }
     limits[name] = value
   }
+  if (limits.diskReserveBytes === USE_DEFAULT) delete limits.diskReserveBytes
   if (!Number.isSafeInteger(maxMessageBytes) || maxMessageBytes < 1) {
     refuse(`transport.maxMessageBytes is ${show(maxMessageBytes)}: it must be a whole number of bytes`)
   }

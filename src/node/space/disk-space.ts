@@ -69,6 +69,12 @@ export class DiskSpace {
     return Math.max(0, this.freeBytesOf(this.#volume) - (this.#writtenBytes - this.#volumeMark.writtenBytes))
   }
 
+  /** Like `freeBytes`, but with the headroom, as `df` shows it. */
+  get volumeFreeBytes(): number {
+    if (this.#volume === null) return Number.POSITIVE_INFINITY
+    return Math.max(0, this.#volume.freeBytes - (this.#writtenBytes - this.#volumeMark.writtenBytes))
+  }
+
   /** Bytes that the node leaves free; 0 if the store doesn't report its space. */
   get reserveBytes(): number {
     return this.#volume === null ? 0 : (this.#context.settings.limits.diskReserveBytes ?? this.#defaultReserveBytes)

@@ -9,6 +9,8 @@ export interface DiskSpaceStatus {
   readonly level: 'ok' | 'low' | 'reserve' | 'full'
   /** Space that the node may still write to. Excludes the headroom for LevelDB; see `limits.diskReserveBytes`. */
   readonly freeBytes: number
+  /** Free space on the volume, as `df` shows it. Older releases omit it. */
+  readonly volumeFreeBytes?: number
   /** Space that the node leaves free; see `limits.diskReserveBytes`. */
   readonly reserveBytes: number
   /** Estimate of the space that would be left to spare after a full snapshot. Negative if one would no longer fit. */
@@ -17,10 +19,11 @@ export interface DiskSpaceStatus {
   readonly refusesAdditions: boolean
   /** Calls that this node has rejected with RAFT_NO_SPACE since it started. */
   readonly refusedCalls: number
+  /** How much space is needed, and the remedies that work now. Undefined while the level is `ok` and nothing is refused. */
+  readonly advice?: string | undefined
 }
 
-export const SPACE_ADVICE =
-  'free space on the volume, enlarge it, or lower limits.diskReserveBytes with reconfigure(); setting it also releases any headroom kept for LevelDB'
+export const SPACE_ADVICE = 'free up space, enlarge the volume, or lower limits.diskReserveBytes'
 
 export function mebibytes(bytes: number): string {
   return `${(bytes / 2 ** 20).toFixed(1)} MiB`

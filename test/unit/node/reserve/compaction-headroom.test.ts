@@ -98,6 +98,13 @@ describe('the headroom for LevelDB compactions', { tags: 'slow' }, () => {
     expect(await node.propose('add')).toMatchObject({ result: 'applied' })
   })
 
+  it('a reserve of -1 restores the default reserve and its headroom', async () => {
+    const node = await startNode({ totalMib: 128, freeMib: 31, limits: { diskReserveBytes: 16 * MIB } })
+    node.reconfigure({ limits: { diskReserveBytes: -1 } })
+    expect(node.status().diskSpace).toMatchObject({ level: 'full', reserveBytes: Math.floor((128 * MIB) / 5) })
+    expect(node.status().diskSpace!.volumeFreeBytes! / MIB).toBeCloseTo(31)
+  })
+
   it("a reserve that is lowered after startup leaves room to compact the log's enlarged write buffer", async () => {
     const cases: [Partial<Setup>, reserveMib: number, headroomMib: number][] = [
       [{}, 400, 100],
