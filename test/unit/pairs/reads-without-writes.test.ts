@@ -1,5 +1,6 @@
-// Reads of keys that expire, on a member that has been unable to write since it started.
+// A member that has been unable to write since it started: its reads of keys that expire, and its refusals.
 import { RaftError } from 'helios-raft'
+import { ReplicatedLevel } from 'helios-raft/abstract-level'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Admission } from '../../../src/node/proposals/proposal-admission.js'
 import { Application, HOUR_MS, IDS } from './application.js'
@@ -86,4 +87,20 @@ it('while sync waits for a registration, it rejects at its timeoutMs or when its
   const controller = new AbortController()
   app.clock.schedule(app.clock.now() + 500, () => controller.abort())
   await expect(app.settled(cluster.sync({ signal: controller.signal }))).rejects.toMatchObject({ code: 'RAFT_ABORTED' })
+})
+
+it('after a restart on full disks, Level writes fail with LEVEL_NO_SPACE, and work again once there is space', async () => {
+  const app = await Application.start()
+  const id = await restartAfterOutage(app, () => app.exhaustDisks())
+  const { node } = app.of(id)
+  const ofCluster = await app.level(id)
+  const ofNode = new ReplicatedLevel({ node, machine: app.state(id), part: 'level' }, 'db')
+  const refused = { code: 'LEVEL_NO_SPACE', outcome: 'rejected' }
+  for (const db of [ofCluster, ofNode]) {
+    await expect(app.settled(db.put('key', '1'))).rejects.toMatchObject(refused)
+    await expect(app.settled(db.del('key'))).rejects.toMatchObject(refused)
+  }
+  app.freeDisks()
+  await app.run(2_000)
+  await app.settled(ofCluster.put('key', '1'))
 })
