@@ -14,6 +14,7 @@ import { lacksFiles, OPENING_FILES } from '../../stores/level/failures.js'
 import type { VerifiedJournals } from '../../stores/level/journal-content.js'
 import { JournalWriter, newestJournal } from '../../stores/level/journal-writer.js'
 import { loadLevel } from '../../stores/level/load-level.js'
+import { flushLevel } from '../../stores/level/lost-journal.js'
 import { openWithJournals } from '../../stores/level/skipped-journals.js'
 import { tableBytesFor } from '../../stores/level/table-size.js'
 import { hasCode } from '../../values.js'
@@ -51,7 +52,13 @@ const STARTS = 'unclosed-starts'
 /** LevelDB aborts the process on some damaged blocks, so after this many crashes in a row every table is verified. */
 const MAX_CRASHES = 5
 /** The database needs no lock of its own, because the node locks the directory and stops if it loses that lock. */
-const NO_LOCK = { guard: <T>(write: () => Promise<T>): Promise<T> => write() }
+const NO_LOCK = {
+  guard: <T>(write: () => Promise<T>): Promise<T> => write(),
+  onFileLost: (path: string): void => {
+    const text = `Another program deleted, rotated or truncated '${path}', so its LevelState is flushed. Exclude the data directory from logrotate and cleanup jobs, and take a backup`
+    process.emitWarning(text, 'HeliosRaftWarning')
+  },
+}
 
 /** An open LevelDB, and the writer that serializes its writes and syncs its write-ahead log (the journal). */
 interface Opened {
@@ -146,6 +153,7 @@ export class GuardedLevel implements Database {
 
   async #closeFiles(): Promise<void> {
     try {
+      await this.#opened.journal.checkJournal()
       await this.reader.close()
     } finally {
       await this.#opened.journal.close()
@@ -179,7 +187,8 @@ async function openVerified(folder: string, verified: VerifiedJournals | null, t
   const options = { ...tuning, keyEncoding: 'utf8', valueEncoding: 'buffer' }
   const level = await openWithJournals<string, Buffer>(folder, verified, options).catch(failDamaged)
   try {
-    return { level, journal: new JournalWriter(folder, await newestJournal(folder), { lock: NO_LOCK }) }
+    const flush = (): Promise<void> => flushLevel(level)
+    return { level, journal: new JournalWriter(folder, await newestJournal(folder), { lock: NO_LOCK, flush }) }
   } catch (error) {
     await level.close()
     throw error

@@ -11,7 +11,8 @@ import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { RaftError } from '../../errors.js'
-import type { LogOpenOptions, StorePlace } from '../../interfaces/log-store.js'
+import type { LogOpenOptions } from '../../interfaces/log-store.js'
+import type { NodeStorePlace } from '../../interfaces/node-log-options.js'
 import type { VolumeSpace } from '../../interfaces/volume-space.js'
 import { processWide } from '../../process-wide.js'
 import { hasCode } from '../../values.js'
@@ -61,10 +62,11 @@ export function ownerIn(error: unknown): string | undefined {
 }
 
 /** The directory lock that a store holds. It can be acquired again after release, each time with a new `Claim`. */
-export class DirectoryLock implements StorePlace {
+export class DirectoryLock implements NodeStorePlace {
   /** Whether the lock's holder opened the directory read-only. */
   isReadOnly = false
   lost: Promise<Error> = new Promise(() => undefined)
+  onFileLost?: NodeStorePlace['onFileLost'] = undefined
   readonly #directory: string
   #claim: Claim | null = null
   #warnings: readonly string[] = []

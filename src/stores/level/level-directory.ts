@@ -23,6 +23,7 @@ import {
 import { type BlockRepair, hasDatabase, verifyDatabase } from './directory-guard.js'
 import { JournalWriter, type JournalWriterOptions, newestJournal } from './journal-writer.js'
 import { loadLevel } from './load-level.js'
+import { flushLevel } from './lost-journal.js'
 import { reusableBatch } from './native-batch.js'
 import { type OpenedLevel, ReopeningLevel } from './reopening-level.js'
 import { makeScratchCopy, removeScratchCopy } from './scratch-copy.js'
@@ -130,8 +131,17 @@ export class LevelDirectory implements LevelDatabase {
       maxFileSize: tableBytesFor(volume, TABLE_BYTES, { share: FLOOR_SHARE }),
       writeBufferSize: writeBufferBytesFor(volume, options),
     })
+    const flush = async (): Promise<void> => {
+      // An iterator must not be open when a later write is flushed (see `ReadFence`).
+      await this.#level?.iteratorsClosed()
+      await flushLevel(level)
+    }
     try {
-      const journal = new JournalWriter(folder, await newestJournal(folder), { lock: this.#lock, ...this.#options })
+      const journal = new JournalWriter(folder, await newestJournal(folder), {
+        lock: this.#lock,
+        flush,
+        ...this.#options,
+      })
       return { level, journal, batch: reusableBatch(level) }
     } catch (error) {
       await level.close()

@@ -44,7 +44,8 @@ export class ReopeningLevel {
   /** Blocks reads from the first attempt to reopen the database until the write settles; otherwise null. */
   #gate: Gate | null = null
   #iterators = 0
-  #onIteratorsClosed: (() => void) | null = null
+  /** Has at most two callbacks: for a reopen, and for a flush. */
+  readonly #onIteratorsClosed: (() => void)[] = []
 
   private constructor(folder: string, open: () => Promise<OpenedLevel>, opened: OpenedLevel) {
     this.#folder = folder
@@ -101,9 +102,15 @@ export class ReopeningLevel {
     }
   }
 
+  /** Resolves once no iterator is open. Each reads only a few pages. */
+  async iteratorsClosed(): Promise<void> {
+    if (this.#iterators > 0) await new Promise<void>((resolve) => this.#onIteratorsClosed.push(resolve))
+  }
+
   async close(): Promise<void> {
     const { level, journal } = this.#opened
     try {
+      await journal.checkJournal()
       await level.close()
     } finally {
       await journal.close()
@@ -127,12 +134,8 @@ export class ReopeningLevel {
     // Check before closing anything, because an open that fails halfway wastes time and leaves files behind.
     await needDescriptors(this.#folder, OPENING_FILES)
     this.#gate ??= closedGate()
-    // Wait for open iterators, which closing would abort. Each reads only a few pages.
-    if (this.#iterators > 0) {
-      await new Promise<void>((resolve) => {
-        this.#onIteratorsClosed = resolve
-      })
-    }
+    // Closing would abort open iterators.
+    await this.iteratorsClosed()
     await this.close()
     this.#opened = await this.#open()
     this.#isRefusing = false
@@ -155,7 +158,7 @@ export class ReopeningLevel {
 
   #end(): void {
     this.#iterators -= 1
-    if (this.#iterators === 0) this.#onIteratorsClosed?.()
+    if (this.#iterators === 0) for (const resolve of this.#onIteratorsClosed.splice(0)) resolve()
   }
 }
 

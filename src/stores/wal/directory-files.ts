@@ -4,6 +4,7 @@ import { constants } from 'node:fs'
 import { join } from 'node:path'
 import type { LogMarkers, LogOpenOptions } from '../../interfaces/log-store.js'
 import { inBackground } from '../../timers.js'
+import { hasCode } from '../../values.js'
 import { DirectoryLock } from '../files/directory-lock.js'
 import { changeFile, ensureDirectory, syncDirectory } from '../files/directory.js'
 import { retryWhileInUse } from '../files/exhaustion.js'
@@ -11,8 +12,8 @@ import { EXACT, fileCall, readSome, writeSome } from '../files/file-calls.js'
 import { syncsWrites } from '../files/file-system.js'
 import { refuseMissingLog } from '../files/log-kind.js'
 import { MarkerFiles } from '../files/marker-files.js'
-import { type Descriptor, namesIn, openDescriptor } from '../files/open-file.js'
-import type { LogFile, LogFiles } from './log-files.js'
+import { type Descriptor, namesIn, openDescriptor, removeFile } from '../files/open-file.js'
+import type { LogFile, SizedFile, WatchedFiles } from './log-files.js'
 
 const OWNER_ONLY = 0o600
 const ZEROS_BYTES = 1024 * 1024
@@ -20,7 +21,7 @@ const A_WHILE_MS = 1_000
 /** O_DSYNC where it is reliable. macOS has the flag, but leaves the data in the disk's cache. */
 const DSYNC = process.platform === 'linux' || process.platform === 'freebsd' ? constants.O_DSYNC : 0
 
-export class DirectoryFiles implements LogFiles {
+export class DirectoryFiles implements WatchedFiles {
   readonly place: string
   readonly markers: LogMarkers
   readonly #directory: string
@@ -82,7 +83,18 @@ export class DirectoryFiles implements LogFiles {
   }
 
   async remove(name: string): Promise<void> {
-    await changeFile(this.#lock, () => fileCall('unlink', join(this.#directory, name)))
+    await changeFile(this.#lock, () => removeFile(join(this.#directory, name)))
+  }
+
+  /**
+   * Resolves to whether another program has deleted, rotated or truncated a file. Its size shows that, because our own
+   * writes never change it. Inode numbers would not, because some file systems change them.
+   */
+  isLost({ name, sizeBytes }: SizedFile): Promise<boolean> {
+    return fileCall('stat', join(this.#directory, name), EXACT).then(
+      ({ size }) => size < sizeBytes,
+      (error: unknown) => hasCode(error, 'ENOENT'),
+    )
   }
 
   newSeed(): number {

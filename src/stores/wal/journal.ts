@@ -4,9 +4,10 @@
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
 import { compactionHeadroomBytes, defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-space.js'
+import { hasCode } from '../../values.js'
 import { isExhaustion } from '../files/exhaustion.js'
 import { BATCH_HEADER_BYTES, BatchEncoder, type Draft, draftOf, stampBatch } from './batch.js'
-import type { LogFile, LogFiles } from './log-files.js'
+import type { LogFile, SizedFile, WatchedFiles } from './log-files.js'
 import { ReadingFiles } from './reading-files.js'
 import type { Piece } from './log-state.js'
 import { encodeMetadata } from './batch-metadata.js'
@@ -49,7 +50,7 @@ export interface JournalEnd {
 }
 
 interface JournalOptions {
-  readonly files: LogFiles
+  readonly files: WatchedFiles
   /** Size of a new segment, bytes. A segment is larger if its first batch needs it. */
   readonly segmentBytes: number
   readonly seed: number
@@ -62,10 +63,7 @@ interface JournalOptions {
 }
 
 /** A segment file whose content is no longer needed, and which can be recycled. */
-export interface Spare {
-  readonly name: string
-  readonly sizeBytes: number
-}
+export type Spare = SizedFile
 
 interface Ready {
   readonly segment: Segment
@@ -132,7 +130,7 @@ export class Journal {
    * Rolls over to `segment + 1`, with space for a batch of `sizeBytes`. The first batch there must carry a checkpoint.
    */
   async advance(sizeBytes: number): Promise<void> {
-    const next = await this.#takeNext(SEGMENT_HEADER_BYTES + sizeBytes + this.#seal.byteLength)
+    const next = await this.takeNext(SEGMENT_HEADER_BYTES + sizeBytes + this.#seal.byteLength)
     // Seal only after the next segment's name is durable, so that a seal without a next segment always means data loss.
     if (this.#end !== null && !this.#end.isSealed) await this.append(this.#seal)
     await this.#file?.close()
@@ -141,6 +139,15 @@ export class Journal {
     this.#options.segments.set(next.segment.header.segment, next.segment)
     const batchNumber = this.#end?.batchNumber ?? 0
     this.#end = { segment: next.segment, offset: SEGMENT_HEADER_BYTES, batchNumber, isSealed: false }
+  }
+
+  /** Resolves to the name of a segment, from number `first` on, that another program has destroyed; null if none. */
+  async lostSegment(first: number): Promise<string | null> {
+    const { files, segments } = this.#options
+    for (const [number, segment] of segments) {
+      if (number >= first && (await files.isLost?.(segment))) return segment.name
+    }
+    return null
   }
 
   /** Appends one batch and resolves once it is durable. */
@@ -248,10 +255,10 @@ export class Journal {
    * Returns the next segment, preparing it if needed. It stays in `#next` until the rollover completes, so that `close`
    * can close it.
    */
-  async #takeNext(sizeBytes: number): Promise<Ready> {
-    const next = await this.#next?.catch(ignoreExhaustion)
+  async takeNext(sizeBytes: number): Promise<Ready> {
+    const next = await this.#next?.catch(ignoreIfRepeatable)
     if (next !== null && next !== undefined) {
-      if (next.segment.sizeBytes >= sizeBytes) return next
+      if (next.segment.sizeBytes >= sizeBytes && !(await this.#options.files.isLost?.(next.segment))) return next
       this.#next = null
       await next.file.close()
     }
@@ -271,9 +278,13 @@ export class Journal {
     let sizeBytes = Math.max(leastBytes, segmentBytes)
     const segment = this.segment + 1
     const name = segmentName(segment)
-    const spare = this.#spares.find((each) => each.sizeBytes === sizeBytes)
+    let spare = this.#spares.find((each) => each.sizeBytes === sizeBytes)
     // Also drop any spare file that already has the new segment's name, because the rename below overwrites it.
     this.#spares = this.#spares.filter((each) => each !== spare && each.name !== name)
+    if (spare !== undefined && (await files.isLost?.(spare))) {
+      await files.remove(spare.name)
+      spare = undefined
+    }
     if (spare === undefined && files.storePlace?.space !== undefined) {
       sizeBytes = Math.max(leastBytes, affordableBytes(sizeBytes, await files.storePlace.space()))
     }
@@ -296,10 +307,10 @@ function affordableBytes(wantedBytes: number, space: VolumeSpace | null): number
 }
 
 /**
- * Ignores a preallocation that failed for lack of descriptors, memory or space; the segment is then created when it is
- * needed. No other failure is retried (H78, H86).
+ * Ignores a preallocation that failed for lack of descriptors, memory or space, or because another program deleted its
+ * file; the segment is then created when it is needed. No other failure is retried (H78, H86).
  */
-function ignoreExhaustion(error: unknown): null {
-  if (isExhaustion(error)) return null
+function ignoreIfRepeatable(error: unknown): null {
+  if (isExhaustion(error) || hasCode(error, 'ENOENT')) return null
   throw error
 }

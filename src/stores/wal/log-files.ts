@@ -2,6 +2,7 @@
 // the simulator substitute its own file system and inject a crash at any operation.
 
 import type { LogMarkers, LogOpenOptions, StateFolders, StorePlace } from '../../interfaces/log-store.js'
+import type { NodeStorePlace } from '../../interfaces/node-log-options.js'
 
 /** One directory, which belongs to one log at a time. */
 export interface LogFiles {
@@ -51,4 +52,17 @@ export interface LogFile {
   /** Writes `bytes` at `position` and resolves once they are durable. The caller must not modify `bytes` until then. */
   write(position: number, bytes: Uint8Array): Promise<void>
   close(): Promise<void>
+}
+
+/** A file's name, and the size with which it was created. */
+export interface SizedFile {
+  readonly name: string
+  readonly sizeBytes: number
+}
+
+/** What a real directory has beyond the public contract, because other programs can change its files. */
+export interface WatchedFiles extends LogFiles {
+  readonly storePlace?: NodeStorePlace | undefined
+  /** Resolves to whether the file's content is gone. Never rejects. */
+  isLost?(file: SizedFile): Promise<boolean>
 }

@@ -22,7 +22,7 @@ import { deferOf } from './deprecated.js'
 import { draftOf } from './batch.js'
 import { DirectoryFiles } from './directory-files.js'
 import type { BatchPosition, Journal } from './journal.js'
-import type { LogFiles } from './log-files.js'
+import type { LogFiles, WatchedFiles } from './log-files.js'
 import { type Change, checkedShape, type LogState, NEW_STATE, restoredLog, stateAfter } from './log-state.js'
 import { encodeMetadata } from './batch-metadata.js'
 import { recover } from './recovery.js'
@@ -49,7 +49,7 @@ export interface WalLogStoreOptions {
 
 /** A durable log in append-only files. */
 export class WalLogStore implements LogStore {
-  readonly #files: LogFiles
+  readonly #files: WatchedFiles
   readonly #segmentBytes: number
   readonly #serial = new Serial()
   #journal: Journal | null = null
@@ -58,6 +58,8 @@ export class WalLogStore implements LogStore {
   #failure: RaftError | null = null
   /** Whether a high-water mark update is already scheduled. */
   #isMarkScheduled = false
+  /** The segment that was current at the last check for lost files. */
+  #checkedSegment = 0
   #isReadOnly = false
 
   /** Does no I/O. Throws RAFT_INVALID_OPTION. */
@@ -181,6 +183,7 @@ export class WalLogStore implements LogStore {
       if (journal === null) return
       try {
         if (this.#isReadOnly) return
+        await this.#checkSegments()
         if (this.#failure === null) await this.#recordHighWaterMark()
         // Append an empty batch on close. Recovery discards a damaged last batch as a torn write, so this ensures that
         // damage to the last entry is reported as corruption, even by an older release.
@@ -208,13 +211,13 @@ export class WalLogStore implements LogStore {
    * - If the disk fails or another process owns the directory, the store rejects every call from then on (H78).
    * - If the machine crashes, recovery either finds the whole batch or discards the torn part (H81).
    */
-  async #commit(change: Change): Promise<void> {
+  async #commit(change: Change, leavesSegment = false): Promise<void> {
     const journal = this.#usable('write')
     const { entries = [] } = change
     const shape = checkedShape(this.#state, change)
 
     let draft = draftOf(encodeMetadata(change), entries)
-    const beginsSegment = !journal.fits(draft.sizeBytes)
+    const beginsSegment = leavesSegment || !journal.fits(draft.sizeBytes)
     const segment = beginsSegment ? journal.segment + 1 : journal.segment
     if (beginsSegment) draft = draftOf(encodeMetadata({ ...change, checkpoint: this.#state }), entries)
 
@@ -249,7 +252,31 @@ export class WalLogStore implements LogStore {
       this.#isMarkScheduled = false
       // Ignore a failure here: it is recorded, and the store's next call rejects with it.
       if (this.#failure === null) this.#serial.run(() => this.#recordHighWaterMark()).catch(() => undefined)
+      void this.#serial.run(() => this.#checkSegments())
     })
+  }
+
+  /**
+   * Continues in a new segment if another program has destroyed one that was written since the last check. The new
+   * segment's checkpoint saves the hard state, and the node's snapshot saves the entries. Never rejects.
+   */
+  async #checkSegments(): Promise<void> {
+    const journal = this.#journal
+    if (journal === null || this.#failure !== null || this.#isReadOnly || this.#files.isLost === undefined) return
+    // Check an idle log too: cleanup jobs delete files that haven't changed, and `close` is too late for a snapshot.
+    this.#scheduleHighWaterMark()
+    const name = await journal.lostSegment(this.#checkedSegment)
+    try {
+      if (name !== null) {
+        this.#files.storePlace?.onFileLost?.(name, this.#state.shape.lastIndex)
+        // Prepare the segment apart from the write, so that a full disk doesn't make the store fail.
+        await journal.takeNext(0)
+        await this.#commit({}, true)
+      }
+      this.#checkedSegment = journal.segment
+    } catch {
+      // The next check tries again. A failed write is recorded, and the store's next call rejects with it.
+    }
   }
 
   async #recordHighWaterMark(): Promise<void> {

@@ -29,6 +29,8 @@ function writerOn(type: number) {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   const folder = tempDirectory('helios-journal-')
   vi.mocked(statfs).mockResolvedValue({ ...fs.statfsSync(folder), type })
+  // The previous test may have checked its journal after its mocks were reset.
+  vi.mocked(openWithoutReserve).mockClear()
   const writer = new JournalWriter(folder, 5, { lock: { guard: (write) => write() } })
   onTestFinished(() => writer.close())
   /** Resolves to the calls that the write sent through the thread pool. */

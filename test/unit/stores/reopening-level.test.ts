@@ -25,7 +25,7 @@ async function openLevel(): Promise<OpenedLevel> {
   const close = async () => void events.push(`close ${number}`)
   const fake = {
     level: { iterator, close, get: async () => Uint8Array.of(number) },
-    journal: { close: async () => {} },
+    journal: { checkJournal: async () => {}, close: async () => {} },
   }
   return fake as unknown as OpenedLevel
 }

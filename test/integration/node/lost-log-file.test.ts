@@ -1,0 +1,150 @@
+// Another program destroys the log files of all members together, on real directories.
+import { cpSync, existsSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { type Logger, MemoryNetwork, RaftNode, type RaftNodeOptions } from 'helios-raft'
+import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'
+import { levelStorage } from 'helios-raft/level'
+import { walStorage } from 'helios-raft/wal'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { Counter } from '../../support/counter.js'
+import { has } from '../../support/facilities.js'
+import { destroyLogFiles, type LogFileFault } from '../../support/log-file-faults.js'
+import { poll } from '../../support/poll.mjs'
+import { recordWarnings } from '../../support/process-warnings.js'
+import { tempDirectory } from '../../support/temp-directory.js'
+import { bySize } from '../../support/test-size.js'
+
+const STORES = { level: levelStorage, wal: walStorage }
+type Store = keyof typeof STORES
+
+const IDS = ['a', 'b', 'c']
+const LOST = /Another program deleted, rotated or truncated .*ake a backup/
+const PATIENT = { timeoutMs: 60_000 }
+
+interface Setup<Machine> {
+  readonly store: Store
+  readonly machine: () => Machine
+  readonly ids?: readonly string[]
+  readonly hasLogger?: boolean
+}
+
+async function start<Machine extends object>(
+  root: string,
+  { store, machine, ids = IDS, hasLogger = true }: Setup<Machine>,
+) {
+  const network = new MemoryNetwork()
+  const members = ids.map((id) => {
+    const reports: string[] = []
+    const warn: Logger['warn'] = (_, text) => void (LOST.test(text) && reports.push(text))
+    const stateMachine = machine()
+    const node = new RaftNode({
+      id,
+      bootstrap: ids.map((member) => ({ id: member, address: member })),
+      stateMachine,
+      transport: network.transport(id),
+      electionTimeoutMs: 300,
+      heartbeatIntervalMs: 50,
+      ...(hasLogger && { logger: { debug() {}, info() {}, warn, error() {} } }),
+      ...STORES[store]({ directory: join(root, id) }),
+    } as RaftNodeOptions<number, number>)
+    onTestFinished(() => node.stop())
+    return { node, machine: stateMachine, reports }
+  })
+  await Promise.all(members.map(({ node }) => node.start()))
+  await Promise.all(members.map(({ node }) => node.ready(PATIENT)))
+  return members
+}
+
+/** Returns a copy of running members' directories, which is what a crash of all of them would leave. */
+function afterCrash(root: string): string {
+  const copy = tempDirectory('helios-crashed-')
+  // Leave out the locks, whose owner is still alive.
+  const filter = (path: string) => !/^(owner|lock)-/.test(basename(path))
+  cpSync(root, copy, { recursive: true, filter })
+  return copy
+}
+
+/** Whether the node has warned, and has taken the snapshot that the warning names, if any. */
+function hasSaved(node: RaftNode<number, number>, report: string | undefined): boolean {
+  return report !== undefined && node.status().snapshotIndex >= Number(/index (\d+)/.exec(report)?.[1] ?? 0)
+}
+
+const CASES = bySize<[Store, LogFileFault][]>({
+  standard: [
+    ['level', 'rotated'],
+    ['wal', 'deleted'],
+  ],
+  full: (['level', 'wal'] as const).flatMap((store) =>
+    (['deleted', 'rotated', 'truncated'] as const).map((fault): [Store, LogFileFault] => [store, fault]),
+  ),
+})
+
+describe.runIf(has('openFileChanges'))('a lost log file', () => {
+  test.each(CASES)(
+    'three members with %sStorage whose log files are %s warn, keep running, and have all writes and their terms after a crash',
+    async (store, fault) => {
+      const root = tempDirectory('helios-lost-')
+      const setup = { store, machine: () => new Counter() }
+      const members = await start(root, setup)
+      const session = await members[0]!.node.openSession(PATIENT)
+      await session.propose(1, PATIENT)
+
+      destroyLogFiles(root, fault)
+      await poll(
+        async () => {
+          await session.propose(1, PATIENT)
+          return members.every(({ node, reports }) => hasSaved(node, reports[0]))
+        },
+        { retryOnError: false, intervalMs: 50, ...PATIENT },
+      )
+      const { result: total, index, term } = await session.propose(1, PATIENT)
+      // A member writes this entry only after its flush.
+      await poll(() => members.every(({ node }) => node.status().persistedIndex >= index), PATIENT)
+      expect(members.map(({ reports }) => reports.length)).toEqual([1, 1, 1])
+
+      const crashed = afterCrash(root)
+      await Promise.all(members.map(({ node }) => node.stop()))
+      const restarted = await start(crashed, setup)
+      expect(restarted.map(({ machine }) => machine.total)).toEqual([total, total, total])
+      for (const { node } of restarted) expect(node.status().currentTerm).toBeGreaterThan(term)
+    },
+  )
+
+  test('an idle node with walStorage and no logger prints the warning, and retries a snapshot that fails', {
+    tags: 'slow',
+  }, async () => {
+    const printed = vi.spyOn(console, 'error').mockImplementation(() => {})
+    onTestFinished(() => printed.mockRestore())
+    const root = tempDirectory('helios-lost-')
+    const setup = { store: 'wal', machine: () => new Counter(), ids: ['a'], hasLogger: false } as const
+    const { node, machine } = (await start(root, setup))[0]!
+    const { index } = await node.propose(7)
+    vi.spyOn(machine, 'snapshot').mockImplementationOnce(() => {
+      throw new Error('not now')
+    })
+
+    destroyLogFiles(root, 'truncated')
+    await poll(() => node.status().snapshotIndex >= index, PATIENT)
+    expect(printed.mock.calls.flat()).toEqual([expect.stringMatching(LOST), expect.stringContaining('Snapshot failed')])
+    await node.stop()
+    expect((await start(root, setup))[0]!.machine.total).toBe(7)
+  })
+
+  test('a LevelState and its log keep all keys if their journals are rotated just before a clean stop', async () => {
+    const warnings = recordWarnings()
+    const root = tempDirectory('helios-lost-')
+    const open = async () => {
+      const member = (await start(root, { store: 'level', machine: () => new LevelState(), ids: ['a'] }))[0]!
+      return { ...member, db: new ReplicatedLevel({ node: member.node, machine: member.machine }, 'db') }
+    }
+    await open().then(({ node }) => node.stop())
+    const { node, db, reports } = await open()
+    await db.put('key', 'value')
+    await node.takeSnapshot()
+
+    const paths = destroyLogFiles(root, 'rotated')
+    await node.stop()
+    expect([paths.filter(existsSync), reports.length, warnings]).toEqual([[], 1, [expect.stringMatching(LOST)]])
+    expect(await (await open()).db.get('key')).toBe('value')
+  })
+})
