@@ -7,7 +7,6 @@
 import { assert } from './assert.js'
 import type { Core } from './core.js'
 import { largestConfigurationBytes } from './configuration-codec.js'
-import { sendHeartbeat } from './heartbeat.js'
 import { withMemberTags } from './member-tags.js'
 import { appendConfiguration, boundToStores, dropRemovedPeers } from './members.js'
 import {
@@ -28,15 +27,13 @@ import { nextStateVersion } from './state-version.js'
 import { isSilentTooLong } from './timers.js'
 import { transferBeforeLeaving } from './transfer.js'
 import type { Configuration, Member, NodeId } from './types.js'
+import { confirmVoters, hasFullDisk } from './voter-confirmation.js'
 
 /** Maximum number of catch-up rounds for a learner. The log keeps growing during each round (thesis §4.2.1). */
 export const CATCH_UP_ROUNDS = 10
 
 /** Number of election timeouts without a response from a learner after which the change fails. */
 export const SILENT_TIMEOUTS = 10
-
-/** Number of election timeouts within which the future voters must confirm a change of voters. */
-const CONFIRMATION_TIMEOUTS = 2
 
 /** Number of election timeouts without contact from the requesting node after which the change is dropped. */
 export const ABANDONED_TIMEOUTS = 5
@@ -274,9 +271,12 @@ function catchUp(core: Core, change: Change, current: Configuration): void {
   state.change = caughtUp
   if (catchUps.some(({ round }) => round > 0)) return
   const changesVoters = votersThatDiffer(current.members, change.wanted) > 0
-  if (options.confirmsVoterChanges && changesVoters && !change.force) confirmVoters(core, caughtUp, current)
-  else if (hasReachableQuorum(core, change, current)) appendWanted(core, change, current)
-  else endChange(core, 'noQuorum')
+  const mustConfirm = options.confirmsVoterChanges && changesVoters && !change.force
+  const hasQuorum = mustConfirm ? confirmVoters(core, caughtUp) : hasReachableQuorum(core, change, current)
+  if (hasQuorum === null) return
+  if (hasQuorum) return appendWanted(core, caughtUp, current)
+  const fullVoter = votersOf(change.wanted).find((id) => hasFullDisk(core, id))
+  endChange(core, 'noQuorum', fullVoter)
 }
 
 function nextRound({ state, options, rules }: Core, each: CatchUp): CatchUp {
@@ -284,34 +284,6 @@ function nextRound({ state, options, rules }: Core, each: CatchUp): CatchUp {
   if (each.round === 0 || matchIndex < each.upTo) return each
   if (rules.isFastEnough(state.now - each.startedAt, options.electionTimeoutMs)) return { ...each, round: 0 }
   return { id: each.id, round: each.round + 1, upTo: state.log.lastIndex, startedAt: state.now }
-}
-
-/**
- * Appends a change of voters once a majority of the future voters has confirmed a new heartbeat round. The entry takes
- * effect immediately, so without that majority nothing could commit again, not even a change back. The arrival of a
- * response is no proof, because its sender may have died before the change was requested. A voter must also have the
- * committed entries, because one with a full or hung disk still answers heartbeats.
- */
-function confirmVoters(core: Core, change: Change, current: Configuration): void {
-  const { state, options } = core
-  const voters = votersOf(change.wanted)
-  let { confirmation } = change
-  if (confirmation === undefined) {
-    state.readRound += 1
-    confirmation = { round: state.readRound, index: state.commitIndex, sentAt: state.now }
-    state.change = { ...change, confirmation }
-    // The scheduled heartbeats repeat the round if these are lost.
-    for (const [peer, progress] of state.progress) if (voters.includes(peer)) sendHeartbeat(core, peer, progress)
-  }
-  const { round, index, sentAt } = confirmation
-  const confirmedVoters = voters.filter((id) => {
-    if (id === options.id) return state.persistedIndex >= index
-    const progress = state.progress.get(id)
-    return progress !== undefined && progress.confirmedRound >= round && progress.matchIndex >= index
-  })
-  const waitedMs = state.now - Math.max(sentAt, state.quorumCheckSince)
-  if (confirmedVoters.length > voters.length / 2) appendWanted(core, change, current)
-  else if (waitedMs >= CONFIRMATION_TIMEOUTS * options.electionTimeoutMs) endChange(core, 'noQuorum')
 }
 
 function appendWanted(core: Core, change: Change, current: Configuration): void {

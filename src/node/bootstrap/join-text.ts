@@ -10,7 +10,7 @@ export const NO_ADDRESS_TEXT =
   "the leader can't dial this node, which doesn't know its own address: implement Transport.address, or list this node in the option addresses"
 
 /** Explains the leader's refusal of the node at the address `own`. */
-export function explainRefusal(leader: NodeId, own: string, { outcome, problem }: MembershipResponse): string {
+export function explainRefusal(leader: NodeId, own: string, { outcome, problem, member }: MembershipResponse): string {
   switch (outcome) {
     case 'done':
       return `'${leader}' still lists this id with another store: that member must be removed first`
@@ -23,6 +23,7 @@ export function explainRefusal(leader: NodeId, own: string, { outcome, problem }
     case 'tooSlow':
       return 'this node does not catch up: the log grows faster than this node can receive it'
     case 'noQuorum':
+      if (member !== '') return `'${leader}' is the leader, but can't add a voter while the disk of '${member}' is full`
       return `'${leader}' is the leader, but can't reach enough voters to add another voter`
     default:
       return `'${leader}' could not finish the change (${outcome})`

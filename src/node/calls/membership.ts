@@ -242,11 +242,16 @@ export class Membership {
           'RAFT_TIMEOUT',
           `'${member}' did not catch up in ${CATCH_UP_ROUNDS} rounds, the last of them within ${electionTimeoutMs} ms: it stays a learner; ask again when it has caught up further, or under less load`,
         )
-      case 'noQuorum':
+      case 'noQuorum': {
+        const problem =
+          member === ''
+            ? `fewer than a majority of the remaining voters were heard from within ${electionTimeoutMs} ms: first bring them back, or remove those that don't answer; a voter that lags and isn't catching up doesn't count either`
+            : `the disk of '${member}' is full, and too few of the other future voters confirmed the change: first free space on that disk, or remove '${member}'`
         return new RaftError(
           'RAFT_INVALID_CONFIGURATION',
-          `fewer than a majority of the remaining voters were heard from within ${electionTimeoutMs} ms: first bring them back, or remove those that don't answer; a voter that lags or can't write to its disk doesn't count either; with force the change is made anyway, and nothing may commit until they are back`,
+          `${problem}; with force the change is made anyway, and nothing may commit until they are back`,
         )
+      }
       case 'cancelled':
         return new RaftError(
           'RAFT_ABORTED',

@@ -5,13 +5,12 @@ import { SPACE_REPORTS_SINCE } from '../../codec/message-layout.js'
 import type { SpaceReport } from '../../core/messages.js'
 import { heardAt, isResponsive } from '../../core/progress.js'
 import type { NodeId, Term } from '../../core/types.js'
+import { EXPIRY_TIMEOUTS } from '../../core/voter-confirmation.js'
 import { MARGIN_SHARE } from '../../interfaces/volume-space.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** An added byte is stored twice: in the log, and in a state on disk or a snapshot. */
 export const STORED_COPIES = 2
-/** A report expires after this many election timeouts. */
-const EXPIRY_TIMEOUTS = 4
 /** The share of its reserve that a leader may use while it hands over to a voter with more space. */
 const HANDOVER_SHARE = 1 / 2
 const UNLIMITED = Number.POSITIVE_INFINITY

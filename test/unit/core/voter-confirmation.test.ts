@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { commitsWithout } from '../../../src/core/large-messages.js'
 import { successorOf } from '../../../src/core/storage-stall.js'
 import { CoreCluster, ofType, to } from '../../support/core-cluster.js'
-import { SoloCore } from '../../support/solo-core.js'
+import { appendResponse, heartbeatResponse, SoloCore } from '../../support/solo-core.js'
 
 function ledByA(voters = 'abc', learners = '', confirmsVoterChanges = true) {
   const cluster = new CoreCluster({ voters: [...voters], learners: [...learners], confirmsVoterChanges })
@@ -108,6 +108,119 @@ describe('confirming a change of voters', () => {
     const { leader } = ledByA(voters, 'd', confirms)
     leader.change('remove', [id], force)
     expect(leader.state.log.lastIndex).toBe(2)
+  })
+})
+
+describe('a change of voters that depends on a lagging voter', () => {
+  /** Asks to remove b, while c lacks the entries 2 to 11. `run` passes time in which `alive` answer heartbeats. */
+  function removeB({ voters = 'abc', isCompacted = false } = {}) {
+    const leader = new SoloCore({ voters: [...voters], confirmsVoterChanges: true })
+    const followers = [...voters.slice(1)]
+    leader.becomeLeader(followers)
+    leader.propose(...'0123456789')
+    for (const id of followers) leader.acknowledge(id, id === 'c' ? 1 : 11)
+    if (isCompacted) {
+      // The leader keeps no entries for a peer that has been silent for an election timeout.
+      leader.clock += 100
+      leader.acknowledge('b', 11)
+      leader.takeSnapshot()
+      leader.receive('c', appendResponse({ term: 1, index: 11, outcome: 'mismatch', hintIndex: 1, hintTerm: 1 }))
+    }
+    leader.change('remove', ['b'])
+    const run = (ms: number, alive = followers): void => {
+      for (let left = ms; left > 0; left -= 10) {
+        leader.tick(10)
+        const { readRound: round, progress } = leader.state
+        for (const id of alive) {
+          leader.receive(id, heartbeatResponse({ term: 1, round, index: progress.get(id)?.matchIndex ?? 0 }))
+        }
+      }
+    }
+    return { leader, run }
+  }
+
+  it('a change of voters waits for a voter that is gaining, and not for entries committed meanwhile', () => {
+    const { leader, run } = removeB()
+    for (let index = 2; index <= 11; index++) {
+      leader.propose('x')
+      leader.acknowledge('b', leader.state.log.lastIndex)
+      run(150)
+      expect([leader.voters, leader.changes]).toEqual(['abc/', []])
+      leader.acknowledge('c', index)
+    }
+    run(10)
+    expect(leader.voters).toBe('ac/')
+  })
+
+  it('a change of voters fails within four election timeouts after a lagging voter stops gaining', () => {
+    const { leader, run } = removeB()
+    leader.acknowledge('c', 2)
+    run(390)
+    expect(leader.changes).toEqual([])
+    run(10)
+    expect(leader.changes).toMatchObject([{ reason: 'noQuorum' }])
+  })
+
+  it('a voter that dies while a change of voters waits for another no longer confirms that change', () => {
+    const { leader, run } = removeB({ voters: 'abcde' })
+    run(10, ['b', 'c', 'd'])
+    for (let index = 2; index <= 11; index++) {
+      run(50, ['b', 'c'])
+      leader.acknowledge('c', index)
+    }
+    run(400, ['b', 'c'])
+    expect([leader.voters, leader.changes]).toMatchObject(['abcde/', [{ reason: 'noQuorum' }]])
+  })
+
+  it.each([
+    { step: 'receives', waits: true },
+    { step: 'restores', waits: true },
+    { step: 'stores nothing of', waits: false },
+  ])('a change of voters that needs a voter which $step a snapshot waits: $waits', ({ step, waits }) => {
+    const { leader, run } = removeB({ isCompacted: true })
+    const { state, transfer } = leader.state.progress.get('c')!
+    expect(state).toBe('snapshot')
+    for (let chunk = 1; chunk <= 10; chunk++) {
+      run(100)
+      const offset = step === 'receives' ? chunk : 0
+      const response = { term: 1, addedAt: 0, transfer, outcome: 'continue', offset, index: 0 } as const
+      leader.receive('c', { type: 'installSnapshotResponse', ...response })
+      if (step === 'restores') leader.receive('c', appendResponse({ term: 1, index: 11, outcome: 'busy' }))
+    }
+    expect(leader.changes).toMatchObject(waits ? [] : [{ reason: 'noQuorum' }])
+  })
+})
+
+describe('a change of voters that depends on a voter with a full disk', () => {
+  const FULL = { type: 'spaceReport', term: 1, isAnnouncement: false, isFull: true, spareBytes: 0 } as const
+
+  it.each([
+    { ageMs: 399, counts: false },
+    { ageMs: 400, counts: true },
+  ])('a voter that reported a full disk $ageMs ms ago confirms a change of voters: $counts', ({ ageMs, counts }) => {
+    const { cluster, leader } = ledByA()
+    leader.receive('c', FULL)
+    cluster.run(ageMs)
+    leader.change('remove', ['b'])
+    cluster.settle()
+    expect(leader.voters).toBe(counts ? 'ac/' : 'abc/')
+  })
+
+  it('a voter confirms a waiting change of voters as soon as it reports space again', () => {
+    const { cluster, leader } = ledByA()
+    leader.receive('c', FULL)
+    leader.change('remove', ['b'])
+    cluster.run(100)
+    leader.receive('c', { ...FULL, isFull: false })
+    expect(leader.voters).toBe('ac/')
+  })
+
+  it.each([0, 2])('a leader of term 1 ignores a report of a full disk from term %i', (term) => {
+    const { cluster, leader } = ledByA()
+    leader.receive('c', { ...FULL, term })
+    leader.change('remove', ['b'])
+    cluster.settle()
+    expect(leader.voters).toBe('ac/')
   })
 })
 

@@ -1,0 +1,75 @@
+// Confirms that a majority of the future voters can store entries, before the leader appends a change of voters. That
+// entry takes effect immediately, so without such a majority nothing could commit again, not even a change back. A disk
+// that hangs in an idle cluster goes unnoticed, like one that fails just after the change.
+import type { Core } from './core.js'
+import { sendHeartbeat } from './heartbeat.js'
+import { votersOf } from './membership-change.js'
+import type { SpaceReport } from './messages.js'
+import type { Change } from './state.js'
+import type { LogIndex, NodeId } from './types.js'
+
+/** Number of election timeouts within which the future voters must confirm a heartbeat round. */
+const CONFIRMATION_TIMEOUTS = 2
+
+/** A report of disk space expires after this many election timeouts. */
+export const EXPIRY_TIMEOUTS = 4
+
+/**
+ * Returns whether a majority of the future voters has confirmed a new heartbeat round, or null to keep waiting. The
+ * arrival of a response is no proof, because its sender may have died before the change was requested. A voter must
+ * also have the committed entries and disk space, because one with a full or hung disk still answers heartbeats.
+ */
+export function confirmVoters(core: Core, change: Change): boolean | null {
+  const { state, options } = core
+  const voters = votersOf(change.wanted)
+  const { round, index, sentAt, positions } = change.confirmation ?? startRound(core, change, state.commitIndex)
+  const confirmedVoters = voters.filter((id) => {
+    if (id === options.id) return state.persistedIndex >= index
+    const progress = state.progress.get(id)
+    if (progress === undefined || hasFullDisk(core, id)) return false
+    return progress.confirmedRound >= round && progress.matchIndex >= index
+  })
+  if (confirmedVoters.length > voters.length / 2) return true
+  const waitedMs = state.now - Math.max(sentAt, state.quorumCheckSince)
+  if (waitedMs < CONFIRMATION_TIMEOUTS * options.electionTimeoutMs) return null
+  const isGaining = (id: NodeId, at: number): boolean => {
+    const progress = state.progress.get(id)
+    // A peer that is restoring a snapshot acknowledges nothing, and responds with `busy`.
+    if (progress?.state === 'snapshot' && progress.busyAt > sentAt) return true
+    return (progress?.matchIndex ?? state.persistedIndex) < index && positionOf(core, id) !== positions?.[at]
+  }
+  if (!voters.some(isGaining)) return false
+  // The others must confirm again, because they may die during a long wait. The index stays, so that the wait ends.
+  startRound(core, change, index)
+  return null
+}
+
+function startRound(core: Core, change: Change, index: LogIndex): NonNullable<Change['confirmation']> {
+  const { state } = core
+  const voters = votersOf(change.wanted)
+  state.readRound += 1
+  const positions = voters.map((id) => positionOf(core, id))
+  const confirmation = { round: state.readRound, index, sentAt: state.now, positions }
+  state.change = { ...change, confirmation }
+  // The scheduled heartbeats repeat the round if these are lost.
+  for (const [peer, progress] of state.progress) if (voters.includes(peer)) sendHeartbeat(core, peer, progress)
+  return confirmation
+}
+
+/** Returns a number that changes whenever the member stores entries or a chunk of a snapshot. */
+function positionOf({ state }: Core, id: NodeId): number {
+  const progress = state.progress.get(id)
+  return progress === undefined ? state.persistedIndex : progress.matchIndex + progress.transferOffset
+}
+
+/** Leader only: records whether a follower's disk is full. */
+export function handleSpaceReport({ state }: Core, from: NodeId, { term, isFull }: SpaceReport): void {
+  const progress = state.progress.get(from)
+  if (progress !== undefined && term === state.currentTerm) progress.fullAt = isFull ? state.now : undefined
+}
+
+/** Returns whether the peer's latest report, if it hasn't expired, says that its disk is full. False for this node. */
+export function hasFullDisk({ state, options }: Core, id: NodeId): boolean {
+  const fullAt = state.progress.get(id)?.fullAt
+  return fullAt !== undefined && state.now - fullAt < EXPIRY_TIMEOUTS * options.electionTimeoutMs
+}
