@@ -3,6 +3,7 @@ import { RaftError } from '../errors.js'
 import type { StateMachine } from '../interfaces/state-machine.js'
 import { orderedProposers } from '../node/layer-access.js'
 import type { CallOptions } from '../node/options/call-options.js'
+import { ignore } from '../node/platform/promises.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import { applicationOfNode } from '../node/reporting/application-status.js'
 import { checkKeys, isOptions, oneOf, refuse, show } from '../option-checks.js'
@@ -66,6 +67,8 @@ export class LocalCluster implements Cluster {
   readonly #onClosed: (() => void) | undefined
   readonly #drains: (() => Promise<unknown> | null)[] = [() => this.#queues.drain(), () => this.#jobs.drain()]
   #closed: Promise<void> | null = null
+  /** The check whether this process may leave, while it is in progress. */
+  #leaveCheck: Promise<void> | null = null
   #isLeaving = false
 
   /** The engine needn't have been started: the first call to the cluster starts it. */
@@ -200,13 +203,15 @@ export class LocalCluster implements Cluster {
 
   async close(options: CloseOptions = {}): Promise<void> {
     const leave = leaveIn(options)
+    if (leave) {
+      if (this.#closed === null) this.#leaveCheck ??= this.#checkLeave()
+      await this.#leaveCheck
+    }
     if (this.#closed === null) {
-      if (leave) this.#members.checkLeave()
-      this.#isLeaving = leave
       // Closing aborts signals synchronously, and their listeners may re-enter this method, so set `#closed` first.
       let follow: (closed: Promise<void>) => void = () => {}
       this.#closed = new Promise((resolve) => (follow = resolve))
-      follow(this.#close(leave, this.#closed).finally(this.#onClosed))
+      follow(this.#close(this.#closed).finally(this.#onClosed))
     }
     // If leaving the cluster fails, only the `close` call that passed `leave` rejects; other `close` calls resolve.
     if (!leave) return this.#closed.catch((error: unknown) => (this.#isLeaving ? undefined : Promise.reject(error)))
@@ -220,16 +225,23 @@ export class LocalCluster implements Cluster {
     await this.close()
   }
 
+  async #checkLeave(): Promise<void> {
+    await this.#members.confirmLeave().finally(() => (this.#leaveCheck = null))
+    this.#isLeaving = true
+  }
+
   /** Shuts down in order: running jobs, then tasks and locks, then the vote, then leadership and the node. */
-  async #close(leaves: boolean, closed: Promise<void>): Promise<void> {
+  async #close(closed: Promise<void>): Promise<void> {
     const drained = this.#drains.flatMap((drain) => drain() ?? [])
     // If there are no running jobs to wait for, skip the `await`, so that the `close` call aborts the tasks' signals
     // synchronously.
     if (drained.length > 0) await Promise.all(drained)
     await this.#engine.close(closed)
     this.#queues.leave()
+    // A plain `close` doesn't cancel an earlier request to leave, and closes even if that is refused.
+    if (this.#leaveCheck !== null) await this.#leaveCheck.catch(ignore)
     try {
-      await this.#members.close(leaves)
+      await this.#members.close(this.#isLeaving)
     } finally {
       await this.node.stop()
     }

@@ -189,8 +189,8 @@ export interface Cluster extends AsyncDisposable {
    * `shrinkOnClose` is set. Aborted tasks get one second to finish; after that, other processes may take over even if
    * the tasks are still running. Pending calls reject with RAFT_STOPPED.
    * @throws RaftError only with `leave`. RAFT_INVALID_CONFIGURATION: the remaining members could not continue, and
-   * nothing was closed. RAFT_TIMEOUT: this process is closed, but may still be a member. RAFT_STOPPED: it was already
-   * closed without `leave`
+   * this call closed nothing. RAFT_TIMEOUT: this process is closed, but may still be a member. RAFT_STOPPED: it was
+   * already closed without `leave`
    */
   close(options?: CloseOptions): Promise<void>
 }
@@ -214,6 +214,7 @@ export interface Writes {
 export interface CloseOptions {
   /**
    * Leaves the cluster permanently: this process is removed, and gives up its vote even if no spare can take it over.
+   * A voter begins to close only after a majority of the remaining voters has answered.
    * @defaultValue false
    */
   readonly leave?: boolean | undefined

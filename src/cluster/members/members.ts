@@ -4,14 +4,15 @@ import { RaftError } from '../../errors.js'
 import type { Engine } from '../engine/engine.js'
 import type { CurrentHealth } from '../deprecated.js'
 import type { CallOptions } from '../../node/options/call-options.js'
+import { layerAccess } from '../../node/layer-access.js'
 import { excludedIds } from '../state/excluded.js'
 import { Autopilot } from './autopilot.js'
 import { exclude, readmit } from './exclusion.js'
 import { Readiness } from './readiness.js'
 import { fewVotersWarning, healthOf, quoteIds, withStuckTasks } from './health.js'
 import type { MemberTags } from '../../node/options/member-tags.js'
-import { votersIn } from './member-health.js'
-import { MemberMonitor } from './monitor.js'
+import { type MemberHealth, votersIn } from './member-health.js'
+import { MemberMonitor, type MembersView } from './monitor.js'
 import { SelfRegistration } from './self-registration.js'
 import { MIN_VOTERS } from './shrinking.js'
 import { failureTolerance } from '../../node/reporting/failure-tolerance.js'
@@ -21,6 +22,11 @@ import { failureTolerance } from '../../node/reporting/failure-tolerance.js'
  * respond.
  */
 const EXCLUSION_TIMEOUT = 3
+/** How long a leaving voter waits for its own no-op, in ms. It may be leaving because it can't apply entries. */
+const NO_OP_MS = 1_000
+/** The waits for the other voters to store that no-op double from the first to the last, in ms: about 4 s in all. */
+const FIRST_WAIT_MS = 125
+const LAST_WAIT_MS = 2_000
 
 /**
  * Manages the cluster's membership for this process. Create it before the node starts, so that it sees every log entry.
@@ -59,12 +65,13 @@ export class Members {
   }
 
   /** @throws RaftError if the cluster could not continue without this process */
-  checkLeave(): void {
+  async confirmLeave(): Promise<void> {
     const { id } = this.#monitor.engine.node
-    const problem = this.#problemWithout(id)
-    if (problem !== null) {
-      throw new RaftError('RAFT_INVALID_CONFIGURATION', `'${id}' can't leave: ${problem}, or close without leave`)
-    }
+    let problem = this.#problemWithout(id)
+    if (problem === null && (await this.#doOthersAnswer())) return
+    // By now, this process may know which voters are down.
+    problem ??= this.#problemWithout(id) ?? 'too few of the other voters answer. Start or repair them first'
+    throw new RaftError('RAFT_INVALID_CONFIGURATION', `'${id}' can't leave: ${problem}, or close without leave`)
   }
 
   /** See `Cluster.exclude`. */
@@ -112,19 +119,73 @@ export class Members {
     })
   }
 
+  /**
+   * Returns whether enough of the other voters store a new entry to continue without this process. The members' health
+   * can't tell, because a voter that was killed looks alive for seconds.
+   */
+  async #doOthersAnswer(): Promise<boolean> {
+    const { engine } = this.#monitor
+    const { node, liveness } = engine
+    const { suffrage, lastIndex } = node.status()
+    // A voter that stores no entries contributes to no commit, and couldn't propose the no-op.
+    if (suffrage !== 'voter' || layerAccess.get(node)?.refusesWrites()) return true
+    let index = lastIndex + 1
+    const applied = engine.tick().then(() => (index = node.status().lastApplied))
+    await liveness.waiters.settled(applied, { timeoutMs: NO_OP_MS })
+    let count = 0
+    for (let timeoutMs = FIRST_WAIT_MS; ; timeoutMs *= 2) {
+      // The voters may change during the wait.
+      const needed = replicasToLeave(this.#monitor.view(), index)
+      if (count >= needed) return true
+      // Wait once more if no leader has answered, because an election may be in progress.
+      if (timeoutMs > (count === 0 ? 2 : 1) * LAST_WAIT_MS) return false
+      // This fails if the node has stopped or was removed, and closing it then costs no vote.
+      count = await node.replicas(index, needed, { timeoutMs }).catch(() => Number.POSITIVE_INFINITY)
+    }
+  }
+
   /** Returns why the cluster couldn't continue without this member, and how to fix that; null if it could continue. */
   #problemWithout(id: string): string | null {
-    const { memberHealth, voterTarget } = this.#monitor.view()
-    const others = memberHealth.filter((one) => one.id !== id && !one.isExcluded)
-    const voters = others.filter(({ votes }) => votes)
+    const membersView = this.#monitor.view()
+    const { memberHealth } = membersView
+    const voters = otherVoters(membersView, id)
     const isVoter = memberHealth.some((one) => one.id === id && one.votes)
-    const spares = others.filter(({ votes, tags, isResponsive }) => !votes && tags?.votes === 'may' && isResponsive)
-    // A member with `leadership: 'avoid'` (a tiebreaker) can't replace the last voter, unless the option `voters` is 1.
-    const hasSpare = spares.some(({ tags }) => voters.length > 0 || voterTarget === 1 || tags?.leadership !== 'avoid')
+    const hasSpare = sparesFor(membersView, id).length > 0
     if (!isVoter || hasSpare || failureTolerance(voters, ({ isResponsive }) => isResponsive) >= 0) return null
     if (voters.length === 0) return 'it is the last voter. Start another process with a directory first'
     const down = voters.filter(({ isResponsive }) => !isResponsive).map((voter) => voter.id)
     const why = `the others would have no majority while ${quoteIds(down)} ${down.length === 1 ? 'is' : 'are'} down`
     return `${why}. Start ${quoteIds(down, ' or ')} first`
   }
+}
+
+/** Returns how many voters must have stored entry `index` before this process may leave. */
+function replicasToLeave(membersView: MembersView, index: number): number {
+  const { id, suffrage, configuration, peers, persistedIndex } = membersView.status
+  if (suffrage !== 'voter') return 0
+  // Only the leader knows whether a spare has the entry.
+  const hasSpare = sparesFor(membersView, id).some(
+    (spare) => !peers.some((peer) => peer.id === spare.id && peer.matchIndex < index),
+  )
+  const half = votersIn(configuration).length / 2
+  // The count doesn't say which voters have the entry, so it must allow for this one.
+  return (hasSpare ? Math.floor(half) : Math.ceil(half)) + Number(persistedIndex >= index)
+}
+
+function otherVoters({ memberHealth }: MembersView, id: string): readonly MemberHealth[] {
+  return memberHealth.filter((one) => one.votes && one.id !== id && !one.isExcluded)
+}
+
+/** Returns the members that could take over the vote of `id`. */
+function sparesFor(membersView: MembersView, id: string): readonly MemberHealth[] {
+  // A member with `leadership: 'avoid'` (a tiebreaker) can't replace the last voter, unless the option `voters` is 1.
+  const allowsTiebreaker = otherVoters(membersView, id).length > 0 || membersView.voterTarget === 1
+  return membersView.memberHealth.filter(
+    ({ votes, tags, isResponsive, isExcluded }) =>
+      !votes &&
+      tags?.votes === 'may' &&
+      isResponsive &&
+      !isExcluded &&
+      (allowsTiebreaker || tags.leadership !== 'avoid'),
+  )
 }

@@ -103,13 +103,19 @@ describe('close', () => {
   })
 
   it.each([0, 200, 400])(
-    'a process that leaves %i ms after the leader was killed keeps its vote, and restores the majority when it is reopened',
+    'a leaving process whose task ends %i ms after the leader was killed keeps its vote, and restores the majority when it is reopened',
     async (ms) => {
       await sim.bootstrap(['a', 'b', 'c'])
       const [leaving = '', staying = ''] = sim.followers
+      let endTask: (() => void) | undefined
+      sim.of(leaving).lead('role', () => new Promise<void>((resolve) => (endTask = resolve)))
+      await sim.until(() => endTask !== undefined)
+      const refused = expect(sim.of(leaving).close({ leave: true })).rejects.toThrow(`start '${leaving}' again`)
+      await sim.until(() => sim.of(leaving).health().isClosing === true)
       await sim.kill(sim.leader.node.id)
       await sim.run(ms)
-      await expect(sim.close(leaving, { leave: true })).rejects.toThrow(`start '${leaving}' again`)
+      endTask?.()
+      await sim.settled(refused)
       await sim.open(leaving)
       await sim.settled(sim.of(staying).map('m').set('k', 1))
       expect(sim.voters).toEqual(['a', 'b', 'c'])
