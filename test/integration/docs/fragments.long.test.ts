@@ -92,6 +92,27 @@ const storage = { ...memoryStorage(), logger }`,
     after: 'console.log(node.status().role)',
     printed: /^(follower|leader)\n$/,
   },
+  {
+    // Replaces every member in turn, always the leader if it hasn't been replaced yet.
+    page: 'docs/how-to/change-the-members.md',
+    part: 'node.waitFor(',
+    before: `${NODES}
+const old = await Promise.all(founders.map((member) => start(member, { bootstrap: founders })))
+await Promise.all(old.map((each) => each.waitFor(({ faultTolerance, ready, role }) => ready && (role !== 'leader' || faultTolerance === 1))))
+const replaced = []
+while (old.length > 0) {
+const [stopped] = old.splice(Math.max(0, old.findIndex((each) => each.isLeader)), 1)
+await stopped.stop()
+const other = replaced[0] ?? old[0]
+await other.removeMember(stopped.id, { timeoutMs: 10_000 })
+const member = founders.find(({ id }) => id === stopped.id)
+const node = await start(member, { join: founders.find(({ id }) => id === other.id).address })`,
+    after: `console.log(node.status().configuration.members.map(({ suffrage }) => suffrage).join())
+replaced.push(node)
+}
+console.log((await replaced[0].propose(7)).result)`,
+    printed: /^(voter,voter,voter\n){3}7\n$/,
+  },
 ]
 
 it.each(fragments)('$page: $part', async ({ page, part, before, after, printed }) => {
