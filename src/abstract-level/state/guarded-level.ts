@@ -5,6 +5,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Level } from 'level'
 import { RaftError } from '../../errors.js'
+import type { ReserveOptions } from '../../node/disks/open-context.js'
 import { ensureDirectory } from '../../stores/files/directory.js'
 import { needDescriptors, retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { volumeSpaceOf } from '../../stores/files/space.js'
@@ -22,7 +23,7 @@ import type { Database, Operation, Tables, WriteOptions } from './database.js'
 import { writeEncoded } from './encoded-writes.js'
 import { levelTables } from './level-tables.js'
 
-export interface GuardedLevelOptions {
+export interface GuardedLevelOptions extends ReserveOptions {
   /** Size of LevelDB's cache of uncompressed blocks. */
   readonly cacheBytes: number
   /**
@@ -30,8 +31,6 @@ export interface GuardedLevelOptions {
    * verified.
    */
   readonly verifiedBytes: number
-  /** The node's disk reserve; undefined for the default. */
-  readonly reserveBytes?: number | undefined
 }
 
 const MIB = 1024 * 1024
@@ -80,14 +79,14 @@ export class GuardedLevel implements Database {
   /** Set once a write has failed. It may have left part of a record in the journal, which would hide later writes. */
   #failure: { readonly error: unknown } | null = null
 
-  private constructor(location: string, tuning: Tuning, opened: Opened, reserveBytes: number | undefined) {
+  private constructor(location: string, tuning: Tuning, opened: Opened, reserve: ReserveOptions) {
     this.location = location
     this.#tuning = tuning
     this.#opened = opened
     this.tables = levelTables(location, {
+      ...reserve,
       level: () => this.reader,
       tableBytes: tuning.maxFileSize,
-      reserveBytes,
       around: (compact) => this.#opened.journal.compact(compact),
     })
   }
@@ -112,7 +111,7 @@ export class GuardedLevel implements Database {
       await writeFile(join(location, STARTS), '.'.repeat(isSuspect ? 1 : crashes + 1))
       return await openVerified(location, verified, tuning)
     }, lacksFiles)
-    return new GuardedLevel(location, tuning, opened, reserveBytes)
+    return new GuardedLevel(location, tuning, opened, options)
   }
 
   get reader(): Level<string, Buffer> {

@@ -65,7 +65,7 @@ export class LevelDatabases implements Databases {
   }
 
   openScratch(): Promise<Database> {
-    return openScratchLevel(this.#nextLocation(), this.#options.reserveBytes)
+    return openScratchLevel(this.#nextLocation(), this.#options)
   }
 
   async makeCurrent(database: Database): Promise<void> {

@@ -3,7 +3,7 @@ import { inspect } from 'node:util'
 import { RaftError } from '../../errors.js'
 import type { StateDisk } from '../../interfaces/state-disk.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
-import type { NodeOpenContext } from '../../node/disks/open-context.js'
+import type { NodeOpenContext, ReserveOptions } from '../../node/disks/open-context.js'
 import { hostListeners } from '../../node/layer-access.js'
 import { BoundedMap } from '../../node/platform/bounded-map.js'
 import { memoized } from '../../node/platform/hook-memo.js'
@@ -89,8 +89,8 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
     if (cacheBytes >= 2 ** 32) refuse(`cacheBytes is ${cacheBytes}: LevelDB takes less than 4 GiB`)
     if (verifiedBytes !== Number.POSITIVE_INFINITY) checkCount('verifiedBytes', verifiedBytes, 0)
     if ('apply' in new.target.prototype) refuse('a subclass of LevelState has a method `apply`: name it `execute`')
-    const onDisk = (folder: string | undefined, reserveBytes?: number): LevelDatabases =>
-      new LevelDatabases(folder, { cacheBytes, verifiedBytes, reserveBytes })
+    const onDisk = (folder: string | undefined, { reserveBytes, keptBytes }: ReserveOptions): LevelDatabases =>
+      new LevelDatabases(folder, { cacheBytes, verifiedBytes, reserveBytes, keptBytes })
     this.#store = new LevelStore({ databasesIn: onDisk, feedBytes })
     storeOfState.set(this, this.#store)
     hostListeners.set(this, (host) => {

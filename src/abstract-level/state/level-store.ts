@@ -2,7 +2,7 @@
 // in one batch, together with the node's record of that commit (the receipt). A restore fills a new database, which
 // becomes the current one at the next commit.
 import type { StateCommit, StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
-import type { ProgressLog } from '../../node/disks/open-context.js'
+import type { ProgressLog, ReserveOptions } from '../../node/disks/open-context.js'
 import { ignore } from '../../node/platform/promises.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { readAhead } from '../../stores/files/read-ahead.js'
@@ -47,7 +47,7 @@ import { WriteBuffer } from './write-buffer.js'
 const HISTORY_STARTED = 'History for change feeds started. Remove it with retentionBytes: 0'
 
 export interface LevelStoreOptions {
-  readonly databasesIn: (folder: string | undefined, reserveBytes?: number) => Databases
+  readonly databasesIn: (folder: string | undefined, reserve: ReserveOptions) => Databases
   readonly feedBytes: number
 }
 
@@ -291,7 +291,7 @@ export class LevelStore {
 
   async #open(context: LevelOpenContext): Promise<Uint8Array[]> {
     const { reportCorruption, logProgress: log = ignore, reportBuffered = ignore } = context
-    const databases = context.simulatedDatabases?.() ?? this.#databasesIn(context.folder, context.reserveBytes)
+    const databases = context.simulatedDatabases?.() ?? this.#databasesIn(context.folder, context)
     const database = this.#hold(await databases.openCurrent(log), { databases, log })
     const { reader } = database.database
     const records = await retryOnExhaustion(

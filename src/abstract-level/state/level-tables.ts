@@ -4,6 +4,7 @@ import { readdir } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Level } from 'level'
 import { compactionHeadroomBytes, defaultReserveBytes } from '../../interfaces/volume-space.js'
+import type { ReserveOptions } from '../../node/disks/open-context.js'
 import { volumeSpaceOf } from '../../stores/files/space.js'
 import { journalsAmong } from '../../stores/level/file-names.js'
 import { trimInfoLog } from '../../stores/level/info-log.js'
@@ -17,12 +18,10 @@ interface NativeLevel {
   compactRange(start: string, end: string): Promise<void>
 }
 
-export interface LevelTablesOptions {
+export interface LevelTablesOptions extends ReserveOptions {
   /** Returns the open LevelDB, which changes when it is reopened. */
   readonly level: () => Level<string, Buffer>
   readonly tableBytes: number
-  /** The node's disk reserve; undefined for the default. */
-  readonly reserveBytes: number | undefined
   /** Wraps each compaction. */
   readonly around?: (compact: () => Promise<void>) => Promise<void>
 }
@@ -30,7 +29,7 @@ export interface LevelTablesOptions {
 const POLL_MS = 1
 
 export function levelTables(folder: string, options: LevelTablesOptions): Tables {
-  const { tableBytes, reserveBytes, around = (compact) => compact() } = options
+  const { tableBytes, reserveBytes, keptBytes, around = (compact) => compact() } = options
   const native = (): NativeLevel => options.level() as unknown as NativeLevel
   const description = (): string => native().getProperty('leveldb.sstables')
   return {
@@ -50,7 +49,7 @@ export function levelTables(folder: string, options: LevelTablesOptions): Tables
       if (volume === null) return { freeBytes: Number.POSITIVE_INFINITY, reserveBytes: 0 }
       return {
         freeBytes: volume.freeBytes,
-        reserveBytes: reserveBytes ?? defaultReserveBytes(volume) + compactionHeadroomBytes(volume, true),
+        reserveBytes: keptBytes?.() || (reserveBytes ?? defaultReserveBytes(volume) + compactionHeadroomBytes(volume)),
       }
     },
     startCompaction: async (first, last) => {

@@ -1,6 +1,7 @@
 // A LevelDB for data that no restart needs. Its writes aren't synced, and its files are never opened a second time.
 // It is optional work, so it refuses writes that would use the node's disk reserve.
 import { rm } from 'node:fs/promises'
+import type { ReserveOptions } from '../../node/disks/open-context.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { lacksFiles } from '../../stores/level/failures.js'
 import { loadLevel } from '../../stores/level/load-level.js'
@@ -12,7 +13,7 @@ import { levelTables } from './level-tables.js'
 const TABLE_BYTES = 2 * 1024 * 1024
 
 /** Creates the database in `location`. Closing it deletes it. @throws LevelDB's errors */
-export function openScratchLevel(location: string, reserveBytes: number | undefined): Promise<Database> {
+export function openScratchLevel(location: string, reserve: ReserveOptions): Promise<Database> {
   return retryOnExhaustion(async () => {
     const Level = await loadLevel('LevelState')
     const level = new Level<string, Buffer>(location, { keyEncoding: 'utf8', valueEncoding: 'buffer' })
@@ -24,7 +25,7 @@ export function openScratchLevel(location: string, reserveBytes: number | undefi
       await destroy()
       throw error
     })
-    const tables = levelTables(location, { level: () => level, tableBytes: TABLE_BYTES, reserveBytes })
+    const tables = levelTables(location, { ...reserve, level: () => level, tableBytes: TABLE_BYTES })
     const write = async (operations: readonly Operation[]): Promise<void> => {
       const space = await tables.space()
       const sizeBytes = operations.reduce((sum, each) => sum + (each.type === 'put' ? each.value.length : 0), 0)

@@ -2,7 +2,7 @@
 // its snapshots fail, it has found states that differ, or it belongs to another cluster.
 import { bootstrapIdOf } from '../reporting/deprecated.js'
 import { divergenceText, KEEP_COPIES_ADVICE } from '../reporting/divergence-text.js'
-import { SPACE_ADVICE, spaceText } from '../space/space-status.js'
+import { RETRY_ADVICE, spaceText } from '../space/space-status.js'
 import type { Evidence } from './evidence.js'
 import { duration, type CurrentFinding, finding, hasOtherAddress, formatIds, wrongAddress } from './finding.js'
 import { ownSnapshotFinding } from './snapshot-findings.js'
@@ -76,14 +76,14 @@ export function lowDiskFindings({ nodes }: Evidence): readonly CurrentFinding[] 
     if (!diskSpace || !['low', 'reserve', 'full'].includes(diskSpace.level)) return []
     return finding('lowDisk', diskSpace.refusesAdditions ? 'error' : 'warning', {
       cause: `${spaceText(id, diskSpace)}.`,
-      fix: `Delete data that you no longer need. Or, on '${id}', ${SPACE_ADVICE}.`,
+      fix: `On '${id}', ${diskSpace.advice ?? 'free up space, or enlarge the volume'}.`,
       members: [id],
     })
   })
   if (findings.length > 0 || !statuses.some(({ diskSpace }) => diskSpace?.refusesAdditions)) return findings
-  // The full disks belong to voters whose statuses are missing.
-  const cause = 'Commands that add data are refused, because the disks of other voters have reached their reserve.'
-  const fix = `Delete data that you no longer need. Or, on those voters, ${SPACE_ADVICE}.`
+  // The full disks belong to voters whose statuses are missing, or additions pause for a snapshot.
+  const cause = 'Commands that add data are refused, because too few voters have disk space for them.'
+  const fix = `For such commands, ${RETRY_ADVICE}.`
   return [finding('lowDisk', 'error', { cause, fix, members: [] })]
 }
 

@@ -48,6 +48,7 @@ export interface DiskOwner {
   readonly logProgress?: ProgressLog
   readonly logError?: ProgressLog
   readonly reserveBytes?: number | undefined
+  keptBytes?(): number
   readonly ownCommands?: OwnCommands
   /** Stops the node with a fatal error. */
   fail(error: RaftError): void
@@ -173,6 +174,7 @@ export class DiskState implements Machine {
       reportCorruption,
       logProgress,
       reserveBytes: owner.reserveBytes,
+      keptBytes: () => owner.keptBytes?.(),
       declareCommands,
       recordReads,
       reportBuffered: (sizeBytes) => void (this.bufferedBytes += sizeBytes),

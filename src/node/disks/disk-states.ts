@@ -38,6 +38,8 @@ export class DiskStates implements DiskOwner {
   logError: ProgressLog = ignore
   /** The configured disk reserve. Set before `open`. */
   reserveBytes: number | undefined
+  /** Returns the current reserve and headroom. Set once the node runs. */
+  keptBytes?: () => number
   readonly #named: NamedDiskStates
   readonly #all: readonly DiskState[]
   /** Each state's stored commit records (receipts), kept from `open` until `check` has verified them. */

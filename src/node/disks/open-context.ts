@@ -7,15 +7,20 @@ export type ProgressLog = (fields: object, message: string) => void
 /** Returns the value of a key for the current caller. @param fetch - reads the key's current value */
 export type KeyReader = (key: string, fetch: () => Uint8Array | undefined) => Uint8Array | undefined
 
-export interface NodeOpenContext extends StateOpenContext {
+export interface ReserveOptions {
+  /** The node's `limits.diskReserveBytes` at startup; undefined for the default. */
+  readonly reserveBytes?: number | undefined
+  /** Returns the space that the node leaves free now, with the headroom; 0 or undefined if it has no figure. */
+  readonly keptBytes?: (() => number | undefined) | undefined
+}
+
+export interface NodeOpenContext extends StateOpenContext, ReserveOptions {
   /**
    * Returns the function through which the state must pass each read that other parts can make. While such a part
    * replays a command, the function returns the value of that time.
    */
   readonly recordReads?: () => KeyReader
   readonly logProgress?: ProgressLog
-  /** The node's `limits.diskReserveBytes` at startup; undefined for the default. */
-  readonly reserveBytes?: number | undefined
   /** Declares whether the state has commands of its own. Returns a check that throws while a member lacks them. */
   readonly declareCommands?: ((hasCommands: boolean) => () => void) | undefined
   /** Called by a state at the start of each `apply`, so that the node notices a call from another part. */

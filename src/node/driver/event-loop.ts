@@ -305,7 +305,7 @@ export class EventLoop implements Component {
     if (type !== 'appendEntries' && type !== 'proposeRequest') return 0
     const { budget, core } = this.#context
     // A write that fails would stop the node. Without space it answers that it is busy, and keeps running.
-    if (this.#runtime.diskSpace.aboveFloorBytes <= this.#unaccountedBytes) return 0
+    if (this.#runtime.diskSpace.acceptableBytes <= this.#unaccountedBytes) return 0
     return type === 'proposeRequest'
       ? budget.proposableBytes(core.state.role === 'leader', this.#unaccountedBytes)
       : budget.receivableBytes(this.#unaccountedBytes)

@@ -30,7 +30,7 @@ export interface Limits {
   snapshotChunkBytes?: number | undefined
   /**
    * Disk space that the node leaves free. Commands that add data are rejected with RAFT_NO_SPACE unless a majority of the
-   * voters has more. A copy of the states on disk, for a backup or a peer, fails before it uses the reserve; other
+   * voters has more. A copy of the states on disk, for a backup or a peer, may use the reserve only if it is small; other
    * snapshots free space, and may use part of it. 0 turns the reserve off, and -1 restores the default. With the
    * default, a node with LevelDB also leaves headroom for compactions: up to 39 MiB on a small volume, and up to 272 MiB
    * for a large `LevelState`.

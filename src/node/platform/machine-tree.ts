@@ -51,6 +51,12 @@ export function subtreesOf(tree: Subtree, path: readonly string[] = []): (readon
   return [[name, tree], ...parts.flatMap(([key, part]) => subtreesOf(part, [...path, key]))]
 }
 
+/** Whether this state machine, or one of its parts, can mark commands as deletions. */
+export function hasAddsData(machine: Subtree['given']): boolean {
+  const parts = machine[ORIGIN]?.parts
+  return parts ? [...parts.values()].some((part) => hasAddsData(part.given)) : machine.addsData !== undefined
+}
+
 /** Whether members compare any of this state machine, by a digest or by hashes. */
 export function isCompared(machine: Subtree['given']): boolean {
   const { state, parts = [] } = machine[ORIGIN] ?? {}

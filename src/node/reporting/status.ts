@@ -22,7 +22,7 @@ import { addDeprecatedStatus } from './deprecated.js'
 import { divergenceText } from './divergence-text.js'
 import type { SnapshotProgress } from '../snapshots/snapshot-progress.js'
 import type { DiskStateStatus } from '../snapshots/state-commits.js'
-import { type DiskSpaceStatus, SPACE_ADVICE, spaceText } from '../space/space-status.js'
+import { type DiskSpaceStatus, spaceText } from '../space/space-status.js'
 import { standstillText } from './rollback-text.js'
 import { largeMessagesLostTo, type PeerStatus, type PeerStatusFacts, peersOf } from './peer-status.js'
 import { explainSnapshot, restoringText } from './snapshot-explanation.js'
@@ -308,7 +308,7 @@ function explanationOf(state: CoreView, facts: StatusFacts, configuration: Confi
 
 function explain(state: CoreView, facts: StatusFacts, configuration: Configuration | null): string | null {
   const { options, settings, diskSpace } = facts
-  if (diskSpace?.level === 'full') return `${spaceText(options.id, diskSpace)}; ${SPACE_ADVICE}.`
+  if (diskSpace?.level === 'full') return `${spaceText(options.id, diskSpace)}; ${diskSpace.advice}.`
   const hint = facts.lastRefusal === null ? '' : ` Last refused peer: ${facts.lastRefusal}`
   const stall = explainStall(state, { id: options.id, settings, now: facts.now })
   const stuck = explainApplyStall(state, facts)

@@ -4,15 +4,19 @@ import { isNonRetaining, markNonRetaining } from '../../buffers.js'
 import { RaftError } from '../../errors.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
-import { FLOOR_SHARE, MARGIN_SHARE, type VolumeSpace } from '../../interfaces/volume-space.js'
+import {
+  MARGIN_SHARE,
+  SMALL_COPY_SHARE,
+  SNAPSHOT_FLOOR_SHARE,
+  type VolumeSpace,
+} from '../../interfaces/volume-space.js'
 import { ignore } from '../platform/promises.js'
 import { type DiskSpace, isPlausible, orNull } from '../space/disk-space.js'
-import { mebibytes, SPACE_ADVICE } from '../space/space-status.js'
+import { enlargementAdvice } from '../space/space-advice.js'
+import { mebibytes } from '../space/space-status.js'
 
 /** The space is checked again after this share of the reserve has been written. */
 const CHECK_SHARE = 1 / 32
-/** The share of the reserve that every snapshot leaves free, so that the node keeps accepting entries. */
-const LEAST_KEPT_SHARE = FLOOR_SHARE + 2 * CHECK_SHARE
 /**
  * The least share of the states' size on disk that their snapshot is assumed to take. Their files also hold indexes and
  * deleted data, so the full size would refuse snapshots that fit.
@@ -25,6 +29,8 @@ interface ReservingContext {
   readonly hasDisks: boolean
   /** Whether a local snapshot that began now would be a second copy of the states on disk. */
   isNextCopy(): boolean
+  /** The most that the next local snapshot is expected to take, without the states on disk. */
+  nextSnapshotBytes(): number
 }
 
 /** The disk space that a snapshot needs. */
@@ -39,6 +45,8 @@ interface Demand {
   readonly isFreeing?: boolean
   /** Whether the snapshot omits the states on disk, and so says nothing about the space that a full one needs. */
   readonly isCheckpoint?: boolean
+  /** Set for a copy of the states on disk. Up to this size, it may use the reserve. */
+  readonly smallCopyBytes?: number
   readonly onRefused?: (reachedBytes: number) => void
 }
 
@@ -75,17 +83,17 @@ export class ReservingSnapshotStore implements SnapshotStore {
     return this.#store.close()
   }
 
-  /** A full snapshot of states on disk frees no space, so it must fail before it causes commands to be refused. */
+  /** A full snapshot of states on disk frees no space, so a large one must fail before commands are refused. */
   async #demandOfCopy(): Promise<Demand> {
     const { diskSpace } = this.#context
     await diskSpace.refresh()
-    const { stateBytes } = diskSpace
+    const { stateBytes, smallCopyBytes } = diskSpace
     const { bytes, stateBytes: before } = this.#reached
     const sizeBytes = Math.max(stateBytes * LEAST_SNAPSHOT_SHARE, bytes * Math.min(1, stateBytes / before))
     const onRefused = (reachedBytes: number): void => {
       if (stateBytes > 0) this.#reached = { bytes: reachedBytes, stateBytes }
     }
-    return { keptShare: 1 + MARGIN_SHARE, sizeBytes, restoreBytes: 0, onRefused }
+    return { keptShare: 1 + MARGIN_SHARE, sizeBytes, restoreBytes: 0, smallCopyBytes, onRefused }
   }
 
   /**
@@ -94,15 +102,17 @@ export class ReservingSnapshotStore implements SnapshotStore {
    */
   #demandOf(receivedBytes: number | undefined): Demand {
     const { diskSpace, hasDisks } = this.#context
-    const freeing = { keptShare: LEAST_KEPT_SHARE, restoreBytes: 0, isFreeing: true }
+    const freeing = { keptShare: SNAPSHOT_FLOOR_SHARE, restoreBytes: 0, isFreeing: true }
     if (receivedBytes === undefined) return { ...freeing, sizeBytes: 0, isCheckpoint: hasDisks }
     if (!hasDisks) return { ...freeing, sizeBytes: receivedBytes }
     // A restore that runs out of space stops the node, so allow for a state twice as large as its snapshot.
-    const keptShare = Math.min(1, LEAST_KEPT_SHARE + receivedBytes / Math.max(1, diskSpace.reserveBytes))
+    const keptShare = Math.min(1, SNAPSHOT_FLOOR_SHARE + receivedBytes / Math.max(1, diskSpace.reserveBytes))
     return { keptShare, sizeBytes: receivedBytes, restoreBytes: receivedBytes }
   }
 
   #checked(sink: SnapshotSink, demand: Demand, firstCheckAt: number): SnapshotSink {
+    const { diskSpace } = this.#context
+    const onEnded = (): void => diskSpace.recordSnapshotProgress(0)
     let checkAt = firstCheckAt
     let doneBytes = sink.writtenBytes
     const checked: SnapshotSink = {
@@ -112,13 +122,14 @@ export class ReservingSnapshotStore implements SnapshotStore {
       write: async (chunk) => {
         if (doneBytes + chunk.length > checkAt) checkAt = await this.#check(demand, doneBytes, chunk.length)
         doneBytes += chunk.length
+        diskSpace.recordSnapshotProgress(doneBytes)
         await sink.write(chunk)
       },
       commit: () => {
-        if (demand.isCheckpoint !== true) this.#context.diskSpace.recordRefusedSnapshot(0)
-        return sink.commit()
+        if (demand.isCheckpoint !== true) diskSpace.recordRefusedSnapshot(0)
+        return sink.commit().finally(onEnded)
       },
-      abort: () => sink.abort(),
+      abort: () => sink.abort().finally(onEnded),
     }
     if (isNonRetaining(sink, 'write')) markNonRetaining(checked, 'write')
     return checked
@@ -127,7 +138,7 @@ export class ReservingSnapshotStore implements SnapshotStore {
   /** Resolves to the size up to which the snapshot may grow before the next check. @throws RaftError RAFT_NO_SPACE */
   async #check(demand: Demand, doneBytes: number, chunkBytes: number): Promise<number> {
     const { diskSpace } = this.#context
-    const { keptShare, sizeBytes, restoreBytes } = demand
+    const { keptShare, sizeBytes, restoreBytes, smallCopyBytes = 0 } = demand
     const [volume, logVolume] = await Promise.all([
       orNull(() => this.#store.space?.()),
       restoreBytes > 0 ? diskSpace.measure() : null,
@@ -137,13 +148,14 @@ export class ReservingSnapshotStore implements SnapshotStore {
     if (reserveBytes === 0) return Number.POSITIVE_INFINITY
     const reachedBytes = doneBytes + chunkBytes
     const stepBytes = reserveBytes * CHECK_SHARE
-    if (demand.isFreeing === true && Math.max(reachedBytes, sizeBytes) <= stepBytes) return stepBytes
+    const smallBytes = demand.isFreeing ? stepBytes : Math.min(smallCopyBytes, volume.freeBytes * SMALL_COPY_SHARE)
+    if (smallBytes > 0 && Math.max(reachedBytes, sizeBytes) <= smallBytes) return smallBytes
     // The stores don't name their volumes. Mistaking two volumes with similar free space for one errs toward caution.
     const isShared = logVolume !== null && Math.abs(logVolume.freeBytes - volume.freeBytes) <= reserveBytes
     const neededBytes = Math.max(chunkBytes, sizeBytes - doneBytes) + (isShared ? restoreBytes : 0)
     const error =
-      this.#shortageOf(volume, { neededBytes, keptShare }) ??
-      (logVolume === null ? null : this.#shortageOf(logVolume, { neededBytes: restoreBytes, keptShare }))
+      this.#shortageOf(volume, { neededBytes, doneBytes, keptShare }) ??
+      (logVolume === null ? null : this.#shortageOf(logVolume, { neededBytes: restoreBytes, doneBytes: 0, keptShare }))
     if (error === null) return reachedBytes + stepBytes
     if (chunkBytes > 0) demand.onRefused?.(reachedBytes + stepBytes)
     // The retained log then shrinks if that makes the next attempt fit.
@@ -155,17 +167,24 @@ export class ReservingSnapshotStore implements SnapshotStore {
 
   #shortageOf(
     volume: VolumeSpace,
-    { neededBytes, keptShare }: { readonly neededBytes: number; readonly keptShare: number },
+    { neededBytes, doneBytes, keptShare }: Record<'neededBytes' | 'doneBytes' | 'keptShare', number>,
   ): RaftError | null {
-    const keptBytes = this.#context.diskSpace.reserveOf(volume) * keptShare
+    const { diskSpace, nextSnapshotBytes } = this.#context
+    const { headroomBytes } = diskSpace
+    const reserveBytes = diskSpace.reserveOf(volume)
     // A snapshot that replaces older data may borrow LevelDB's headroom, because refusing it would stop writes permanently.
     const isCopy = keptShare > 1
-    const freeBytes = isCopy ? this.#context.diskSpace.freeBytesOf(volume) : volume.freeBytes
-    if (freeBytes - neededBytes >= keptBytes) return null
+    if (volume.freeBytes - neededBytes >= reserveBytes * keptShare + (isCopy ? headroomBytes : 0)) return null
+    // The advice must suffice for the whole snapshot, of which only a lower bound is known.
+    const sizeBytes = Math.max((doneBytes + neededBytes) / (isCopy ? LEAST_SNAPSHOT_SHARE : 1), nextSnapshotBytes())
+    const freeBytes = volume.freeBytes + doneBytes
+    const advice = enlargementAdvice({
+      neededBytes: sizeBytes + reserveBytes * (1 + MARGIN_SHARE) + headroomBytes,
+      freeBytes,
+    })
     return new RaftError(
       'RAFT_NO_SPACE',
-      `the snapshot needs at least ${mebibytes(neededBytes)} more, but ${mebibytes(freeBytes)} are free and ` +
-        `${mebibytes(keptBytes)} must stay free; the node keeps running: ${SPACE_ADVICE}`,
+      `the snapshot doesn't fit on a disk with ${mebibytes(freeBytes)} free; ${advice}`,
     )
   }
 }

@@ -46,7 +46,15 @@ export class SpaceReports {
   get isPlenty(): boolean {
     if (this.#received.size > 0 || this.#announced !== null || this.#sent !== null) return false
     const { settings, diskSpace } = this.#runtime
-    return diskSpace.freeBytes > STORED_COPIES * settings.limits.uncommittedBytes + 2 * diskSpace.reserveBytes
+    const burstBytes = STORED_COPIES * settings.limits.uncommittedBytes
+    return (
+      diskSpace.spareBesideSnapshotBytes > burstBytes && diskSpace.freeBytes > burstBytes + 2 * diskSpace.reserveBytes
+    )
+  }
+
+  /** Whether a peer has reported that it accepts no entries, so that deletions may not commit. */
+  get isPeerFull(): boolean {
+    return [this.#announced, ...this.#received.values()].some((report) => report?.isFull)
   }
 
   /** The spare space on this node's disk, in bytes; Infinity if it keeps no reserve. */
@@ -121,7 +129,8 @@ export class SpaceReports {
     const { currentTerm: term, now, leaderId } = state
     for (const [id, received] of this.#received) if (this.#current(received) === UNLIMITED) this.#received.delete(id)
     const isAnnouncement = state.role === 'leader'
-    const bytes = isAnnouncement ? this.clusterBytes : this.ownBytes
+    const unpausedBytes = isAnnouncement ? this.clusterBytes : this.ownBytes
+    const bytes = diskSpace.spareBesideSnapshotBytes > 0 ? unpausedBytes : 0
     const isPlenty = bytes > this.#plentyBytes
     const sent = this.#sent
     if (leaderId === null || (isPlenty && sent === null)) return

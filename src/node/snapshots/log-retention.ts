@@ -6,6 +6,7 @@ import type { LogIndex } from '../../core/types.js'
 import { MARGIN_SHARE } from '../../interfaces/volume-space.js'
 import { ENTRY_COST_BYTES, type ResolvedSnapshotPolicy, trailingBytesOf } from '../options/snapshot-policy.js'
 import type { NodeRules } from '../rules/node-rules.js'
+import type { DiskSpace } from '../space/disk-space.js'
 import { LogCosts } from './log-costs.js'
 
 const MIB = 1024 * 1024
@@ -48,7 +49,7 @@ interface RetentionRuntime {
   readonly settings: { readonly snapshot: ResolvedSnapshotPolicy }
   readonly rules: Pick<NodeRules, 'compactableIndex' | 'leastBytesForPeers'>
   readonly state: { readonly log: { readonly baseIndex: LogIndex; readonly lastIndex: LogIndex } }
-  readonly diskSpace: { readonly spareBytes: number; readonly reserveBytes: number }
+  readonly diskSpace: Pick<DiskSpace, 'spareBytes' | 'spareBesideSnapshotBytes' | 'reserveBytes'>
 }
 
 /** The state of the stores at startup. */
@@ -85,9 +86,9 @@ export interface CompactionLimits {
   readonly expendableIndex: LogIndex
 }
 
-/** Whether the disk is so near its reserve that log and snapshots kept for peers must go. */
-export function isDiskShort({ spareBytes, reserveBytes }: RetentionRuntime['diskSpace']): boolean {
-  return spareBytes < reserveBytes * MARGIN_SHARE
+/** Whether the disk is so near its reserve, or the space of the next snapshot, that log and snapshots kept for peers must go. */
+export function isDiskShort(diskSpace: RetentionRuntime['diskSpace']): boolean {
+  return Math.min(diskSpace.spareBytes, diskSpace.spareBesideSnapshotBytes) < diskSpace.reserveBytes * MARGIN_SHARE
 }
 
 export class LogRetention {

@@ -3,9 +3,14 @@
 import type { Clock } from '../../interfaces/clock.js'
 import type { LogStore } from '../../interfaces/log-store.js'
 import {
+  compactionBytes,
   compactionHeadroomBytes,
   defaultReserveBytes,
+  DELETIONS_SHARE,
   FLOOR_SHARE,
+  type LevelUse,
+  lowestReserveBytes,
+  SMALL_COPY_SHARE,
   stateCompactionBytes,
   type VolumeSpace,
 } from '../../interfaces/volume-space.js'
@@ -25,7 +30,7 @@ interface DiskSpaceContext {
   readonly clock: Clock
   readonly settings: Settings
   readonly options: {
-    readonly logStore: Pick<LogStore, 'storePlace' | 'stateFolders'>
+    readonly logStore: Pick<LogStore, 'storePlace' | 'stateFolders' | 'sizeBytes'>
     readonly stateMachine: { readonly disks: { readonly hasLevelDb: boolean } | null }
   }
   wake(): void
@@ -40,13 +45,28 @@ interface Mark {
 const NEVER: Mark = { at: Number.NEGATIVE_INFINITY, writtenBytes: 0 }
 
 export class DiskSpace {
+  /** The space that may be taken before additions pause for a snapshot. Set by `recordSpareBesideSnapshot`. */
+  spareBesideSnapshotBytes: number = Number.POSITIVE_INFINITY
+  /** The lowest reserve that is safe to configure. */
+  lowestReserveBytes = 0
   readonly #context: DiskSpaceContext
   #volume: VolumeSpace | null = null
   #defaultReserveBytes = 0
-  #headroomBytes = 0
+  #defaultHeadroomBytes = 0
   /** The space for a compaction of a log with an enlarged write buffer. Like that buffer, it is fixed at startup. */
   #logCompactionBytes: number | undefined
+  /** The part of that space which the databases are large enough to need. */
+  #neededLogCompactionBytes = 0
   #stateBytes = 0
+  /** `#writtenBytes` when the states were measured. */
+  #statesWrittenBytes = 0
+  /** Size of the snapshot being written: now, and when the volume was measured. */
+  #sinkBytes = 0
+  #borrowedBytes = 0
+  /** `#writtenBytes` when a measurement last found the node above its floor, or newly below it. */
+  #aboveFloorWrittenBytes = 0
+  /** `#writtenBytes` when additions last weren't paused. */
+  #unpausedWrittenBytes = 0
   /** The space that the last refused snapshot needed, and the states' size then. */
   #refused = { sizeBytes: 0, stateBytes: 0 }
   #writtenBytes = 0
@@ -66,13 +86,18 @@ export class DiskSpace {
   /** Free bytes at the last measurement, less those written since; Infinity if the store doesn't report its space. */
   get freeBytes(): number {
     if (this.#volume === null) return Number.POSITIVE_INFINITY
-    return Math.max(0, this.freeBytesOf(this.#volume) - (this.#writtenBytes - this.#volumeMark.writtenBytes))
+    return Math.max(0, this.volumeFreeBytes - this.headroomBytes)
   }
 
   /** Like `freeBytes`, but with the headroom, as `df` shows it. */
   get volumeFreeBytes(): number {
     if (this.#volume === null) return Number.POSITIVE_INFINITY
     return Math.max(0, this.#volume.freeBytes - (this.#writtenBytes - this.#volumeMark.writtenBytes))
+  }
+
+  /** Space that a snapshot in progress took at the last measurement. It returns when that snapshot ends. */
+  get borrowedBytes(): number {
+    return this.#borrowedBytes
   }
 
   /** Bytes that the node leaves free; 0 if the store doesn't report its space. */
@@ -88,7 +113,28 @@ export class DiskSpace {
   /** Bytes that may still be written before the node stops accepting entries. */
   get aboveFloorBytes(): number {
     const { reserveBytes } = this
-    return reserveBytes === 0 ? Number.POSITIVE_INFINITY : this.freeBytes - reserveBytes * FLOOR_SHARE
+    if (reserveBytes === 0) return Number.POSITIVE_INFINITY
+    // Headroom that a snapshot has borrowed counts as free, so that deletions pass. A heavy load ends that, because it
+    // causes the compactions that the headroom is for.
+    const isLight = this.#writtenBytes - this.#aboveFloorWrittenBytes < reserveBytes * DELETIONS_SHARE
+    const headroomBytes = Math.max(0, this.headroomBytes - (isLight ? this.#borrowedBytes : 0))
+    return this.volumeFreeBytes - headroomBytes - reserveBytes * FLOOR_SHARE
+  }
+
+  /**
+   * Bytes that the node may still accept from its peers. A majority with more space doesn't pause its additions, so this
+   * node must itself keep them from taking the space of its next snapshot.
+   */
+  get acceptableBytes(): number {
+    if (this.#volume === null) return Number.POSITIVE_INFINITY
+    const deletionBytes = this.reserveBytes * DELETIONS_SHARE - (this.#writtenBytes - this.#unpausedWrittenBytes)
+    return Math.min(this.aboveFloorBytes, Math.max(0, this.spareBesideSnapshotBytes) + deletionBytes)
+  }
+
+  /** The size up to which a copy of the states on disk may use the reserve. It never makes the node `full`. */
+  get smallCopyBytes(): number {
+    const bytes = this.volumeFreeBytes * SMALL_COPY_SHARE
+    return this.isFull ? bytes : Math.min(bytes, this.aboveFloorBytes)
   }
 
   /** Whether the node has too little space to accept entries. */
@@ -118,22 +164,31 @@ export class DiskSpace {
   }
 
   /**
-   * Returns a volume's free bytes, less the headroom for LevelDB's compactions. A configured reserve gets headroom only
-   * if it was lowered after startup, and is now too small for the log's write buffer.
+   * The space kept for LevelDB's compactions, beside the reserve. A configured reserve gets headroom only if it was
+   * lowered after startup, and is now too small for the log's write buffer.
    */
-  freeBytesOf(volume: VolumeSpace): number {
+  get headroomBytes(): number {
     const { diskReserveBytes } = this.#context.settings.limits
-    if (diskReserveBytes === 0) return volume.freeBytes
-    const headroomBytes =
-      diskReserveBytes === undefined
-        ? this.#headroomBytes
-        : Math.max(0, (this.#logCompactionBytes ?? 0) - Math.floor(diskReserveBytes * FLOOR_SHARE))
-    return Math.max(0, volume.freeBytes - headroomBytes)
+    if (diskReserveBytes === undefined) return this.#defaultHeadroomBytes
+    if (diskReserveBytes === 0) return 0
+    return Math.max(0, this.#neededLogCompactionBytes - Math.floor(diskReserveBytes * FLOOR_SHARE))
   }
 
   /** Returns the bytes that the node leaves free on a volume. */
   reserveOf(volume: VolumeSpace): number {
     return this.#context.settings.limits.diskReserveBytes ?? defaultReserveBytes(volume)
+  }
+
+  /** Called whenever the snapshot policy is checked. */
+  recordSpareBesideSnapshot(bytes: number): void {
+    if (Math.max(bytes, this.spareBesideSnapshotBytes) > 0) this.#unpausedWrittenBytes = this.#writtenBytes
+    this.spareBesideSnapshotBytes = bytes
+  }
+
+  /** Records the size of the snapshot being written. Pass 0 once it is committed or removed. */
+  recordSnapshotProgress(sizeBytes: number): void {
+    this.#sinkBytes = sizeBytes
+    if (sizeBytes === 0 && this.#borrowedBytes > 0) this.#volumeDue = NEVER
   }
 
   /** Counts bytes that are about to be written, so that a fast writer can't outrun the measurements. */
@@ -169,29 +224,48 @@ export class DiskSpace {
   /** Like `refresh`, but leaves out the states, whose measurement may take seconds. */
   refreshVolume(): Promise<void> {
     const mark = this.#mark(this.#pendingBytes)
+    const sinkBytes = this.#sinkBytes
     this.#measuringVolume ??= this.measure().then((volume) => {
       const wasShort = this.spareBytes < 0
+      if (this.freeBytes > this.reserveBytes * FLOOR_SHARE) this.#aboveFloorWrittenBytes = this.#writtenBytes
+      // The snapshot may have grown or ended during the measurement.
+      this.#borrowedBytes = Math.max(sinkBytes, this.#sinkBytes)
       this.#measuringVolume = null
       this.#volumeMark = mark
       this.#volume = volume
-      if (volume !== null) this.#updateHeadroom(volume)
+      this.#updateThresholds()
       this.#volumeDue = dueAfter(mark, VOLUME_INTERVAL_MS, this.freeBytes)
-      if (volume !== null) this.#defaultReserveBytes = defaultReserveBytes(volume)
       if (wasShort || this.spareBytes < 0) this.#context.wake()
     })
     return this.#measuringVolume
   }
 
-  #updateHeadroom(volume: VolumeSpace): void {
-    const { logStore, stateMachine } = this.#context.options
-    const hasLevelState = stateMachine.disks?.hasLevelDb
-    const hasLevelLog = 'hasLevelDb' in (logStore.storePlace ?? {})
-    this.#headroomBytes = hasLevelState || hasLevelLog ? compactionHeadroomBytes(volume, hasLevelState) : 0
-    if (!hasLevelState || !hasLevelLog) return
+  #updateThresholds(): void {
+    const volume = this.#volume
+    if (volume === null) return
+    const use = this.#levelUse()
+    this.#defaultReserveBytes = defaultReserveBytes(volume)
+    this.lowestReserveBytes = lowestReserveBytes(volume, use)
+    if (use === undefined) return
+    this.#defaultHeadroomBytes = compactionHeadroomBytes(volume, use)
+    if (!use.hasLevelState || use.logBufferBytes === 0) return
     // The buffer is sized for a compaction of 12 buffers. The usual one takes 4, so half of that space suffices, and
     // lowering the reserve still lets a full node resume.
     const floorBytes = (this.#context.settings.limits.diskReserveBytes || Number.POSITIVE_INFINITY) * FLOOR_SHARE
     this.#logCompactionBytes ??= Math.floor(Math.min(floorBytes, stateCompactionBytes(volume)) / 2)
+    this.#neededLogCompactionBytes = Math.min(this.#logCompactionBytes, compactionBytes(volume, use))
+  }
+
+  /** Undefined if the node has no LevelDB. */
+  #levelUse(): LevelUse | undefined {
+    const { logStore, stateMachine } = this.#context.options
+    const hasLevelState = stateMachine.disks?.hasLevelDb === true
+    const logBufferBytes: number = Object(logStore.storePlace).levelBufferBytes ?? 0
+    if (!hasLevelState && logBufferBytes === 0) return undefined
+    // An open LevelDB always has files, so a size of 0 means that they weren't found.
+    const stateBytes = (this.#stateBytes || Number.POSITIVE_INFINITY) + this.#writtenBytes - this.#statesWrittenBytes
+    const logBytes = logBufferBytes === 0 ? 0 : (logStore.sizeBytes ?? Number.POSITIVE_INFINITY)
+    return { hasLevelState, databaseBytes: stateBytes + logBytes, logBufferBytes }
   }
 
   #measureStates(): Promise<void> {
@@ -200,6 +274,8 @@ export class DiskSpace {
     this.#measuringStates ??= orNull(() => stateFolders?.sizeBytes?.()).then((sizeBytes) => {
       this.#measuringStates = null
       this.#stateBytes = sizeBytes ?? 0
+      this.#statesWrittenBytes = mark.writtenBytes
+      this.#updateThresholds()
       const intervalMs = STATES_INTERVAL_MS + this.#stateBytes / STATE_BYTES_PER_MS
       this.#statesDue = dueAfter(mark, intervalMs, Math.max(this.#stateBytes, LEAST_STATE_BYTES))
     })

@@ -15,7 +15,7 @@ export interface DiskSpaceStatus {
   readonly reserveBytes: number
   /** Estimate of the space that would be left to spare after a full snapshot. Negative if one would no longer fit. */
   readonly spareAfterSnapshotBytes: number
-  /** Whether commands that add data are rejected with RAFT_NO_SPACE, because of this disk or those of other voters. */
+  /** Whether commands that add data are rejected with RAFT_NO_SPACE, because of this disk or those of other voters. They may only be pausing for a snapshot. */
   readonly refusesAdditions: boolean
   /** Calls that this node has rejected with RAFT_NO_SPACE since it started. */
   readonly refusedCalls: number
@@ -23,7 +23,9 @@ export interface DiskSpaceStatus {
   readonly advice?: string | undefined
 }
 
-export const SPACE_ADVICE = 'free up space, enlarge the volume, or lower limits.diskReserveBytes'
+/** The advice where the cause may be another voter's disk, or may pass by itself. */
+export const RETRY_ADVICE =
+  'try again shortly, or with less data, because a snapshot may free space; if this persists, follow the advice in status().diskSpace of each voter'
 
 export function mebibytes(bytes: number): string {
   return `${(bytes / 2 ** 20).toFixed(1)} MiB`
@@ -31,8 +33,8 @@ export function mebibytes(bytes: number): string {
 
 /** Describes a disk whose level isn't `ok`, as a sentence without its full stop. */
 export function spaceText(id: string, status: DiskSpaceStatus): string {
-  const { level, freeBytes, reserveBytes, spareAfterSnapshotBytes } = status
-  const figures = `The disk of '${id}' has ${mebibytes(freeBytes)} free, and a reserve of ${mebibytes(reserveBytes)}`
+  const { level, volumeFreeBytes = status.freeBytes, spareAfterSnapshotBytes } = status
+  const figures = `The disk of '${id}' has ${mebibytes(volumeFreeBytes)} free`
   if (level === 'full') return `${figures}: the node accepts no entries and no commands`
   if (level === 'reserve') return `${figures}: commands that add data are refused unless a majority has more space`
   if (spareAfterSnapshotBytes < 0) {

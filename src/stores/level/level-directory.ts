@@ -49,7 +49,7 @@ export class LevelDirectory implements LevelDatabase {
   readonly supports: { readonly implicitSnapshots: boolean } = { implicitSnapshots: true }
   readonly markers: LogMarkers
   readonly stateFolders: StateFolders
-  readonly #lock: DirectoryLock
+  readonly #lock: DirectoryLock & { levelBufferBytes: number }
   readonly #options: JournalWriterOptions
   #level: ReopeningLevel | null = null
   /** The temporary copy that LevelDB uses while the log is open read-only. */
@@ -58,8 +58,10 @@ export class LevelDirectory implements LevelDatabase {
   constructor(location: string, options: JournalWriterOptions = {}) {
     this.location = location
     this.#options = options
-    // The mark makes the node leave disk space for compactions (see `DiskSpace.freeBytesOf`).
-    this.#lock = Object.assign(new DirectoryLock(logFolder(location, 'level')), { hasLevelDb: true })
+    // The mark makes the node leave disk space for compactions (see `LevelUse`).
+    this.#lock = Object.assign(new DirectoryLock(logFolder(location, 'level')), {
+      levelBufferBytes: WRITE_BUFFER_BYTES,
+    })
     this.markers = new MarkerFiles(logFolder(location, 'level'), this.#lock)
     this.stateFolders = stateFoldersIn(location, this.#lock)
   }
@@ -126,10 +128,11 @@ export class LevelDirectory implements LevelDatabase {
           throw fileFailure(`The log in '${original}' can't be read`, error)
         })
     const volume = await volumeSpaceOf(folder)
+    this.#lock.levelBufferBytes = writeBufferBytesFor(volume, options)
     const level = await openWithJournals<Uint8Array, Uint8Array>(folder, verified, {
       ...BYTES,
       maxFileSize: tableBytesFor(volume, TABLE_BYTES, { share: FLOOR_SHARE }),
-      writeBufferSize: writeBufferBytesFor(volume, options),
+      writeBufferSize: this.#lock.levelBufferBytes,
     })
     const flush = async (): Promise<void> => {
       // An iterator must not be open when a later write is flushed (see `ReadFence`).

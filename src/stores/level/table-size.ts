@@ -1,11 +1,14 @@
 // Sizes LevelDB's tables and write buffers for their volume. A compaction writes its output before deleting its input,
 // and LevelDB can't recover from a full disk, so a small volume needs small compactions.
-import { COMPACTION_VOLUME_SHARE, defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-space.js'
+import {
+  COMPACTION_VOLUME_SHARE,
+  defaultReserveBytes,
+  TABLES_PER_COMPACTION,
+  type VolumeSpace,
+} from '../../interfaces/volume-space.js'
 
 /** LevelDB allows no smaller tables. */
 const MIN_TABLE_BYTES = 1024 * 1024
-/** The usual limit of a compaction's input, in tables. One of level 0 exceeds it if writes far outpace compactions. */
-const TABLES_PER_COMPACTION = 25
 
 interface ReserveUse {
   /** The configured reserve. @defaultValue the volume's default reserve */

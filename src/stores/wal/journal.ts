@@ -3,7 +3,12 @@
 // fills. Doesn't interpret the content of batches.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
-import { compactionHeadroomBytes, defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-space.js'
+import {
+  compactionHeadroomBytes,
+  defaultReserveBytes,
+  SEGMENT_SHARE,
+  type VolumeSpace,
+} from '../../interfaces/volume-space.js'
 import { hasCode } from '../../values.js'
 import { isExhaustion } from '../files/exhaustion.js'
 import { BATCH_HEADER_BYTES, BatchEncoder, type Draft, draftOf, stampBatch } from './batch.js'
@@ -298,12 +303,17 @@ export class Journal {
   }
 }
 
-/** Returns the size for a new segment. Near the reserve it is small, because a whole one could fill the disk. */
+/** Returns the size for a new segment. On a small volume or near the reserve, a whole one could fill the disk. */
 function affordableBytes(wantedBytes: number, space: VolumeSpace | null): number {
   if (space === null) return wantedBytes
+  const reserveBytes = defaultReserveBytes(space)
   // A LevelState may share the volume. Only on a small one does a segment take much of its headroom.
-  if (space.freeBytes - wantedBytes >= defaultReserveBytes(space) + compactionHeadroomBytes(space)) return wantedBytes
-  return Math.min(wantedBytes, Math.ceil(space.freeBytes / SMALL_SEGMENT_DIVISOR / PAGE_BYTES + 1) * PAGE_BYTES)
+  const isShort = space.freeBytes - wantedBytes < reserveBytes + compactionHeadroomBytes(space)
+  const mostBytes = Math.min(
+    reserveBytes * SEGMENT_SHARE,
+    isShort ? space.freeBytes / SMALL_SEGMENT_DIVISOR : wantedBytes,
+  )
+  return Math.min(wantedBytes, Math.ceil(mostBytes / PAGE_BYTES + 1) * PAGE_BYTES)
 }
 
 /**

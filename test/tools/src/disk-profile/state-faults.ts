@@ -21,8 +21,8 @@ const INSTANT_MS = 0.001
  * the `swap` fault.
  */
 const LEFT_BEHIND_RATIO = 0.4
-/** Free shares of a volume: plenty, too little for a full snapshot, inside the reserve, and too little for entries. */
-const FREE_SHARES = [1, 1, 1, 0.22, 0.15, 0.04]
+/** Free shares of a volume: plenty, near the reserve, inside it, and too little for entries or even a small backup. */
+const FREE_SHARES = [1, 1, 1, 0.22, 0.15, 0]
 
 export class StateFaults {
   readonly #cluster: ChainCluster

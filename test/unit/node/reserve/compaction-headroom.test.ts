@@ -1,7 +1,8 @@
 // The space that a node with LevelDB leaves for compactions, and the size of its log's write buffer. The stores are
 // real, but the volume's figures are mocked.
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { LevelState } from '../../../../src/abstract-level/index.js'
+import { LevelState, ReplicatedLevel } from '../../../../src/abstract-level/index.js'
+import type { Tables } from '../../../../src/abstract-level/state/database.js'
 import { levelTables } from '../../../../src/abstract-level/state/level-tables.js'
 import { createStateMachine, type Limits, MemoryNetwork, RaftNode } from '../../../../src/index.js'
 import * as space from '../../../../src/stores/files/space.js'
@@ -11,6 +12,7 @@ import { walStorage } from '../../../../src/stores/wal/index.js'
 import { SILENT } from '../../../support/fake-runtime.js'
 import { tempDirectory } from '../../../support/temp-directory.js'
 
+vi.mock('../../../../src/abstract-level/state/level-tables.js', { spy: true })
 vi.mock('../../../../src/stores/files/space.js', { spy: true })
 vi.mock('../../../../src/stores/level/skipped-journals.js', { spy: true })
 
@@ -25,6 +27,8 @@ interface Volume {
 interface Setup extends Volume {
   readonly store?: keyof typeof STORES
   readonly hasLevelState?: boolean
+  /** The size that the state's files seem to have. */
+  readonly stateMib?: number
   readonly limits?: Limits
 }
 
@@ -34,28 +38,33 @@ function mockVolume({ totalMib, freeMib }: Volume): void {
   onTestFinished(() => mock.mockRestore())
 }
 
-async function startNode({ store = 'levelStorage', hasLevelState = false, limits = {}, ...volume }: Setup) {
+async function startNode({ store = 'levelStorage', hasLevelState = false, limits = {}, stateMib, ...volume }: Setup) {
   mockVolume(volume)
+  const storage = STORES[store]({ directory: tempDirectory() })
+  if (stateMib !== undefined) storage.logStore.stateFolders!.sizeBytes = async () => stateMib * MIB
   const inMemory = createStateMachine({ initialState: { text: 'x'.repeat(2 * MIB) }, apply: () => 'applied' })
+  const machine = new LevelState()
   const node = new RaftNode<any, any>({
     id: 'a',
     bootstrap: [{ id: 'a', address: 'a' }],
     transport: new MemoryNetwork().transport('a'),
-    stateMachine: hasLevelState ? new LevelState() : inMemory,
+    stateMachine: hasLevelState ? machine : inMemory,
     logger: SILENT,
     limits,
-    ...STORES[store]({ directory: tempDirectory() }),
+    ...storage,
   })
   onTestFinished(() => node.stop())
   await node.start()
-  return node
+  return Object.assign(node, { machine })
 }
 
 describe('the headroom for LevelDB compactions', { tags: 'slow' }, () => {
   it.each<Setup>([
     { totalMib: 128, freeMib: 31 },
     { totalMib: 512, freeMib: 47 },
-    { totalMib: 100_000, freeMib: 399, hasLevelState: true },
+    { totalMib: 100_000, freeMib: 399, hasLevelState: true, stateMib: 1_000 },
+    // The size is unknown.
+    { totalMib: 100_000, freeMib: 399, hasLevelState: true, stateMib: 0 },
     { totalMib: 128, freeMib: 31, store: 'walStorage', hasLevelState: true },
   ])('a node with LevelDB is full while a compaction still fits: %j', async (setup) => {
     const node = await startNode(setup)
@@ -86,6 +95,47 @@ describe('the headroom for LevelDB compactions', { tags: 'slow' }, () => {
     expect(node.status().diskSpace!.freeBytes / MIB).toBeCloseTo(setup.freeMib)
   })
 
+  it.each([
+    { store: 'walStorage', stateMib: 1, headroomMib: 0 },
+    { store: 'levelStorage', stateMib: 1, headroomMib: 0 },
+    { store: 'walStorage', stateMib: 100, headroomMib: 125 + 2 * 16 - 128 },
+    { store: 'levelStorage', stateMib: 100, headroomMib: 125 + 2 * (16 + 32) - 128 },
+    { store: 'walStorage', stateMib: 1_000, headroomMib: 272 },
+  ] as const)(
+    'with $store on a large volume, a LevelState of $stateMib MiB has $headroomMib MiB of headroom from the start',
+    async ({ headroomMib, ...setup }) => {
+      const node = await startNode({ totalMib: 20_480, freeMib: 700, hasLevelState: true, ...setup })
+      const { freeBytes, volumeFreeBytes } = node.status().diskSpace!
+      expect([freeBytes / MIB, volumeFreeBytes! / MIB]).toEqual([
+        expect.closeTo(700 - headroomMib, 1),
+        expect.closeTo(700, 1),
+      ])
+    },
+  )
+
+  it.each<[Setup, RegExp]>([
+    [{ totalMib: 20_480, freeMib: 450 }, /lower limits.diskReserveBytes to 192.0 MiB/],
+    [{ totalMib: 20_480, freeMib: 450, hasLevelState: true }, /^((?!lower).)*$/],
+    [
+      { totalMib: 20_480, freeMib: 1_700, hasLevelState: true, limits: { diskReserveBytes: 2_000 * MIB } },
+      /to 1600.0 MiB/,
+    ],
+    [{ totalMib: 128, freeMib: 20 }, /has 20.0 MiB free; the node needs [\d.]+ MiB free((?!lower|delete).)*$/],
+  ])('a refusal recommends no reserve whose last quarter is too small for a compaction: %j', async (setup, advice) => {
+    const node = await startNode(setup)
+    const db = setup.hasLevelState ? new ReplicatedLevel({ node, machine: node.machine }, 'db') : null
+    await expect(db?.put('a', '1') ?? node.propose('add')).rejects.toThrow(advice)
+  })
+
+  it("a small LevelState's own work leaves as much space free as its node currently does", async () => {
+    const limits = { diskReserveBytes: 600 * MIB }
+    const node = await startNode({ totalMib: 20_480, freeMib: 700, hasLevelState: true, limits })
+    node.reconfigure({ limits: { diskReserveBytes: -1 } })
+    await node.waitFor(({ diskSpace }) => diskSpace!.freeBytes > 600 * MIB)
+    const tables: Tables = vi.mocked(levelTables).mock.results.at(-1)!.value
+    expect(await tables.space()).toEqual({ freeBytes: 700 * MIB, reserveBytes: 512 * MIB })
+  })
+
   it('a snapshot that lets the log be compacted may use the headroom', async () => {
     const node = await startNode({ totalMib: 128, freeMib: 33 })
     await node.ready()
@@ -111,12 +161,19 @@ describe('the headroom for LevelDB compactions', { tags: 'slow' }, () => {
       [{ limits: { diskReserveBytes: 1_600 * MIB } }, 400, 100],
       [{ limits: { diskReserveBytes: 400 * MIB } }, 400, 0],
       [{}, 800, 0],
+      [{ stateMib: 1 }, 400, 0],
       [{}, 0, 0],
       [{ store: 'walStorage' }, 400, 0],
       [{ hasLevelState: false }, 400, 0],
     ]
     for (const [setup, reserveMib, headroomMib] of cases) {
-      const node = await startNode({ totalMib: 100_000, freeMib: 1_000, hasLevelState: true, ...setup })
+      const node = await startNode({
+        totalMib: 100_000,
+        freeMib: 1_000,
+        hasLevelState: true,
+        stateMib: 1_000,
+        ...setup,
+      })
       node.reconfigure({ limits: { diskReserveBytes: reserveMib * MIB } })
       const freeMib = node.status().diskSpace!.freeBytes / MIB
       expect(freeMib, JSON.stringify({ setup, reserveMib })).toBeCloseTo(1_000 - headroomMib)

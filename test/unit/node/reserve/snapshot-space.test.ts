@@ -2,6 +2,7 @@
 import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { errorOf } from '../../../support/test-cluster.js'
+import { gate } from '../disks/disk-cluster.js'
 import { ADD, DELETE, MIB, RESERVE, SpaceCluster, Volume } from './space-cluster.js'
 
 const IDS = ['a', 'b', 'c']
@@ -82,6 +83,57 @@ describe('snapshots and the disk reserve', () => {
     cluster.disk('a').storage.snapshotStore.space = new Volume().space
     await cluster.setFree(RESERVE / 2, 'a')
     expect(await backUp(cluster)).toBeGreaterThan(1_000)
+  })
+
+  it.each([
+    { freeMib: 17, backupMib: 1, outcome: 'works' },
+    { freeMib: 15, backupMib: 1, outcome: 'RAFT_NO_SPACE' },
+    { freeMib: 4, backupMib: 0, outcome: 'works' },
+  ])(
+    'with $freeMib MiB free, inside the reserve, the outcome of a backup of about $backupMib MiB is: $outcome',
+    async ({ freeMib, backupMib, outcome }) => {
+      const cluster = await SpaceCluster.start(['a'])
+      await cluster.propose('a', 'x', ADD)
+      if (backupMib > 0) growSnapshot(cluster, 'a', backupMib)
+      await cluster.setFree(freeMib * MIB, 'a')
+      expect(
+        await backUp(cluster).then(
+          () => 'works',
+          ({ code }) => code,
+        ),
+      ).toBe(outcome)
+    },
+  )
+
+  it('a backup succeeds once the space that its refusal asks for is free', { tags: 'slow' }, async () => {
+    const cluster = await SpaceCluster.start(['a'])
+    await cluster.propose('a', 'x', ADD)
+    const volume = Object.assign(cluster.volume('a'), { stateBytes: 4 * MIB, freeBytes: RESERVE })
+    growSnapshot(cluster, 'a', 3)
+    const { message } = await errorOf(backUp(cluster))
+    expect(message).toContain('with 20.0 MiB free')
+    volume.freeBytes += Number(/free up ([\d.]+) MiB/.exec(message)![1]) * MIB
+    expect(await backUp(cluster)).toBeGreaterThan(3 * MIB)
+  })
+
+  it("a snapshot that has borrowed LevelDB's headroom lets deletions pass, but no heavy load", {
+    tags: 'slow',
+  }, async () => {
+    const cluster = await SpaceCluster.start(IDS)
+    const { node, memory } = cluster.run('c')
+    // The headroom is as large as the reserve, so the node is full at 25 MiB.
+    Object.assign(cluster.disk('c').storage.logStore.storePlace!, { levelBufferBytes: MIB })
+    await cluster.propose('c', 'memory', ADD)
+    const { wait, release } = gate()
+    Object.assign(memory, { snapshotBytes: 6 * MIB, onSnapshot: wait })
+    await cluster.setFree(28 * MIB, 'c')
+    await cluster.clock.run(1_000)
+    expect(node.status().diskSpace?.volumeFreeBytes).toBeLessThan(25 * MIB)
+    expect(await cluster.propose('c', 'memory', DELETE)).toMatchObject({ result: 0 })
+    for (let count = 0; count < 3; count++) await cluster.propose('a', 'memory', new Uint8Array(MIB / 2))
+    await cluster.clock.run(100)
+    expect(node.status().diskSpace?.level).toBe('full')
+    release()
   })
 
   it('a checkpoint is written even on a full disk', async () => {

@@ -1,5 +1,12 @@
 // Test nodes on a simulated clock, whose stores report the free space that a test sets.
-import { type RaftNodeOptions, type RaftStorage, type SnapshotStore, type VolumeSpace, combine } from 'helios-raft'
+import {
+  type LogEntry,
+  type RaftNodeOptions,
+  type RaftStorage,
+  type SnapshotStore,
+  type VolumeSpace,
+  combine,
+} from 'helios-raft'
 import { onTestFinished } from 'vitest'
 import { decodeHello, encodeHello } from '../../../../src/codec/hello.js'
 import { Counter, DiskCluster, DiskCounter, type Run } from '../disks/disk-cluster.js'
@@ -18,9 +25,10 @@ export class Volume {
   /** Bytes in open sinks, and the most that they ever held. */
   sinkBytes = 0
   peakSinkBytes = 0
+  #fileBytes = async (): Promise<number> => 0
 
   readonly space = async (): Promise<VolumeSpace> => ({
-    freeBytes: this.freeBytes - this.sinkBytes,
+    freeBytes: this.freeBytes - (await this.#fileBytes()) - this.sinkBytes,
     totalBytes: 100 * MIB,
   })
 
@@ -29,6 +37,25 @@ export class Volume {
       storePlace: { warnings: [], lost: new Promise(() => undefined), space: this.space },
       stateFolders: { folderOf: async (name: string) => name, sizeBytes: async () => this.stateBytes },
     })
+  }
+
+  /** From now on, the volume has `sizeBytes` for the stored snapshot and for the entries that are written. */
+  countFiles({ logStore, snapshotStore }: RaftStorage, sizeBytes: number): void {
+    const write = logStore.write.bind(logStore)
+    const compact = logStore.compact.bind(logStore)
+    let entries: LogEntry[] = []
+    logStore.write = (batch) => {
+      entries.push(...(batch.entries ?? []))
+      return write(batch)
+    }
+    logStore.compact = (upTo) => {
+      entries = entries.filter(({ index }) => index > upTo)
+      return compact(upTo)
+    }
+    const logBytes = (): number => entries.reduce((sum, { data }) => sum + data.length, 0)
+    Object.defineProperty(logStore, 'sizeBytes', { get: logBytes })
+    this.freeBytes = sizeBytes
+    this.#fileBytes = async () => logBytes() + ((await snapshotStore.latest())?.sizeBytes ?? 0)
   }
 
   holdSnapshots(store: SnapshotStore): void {

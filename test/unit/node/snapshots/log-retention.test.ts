@@ -26,7 +26,12 @@ interface Scenario {
 function run(scenario: Scenario) {
   const { policy = {}, entryCount, entryBytes, stateBytes = 0 } = scenario
   const { beginning = { snapshotIndex: 0, logBytes: 0 } } = scenario
-  const diskSpace = { spareBytes: Number.POSITIVE_INFINITY, reserveBytes: 0, ...scenario.diskSpace }
+  const diskSpace = {
+    spareBytes: Number.POSITIVE_INFINITY,
+    spareBesideSnapshotBytes: Number.POSITIVE_INFINITY,
+    reserveBytes: 0,
+    ...scenario.diskSpace,
+  }
   const state = { log: { baseIndex: 0, lastIndex: beginning.snapshotIndex } }
   const runtime = { settings: { snapshot: resolveSnapshotPolicy(policy) }, rules: NODE_RULES, state, diskSpace }
   const retention = new LogRetention(runtime, beginning)
@@ -146,6 +151,13 @@ describe('LogRetention with a large state', () => {
   ])('if %s (%d MiB are spare without the log), the log keeps %d MiB', (_, usableMib, keptMib) => {
     const diskSpace = { spareBytes: usableMib * MIB - 100_000 * 1024, reserveBytes: 4 * MIB }
     expect(kept({ ...LARGE, diskSpace }).trailing).toBe(keptMib * 1024)
+  })
+
+  test('log kept for peers is compacted before it takes the space of the next snapshot, far from the reserve', () => {
+    const { retention, limits, diskSpace } = run(LARGE)
+    Object.assign(diskSpace, { spareBytes: 1_000 * MIB, spareBesideSnapshotBytes: MIB, reserveBytes: 200 * MIB })
+    const expendableIndex = 100_000 - KEPT_ON_FULL_DISK.bytesForPeers / 1024
+    expect(retention.tighterLimits(limits, sizesOf(64 * MIB))).toMatchObject({ expendableIndex })
   })
 
   test('when the disk fills, even log kept for peers or by an option is compacted without a new snapshot', () => {

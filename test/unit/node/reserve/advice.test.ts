@@ -1,0 +1,73 @@
+// Which remedies a node that is short of disk space recommends, and whether they work.
+import { diagnose } from 'helios-raft'
+import { describe, expect, it } from 'vitest'
+import { errorOf } from '../../../support/test-cluster.js'
+import { ADD, MIB, RESERVE, SpaceCluster } from './space-cluster.js'
+
+const IDS = ['a', 'b', 'c']
+
+async function startWithState(ids: readonly string[], stateMib: number): Promise<SpaceCluster> {
+  const cluster = await SpaceCluster.start(ids)
+  await cluster.propose('a', 'x', ADD)
+  for (const id of ids) cluster.volume(id).stateBytes = stateMib * MIB
+  await cluster.clock.run(5_000)
+  return cluster
+}
+
+const adviceOf = (cluster: SpaceCluster): string | undefined => cluster.run('a').node.status().diskSpace?.advice
+
+describe('advice about disk space', { tags: 'slow' }, () => {
+  const DELETE_DATA = ', or delete data'
+  const LOWER = ', or lower limits.diskReserveBytes to 16.0 MiB, the lowest safe value'
+
+  it.each([
+    { freeMib: 19, stateMib: 50, remedies: DELETE_DATA + LOWER },
+    { freeMib: 15, stateMib: 50, remedies: DELETE_DATA },
+    { freeMib: 15, stateMib: 1, remedies: '' },
+    { freeMib: 4.5, stateMib: 50, remedies: LOWER },
+    { freeMib: 3, stateMib: 50, remedies: '' },
+  ])(
+    'with $freeMib MiB free and a state of $stateMib MiB, the error and the diagnosis name only remedies that help',
+    async ({ freeMib, stateMib, remedies }) => {
+      const cluster = await startWithState(['a'], stateMib)
+      await cluster.setFree(freeMib * MIB, 'a')
+      const [missing, enlargement] = [1, 1.5].map((factor) => (factor * (25 - freeMib)).toFixed(1))
+      const advice = `the node needs 25.0 MiB free: free up ${missing} MiB or enlarge the volume by ${enlargement} MiB${remedies}`
+      const { message } = await errorOf(cluster.propose('a', 'x', ADD))
+      expect(message.slice(message.indexOf('has '))).toBe(`has ${freeMib.toFixed(1)} MiB free; ${advice}`)
+      expect(diagnose([cluster.run('a').node.status()])[0]).toMatchObject({
+        kind: 'lowDisk',
+        fix: `On 'a', ${advice}.`,
+      })
+    },
+  )
+
+  it('a leader whose followers accept no entries does not recommend deleting', async () => {
+    const cluster = await startWithState(IDS, 50)
+    await cluster.setFree(RESERVE / 2, ...IDS)
+    expect(adviceOf(cluster)).toContain('delete')
+    await cluster.setFree(MIB, 'b', 'c')
+    expect(adviceOf(cluster)).not.toContain('delete')
+  })
+
+  it('a node whose state machine has no addsData does not recommend deleting', async () => {
+    const cluster = await startWithState(['a'], 50)
+    await cluster.stop(cluster.run('a'))
+    cluster.volume('a').freeBytes = RESERVE / 2
+    const run = await cluster.start('a')
+    cluster.runs.set('a', run)
+    await cluster.clock.run(1_000)
+    expect(adviceOf(cluster)).toMatch(/enlarge the volume by [\d.]+ MiB$/)
+  })
+
+  it('a status of an older release gets advice that holds for every shortage', async () => {
+    const cluster = await SpaceCluster.start(['a'])
+    await cluster.setFree(MIB, 'a')
+    const status = cluster.run('a').node.status()
+    const { advice: _, volumeFreeBytes: __, ...diskSpace } = status.diskSpace!
+    expect(diagnose([{ ...status, diskSpace }])[0]).toMatchObject({
+      cause: expect.stringContaining('has 1.0 MiB free'),
+      fix: "On 'a', free up space, or enlarge the volume.",
+    })
+  })
+})
