@@ -27,7 +27,7 @@ export const atlas = [
   folder('admin', ['log', 'state-machine', 'config', 'node', 'access', 'net']),
   folder(
     'http',
-    ['state-machine', 'config', 'tracing', 'node', 'access', 'net', 'admin'],
+    ['log', 'state-machine', 'config', 'tracing', 'node', 'access', 'net', 'admin'],
     ['hono', '@hono/node-server'],
   ),
   folder('resp', ['log', 'lua', 'state-machine', 'config', 'node', 'access', 'net', 'admin']),

@@ -227,7 +227,7 @@ tests:
           - exp_labels: { job: atlas, node: "node-1", severity: warning }
             exp_annotations:
               summary: "The disk of node-1 of atlas has no space for a full snapshot, which a backup or a lagging member needs."
-              fix: "Enlarge the volume, free up space on it, or delete data."
+              fix: "Enlarge the volume, or free up space on it. The node's log shows how much it needs, and whether deleting data or a lower reserve helps."
               page: examples/atlas-kv/docs/run-in-production.md#disks
       - eval_time: 6m
         alertname: RaftDiskReserveInUse
@@ -238,7 +238,7 @@ tests:
           - exp_labels: { job: atlas, node: "node-1", severity: critical }
             exp_annotations:
               summary: "The disk of node-1 of atlas has reached its reserve: once a majority has, writes that add data are refused."
-              fix: "Enlarge the volume, free up space on it, or delete data."
+              fix: "Enlarge the volume, or free up space on it. The node's log shows how much it needs, and whether deleting data or a lower reserve helps."
               page: examples/atlas-kv/docs/run-in-production.md#disks
       - eval_time: 13m
         alertname: RaftSnapshotWouldNotFit

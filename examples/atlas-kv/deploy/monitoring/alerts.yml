@@ -103,7 +103,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The disk of {{ $labels.node }} of {{ $labels.job }} has no space for a full snapshot, which a backup or a lagging member needs."
-          fix: "Enlarge the volume, free up space on it, or delete data."
+          fix: "Enlarge the volume, or free up space on it. The node's log shows how much it needs, and whether deleting data or a lower reserve helps."
           page: examples/atlas-kv/docs/run-in-production.md#disks
 
       - alert: RaftDiskReserveInUse
@@ -112,7 +112,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The disk of {{ $labels.node }} of {{ $labels.job }} has reached its reserve: once a majority has, writes that add data are refused."
-          fix: "Enlarge the volume, free up space on it, or delete data."
+          fix: "Enlarge the volume, or free up space on it. The node's log shows how much it needs, and whether deleting data or a lower reserve helps."
           page: examples/atlas-kv/docs/run-in-production.md#disks
 
       - alert: RaftStateCommitHangs

@@ -5,6 +5,7 @@ import type { Logger, Member, MembershipOptions, MemberSpec, RaftNode, SnapshotM
 import { isRaftError, RaftError } from 'helios-raft'
 import { addressOf, isWildcard } from '../config/values.js'
 import { UsageError } from '../config/usage-error.js'
+import { withAtlasDiskAdvice } from '../log/disk-advice.js'
 import { badRequest, HttpError } from './http-error.js'
 import { NodeClient } from '../net/node-client.js'
 import { addressesOf } from '../node/addresses.js'
@@ -204,7 +205,7 @@ export class Administration {
       await this.#node.read(() => undefined)
     } catch (error) {
       if (!isRaftError(error, 'RAFT_TIMEOUT')) throw error
-      const { explanation } = this.#node.status()
+      const { explanation } = withAtlasDiskAdvice(this.#node.status())
       const reason = explanation === null ? 'retry when a majority is available' : explanation
       throw new RaftError('RAFT_NO_LEADER', `no quorum answered: ${reason}`, { cause: error })
     }

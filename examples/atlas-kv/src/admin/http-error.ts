@@ -2,6 +2,7 @@
 // have taken effect, and every other error status means that it did not (H36).
 import type { RaftError } from 'helios-raft'
 import { isRaftError } from 'helios-raft'
+import { toAtlasDiskAdvice } from '../log/disk-advice.js'
 import { oneLine } from '../log/one-line.js'
 
 export type ErrorStatus = 400 | 401 | 403 | 404 | 405 | 409 | 410 | 412 | 413 | 422 | 429 | 500 | 503 | 504 | 507
@@ -37,7 +38,7 @@ export function badRequest(message: string): HttpError {
 export function httpErrorOf(error: unknown): HttpError {
   if (error instanceof HttpError) return error
   if (!isRaftError(error)) return new HttpError(500, 'INTERNAL', 'internal error; see the log of this node')
-  return new HttpError(raftStatus(error), error.code, error.message, error.outcome)
+  return new HttpError(raftStatus(error), error.code, toAtlasDiskAdvice(error.message), error.outcome)
 }
 
 function raftStatus(error: RaftError): ErrorStatus {

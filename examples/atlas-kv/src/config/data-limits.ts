@@ -1,4 +1,4 @@
-// Limits on the data that a node accepts, in total and per command.
+// Limits on the data that a node accepts: in memory, on disk, and per command.
 import { type Setting, setting } from './setting.js'
 import { UsageError } from './usage-error.js'
 import { sizeOf } from './values.js'
@@ -8,6 +8,8 @@ export interface DataLimits {
    * Limit on the total size of keys and values in bytes; 0 for no limit, null to derive it from the available memory.
    */
   readonly maxMemoryBytes: number | null
+  /** Disk space that the node leaves free, in bytes; 0 for none, null to derive it from the volume's size. */
+  readonly diskReserveBytes: number | null
   /** Maximum size of a log command, and therefore of a value, in bytes. */
   readonly maxValueBytes: number
 }
@@ -21,11 +23,15 @@ export const DATA_LIMIT_SETTINGS: readonly Setting[] = [
     default: 'auto',
     isLive: true,
   }),
+  setting('disk-reserve', 'SIZE', 'disk space to leave free; 0: none; auto: based on the size of the volume', {
+    default: 'auto',
+    isLive: true,
+  }),
   setting('max-value', 'SIZE', 'largest value, from 64kb to 7mb', { default: '7mb' }),
 ]
 
-/** Parses `maxmemory`; returns null for `auto`. Throws UsageError. */
-export function maxMemoryOf(text: string, where: string): number | null {
+/** Parses a size; returns null for `auto`. Throws UsageError. */
+export function sizeOrAutoOf(text: string, where: string): number | null {
   return text === 'auto' ? null : sizeOf(text, where)
 }
 

@@ -4,7 +4,7 @@ import type { ReadConsistency } from 'helios-raft'
 import type { LogKind } from 'helios-raft/files'
 import { LOG_FORMATS, LOG_LEVELS, type LogFormat, type LogLevel } from '../log/line-format.js'
 import type { ConfigFile } from './config-file.js'
-import { type DataLimits, maxMemoryOf, maxValueOf } from './data-limits.js'
+import { type DataLimits, maxValueOf, sizeOrAutoOf } from './data-limits.js'
 import type { FlagSpec } from './flags.js'
 import {
   booleanFlag,
@@ -217,7 +217,8 @@ function optionsFrom(values: SettingValues, warnings: readonly string[]): AtlasO
     clusterSettings: clusterSettings(values),
     ...timingsOf(values),
     snapshot: snapshotPolicyOf(values),
-    maxMemoryBytes: values.read('maxmemory', maxMemoryOf),
+    maxMemoryBytes: values.read('maxmemory', sizeOrAutoOf),
+    diskReserveBytes: values.read('disk-reserve', sizeOrAutoOf),
     maxValueBytes: values.read('max-value', maxValueOf),
     readConsistency: values.read('read-consistency', oneOf(READ_CONSISTENCIES)),
     followerWrites: values.read('follower-writes', oneOf(FOLLOWER_WRITES)),

@@ -7,6 +7,7 @@ import { FORWARDED_BY } from '../admin/forward-to-leader.js'
 import { addressesOf } from '../node/addresses.js'
 import type { HttpAppOptions } from './app-options.js'
 import { badRequest, HttpError } from '../admin/http-error.js'
+import { withAtlasDiskAdvice } from '../log/disk-advice.js'
 import { writeRefusalsOf } from '../node/write-refusals.js'
 import { allowOnly } from './allow-only.js'
 import { bodyOf } from './request-body.js'
@@ -19,7 +20,7 @@ export function addAdminRoutes(app: Hono, options: HttpAppOptions): void {
   const { admin, node, writer, version, diskRoom, descriptors } = options
   app.get('/admin/status', allowOnly(), async (c) => {
     const disk = (await diskRoom?.()) ?? null
-    const status = node.status()
+    const status = withAtlasDiskAdvice(node.status())
     // An object without a prototype, because ids come from the log (H103).
     const addresses = status.configuration.members.map((member) => [member.id, addressesOf(member)] as const)
     return c.json({

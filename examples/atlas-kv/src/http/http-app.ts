@@ -10,6 +10,7 @@ import { authorize } from './authorize.js'
 import { BackupRoute } from './backup-route.js'
 import type { ErrorStatus, HttpErrorBody } from '../admin/http-error.js'
 import { HttpError, httpErrorOf } from '../admin/http-error.js'
+import { withAtlasDiskAdvice } from '../log/disk-advice.js'
 import { allowOnly } from './allow-only.js'
 import { addKvRoutes, KV_METHODS } from './kv-routes.js'
 import { openApi } from './openapi.js'
@@ -80,7 +81,7 @@ const ALLOWED: readonly (readonly [path: string, methods: string])[] = [
 ]
 
 function readiness(c: Context, { node }: HttpAppOptions): Response {
-  const status = node.status()
+  const status = withAtlasDiskAdvice(node.status())
   const body = { status: status.ready ? 'ready' : 'not ready' }
   const { role, leader, quorumOk, commitIndex, lastApplied, suffrage, explanation } = status
   const details = { id: status.id, role, suffrage, leader: leader?.id ?? null, quorumOk, commitIndex, lastApplied }

@@ -1,11 +1,12 @@
 // Rewrites the Raft node's log lines in the terms that Atlas KV operators search for.
 import type { Logger } from 'helios-raft'
+import { toAtlasDiskAdvice } from './disk-advice.js'
 
 type Fields = Readonly<Record<string, unknown>>
 
 /** Replaces references to the library's API with the corresponding Atlas KV flags and commands. */
 export function toAtlasTerms(text: string): string {
-  return text
+  return toAtlasDiskAdvice(text)
     .replace(/\b(?:the|a) bootstrap lists?\b/gi, '--raft-peers')
     .replace('addMember and removeMember', 'atlasctl members add and remove')
     .replace(/\bhelios-raft (?=recover|restore)/g, 'atlasctl ')

@@ -52,6 +52,11 @@ export class ForwardSessions {
     this.#node = node
   }
 
+  /** Whether the next write must open a session. */
+  get isEmpty(): boolean {
+    return this.#pool.size === 0
+  }
+
   /**
    * Proposes the commands as one append and returns their results in order. Retries until the timeout expires.
    * @param timeLeftMs - returns the time left for the whole call; checked before each step

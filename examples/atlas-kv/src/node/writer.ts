@@ -24,6 +24,8 @@ interface WriterOptions {
   readonly room?: DataCapacity
   /** Whether writes join their callers' traces, which adds overhead to each write. @defaultValue false */
   readonly isTraced?: boolean
+  /** Returns whether the node refuses every write for lack of disk space. @defaultValue never */
+  readonly isDiskFull?: () => boolean
 }
 
 type Results = readonly Proposed<KvResult>[]
@@ -144,6 +146,8 @@ export class Writer {
   }
 
   async #proposeViaSession(write: Write, timeLeftMs: () => number): Promise<Results> {
+    // A follower with a full disk can't open a session, so the write would time out. The node refuses it with advice.
+    if (this.#sessions.isEmpty && this.#options.isDiskFull?.()) return this.#options.node.proposeMany(write.commands)
     try {
       return await this.#sessions.propose(write, timeLeftMs)
     } catch (error) {

@@ -2,6 +2,7 @@
 // read at the time of the call.
 import type { PeerStatus, RaftStatus } from 'helios-raft'
 import { countMembers } from '../admin/node-view.js'
+import { withAtlasDiskAdvice } from '../log/disk-advice.js'
 import { oneField, oneLine } from '../log/one-line.js'
 import { endpointOf } from '../node/addresses.js'
 import { raftState } from '../node/raft-state.js'
@@ -37,7 +38,7 @@ export function renderInfo(host: RespHost, sections: readonly string[]): string 
 
 /** Renders the RAFT STATUS reply: the `# Raft` lines, plus an explanation of what the node is waiting for. */
 export function raftStatusText(host: RespHost): string {
-  const status = host.status()
+  const status = withAtlasDiskAdvice(host.status())
   const { ready, divergence, suffrage, votedFor, explanation, configuration, logBytes, snapshotBytes } = status
   const lines: readonly Line[] = [
     ...raftLines(host),

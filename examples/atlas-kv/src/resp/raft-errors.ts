@@ -3,6 +3,7 @@
 // never its message.
 import type { RaftError } from 'helios-raft'
 import { isRaftError } from 'helios-raft'
+import { toAtlasDiskAdvice } from '../log/disk-advice.js'
 
 /** Same error text as Redis. */
 export const NO_MEMORY = "OOM command not allowed when used memory > 'maxmemory'."
@@ -36,7 +37,7 @@ function rejectedLine(error: RaftError): string {
     case 'RAFT_OVERLOADED':
       return BUSY
     case 'RAFT_NO_SPACE':
-      return 'OOM the disks are nearly full; not applied, delete keys or free up disk space'
+      return `OOM the disks are nearly full; not applied: ${toAtlasDiskAdvice(error.message)}`
     case 'RAFT_STOPPED':
       return 'CLUSTERDOWN this node is shutting down; not applied'
     case 'RAFT_TOO_LARGE':

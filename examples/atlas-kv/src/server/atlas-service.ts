@@ -63,8 +63,9 @@ export class AtlasService {
     this.#server.reconfigure(options)
     // Keep the old values of all other settings for an in-process restart, because a directory setting may have changed
     // too.
-    const { electionTimeoutMs, heartbeatIntervalMs, snapshot, maxMemoryBytes } = options
-    this.#options = { ...this.#options, electionTimeoutMs, heartbeatIntervalMs, snapshot, maxMemoryBytes }
+    const { electionTimeoutMs, heartbeatIntervalMs, snapshot, maxMemoryBytes, diskReserveBytes } = options
+    const live = { electionTimeoutMs, heartbeatIntervalMs, snapshot, maxMemoryBytes, diskReserveBytes }
+    this.#options = { ...this.#options, ...live }
   }
 
   #make(storage: AtlasServerOptions['storage'], isWaiting: boolean): AtlasServer {

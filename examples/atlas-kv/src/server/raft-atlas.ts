@@ -144,7 +144,7 @@ export class RaftAtlas {
       electionTimeoutMs: options.electionTimeoutMs,
       heartbeatIntervalMs: options.heartbeatIntervalMs,
       snapshot: options.snapshot,
-      limits: { commandBytes: VALUE_LIMIT_MAX_BYTES + SESSION_BYTES },
+      limits: { commandBytes: VALUE_LIMIT_MAX_BYTES + SESSION_BYTES, ...reserveLimit(options) },
       logger: raftLogger,
       instrumentation: more.instrumentation,
     })
@@ -152,7 +152,8 @@ export class RaftAtlas {
     this.clock = new LogClock({ logTime: () => this.machine.state.logTime, now })
     this.#ticker = expiryTicker(this.node, this.machine)
     const { isTraced = false } = more
-    this.writer = new Writer({ node: this.node, now, room: this.#capacity, isTraced })
+    const isDiskFull = (): boolean => this.node.status().diskSpace?.level === 'full'
+    this.writer = new Writer({ node: this.node, now, room: this.#capacity, isTraced, isDiskFull })
     this.#watch()
   }
 
@@ -209,8 +210,9 @@ export class RaftAtlas {
   }
 
   /** Applies the settings that can change at runtime. Throws and changes nothing if the node rejects them. */
-  reconfigure({ electionTimeoutMs, heartbeatIntervalMs, snapshot, maxMemoryBytes }: AtlasOptions): void {
-    this.node.reconfigure({ electionTimeoutMs, heartbeatIntervalMs, snapshot })
+  reconfigure(options: AtlasOptions): void {
+    const { electionTimeoutMs, heartbeatIntervalMs, snapshot, maxMemoryBytes } = options
+    this.node.reconfigure({ electionTimeoutMs, heartbeatIntervalMs, snapshot, limits: reserveLimit(options) })
     const limits = limitsOfProcess(maxMemoryBytes)
     this.#limitsText = limitsText(limits)
     this.#capacity.change(limits, this.node.status().configuration)
@@ -341,4 +343,9 @@ export class RaftAtlas {
 /** Keys are byte strings in the state machine. */
 function keyOf(key: string): string {
   return Buffer.from(key).toString('latin1')
+}
+
+/** Returns the node's limit for --disk-reserve. -1 selects the default, also in place of an earlier value. */
+function reserveLimit({ diskReserveBytes }: AtlasOptions): { readonly diskReserveBytes: number } {
+  return { diskReserveBytes: diskReserveBytes ?? -1 }
 }

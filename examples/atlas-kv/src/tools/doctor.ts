@@ -139,7 +139,7 @@ function writeFindings(statuses: readonly RaftStatus[]): readonly DoctorFinding[
   })
 }
 
-/** Warns about a nearly full disk in advance, because a node with a full disk stops and can't report it. */
+/** Warns about a nearly full disk in advance, because a node whose disk another program has filled can't report it. */
 function disk(status: RaftStatus): readonly DoctorFinding[] {
   const room = ((status as { readonly disk?: unknown }).disk ?? {}) as Partial<DiskSpace>
   const space = fewBytes(status.id, room)
@@ -162,7 +162,7 @@ function fewBytes(id: string, { freeBytes, sizeBytes }: Partial<DiskSpace>): rea
   if (freeBytes >= LOW_DISK_BYTES || freeBytes >= LOW_DISK_SHARE * sizeBytes) return []
   const cause = `The disk of '${id}' is nearly full: ${megabytes(freeBytes)} of ${megabytes(sizeBytes)} MB are free.`
   const fix =
-    'Free up space, or give it a larger disk: a node that can no longer write stops, and the others continue without it.'
+    'Free up space, or give it a larger disk: a node refuses writes near its --disk-reserve, and stops if another program takes the rest.'
   return [{ kind: 'fullDisk', severity: 'warning', cause, fix, members: [id] }]
 }
 

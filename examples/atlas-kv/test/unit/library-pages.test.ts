@@ -20,8 +20,8 @@ const VALUES = new Map([
 function optionsOf(line: readonly string[]): Readonly<Record<string, unknown>> {
   const options = resolveAtlasOptions(line, {})
   if (typeof options === 'string' || 'text' in options) throw new Error(JSON.stringify(options))
-  const { electionTimeoutMs, heartbeatIntervalMs, snapshot, maxValueBytes } = options
-  const groups = [...named('snapshot', snapshot), ['limits.commandBytes', maxValueBytes] as const]
+  const { electionTimeoutMs, heartbeatIntervalMs, snapshot, maxValueBytes, diskReserveBytes } = options
+  const groups = [...named('snapshot', snapshot), ...named('limits', { commandBytes: maxValueBytes, diskReserveBytes })]
   return { electionTimeoutMs, heartbeatIntervalMs, ...Object.fromEntries(groups) }
 }
 

@@ -79,6 +79,13 @@ describe('Writer', () => {
     writer = new Writer({ node: node as never, now: () => time })
   })
 
+  it('on a follower with a full disk, Writer lets the node refuse a write instead of waiting for a session', async () => {
+    writer = new Writer({ node: node as never, now: () => time, isDiskFull: () => true })
+    node.proposeErrors.push(new RaftError('RAFT_NO_SPACE', 'full'))
+    await expect(writer.write([INCR])).rejects.toMatchObject({ code: 'RAFT_NO_SPACE' })
+    expect(node.log).toEqual(['increment'])
+  })
+
   it('on the leader, Writer proposes writes directly, without opening a client session', async () => {
     node.isLeader = true
     await writer.write([INCR, GETSET, GETSET])
