@@ -71,3 +71,15 @@ test('JournalWriter syncs the directory before it acknowledges the first write t
   expect(await syncsDuring(appendTo('000011.log'))).toBe(1)
   await journal.close()
 })
+
+test('JournalWriter reports no loss if LevelDB has flushed and deleted the journal since the last write', async () => {
+  const folder = tempDirectory('helios-journal-')
+  const onFileLost = vi.fn()
+  const journal = new JournalWriter(folder, 5, { lock: { guard: (write) => write(), onFileLost } })
+  await journal.commit(() => writeFile(join(folder, '000005.log'), 'record'))
+  await writeFile(join(folder, '000009.log'), '')
+  await rm(join(folder, '000005.log'))
+  await journal.checkJournal()
+  await journal.close()
+  expect(onFileLost).not.toHaveBeenCalled()
+})
