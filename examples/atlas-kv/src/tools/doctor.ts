@@ -160,14 +160,14 @@ function fewInodes(id: string, { freeInodes, inodes }: Partial<DiskSpace>): read
 function fewBytes(id: string, { freeBytes, sizeBytes }: Partial<DiskSpace>): readonly DoctorFinding[] {
   if (typeof freeBytes !== 'number' || typeof sizeBytes !== 'number') return []
   if (freeBytes >= LOW_DISK_BYTES || freeBytes >= LOW_DISK_SHARE * sizeBytes) return []
-  const cause = `The disk of '${id}' is nearly full: ${megabytes(freeBytes)} of ${megabytes(sizeBytes)} MB are free.`
+  const cause = `The disk of '${id}' is nearly full: ${mebibytes(freeBytes)} of ${mebibytes(sizeBytes)} MiB are free.`
   const fix =
     'Free up space, or give it a larger disk: a node refuses writes near its --disk-reserve, and stops if another program takes the rest.'
   return [{ kind: 'fullDisk', severity: 'warning', cause, fix, members: [id] }]
 }
 
-function megabytes(bytes: number): number {
-  return Math.floor(bytes / 1_000_000)
+function mebibytes(bytes: number): number {
+  return Math.floor(bytes / 2 ** 20)
 }
 
 /**

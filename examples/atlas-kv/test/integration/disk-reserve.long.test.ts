@@ -12,7 +12,7 @@ import { poll } from '../../../../test/support/poll.mjs'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { AtlasProcess, cleanUp, freePorts } from './atlas-process.js'
 
-const LIBRARY_TERMS = /diskReserveBytes|status\(\)/
+const LIBRARY_TERMS = /diskReserveBytes|addsData|(status|reconfigure)\(\)/
 
 afterEach(cleanUp)
 

@@ -82,7 +82,7 @@ describe('atlasctl doctor', () => {
     const disk = { ...room, freeBytes: 0.04 * 1e10, sizeBytes: 1e10 }
     const doctor = await serve(['a', 'b', 'c'], (id, status) => ({ disk: id === 'b' ? disk : null, ...status }))
     const { text, isHealthy } = await doctor('simple')
-    expect(text).toBe("warning: The disk of 'b' is nearly full: 400 of 10000 MB are free.")
+    expect(text).toBe("warning: The disk of 'b' is nearly full: 381 of 9536 MiB are free.")
     expect(isHealthy).toBe(false)
   })
 
