@@ -3,6 +3,7 @@ import { BROWSER_SAFE, NODE_ONLY } from './builtins.js'
 
 /** What every folder but the core may use. */
 export const GROUND = [
+  'interfaces/disk-thresholds.ts',
   'interfaces/volume-space.ts',
   'errors.ts',
   'values.ts',

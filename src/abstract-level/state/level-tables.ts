@@ -3,7 +3,7 @@
 import { readdir } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Level } from 'level'
-import { compactionHeadroomBytes, defaultReserveBytes } from '../../interfaces/volume-space.js'
+import { defaultReserveBytes } from '../../interfaces/volume-space.js'
 import type { ReserveOptions } from '../../node/disks/open-context.js'
 import { volumeSpaceOf } from '../../stores/files/space.js'
 import { journalsAmong } from '../../stores/level/file-names.js'
@@ -49,7 +49,7 @@ export function levelTables(folder: string, options: LevelTablesOptions): Tables
       if (volume === null) return { freeBytes: Number.POSITIVE_INFINITY, reserveBytes: 0 }
       return {
         freeBytes: volume.freeBytes,
-        reserveBytes: keptBytes?.() || (reserveBytes ?? defaultReserveBytes(volume) + compactionHeadroomBytes(volume)),
+        reserveBytes: keptBytes?.() || (reserveBytes ?? defaultReserveBytes(volume)),
       }
     },
     startCompaction: async (first, last) => {

@@ -4,12 +4,8 @@ import { isNonRetaining, markNonRetaining } from '../../buffers.js'
 import { RaftError } from '../../errors.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
-import {
-  MARGIN_SHARE,
-  SMALL_COPY_SHARE,
-  SNAPSHOT_FLOOR_SHARE,
-  type VolumeSpace,
-} from '../../interfaces/volume-space.js'
+import { SMALL_COPY_SHARE, SNAPSHOT_FLOOR_SHARE } from '../../interfaces/disk-thresholds.js'
+import { MARGIN_SHARE, type VolumeSpace } from '../../interfaces/volume-space.js'
 import { ignore } from '../platform/promises.js'
 import { type DiskSpace, isPlausible, orNull } from '../space/disk-space.js'
 import { enlargementAdvice } from '../space/space-advice.js'

@@ -5,15 +5,13 @@ import type { LogStore } from '../../interfaces/log-store.js'
 import {
   compactionBytes,
   compactionHeadroomBytes,
-  defaultReserveBytes,
   DELETIONS_SHARE,
-  FLOOR_SHARE,
   type LevelUse,
   lowestReserveBytes,
   SMALL_COPY_SHARE,
   stateCompactionBytes,
-  type VolumeSpace,
-} from '../../interfaces/volume-space.js'
+} from '../../interfaces/disk-thresholds.js'
+import { defaultReserveBytes, FLOOR_SHARE, type VolumeSpace } from '../../interfaces/volume-space.js'
 import type { Settings } from '../options/settings.js'
 
 const MIB = 1024 * 1024

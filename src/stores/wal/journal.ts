@@ -3,12 +3,8 @@
 // fills. Doesn't interpret the content of batches.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
-import {
-  compactionHeadroomBytes,
-  defaultReserveBytes,
-  SEGMENT_SHARE,
-  type VolumeSpace,
-} from '../../interfaces/volume-space.js'
+import { compactionHeadroomBytes, SEGMENT_SHARE } from '../../interfaces/disk-thresholds.js'
+import { defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-space.js'
 import { hasCode } from '../../values.js'
 import { isExhaustion } from '../files/exhaustion.js'
 import { BATCH_HEADER_BYTES, BatchEncoder, type Draft, draftOf, stampBatch } from './batch.js'

@@ -181,8 +181,8 @@ describe('the headroom for LevelDB compactions', { tags: 'slow' }, () => {
   })
 
   it('a LevelState counts the headroom as reserve, so that it compacts before additions are refused', async () => {
-    mockVolume({ totalMib: 100, freeMib: 50 })
-    const tables = levelTables(tempDirectory(), { level: vi.fn(), tableBytes: MIB, reserveBytes: undefined })
+    await startNode({ totalMib: 100, freeMib: 50, hasLevelState: true })
+    const tables: Tables = vi.mocked(levelTables).mock.results.at(-1)!.value
     expect(await tables.space()).toEqual({ freeBytes: 50 * MIB, reserveBytes: 40 * MIB })
   })
 })
