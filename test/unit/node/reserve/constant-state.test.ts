@@ -35,10 +35,11 @@ function overwrite(cluster: SpaceCluster): Promise<string | null> {
 }
 
 async function overwriteUntilRefused(cluster: SpaceCluster): Promise<string> {
-  for (;;) {
+  for (let bytes = 0; bytes < TIGHT_BYTES; bytes += COMMAND.length) {
     const refusal = await overwrite(cluster)
     if (refusal !== null) return refusal
   }
+  throw new Error('more was written than the volume holds, without a refusal')
 }
 
 /** Makes each snapshot of a node wait, once it has written everything. */
