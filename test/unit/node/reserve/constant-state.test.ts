@@ -34,18 +34,21 @@ function overwrite(cluster: SpaceCluster): Promise<string | null> {
   )
 }
 
-async function overwriteUntilRefused(cluster: SpaceCluster): Promise<string> {
+async function overwriteUntilRefused(cluster: SpaceCluster, gapMs = 0): Promise<string> {
   for (let bytes = 0; bytes < TIGHT_BYTES; bytes += COMMAND.length) {
     const refusal = await overwrite(cluster)
     if (refusal !== null) return refusal
+    await cluster.clock.run(gapMs)
   }
   throw new Error('more was written than the volume holds, without a refusal')
 }
 
-/** Makes each snapshot of a node wait, once it has written everything. */
+/** Makes each snapshot of a node wait before it takes any space. */
 function holdSnapshots(cluster: SpaceCluster, id: string): () => void {
   const { wait, release } = gate()
-  cluster.run(id).memory.onSnapshot = wait
+  const { snapshotStore } = cluster.disk(id).storage
+  const create = snapshotStore.create.bind(snapshotStore)
+  snapshotStore.create = (meta, source) => wait().then(() => create(meta, source))
   return release
 }
 
@@ -68,7 +71,8 @@ describe('a state of constant size on a tight volume', { tags: 'slow' }, () => {
     const sizeOf = (id: string): number => (tight.includes(id) ? TIGHT_BYTES : 100 * MIB)
     const cluster = await start({ a: sizeOf('a'), b: sizeOf('b'), c: sizeOf('c') })
     const releases = tight.map((id) => holdSnapshots(cluster, id))
-    expect(await overwriteUntilRefused(cluster)).toContain('try again shortly')
+    // The gap lets the followers' reports arrive. Without them, the leader's cautious estimate would refuse first.
+    expect(await overwriteUntilRefused(cluster, 50)).toContain('try again shortly')
     await cluster.clock.run(1_500)
     await cluster.propose('b', 'memory', DELETE)
     for (const release of releases) release()
