@@ -12,6 +12,9 @@ interface Layout {
   readonly ids?: string
   readonly learners?: string
   readonly node?: object
+  /** Varies the members' seeds. */
+  readonly seed?: number
+  readonly snapshotBytes?: number
   /** Starts each member with `openCluster`, with the options that this returns. */
   readonly cluster?: (id: string) => object
 }
@@ -47,6 +50,10 @@ export class FarCluster {
   readonly warnings: string[] = []
   readonly sent: Packet[] = []
   isLost: (packet: Packet) => boolean = () => false
+  /** How often a message is delivered. */
+  copiesOf: (packet: Packet) => number = () => 1
+  /** Further delay of a message, which also holds back the later ones in its stream. */
+  delayMs: (stream: { readonly from: string; readonly to: string; readonly lane: string }) => number = () => 0
   readonly #layout: Layout
   readonly #nodes = new Map<string, RaftNode<any, any>>()
   readonly #storages = new Map<string, ReturnType<typeof memoryStorage>>()
@@ -66,12 +73,16 @@ export class FarCluster {
     return this.#nodes.get(id)!
   }
 
+  storage(id: string): ReturnType<typeof memoryStorage> {
+    return this.#storages.get(id)!
+  }
+
   /** Starts a member, with the stores of its previous run. */
   async start(id: string): Promise<void> {
-    const { node, cluster, learners = '' } = this.#layout
+    const { node, cluster, learners = '', seed = 0, snapshotBytes = 1 } = this.#layout
     const warn = (_: object, text: string) => void this.warnings.push(`${id}: ${text}`)
     const logger = { debug() {}, info() {}, warn, error: warn }
-    const options = { clock: this.clock, seed: ++this.#startCount, logger, ...node }
+    const options = { clock: this.clock, seed: 1_000 * seed + ++this.#startCount, logger, ...node }
     const storage = this.#storages.get(id) ?? memoryStorage()
     const transport = this.#transport(id)
     this.#storages.set(id, storage)
@@ -83,7 +94,7 @@ export class FarCluster {
     const bootstrap = this.ids.map((each) => {
       return { id: each, address: each, suffrage: learners.includes(each) ? ('learner' as const) : ('voter' as const) }
     })
-    const stateMachine = { apply() {}, snapshot: () => new Uint8Array(1), async restore() {} }
+    const stateMachine = { apply() {}, snapshot: () => new Uint8Array(snapshotBytes), async restore() {} }
     this.#nodes.set(id, new RaftNode({ id, bootstrap, stateMachine, transport, ...storage, ...options }))
     await this.node(id).start()
   }
@@ -157,7 +168,8 @@ export class FarCluster {
         this.sent.push(packet)
         this.#post(id, to, messageLane(message), encodedSize(message), () => {
           const isUp = this.#locals.get(id) !== own || this.#meet(own, peer)
-          if (this.#locals.get(to) === peer && isUp) peer.receive(id, message)
+          if (this.#locals.get(to) !== peer || !isUp) return
+          for (let left = this.copiesOf(packet); left > 0; left--) peer.receive(id, message)
         })
       },
     }
@@ -183,7 +195,7 @@ export class FarCluster {
       return this.#freeAt.get(name)!
     }
     const sentAt = queue(from + to + lane, queue(from, this.clock.now(), this.uplinks[from]), this.rates[from + to])
-    const oneWayMs = (this.roundTrips[pairOf(from, to)] ?? 1) / 2
+    const oneWayMs = (this.roundTrips[pairOf(from, to)] ?? 1) / 2 + this.delayMs({ from, to, lane })
     this.clock.schedule(queue(`arrival ${from}${to}${lane}`, sentAt + oneWayMs), deliver)
   }
 }

@@ -26,7 +26,11 @@ export interface Limits {
    * @defaultValue 8 MiB
    */
   inflightBytes?: number | undefined
-  /** Size of the snapshot chunk in one message. At most four are in flight to a follower. @defaultValue 1 MiB */
+  /**
+   * Size of the snapshot chunk in one message. Up to eight are in flight to a follower, or as few as four if more would
+   * exceed `inflightBytes`.
+   * @defaultValue 1 MiB
+   */
   snapshotChunkBytes?: number | undefined
   /**
    * Disk space that the node leaves free. Commands that add data are rejected with RAFT_NO_SPACE unless a majority of the

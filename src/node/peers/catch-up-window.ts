@@ -1,50 +1,152 @@
-// Limits the bytes in flight to a peer that is catching up to what its link delivers in a round trip and a little more.
-// A backlog sent at once would fill the queue of a slow uplink, and the heartbeats that share it would be late or lost
-// (H94).
+// Flow control for a peer that is catching up, from the log or from a snapshot. Limits the bytes in flight to what the
+// peer takes in a round trip, plus a short queue. A backlog sent at once would fill the queue of a slow uplink, and delay
+// the writes and heartbeats that share it (H94).
+//
+// Like BBR, it estimates the peer's rate from the fastest delivery, and its latency from the shortest round trip, so
+// jitter or a retransmission doesn't shrink the window. Every few seconds, it drains the queue and measures again.
+import type { Clock } from '../../interfaces/clock.js'
+import type { EntryCache } from '../log/entry-cache.js'
 
-/** Initial and minimum size of the window, in bytes. */
-const MIN_BYTES: number = 64 * 1024
+/** Number of messages into which a window is divided at most. Several keep the link busy without long bursts. */
+export const WINDOW_MESSAGES = 8
+/** Minimum size of the window and of a message, in bytes. */
+const MIN_BYTES: number = 4 * 1024
 /** How long the bytes in flight may queue on the link, in ms. */
-const QUEUE_MS = 100
+const QUEUE_MS = 50
+/** How much longer they may queue while the window grows, in ms. It is well below the default election timeout. */
+const GROWTH_QUEUE_MS = 200
 /** Maximum growth factor of the window over the bytes that were in flight. */
 const MAX_GROWTH = 4
-/** Minimum ratio of the window to the log's growth in a round. More would overfill a link that also carries writes. */
+/** Maximum ratio of the estimated rate to the latest one. It bounds the queue once the link has become slower. */
+const MAX_OVERESTIMATE = 1.5
+/** The smallest ratio that counts as a gain. More would overfill a link that also carries writes. */
 const MIN_GAIN = 1.25
+/** Interval between drains, in ms. */
+const DRAIN_INTERVAL_MS = 4_000
+/** During a drain, the share of a round trip's bytes that stays in flight, and the share of its size that a message keeps. */
+const DRAIN_WINDOW_SHARE = 0.8
+const DRAIN_MESSAGE_SHARE = 0.6
+/** Share of the estimated rate that is kept after a drain. */
+const RATE_DECAY = 0.9
+
+export interface CatchUpContext {
+  readonly clock: Clock
+  readonly cache: Pick<EntryCache, 'appendedBytes'>
+  /** Returns how many peers are catching up, at least one. They may share the leader's uplink. */
+  readonly countPeers: () => number
+}
 
 /** The circumstances in which a message was sent. */
-export interface Sending {
-  readonly atMs: number
-  /** The bytes in flight, including this message. */
+interface Sending {
+  /** The last index in the message, or the offset after its last byte. */
+  readonly end: number
+  /** Null if its data was sent before, because an acknowledgement may then belong to either copy. */
+  readonly atMs: number | null
+  /** The bytes and the messages in flight, including this one. */
   readonly inflightBytes: number
+  readonly inflightCount: number
   /** The total payload that the leader had appended. */
   readonly appendedBytes: number
 }
 
 export class CatchUpWindow {
-  #sizeBytes = MIN_BYTES
-  /** The shortest time to an acknowledgement, in ms. It approximates the latency of the link and the peer's disk. */
-  #shortestMs = Number.POSITIVE_INFINITY
-  /** Whether the window grows at the maximum rate, because no message has queued yet. */
-  #isSlowStart = true
+  /** Another message may be sent while fewer bytes are in flight. */
+  sizeBytes: number
+  /** Maximum payload of the next message. */
+  messageBytes: number = MIN_BYTES
+  /** The latest time to an acknowledgement, in ms. */
+  roundTripMs: number = Number.POSITIVE_INFINITY
+  readonly #context: CatchUpContext
+  #inflight: Sending[] = []
+  #highestEnd = 0
+  /** The shortest time to an acknowledgement since the last drain, in ms: in all, and per message in flight. */
+  #latencyMs = 0
+  #messageMs = 0
+  /** The fastest recent delivery, and the one at the last gain, in bytes per ms. */
+  #rate = 0
+  #rateAtGain = 0
+  #growsUntilMs = 0
+  #drainAtMs = Number.NEGATIVE_INFINITY
   #appendedAtAnswer = Number.POSITIVE_INFINITY
 
-  get sizeBytes(): number {
-    return this.#sizeBytes
+  constructor(context: CatchUpContext, initialBytes: number) {
+    this.#context = context
+    this.sizeBytes = initialBytes
   }
 
-  /** Resizes the window when a message is acknowledged. */
-  answered(sent: Sending, now: Omit<Sending, 'inflightBytes'>): void {
-    const tookMs = now.atMs - sent.atMs
-    this.#shortestMs = Math.min(this.#shortestMs, tookMs)
-    this.#isSlowStart &&= tookMs < this.#shortestMs + QUEUE_MS / 2
-    // Messages in the smallest window can't have queued for long, so the latency itself may have risen.
-    if (!this.#isSlowStart && sent.inflightBytes < 2 * MIN_BYTES && this.#sizeBytes === MIN_BYTES) {
-      this.#shortestMs = tookMs
+  get inflightCount(): number {
+    return this.#inflight.length
+  }
+
+  /** Records a message with data up to position `end`. `inflightBytes` includes it. */
+  sent(end: number, inflightBytes: number): void {
+    const { clock, cache } = this.#context
+    const atMs = end > this.#highestEnd ? clock.now() : null
+    const inflightCount = this.inflightCount + 1
+    this.#inflight.push({ end, atMs, inflightBytes, inflightCount, appendedBytes: cache.appendedBytes })
+    this.#highestEnd = Math.max(this.#highestEnd, end)
+  }
+
+  /** Resizes the window when the peer has everything up to position `end`. */
+  acknowledged(end: number): void {
+    const earlierCount = this.#inflight.findLastIndex((each) => each.end <= end)
+    const sent = this.#inflight.splice(0, earlierCount + 1).at(-1)
+    if (sent === undefined) return
+    const { clock, cache, countPeers } = this.#context
+    const nowMs = clock.now()
+    const latestRate = this.#measure(sent, nowMs)
+    const rate = Math.min(this.#rate, MAX_OVERESTIMATE * latestRate)
+    const isGrowing = nowMs < this.#growsUntilMs
+    const isDraining = !isGrowing && nowMs >= this.#drainAtMs
+
+    // Each peer takes the others' queues for latency, so they share one queue, and drain it further.
+    const queueMs = QUEUE_MS + (isGrowing ? Math.min(this.#latencyMs, GROWTH_QUEUE_MS) : 0)
+    const linkBytes = isDraining
+      ? (DRAIN_WINDOW_SHARE * latestRate * this.#latencyMs) / countPeers()
+      : rate * (this.#latencyMs + queueMs / countPeers())
+    // Messages that are acknowledged together waited for a busy process or a disk, not for the link.
+    const batchBytes = earlierCount * this.messageBytes
+    // Writes may fill the link by themselves. The peer must gain on the log all the same.
+    const neededBytes = MIN_GAIN * (cache.appendedBytes - Math.min(sent.appendedBytes, this.#appendedAtAnswer))
+    this.#appendedAtAnswer = cache.appendedBytes
+    this.sizeBytes = Math.max(MIN_BYTES, neededBytes, Math.min(MAX_GROWTH * sent.inflightBytes, linkBytes + batchBytes))
+
+    // If each message takes a fixed time, as with a slow store, only larger ones raise the rate. If it doesn't, a
+    // drain's smaller messages take less time, and the size falls again.
+    const bytes = Math.min(this.sizeBytes, rate * this.#messageMs * (isGrowing ? 2 : MIN_GAIN))
+    const share = isDraining ? DRAIN_MESSAGE_SHARE : 1
+    this.messageBytes = Math.floor(Math.max(MIN_BYTES, this.sizeBytes / WINDOW_MESSAGES, share * bytes))
+  }
+
+  /** Drops the messages in flight as lost. Smaller ones follow, in case the link has become too slow for them. */
+  lost(): void {
+    if (this.inflightCount === 0) return
+    this.#inflight = []
+    this.sizeBytes = Math.max(MIN_BYTES, this.sizeBytes / 2)
+    this.messageBytes = Math.max(MIN_BYTES, this.messageBytes >> 1)
+  }
+
+  /** Updates the estimates with an acknowledged message, and returns its delivery rate. */
+  #measure({ atMs, inflightBytes, inflightCount }: Sending, nowMs: number): number {
+    if (atMs === null) return this.#rate
+    // A manual clock may not have moved.
+    const tookMs = Math.max(nowMs - atMs, 0.01)
+    const rate = inflightBytes / tookMs
+    this.roundTripMs = tookMs
+    if (atMs >= this.#drainAtMs) {
+      this.#latencyMs = this.#messageMs = tookMs
+      this.#rateAtGain = this.#rate *= RATE_DECAY
+      // All peers drain at the same multiples of the interval, but only after a few round trips at full size.
+      this.#drainAtMs = DRAIN_INTERVAL_MS * Math.ceil((nowMs + 4 * tookMs) / DRAIN_INTERVAL_MS)
     }
-    const growth = this.#isSlowStart ? MAX_GROWTH : Math.min(MAX_GROWTH, (this.#shortestMs + QUEUE_MS) / tookMs)
-    // A busy process looks like a full link. The peer must gain on the log all the same.
-    const neededBytes = MIN_GAIN * (now.appendedBytes - Math.min(sent.appendedBytes, this.#appendedAtAnswer))
-    this.#appendedAtAnswer = now.appendedBytes
-    this.#sizeBytes = Math.floor(Math.max(MIN_BYTES, neededBytes, growth * sent.inflightBytes))
+    this.#latencyMs = Math.min(this.#latencyMs, tookMs)
+    this.#messageMs = Math.min(this.#messageMs, tookMs / inflightCount)
+    this.#rate = Math.max(this.#rate, rate)
+    if (rate > MIN_GAIN * this.#rateAtGain) {
+      this.#rateAtGain = rate
+      // The effect of a larger window shows only after a round trip.
+      this.#growsUntilMs = nowMs + 1.5 * tookMs
+    }
+    return rate
   }
 }

@@ -1,7 +1,6 @@
-// How fast a leader writes and sends a full snapshot, in virtual time.
+// How fast a leader writes a full snapshot, in virtual time.
 import { buffer } from 'node:stream/consumers'
 import { expect, it } from 'vitest'
-import { WINDOW_CHUNKS } from '../../../../src/node/snapshots/snapshot-streams.js'
 import { DiskCluster, type Run } from './disk-cluster.js'
 
 const CHUNK_BYTES = 16 * 1024
@@ -40,31 +39,3 @@ it.each([
   expect(Math.max(...pausesMs)).toBe(longestPauseMs)
   if (backup !== null) await cluster.settled(backup)
 })
-
-it.each([
-  { link: 'fast', msPerChunk: 0, window: WINDOW_CHUNKS },
-  { link: 'slow', msPerChunk: 90, window: 1 },
-])(
-  'the leader keeps $window snapshot chunks in flight to a nearby follower on a $link link',
-  { tags: 'slow' },
-  async ({ msPerChunk, window }) => {
-    const { cluster, leader } = await leaderWithCheckpoint()
-    const { clock, network } = cluster
-    leader.x.snapshotBytes = 20 * CHUNK_BYTES
-    let inflightEnds: number[] = []
-    let most = 0
-    let linkFreeAt = 0
-    network.isLost = ({ from, to, message }) => {
-      if (message.type === 'installSnapshotResponse') inflightEnds = inflightEnds.filter((end) => end > message.offset)
-      if (message.type !== 'installSnapshot') return false
-      const { offset, chunk } = message
-      if (chunk.length > 0) most = Math.max(most, inflightEnds.push(offset + chunk.length))
-      linkFreeAt = Math.max(linkFreeAt, clock.now()) + Math.ceil((msPerChunk * chunk.length) / CHUNK_BYTES)
-      clock.schedule(linkFreeAt, () => network.inject(from, to, message))
-      return true
-    }
-    const follower = await cluster.start('c')
-    await cluster.until(() => follower.x.total === 10)
-    expect(most).toBe(window)
-  },
-)

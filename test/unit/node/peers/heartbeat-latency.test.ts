@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { HeartbeatLatency } from '../../../../src/node/peers/round-trip.js'
+import { HeartbeatLatency } from '../../../../src/node/peers/heartbeat-latency.js'
 
 test("HeartbeatLatency reports a peer's shortest recent heartbeat response time, and discards old samples", () => {
   const times = new HeartbeatLatency()

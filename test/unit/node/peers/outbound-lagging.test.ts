@@ -23,16 +23,17 @@ describe('Outbound with a lagging peer', () => {
 
   test.each([
     ['twice what the log has grown since the last read', 1_000, 8],
-    ['no more than its byte window', 50, 7],
+    ['no more than its byte window', 70, 7],
   ])('a lagging follower is sent %s, in messages of the usual size', async (_, inflightBytes, last) => {
     const limits = { appendEntries: 2, appendBytes: 20, inflightBytes }
-    const { outbound, state, cache, spans, acknowledge } = await leader(limits, 20)
+    const { outbound, state, cache, store, spans } = await leader(limits, 20)
     state.progress.get('b')!.state = 'replicate'
+    // Only two reads finish.
+    const read = store.read.bind(store)
+    store.read = (...args) => (store.log.length < 2 ? read(...args) : new Promise(() => {}))
     for (let first = 1; first < 19; first += 2) outbound.send([{ to: 'b', message: range(first, first + 1) }])
-    await settle()
     cache.append([21, 22, 23].map((index) => entry(index, 5, 10)))
     state.log.lastIndex = 23
-    acknowledge(2)
     await settle()
     expect(spans()).toEqual([
       [0, 1, 2],
@@ -57,7 +58,7 @@ describe('Outbound with a lagging peer', () => {
   })
 
   test('the leader discards the entries queued for a lagging follower when replication to that follower restarts from an index within the queue', async () => {
-    const { outbound, state, spans, acknowledge } = await leader({}, 20)
+    const { outbound, state, spans, acknowledge } = await leader({ inflightBytes: 10 }, 20)
     state.progress.get('b')!.state = 'replicate'
     for (let index = 1; index <= 6; index++) outbound.send([{ to: 'b', message: range(index, index) }])
     await settle()

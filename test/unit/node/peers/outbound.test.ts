@@ -123,33 +123,11 @@ describe('Outbound', () => {
     ])
   })
 
-  test('when sending entries read from disk, the leader keeps one message in flight to a low-latency follower, and several to a high-latency follower', async () => {
-    for (const { answerMs, onTheirWay } of [
-      { answerMs: 24, onTheirWay: 1 },
-      { answerMs: 60, onTheirWay: 3 },
-    ]) {
-      const { outbound, state, clock, spans, acknowledge } = await leader({ appendBytes: 20 }, 20)
-      state.progress.get('b')!.state = 'replicate'
-      outbound.send([{ to: 'b', message: range(1, 18) }])
-      for (let turn = 0; turn < 5; turn++) await settle()
-      expect(spans()).toEqual([[0, 1, 2]])
-      clock.nowMs += answerMs
-      acknowledge(2)
-      for (let turn = 0; turn < 5; turn++) await settle()
-      expect(spans().length).toBe(1 + onTheirWay)
-      // A response delayed by queueing is no measure of the round-trip time.
-      clock.nowMs += 1_000
-      acknowledge(4)
-      for (let turn = 0; turn < 5; turn++) await settle()
-      expect(spans().length).toBe(2 + onTheirWay)
-    }
-  })
-
   test('the leader probes a follower with entries read from disk even while earlier messages to that follower are unacknowledged', async () => {
     const { outbound, state, spans } = await leader({ appendBytes: 20 }, 20)
     const progress = state.progress.get('b')!
     progress.state = 'replicate'
-    outbound.send([{ to: 'b', message: range(1, 4) }])
+    outbound.send([{ to: 'b', message: range(1, 2) }])
     await settle()
     // The peer reports that it has entries 1 and 2, but not that they are durable, so the core resumes after them.
     progress.state = 'probe'
@@ -175,37 +153,6 @@ describe('Outbound', () => {
       [6, 7, 8],
       [4, undefined, undefined],
     ])
-  })
-
-  test("the leader does not estimate a follower's round-trip time from a message that was sent more than once", async () => {
-    const { outbound, state, clock, spans, acknowledge } = await leader({ appendBytes: 20 }, 20)
-    const progress = state.progress.get('b')!
-    for (const nowMs of [0, 100, 200]) {
-      clock.nowMs = nowMs
-      outbound.send([{ to: 'b', message: range(1, 2) }])
-      await settle()
-    }
-    clock.nowMs = 201
-    progress.state = 'replicate'
-    acknowledge(2)
-    outbound.send([{ to: 'b', message: range(3, 18) }])
-    await settle()
-    clock.nowMs = 261
-    acknowledge(4)
-    for (let turn = 0; turn < 5; turn++) await settle()
-    expect(spans().slice(4).length).toBe(3)
-  })
-
-  test("the leader measures a follower's round-trip time when the response arrives, not when the next message is sent", async () => {
-    const { outbound, state, clock, spans, acknowledge } = await leader({ appendBytes: 20 }, 20)
-    state.progress.get('b')!.state = 'replicate'
-    outbound.send([{ to: 'b', message: range(1, 2) }])
-    await settle()
-    acknowledge(2)
-    clock.nowMs = 1_000
-    outbound.send([{ to: 'b', message: range(3, 18) }])
-    for (let turn = 0; turn < 5; turn++) await settle()
-    expect(spans().length).toBe(2)
   })
 
   test("a message without log entries, such as RequestVote, is sent immediately instead of waiting for an earlier message's disk read", async () => {

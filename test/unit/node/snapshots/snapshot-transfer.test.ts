@@ -2,7 +2,9 @@
 // lost, duplicated or corrupt chunks and restarts (H54-H61, H119).
 import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
-import { WINDOW_CHUNKS } from '../../../../src/node/snapshots/snapshot-streams.js'
+import { MAX_WAITING_CHUNKS } from '../../../../src/node/snapshots/snapshot-reception.js'
+import { measureCatchUp } from '../../../support/catch-up.js'
+import type { FarCluster } from '../../../support/far-cluster.js'
 import { SnapshotTransferCluster } from '../snapshot-transfer-cluster.js'
 
 describe('a follower that needs compacted entries', () => {
@@ -48,16 +50,16 @@ describe('a follower that needs compacted entries', () => {
   })
 
   it.each([
-    { distance: 'nearby', latencyMs: 1, window: 1 },
-    { distance: 'moderately far away', latencyMs: 13, window: 2 },
-    { distance: 'far away', latencyMs: 40, window: WINDOW_CHUNKS },
+    { inflightBytes: 1_000, chunkCount: MAX_WAITING_CHUNKS },
+    { inflightBytes: 6, chunkCount: 6 },
+    { inflightBytes: 1, chunkCount: 4 },
   ])(
-    'the leader keeps $window one-byte snapshot chunks in flight when the receiving follower is $distance',
+    'at most $chunkCount one-byte snapshot chunks are in flight when limits.inflightBytes is $inflightBytes',
     { tags: 'slow' },
-    async ({ latencyMs, window }) => {
+    async ({ inflightBytes, chunkCount }) => {
       const cluster = await new SnapshotTransferCluster({ everyEntries: 25 }).start()
       const id = await cluster.compactPastFollower()
-      cluster.network.latencyMs = latencyMs
+      cluster.leader.node.reconfigure({ limits: { inflightBytes } })
       let answered = 0
       let most = 0
       cluster.intercept((message) => {
@@ -69,7 +71,7 @@ describe('a follower that needs compacted entries', () => {
       })
       await cluster.startNode(id)
       await cluster.converge()
-      expect(most).toBe(window)
+      expect(most).toBe(chunkCount)
       for (const { chunk } of cluster.chunksTo(id)) expect(chunk).toHaveLength(1)
     },
   )
@@ -94,13 +96,15 @@ describe('a snapshot transfer', () => {
   it('a snapshot transfer continues at its offset when snapshotChunkBytes is changed', { tags: 'slow' }, async () => {
     const cluster = await new SnapshotTransferCluster({ everyEntries: 25 }).start()
     const id = await cluster.compactPastFollower(500)
+    let chunkCount = 0
+    cluster.intercept((message) => {
+      if (message.type !== 'installSnapshot' || message.chunk.length === 0) return undefined
+      chunkCount += 1
+      const snapshotChunkBytes = chunkCount === 5 || chunkCount === 6 ? 200 : 1
+      if (chunkCount <= 7) cluster.leader.node.reconfigure({ limits: { snapshotChunkBytes } })
+      return undefined
+    })
     const { machine, installed } = await cluster.startNode(id)
-    const resize = async (chunks: number, snapshotChunkBytes: number) => {
-      await cluster.until(() => cluster.chunksTo(id).length >= chunks)
-      cluster.leader.node.reconfigure({ limits: { snapshotChunkBytes } })
-    }
-    await resize(5, 200)
-    await resize(7, 1)
     await cluster.converge()
     expect(installed).toHaveLength(1)
     expect(machine.values).toHaveLength(500)
@@ -171,6 +175,22 @@ describe('a snapshot transfer', () => {
     )
     expect(questions.length).toBeGreaterThan(3)
   })
+
+  it.each([300, 700])(
+    'the leader sends no chunk twice if each response is repeated, over round trips of %i ms',
+    {
+      tags: 'slow',
+    },
+    async (roundTripMs) => {
+      const prepare = (world: FarCluster) => {
+        world.copiesOf = ({ message }) => (message.type === 'installSnapshotResponse' ? 2 : 1)
+      }
+      const link = { bytesPerSecond: 1_000_000, sizeBytes: 1_000_000, roundTripMs }
+      const { sentRatio } = await measureCatchUp({ ...link, seed: 1, from: 'a snapshot', prepare })
+      expect(sentRatio).toBeGreaterThanOrEqual(1)
+      expect(sentRatio).toBeLessThan(1.001)
+    },
+  )
 
   it('a snapshot transfer tolerates duplicated and reordered chunks', async () => {
     const cluster = await new SnapshotTransferCluster().start()
