@@ -15,6 +15,10 @@ const MIN_BYTES: number = 4 * 1024
 const QUEUE_MS = 50
 /** How much longer they may queue while the window grows, in ms. It is well below the default election timeout. */
 const GROWTH_QUEUE_MS = 200
+/** Maximum size of that queue, in bytes. On a fast link, a longer one only competes with writes for the processor. */
+const QUEUE_BYTES: number = 2 * 1024 * 1024
+/** A message may take at least this long on the link, in ms. Shorter ones cost more processor time per byte. */
+const MESSAGE_MS = 20
 /** Maximum growth factor of the window over the bytes that were in flight. */
 const MAX_GROWTH = 4
 /** Maximum ratio of the estimated rate to the latest one. It bounds the queue once the link has become slower. */
@@ -103,17 +107,19 @@ export class CatchUpWindow {
     const queueMs = QUEUE_MS + (isGrowing ? Math.min(this.#latencyMs, GROWTH_QUEUE_MS) : 0)
     const linkBytes = isDraining
       ? (DRAIN_WINDOW_SHARE * latestRate * this.#latencyMs) / countPeers()
-      : rate * (this.#latencyMs + queueMs / countPeers())
+      : rate * this.#latencyMs + Math.min(QUEUE_BYTES, (rate * queueMs) / countPeers())
     // Messages that are acknowledged together waited for a busy process or a disk, not for the link.
     const batchBytes = earlierCount * this.messageBytes
     // Writes may fill the link by themselves. The peer must gain on the log all the same.
     const neededBytes = MIN_GAIN * (cache.appendedBytes - Math.min(sent.appendedBytes, this.#appendedAtAnswer))
     this.#appendedAtAnswer = cache.appendedBytes
-    this.sizeBytes = Math.max(MIN_BYTES, neededBytes, Math.min(MAX_GROWTH * sent.inflightBytes, linkBytes + batchBytes))
+    const allowedBytes = Math.min(MAX_GROWTH * sent.inflightBytes, linkBytes + batchBytes)
+    this.sizeBytes = Math.floor(Math.max(MIN_BYTES, neededBytes, allowedBytes))
 
     // If each message takes a fixed time, as with a slow store, only larger ones raise the rate. If it doesn't, a
     // drain's smaller messages take less time, and the size falls again.
-    const bytes = Math.min(this.sizeBytes, rate * this.#messageMs * (isGrowing ? 2 : MIN_GAIN))
+    const messageMs = Math.max(MESSAGE_MS, this.#messageMs)
+    const bytes = Math.min(this.sizeBytes, rate * messageMs * (isGrowing ? 2 : MIN_GAIN))
     const share = isDraining ? DRAIN_MESSAGE_SHARE : 1
     this.messageBytes = Math.floor(Math.max(MIN_BYTES, this.sizeBytes / WINDOW_MESSAGES, share * bytes))
   }
@@ -122,7 +128,7 @@ export class CatchUpWindow {
   lost(): void {
     if (this.inflightCount === 0) return
     this.#inflight = []
-    this.sizeBytes = Math.max(MIN_BYTES, this.sizeBytes / 2)
+    this.sizeBytes = Math.max(MIN_BYTES, this.sizeBytes >> 1)
     this.messageBytes = Math.max(MIN_BYTES, this.messageBytes >> 1)
   }
 

@@ -21,26 +21,66 @@ describe('Outbound with a lagging peer', () => {
     ])
   })
 
-  test.each([
-    ['twice what the log has grown since the last read', 1_000, 8],
-    ['no more than its byte window', 70, 7],
-  ])('a lagging follower is sent %s, in messages of the usual size', async (_, inflightBytes, last) => {
-    const limits = { appendEntries: 2, appendBytes: 20, inflightBytes }
-    const { outbound, state, cache, store, spans } = await leader(limits, 20)
+  test('a lagging follower is sent no more than its byte window, in messages of the usual size', async () => {
+    const { outbound, state, spans } = await leader({ appendEntries: 2, appendBytes: 20, inflightBytes: 70 }, 20)
     state.progress.get('b')!.state = 'replicate'
-    // Only two reads finish.
-    const read = store.read.bind(store)
-    store.read = (...args) => (store.log.length < 2 ? read(...args) : new Promise(() => {}))
     for (let first = 1; first < 19; first += 2) outbound.send([{ to: 'b', message: range(first, first + 1) }])
-    cache.append([21, 22, 23].map((index) => entry(index, 5, 10)))
     state.log.lastIndex = 23
-    await settle()
+    for (let turn = 0; turn < 5; turn++) await settle()
     expect(spans()).toEqual([
       [0, 1, 2],
       [2, 3, 4],
       [4, 5, 6],
-      [6, 7, last],
+      [6, 7, 7],
     ])
+  })
+
+  test.each([
+    { rule: 'one read of 512 entries at a time on a LAN', roundTripMs: 2, growth: 1, count: 512 },
+    { rule: 'twice as many entries as the log grew', roundTripMs: 2, growth: 1_000, count: 2_000 },
+    { rule: 'more entries at a time over a long round trip', roundTripMs: 60, growth: 1, count: 2_560 },
+    { rule: 'the whole backlog if the log stands still', roundTripMs: 2, growth: 0, count: 4_000 },
+  ])('new writes take precedence over a lagging follower, which gets $rule', async ({ roundTripMs, growth, count }) => {
+    const { outbound, state, store, cache, clock, appends, acknowledge } = await leader({}, 21)
+    cache.append([entry(10_000, 5, 1)])
+    store.entries = Array.from({ length: 5_000 }, (_, at) => entry(at + 1, 5, 1))
+    state.log.lastIndex = state.persistedIndex = 10_000
+    state.progress.get('b')!.state = 'replicate'
+    const sentCount = () => appends().reduce((sum, { entries }) => sum + entries.length, 0)
+    outbound.send([{ to: 'b', message: range(1, 1_000) }])
+    await settle()
+    clock.nowMs += roundTripMs
+    acknowledge(1_000)
+
+    const read = store.read.bind(store)
+    store.read = (...args) => {
+      state.log.lastIndex += growth
+      return read(...args)
+    }
+    state.log.lastIndex += growth
+    outbound.send([{ to: 'b', message: range(1_001, 5_000) }])
+    for (let turn = 0; turn < 10; turn++) await settle()
+    expect(sentCount() - 1_000).toBe(count)
+  })
+
+  test('a busy leader that finishes one read per round trip sends 5,000 small entries in ten round trips', async () => {
+    const { outbound, state, store, cache, clock, appends, acknowledge } = await leader({}, 21)
+    cache.append([entry(10_000, 5, 1)])
+    store.entries = Array.from({ length: 5_000 }, (_, at) => entry(at + 1, 5, 100))
+    state.log.lastIndex = state.persistedIndex = 10_000
+    state.progress.get('b')!.state = 'replicate'
+    const read = store.read.bind(store)
+    let finishRead = () => {}
+    store.read = (...args) => new Promise((resolve) => (finishRead = () => resolve(read(...args))))
+    outbound.send([{ to: 'b', message: range(1, 5_000) }])
+    for (let turn = 0; turn < 10; turn++) {
+      await settle()
+      finishRead()
+      await settle()
+      clock.nowMs += 2
+      acknowledge(appends().at(-1)!.entries.at(-1)!.index)
+    }
+    expect(state.progress.get('b')!.matchIndex).toBe(5_000)
   })
 
   test("when entries for a lagging follower are partly on disk and partly cached, the leader's disk read extends into the cached part so the follower catches up", async () => {

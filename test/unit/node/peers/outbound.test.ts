@@ -117,8 +117,7 @@ describe('Outbound', () => {
     expect(spans()).toEqual([])
     await settle()
     expect(spans()).toEqual([
-      [5, 6, 10],
-      [10, 11, 14],
+      [5, 6, 14],
       [14, 15, 16],
     ])
   })
