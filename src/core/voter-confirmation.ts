@@ -6,10 +6,15 @@ import { sendHeartbeat } from './heartbeat.js'
 import { votersOf } from './membership-change.js'
 import type { SpaceReport } from './messages.js'
 import type { Change } from './state.js'
-import type { LogIndex, NodeId } from './types.js'
+import type { NodeId } from './types.js'
+
+type Confirmation = NonNullable<Change['confirmation']>
 
 /** Number of election timeouts within which the future voters must confirm a heartbeat round. */
 const CONFIRMATION_TIMEOUTS = 2
+
+/** Factor by which a voter's backlog may grow before the change fails. It allows for bursts of writes. */
+const MAX_BACKLOG_GROWTH = 2
 
 /** A report of disk space expires after this many election timeouts. */
 export const EXPIRY_TIMEOUTS = 4
@@ -22,14 +27,15 @@ export const EXPIRY_TIMEOUTS = 4
 export function confirmVoters(core: Core, change: Change): boolean | null {
   const { state, options } = core
   const voters = votersOf(change.wanted)
-  const { round, index, sentAt, positions } = change.confirmation ?? startRound(core, change, state.commitIndex)
+  const confirmation = change.confirmation ?? startRound(core, change, { index: state.commitIndex })
+  const { round, index, sentAt, positions } = confirmation
   const confirmedVoters = voters.filter((id) => {
     if (id === options.id) return state.persistedIndex >= index
     const progress = state.progress.get(id)
     if (progress === undefined || hasFullDisk(core, id)) return false
     return progress.confirmedRound >= round && progress.matchIndex >= index
   })
-  if (confirmedVoters.length > voters.length / 2) return true
+  if (confirmedVoters.length > voters.length / 2) return confirmBacklog(core, change, confirmation)
   const waitedMs = state.now - Math.max(sentAt, state.quorumCheckSince)
   if (waitedMs < CONFIRMATION_TIMEOUTS * options.electionTimeoutMs) return null
   const isGaining = (id: NodeId, at: number): boolean => {
@@ -40,16 +46,30 @@ export function confirmVoters(core: Core, change: Change): boolean | null {
   }
   if (!voters.some(isGaining)) return false
   // The others must confirm again, because they may die during a long wait. The index stays, so that the wait ends.
-  startRound(core, change, index)
+  startRound(core, change, { ...confirmation, isRepeat: true })
   return null
 }
 
-function startRound(core: Core, change: Change, index: LogIndex): NonNullable<Change['confirmation']> {
+/**
+ * After a long wait, the voters must also store the entries that were committed meanwhile, or all writes would stall
+ * until they have them (H46). That backlog shrinks each time, unless writes outrun a voter.
+ */
+function confirmBacklog(core: Core, change: Change, last: Confirmation): boolean | null {
+  if (!last.isRepeat) return true
+  const index = core.state.commitIndex
+  const backlog = index - last.index
+  const { firstBacklog = backlog } = last
+  if (backlog > MAX_BACKLOG_GROWTH * firstBacklog) return false
+  startRound(core, change, { index, firstBacklog })
+  return null
+}
+
+function startRound(core: Core, change: Change, target: Omit<Confirmation, 'round' | 'sentAt'>): Confirmation {
   const { state } = core
   const voters = votersOf(change.wanted)
   state.readRound += 1
   const positions = voters.map((id) => positionOf(core, id))
-  const confirmation = { round: state.readRound, index, sentAt: state.now, positions }
+  const confirmation = { ...target, round: state.readRound, sentAt: state.now, positions }
   state.change = { ...change, confirmation }
   // The scheduled heartbeats repeat the round if these are lost.
   for (const [peer, progress] of state.progress) if (voters.includes(peer)) sendHeartbeat(core, peer, progress)

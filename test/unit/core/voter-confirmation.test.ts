@@ -139,17 +139,34 @@ describe('a change of voters that depends on a lagging voter', () => {
     return { leader, run }
   }
 
-  it('a change of voters waits for a voter that is gaining, and not for entries committed meanwhile', () => {
+  /** Every 150 ms, commits `written` entries with b and lets c store `stored`, until the leader decides on the change. */
+  function removeBUnderWrites(written: (step: number) => number, stored: number) {
     const { leader, run } = removeB()
-    for (let index = 2; index <= 11; index++) {
-      leader.propose('x')
+    let matchIndex = 1
+    for (let step = 0; step < 100 && leader.state.change?.phase === 'catchingUp'; step++) {
+      leader.propose(...'x'.repeat(written(step)))
       leader.acknowledge('b', leader.state.log.lastIndex)
+      matchIndex = Math.min(matchIndex + stored, leader.state.log.lastIndex)
+      leader.acknowledge('c', matchIndex)
       run(150)
-      expect([leader.voters, leader.changes]).toEqual(['abc/', []])
-      leader.acknowledge('c', index)
     }
-    run(10)
+    return { leader, lag: leader.state.commitIndex - matchIndex }
+  }
+
+  it('a change of voters waits until a gaining voter has nearly all entries that were committed meanwhile (H46)', () => {
+    const { leader, lag } = removeBUnderWrites(() => 1, 2)
     expect(leader.voters).toBe('ac/')
+    expect(lag).toBeLessThanOrEqual(2)
+  })
+
+  it('a change of voters keeps waiting if a burst of writes sets a gaining voter back', () => {
+    const { leader } = removeBUnderWrites((step) => (step === 6 ? 5 : 1), 2)
+    expect(leader.voters).toBe('ac/')
+  })
+
+  it('a change of voters fails if writes outrun a lagging voter', () => {
+    const { leader } = removeBUnderWrites(() => 3, 1)
+    expect([leader.voters, leader.changes]).toMatchObject(['abc/', [{ reason: 'noQuorum' }]])
   })
 
   it('a change of voters fails within four election timeouts after a lagging voter stops gaining', () => {
