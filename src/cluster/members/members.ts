@@ -127,9 +127,11 @@ export class Members {
     const { engine } = this.#monitor
     const { node, liveness } = engine
     const { suffrage, lastIndex } = node.status()
+    const access = layerAccess.get(node)
     // A voter that stores no entries contributes to no commit, and couldn't propose the no-op.
-    if (suffrage !== 'voter' || layerAccess.get(node)?.refusesWrites()) return true
-    let index = lastIndex + 1
+    if (suffrage !== 'voter' || access?.refusesWrites()) return true
+    // If this process lags, a voter may have stored the next entry of its log long ago, and have died since.
+    let index = Math.max(lastIndex, access?.knownCommitIndex() ?? 0) + 1
     const applied = engine.tick().then(() => (index = node.status().lastApplied))
     await liveness.waiters.settled(applied, { timeoutMs: NO_OP_MS })
     let count = 0

@@ -45,6 +45,19 @@ describe('a leave that would cost the majority', () => {
     },
   )
 
+  it("a voter that lags can't leave just after another was killed", async () => {
+    const transport = sim.network.transport('a')
+    await ledByA('abc', (id) => ({ aliveMs: 30_000, ...(id === 'a' && { transport }) }))
+    const send = transport.send.bind(transport)
+    vi.spyOn(transport, 'send').mockImplementation((to, message) => {
+      if (to.id !== 'c' || message.type !== 'appendEntries') send(to, message)
+    })
+    await write('a')
+    await sim.run(100)
+    await sim.kill('b')
+    await expect(sim.close('c', LEAVE)).rejects.toMatchObject(REFUSED)
+  })
+
   it("a sole voter can't leave just after its spare was killed", async () => {
     await sim.grow(['a', 'b'])
     await sim.kill('b')
