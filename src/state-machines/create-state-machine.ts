@@ -6,9 +6,9 @@ import type { ApplyContext, StateMachine } from '../interfaces/state-machine.js'
 import { readAll, snapshotChunks } from '../node/platform/snapshot-chunks.js'
 import { ORIGIN, type Origin } from '../node/platform/machine-tree.js'
 import { checkFunction, checkKeys, isOptions, refuse, show } from '../option-checks.js'
-import { isPlainObject } from '../values.js'
+import { isPlainObject, joined } from '../values.js'
 import { captureState } from './state-reset.js'
-import { fromTable, replaceFields, type StateTable, toTable } from './state-table.js'
+import { encodeTable, fromTable, replaceFields, type StateTable } from './state-table.js'
 
 /** Options of `createStateMachine`. */
 export interface PlainStateMachineOptions<State extends object, Command, Result> {
@@ -83,9 +83,7 @@ export function createStateMachine<State extends object, Command, Result>(
   checkOptions(options)
   const { initialState, apply, beforePropose, addsData, version, digest } = options
   const fields = Object.keys(initialState)
-  const encode = (state: State, name: string): Uint8Array =>
-    msgpackCodec.encode([FORMAT, fields, toTable(state, name)] satisfies StoredState)
-  const initial = new Uint8Array(encode(initialState, 'initialState'))
+  const initial = encode(initialState, 'initialState', fields)
 
   // A restore reuses this state object, so that a copy such as `{ ...machine }` sees the restored state.
   const state = (Object.getPrototypeOf(initialState) === null ? Object.create(null) : {}) as State
@@ -94,7 +92,7 @@ export function createStateMachine<State extends object, Command, Result>(
   const machine: PlainStateMachine<State, Command, Result> = {
     state,
     apply: (command, context) => apply(state, command, context),
-    snapshot: () => snapshotChunks(encode(state, 'state')),
+    snapshot: () => snapshotChunks(encode(state, 'state', fields)),
     async restore(chunks) {
       const stored = decode(await readAll(chunks), state)
       const isCurrent = stored.fields.length === fields.length && fields.every((key, at) => key === stored.fields[at])
@@ -135,6 +133,13 @@ function checkOptions<State extends object, Command, Result>(
 function upgrade({ fields, values }: DecodedState, initial: DecodedState['values']): DecodedState['values'] {
   const notDeleted = [...initial].filter(([key]) => values.has(key) || !fields.includes(key))
   return new Map([...notDeleted, ...values])
+}
+
+function encode(state: object, name: string, fields: readonly string[]): Uint8Array {
+  const table = encodeTable(state, name)
+  // The last byte is the empty table.
+  const start = msgpackCodec.encode([FORMAT, fields, []] satisfies StoredState).subarray(0, -1)
+  return joined([start, ...table])
 }
 
 function decode(bytes: Uint8Array, state: object): DecodedState {

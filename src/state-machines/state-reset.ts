@@ -1,14 +1,14 @@
 // Brings the state of `createStateMachine` back to an earlier moment. Unlike a restore, it refills the same objects, so
 // references that the application took before its first start stay valid. Only a large state is held encoded,
 // and gets new objects.
-import { msgpackCodec, releaseEncodingBuffer } from '../codec/msgpack.js'
+import { msgpackCodec } from '../codec/msgpack.js'
 import type { Reset } from '../node/platform/machine-tree.js'
-import { isBytes, isDate, isMap, isSet } from '../values.js'
+import { isBytes, isDate, isMap, isSet, joined } from '../values.js'
 import {
   contentsOf,
+  encodeTable,
   fill,
   findLostProperty,
-  forEachRow,
   fromTable,
   type Kind,
   kindOfObject,
@@ -21,8 +21,6 @@ import {
  * and bytes don't count, because encoding them saves little or nothing.
  */
 const MAX_COPIED_OBJECTS = 20_000
-/** Rows that are encoded together. The whole table would take several times the state's memory. */
-const BATCH_ROWS = 256
 
 /** A shallow copy of one object. */
 interface Copy {
@@ -61,10 +59,10 @@ export function captureState(state: object): Reset | null {
 function captureEncoded(state: object): Reset | null {
   if (!Object.isExtensible(state)) return null
   try {
-    const batches = encodeInBatches(state)
+    const pieces = encodeTable(state, 'state')
     return (onReplaced) => {
       if (!Object.isExtensible(state)) return false
-      const table = batches.flatMap((batch) => msgpackCodec.decode(batch) as StateTable)
+      const table = msgpackCodec.decode(joined(pieces)) as StateTable
       replaceFields(state, fromTable(table, state))
       onReplaced?.()
       return true
@@ -73,18 +71,6 @@ function captureEncoded(state: object): Reset | null {
     // The state holds a value that can't be encoded. Its first snapshot reports that.
     return null
   }
-}
-
-function encodeInBatches(state: object): readonly Uint8Array[] {
-  const batches: Uint8Array[] = []
-  const rows: unknown[] = []
-  const flush = (): void => void batches.push(new Uint8Array(msgpackCodec.encode(rows.splice(0))))
-  forEachRow(state, 'state', (row) => {
-    if (rows.push(row) === BATCH_ROWS) flush()
-  })
-  flush()
-  releaseEncodingBuffer()
-  return batches
 }
 
 /** Only an object that can't be refilled is compared, because a frozen constant is no obstacle. */

@@ -1,9 +1,10 @@
-// Converts the state of `createStateMachine` to a plain value and back, without loss. The plain value is a table with
-// one row per object, and objects refer to each other by row number. This preserves shared references; otherwise a
-// restored node would diverge at the next change to a shared object.
+// Converts the state of `createStateMachine` to a table and back, without loss. The table has one row per object, and
+// objects refer to each other by row number. This preserves shared references; otherwise a restored node would diverge
+// at the next change to a shared object.
 import { isWellFormed } from '../codec/plain-value.js'
 import { refuse } from '../option-checks.js'
 import { isBytes, isDate, isMap, isPlainObject, isSet, withArticle } from '../values.js'
+import { MsgpackWriter } from './msgpack-writer.js'
 
 /** A flattened state, with one row per object: its kind, followed by its contents. Row 0 is the state itself. */
 export type StateTable = readonly Row[]
@@ -23,52 +24,63 @@ const TAGS = { object: 0, undefined: 1, bigint: 2, illFormedString: 3 } as const
 
 const SUPPORTED = 'primitives, plain objects, arrays, Map, Set, Date, Uint8Array and Buffer'
 
-/** An object in the state, and where the traversal first reached it. */
-interface Found {
-  readonly value: object
-  readonly parent: Found | null
-  /** The object's position among its parent's contents. */
+/** Where a value is in the state: at this position among the contents of `holder`. */
+interface Position {
+  readonly holder: object
   readonly at: number
+  /** Where the traversal first reached `holder`; undefined for the state itself. */
+  readonly outer: Position | undefined
 }
 
 /**
- * Flattens a state. The table shares byte arrays with the state, so encode it before the state changes.
+ * Encodes a state's table as MessagePack, without building the table. Returns the bytes in pieces, which share nothing
+ * with the state.
  * @param name - what error messages call the state
+ * @param positions - only for the second traversal, which finds the path of a problem
  * @throws RaftError RAFT_INVALID_OPTION with the path of a value that a snapshot would lose
  */
-export function toTable(state: object, name: string): StateTable {
-  const rows: Row[] = []
-  forEachRow(state, name, (row) => rows.push(row))
-  return rows
-}
-
-/** Like `toTable`, but passes on each row instead of holding them all. */
-export function forEachRow(state: object, name: string, use: (row: Row) => void): void {
-  const queue: Found[] = [{ value: state, parent: null, at: 0 }]
+export function encodeTable(state: object, name: string, positions?: Map<object, Position>): readonly Uint8Array[] {
+  const rows = new MsgpackWriter()
   const rowNumbers = new Map<object, number>([[state, 0]])
-  const fail = (parent: Found | null, at: number, problem: string): never =>
-    refuse(`${name}${pathOf(parent, at)} ${problem}, which a snapshot would lose: use only ${SUPPORTED}`)
-
-  const cellOf = (value: unknown, parent: Found, at: number): unknown => {
-    if (typeof value === 'function' || typeof value === 'symbol') return fail(parent, at, `is a ${typeof value}`)
-    if (typeof value !== 'object' || value === null) return primitiveCell(value)
-    if (!rowNumbers.has(value)) rowNumbers.set(value, queue.push({ value, parent, at }) - 1)
-    return [TAGS.object, rowNumbers.get(value)]
+  const positionIn = (holder: object, at: number): Position => ({ holder, at, outer: positions?.get(holder) })
+  const fail = (position: Position | undefined, problem: string): never => {
+    // Recording positions is slow, so it waits until there is a problem. The second traversal throws.
+    if (positions === undefined) encodeTable(state, name, new Map())
+    return refuse(`${name}${pathOf(position)} ${problem}, which a snapshot would lose: use only ${SUPPORTED}`)
   }
 
-  // The queue grows during the loop. Unlike recursion, this can't overflow the stack on a long chain of objects.
-  for (const found of queue) {
-    const { value, parent, at } = found
-    const kind = kindOfObject(value) ?? fail(parent, at, `is ${withArticle(classOf(value))}`)
+  const writeCell = (value: unknown, holder: object, at: number): void => {
+    if (rows.tryValue(value)) return
+    if (typeof value === 'function' || typeof value === 'symbol') fail(positionIn(holder, at), `is a ${typeof value}`)
+    if (typeof value !== 'object' || value === null) return rows.value(primitiveCell(value))
+    const rowNumber = rowNumbers.get(value) ?? rowNumbers.size
+    if (rowNumber === rowNumbers.size) {
+      rowNumbers.set(value, rowNumber)
+      positions?.set(value, positionIn(holder, at))
+    }
+    rows.array(2)
+    rows.uint(TAGS.object)
+    rows.uint(rowNumber)
+  }
+
+  // The map grows during the loop. Unlike recursion, this can't overflow the stack on a long chain of objects.
+  for (const value of rowNumbers.keys()) {
+    const kind = kindOfObject(value) ?? fail(positions?.get(value), `is ${withArticle(classOf(value))}`)
     const problem = findLostProperty(value, kind)
-    if (problem !== null) fail(parent, at, problem)
-    const cells = isBinary(kind) ? [value] : contentsOf(value, kind).map((each, to) => cellOf(each, found, to))
-    use([KINDS.indexOf(kind), ...cells])
+    if (problem !== null) fail(positions?.get(value), problem)
+    const contents = isBinary(kind) ? [value] : contentsOf(value, kind)
+    rows.array(1 + contents.length)
+    rows.uint(KINDS.indexOf(kind))
+    if (isBinary(kind)) rows.value(value)
+    else for (let at = 0; at < contents.length; at++) writeCell(contents[at], value, at)
   }
+  const header = new MsgpackWriter()
+  header.array(rowNumbers.size)
+  return [...header.pieces(), ...rows.pieces()]
 }
 
 /**
- * Rebuilds the top-level fields of a state from what `toTable` returned, for `replaceFields`.
+ * Rebuilds the top-level fields of a state from its table, for `replaceFields`.
  * @param state - the target for any reference from the state to its own root; it isn't changed
  * @throws if `table` is malformed
  */
@@ -104,8 +116,13 @@ function primitiveCell(value: unknown): unknown {
 
 /** Returns the kind of a supported object; null for any other class, including a subclass of a supported one. */
 export function kindOfObject(value: object): Kind | null {
-  if (isPlainObject(value)) return Object.getPrototypeOf(value) === null ? 'NullPrototype' : 'Object'
-  const name = classOf(value)
+  // Each lookup of a prototype is slow, so the most common ones are compared first.
+  const prototype: unknown = Object.getPrototypeOf(value)
+  if (prototype === Object.prototype) return 'Object'
+  if (prototype === null) return 'NullPrototype'
+  const isLocalArray = prototype === Array.prototype
+  if (!isLocalArray && isPlainObject(value)) return 'Object'
+  const name = isLocalArray ? 'Array' : classOf(value)
   if (name === 'Array' && Array.isArray(value)) return isDense(value) ? name : 'KeyedArray'
   if (name === 'Buffer' && globalThis.Buffer?.isBuffer(value)) return name
   if ((name === 'Map' && isMap(value)) || (name === 'Set' && isSet(value))) return name
@@ -128,15 +145,17 @@ function classOf(value: object): string {
 export function findLostProperty(value: object, kind: Kind): string | null {
   // Don't inspect byte arrays, because listing their keys would create a string per byte.
   if (isBinary(kind) || kind === 'Array') return null
-  const keys = Reflect.ownKeys(value)
-  if (!hasFields(kind)) return keys[0] === undefined ? null : `has the property '${String(keys[0])}'`
-  for (const key of keys) {
+  if (!hasFields(kind)) {
+    const [key] = Reflect.ownKeys(value)
+    return key === undefined ? null : `has the property '${String(key)}'`
+  }
+  // V8 caches the names of an object's shape, but not the result of `Reflect.ownKeys`.
+  for (const key of Object.getOwnPropertyNames(value)) {
     if (key === 'length' && kind === 'KeyedArray') continue
-    if (typeof key === 'symbol') return 'has a symbol as a key'
     const field = Object.getOwnPropertyDescriptor(value, key)
     if (field?.enumerable !== true || !('value' in field)) return `has the accessor or hidden property '${key}'`
   }
-  return null
+  return Object.getOwnPropertySymbols(value).length > 0 ? 'has a symbol as a key' : null
 }
 
 function hasFields(kind: Kind | null): boolean {
@@ -155,7 +174,8 @@ export function contentsOf(value: object, kind: Kind): readonly unknown[] {
   if (kind === 'Date') return [(value as Date).getTime()]
   if (kind === 'Array' || kind === 'Set') return [...(value as Iterable<unknown>)]
   const contents: unknown[] = []
-  for (const [key, field] of isMap(value) ? value : Object.entries(value)) contents.push(key, field)
+  if (kind === 'Map') (value as Map<unknown, unknown>).forEach((field, key) => contents.push(key, field))
+  else for (const key of Object.keys(value)) contents.push(key, (value as Record<string, unknown>)[key])
   if (kind === 'KeyedArray') contents.push((value as unknown[]).length)
   return contents
 }
@@ -163,11 +183,12 @@ export function contentsOf(value: object, kind: Kind): readonly unknown[] {
 /**
  * Returns a value's path in the state, for an error message. Map keys are omitted, because they are user data (H110).
  */
-function pathOf(last: Found | null, lastAt: number): string {
+function pathOf(last: Position | undefined): string {
   let path = ''
-  for (let parent = last, at = lastAt; parent !== null; { parent, at } = parent) {
-    const kind = kindOfObject(parent.value)
-    if (hasFields(kind)) path = `.${Object.keys(parent.value)[Math.floor(at / 2)]}${path}`
+  for (let position = last; position !== undefined; position = position.outer) {
+    const { holder, at } = position
+    const kind = kindOfObject(holder)
+    if (hasFields(kind)) path = `.${Object.keys(holder)[Math.floor(at / 2)]}${path}`
     else path = `[${kind === 'Array' ? at : '…'}]${path}`
   }
   return path

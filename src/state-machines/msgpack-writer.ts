@@ -1,0 +1,98 @@
+// Writes MessagePack item by item, with the same bytes as `msgpackCodec`. The codec needs the whole value as nested
+// arrays, which for a large state are slow to build, validate and collect. Only the most common items are written
+// here, and the codec encodes the others.
+import { ByteWriter } from '../codec/binary.js'
+import { encodeTemporarily } from '../codec/msgpack.js'
+
+const PIECE_BYTES = 64 * 1024
+/** Enough for any item but those of the codec, whose native UTF-8 encoder is faster for longer strings. */
+const MAX_ITEM_BYTES = 64
+
+/** Type bytes of the MessagePack specification. Those that start with FIX also hold a length. */
+const FIXARRAY = 0x90
+const FIXSTR = 0xa0
+const FLOAT_64 = 0xcb
+const UINT_8 = 0xcc
+const UINT_16 = 0xcd
+const STR_8 = 0xd9
+const ARRAY_16 = 0xdc
+
+export class MsgpackWriter {
+  readonly #full: Uint8Array[] = []
+  #piece = new ByteWriter(new Uint8Array(MAX_ITEM_BYTES), 0)
+
+  /** Starts an array. Its `length` items must follow. */
+  array(length: number): void {
+    if (length < 16) this.#reserve().uint8(FIXARRAY + length)
+    else writeWide(this.#reserve(), ARRAY_16, length)
+  }
+
+  /** Writes an unsigned 32-bit integer. */
+  uint(value: number): void {
+    const piece = this.#reserve()
+    if (value >= 0x100) return writeWide(piece, UINT_16, value)
+    if (value >= 0x80) piece.uint8(UINT_8)
+    piece.uint8(value)
+  }
+
+  /** Writes a short ASCII string, or a number other than -0 and the negative 32-bit integers. False for anything else. */
+  tryValue(value: unknown): boolean {
+    if (typeof value === 'string') return tryShortAscii(this.#reserve(), value)
+    if (typeof value !== 'number') return false
+    if (Object.is(value, value >>> 0)) this.uint(value)
+    else if (value === (value | 0)) return false
+    else {
+      const piece = this.#reserve()
+      piece.uint8(FLOAT_64)
+      piece.float64(value)
+    }
+    return true
+  }
+
+  /** Writes any value that `msgpackCodec` supports. */
+  value(value: unknown): void {
+    const bytes = encodeTemporarily(value)
+    this.#reserve(bytes.length).raw(bytes)
+  }
+
+  /** Returns everything that was written, in pieces. */
+  pieces(): readonly Uint8Array[] {
+    return [...this.#full, writtenOf(this.#piece)]
+  }
+
+  /** Returns a piece with space for `sizeBytes`. */
+  #reserve(sizeBytes = MAX_ITEM_BYTES): ByteWriter {
+    if (this.#piece.offset + sizeBytes > this.#piece.bytes.length) {
+      this.#full.push(writtenOf(this.#piece))
+      this.#piece = new ByteWriter(new Uint8Array(Math.max(sizeBytes, PIECE_BYTES)), 0)
+    }
+    return this.#piece
+  }
+}
+
+/** @param type - the type byte for a number of 16 bits; that for 32 bits follows it */
+function writeWide(piece: ByteWriter, type: number, value: number): void {
+  piece.uint8(value < 0x1_0000 ? type : type + 1)
+  if (value < 0x1_0000) piece.uint16(value)
+  else piece.uint32(value)
+}
+
+function tryShortAscii(piece: ByteWriter, text: string): boolean {
+  const { length } = text
+  if (length + 2 > MAX_ITEM_BYTES) return false
+  const { bytes } = piece
+  let end = piece.offset
+  if (length >= 32) bytes[end++] = STR_8
+  bytes[end++] = length < 32 ? FIXSTR + length : length
+  for (let at = 0; at < length; at++) {
+    const code = text.charCodeAt(at)
+    if (code >= 0x80) return false
+    bytes[end++] = code
+  }
+  piece.offset = end
+  return true
+}
+
+function writtenOf({ bytes, offset }: ByteWriter): Uint8Array {
+  return bytes.subarray(0, offset)
+}

@@ -1,0 +1,87 @@
+// The bytes of a `createStateMachine` snapshot, which must stay those that `msgpackCodec` gives for the whole table.
+import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { isDeepStrictEqual } from 'node:util'
+import { expect, it } from 'vitest'
+import { createStateMachine, msgpackCodec, type SnapshotMeta } from '../../../src/index.js'
+import { readAll, snapshotChunks } from '../../../src/node/platform/snapshot-chunks.js'
+import { randomState } from '../../support/random-state.js'
+import { SEED } from '../../support/seed.js'
+
+const context = { index: 1, term: 1, signal: new AbortController().signal }
+
+async function snapshotOf(value: unknown): Promise<Uint8Array> {
+  const machine = createStateMachine({ initialState: { value: null as unknown }, apply() {} })
+  machine.state.value = value
+  return readAll(snapshotChunks(await machine.snapshot(context)))
+}
+
+async function restore(bytes: Uint8Array): Promise<unknown> {
+  const machine = createStateMachine({ initialState: { value: null as unknown }, apply() {} })
+  await machine.restore(snapshotChunks(bytes), {} as SnapshotMeta)
+  return machine.state.value
+}
+
+const hexOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
+const hashOf = (data: Uint8Array | string): string => createHash('sha256').update(data).digest('hex').slice(0, 16)
+
+/** Returns the hash of the snapshot, or that of the error and the start of its message. */
+function outcomeOf(value: unknown): Promise<string> {
+  return snapshotOf(value).then(hashOf, (error: Error & { code: string }) => {
+    const message = JSON.stringify(error.message)
+    return `${hashOf(message)} ${error.code} ${message
+      .replace(/[^ -~]/g, '?')
+      .slice(0, 60)
+      .trimEnd()}`
+  })
+}
+
+it('createStateMachine writes the same bytes for each kind of value as release 761343a4', async () => {
+  const value = [new Map([[1n, new Set([undefined, '\ud800'])]]), new Date(5), Uint8Array.of(6), Object.create(null)]
+  expect(hexOf(await snapshotOf(value))).toBe(
+    '93b368656c696f732d726166742f73746174652f3191a576616c7565979300a576616c7565920001' +
+      '950292000292000392000492000593039202a1319200069205059206c401069101930491019203a8225c756438303022',
+  )
+})
+
+it('createStateMachine gives the snapshots and errors that release 761343a4 gave for 200 random states', async () => {
+  const lines: string[] = []
+  for (let seed = 1; seed <= 200; seed++) lines.push(`${seed} ${await outcomeOf(randomState(seed, true))}`)
+  const golden = readFileSync(new URL('../../golden/plain-state-1.txt', import.meta.url), 'utf8')
+  expect(lines).toEqual(golden.trimEnd().split('\n'))
+})
+
+it('the snapshot of a random state equals its table encoded in one step, and restores to the same snapshot', async () => {
+  for (let seed = 1_000 * SEED; seed < 1_000 * SEED + 40; seed++) {
+    const bytes = await snapshotOf(randomState(seed, false))
+    expect(hashOf(msgpackCodec.encode(msgpackCodec.decode(bytes))), `seed ${seed}`).toBe(hashOf(bytes))
+    expect(hashOf(await snapshotOf(await restore(bytes))), `seed ${seed}`).toBe(hashOf(bytes))
+  }
+})
+
+it.each([2, 15, 16, 17, 257, 65_535, 65_538])(
+  'the snapshot of a state of %i objects equals its table encoded in one step, and restores the state',
+  async (count) => {
+    const value = Array.from({ length: count - 2 }, (_, at) => ({ at }))
+    const bytes = await snapshotOf(value)
+    const table = [
+      [0, 'value', [0, 1]],
+      [2, ...value.map(({ at }) => [0, at + 2])],
+      ...value.map(({ at }) => [0, 'at', at]),
+    ]
+    expect(hashOf(bytes)).toBe(hashOf(msgpackCodec.encode(['helios-raft/state/1', ['value'], table])))
+    expect(isDeepStrictEqual(await restore(bytes), value)).toBe(true)
+  },
+)
+
+it('a snapshot encodes strings of every length up to 70 and numbers of every width as msgpackCodec does', async () => {
+  const texts = Array.from({ length: 71 }, (_, length) => ['', '\x7f', '\x80'].map((end) => 'x'.repeat(length) + end))
+  const powers = [0, 5, 7, 8, 15, 16, 31, 32].map((power) => 2 ** power)
+  const numbers = powers.flatMap((power) => [power - 1, power, power + 0.5, -power, -power - 1])
+  const value = [...texts.flat(), ...numbers, -0, 'x'.repeat(70_000), 'after a value larger than a piece']
+  const table = [
+    [0, 'value', [0, 1]],
+    [2, ...value],
+  ]
+  expect(hexOf(await snapshotOf(value))).toBe(hexOf(msgpackCodec.encode(['helios-raft/state/1', ['value'], table])))
+})
