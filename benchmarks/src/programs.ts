@@ -17,6 +17,7 @@ import { mapWritesBenchmark } from './scenarios/map-writes.js'
 import { memoryBenchmark } from './scenarios/memory.js'
 import { nodesBenchmark } from './scenarios/nodes.js'
 import type { BenchmarkName, OptionsOf } from './scenarios/options.js'
+import { plainStateBenchmark } from './scenarios/plain-state.js'
 import { proposeBenchmark } from './scenarios/propose.js'
 import { protectionBenchmark } from './scenarios/protection.js'
 import { queueBenchmark } from './scenarios/queue.js'
@@ -66,6 +67,7 @@ const PROGRAMS: Programs = {
   'queue-kills': queueKillsBenchmark,
   web: webBenchmark,
   comparison: comparisonBenchmark,
+  'plain-state': plainStateBenchmark,
   'map-reads': mapReadsBenchmark,
   'map-writes': mapWritesBenchmark,
   'request-contexts': requestContextsBenchmark,

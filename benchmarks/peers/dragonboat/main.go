@@ -4,7 +4,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -89,8 +88,8 @@ func run() error {
 		if err := lead(host, propose); err != nil {
 			return load.Result{}, err
 		}
-		command := bytes.Repeat([]byte{1}, request.Bytes)
-		return load.Run(request, func(int) error { return propose(command) }), nil
+		command := load.Payloads[[]byte](request.Bytes)
+		return load.Run(request, func(int) error { return propose(command()) }), nil
 	})
 }
 

@@ -56,11 +56,11 @@ func run() error {
 		if *verified {
 			return runVerified(request, clients)
 		}
-		value := strings.Repeat("x", request.Bytes)
+		value := load.Payloads[string](request.Bytes)
 		switch request.Operation {
 		case "set":
 			return load.Run(request, func(caller int) error {
-				_, err := clients[caller%len(clients)].Put(context.Background(), anyKey(), value)
+				_, err := clients[caller%len(clients)].Put(context.Background(), anyKey(), value())
 				return err
 			}), nil
 		case "get":

@@ -5,7 +5,6 @@ package main
 import (
 	"bufio"
 	"context"
-	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"log"
@@ -103,9 +102,7 @@ func (m member) run(loads []regionLoad) []load.Result {
 	results := make([]load.Result, len(loads))
 	var running sync.WaitGroup
 	for position, each := range loads {
-		bytes := make([]byte, each.Bytes)
-		rand.Read(bytes)
-		value := string(bytes)
+		value := load.Payloads[string](each.Bytes)
 		var count atomic.Int64
 		running.Go(func() {
 			results[position] = load.Run(each.Request, func(caller int) (err error) {
@@ -114,7 +111,7 @@ func (m member) run(loads []regionLoad) []load.Result {
 				if each.Operation == "read" {
 					_, err = client.Get(context.Background(), key)
 				} else {
-					_, err = client.Put(context.Background(), key, value)
+					_, err = client.Put(context.Background(), key, value())
 				}
 				return err
 			})

@@ -72,8 +72,8 @@ func run() error {
 		if err := leads(node); err != nil {
 			return load.Result{}, err
 		}
-		command := make([]byte, request.Bytes)
-		return load.Run(request, func(int) error { return node.Apply(command, answerTimeout).Error() }), nil
+		command := load.Payloads[[]byte](request.Bytes)
+		return load.Run(request, func(int) error { return node.Apply(command(), answerTimeout).Error() }), nil
 	})
 }
 

@@ -5,6 +5,7 @@ import type { Cluster } from 'helios-raft/cluster'
 import { openMember, reachSteadyState } from '../cluster/member.js'
 import { serveCalls } from '../cluster/serve-calls.js'
 import { countedLoop } from '../measure/load.js'
+import { randomTexts } from '../measure/payloads.js'
 import { Latencies, type Measured } from '../measure/samples.js'
 import { type JobQueue, openQueue } from './queues.js'
 import type { Connection } from './systems.js'
@@ -29,7 +30,8 @@ export interface QueueCalls {
 
 const CONCURRENCY = 50
 const BULK = 500
-const DATA = { text: 'x'.repeat(190) }
+const nextText = randomTexts(190)
+const nextData = () => ({ text: nextText() })
 
 let queue: JobQueue
 let cluster: Cluster | undefined
@@ -72,7 +74,7 @@ async function addAndRun({ count, pauseMs }: QueueCalls['addAndRun'][0]): Promis
     const started = new Promise<void>((resolve) => {
       onStart = () => resolve(latencies.record(addedMs))
     })
-    await Promise.all([queue.add(DATA), started])
+    await Promise.all([queue.add(nextData()), started])
   }
   await countedLoop({ callers: 1, count, call })
   await stop()
@@ -91,18 +93,18 @@ const calls: { readonly [C in keyof QueueCalls]: (request: QueueCalls[C][0]) => 
   async reachSteadyState({ checkout }) {
     if (cluster !== undefined) await reachSteadyState(cluster, checkout)
   },
-  add: (load) => follow().then(() => countedLoop({ ...load, call: () => queue.add(DATA) })),
+  add: (load) => follow().then(() => countedLoop({ ...load, call: () => queue.add(nextData()) })),
   drain: (load) => follow().then(() => drain(load)),
   addAndRun: (load) => follow().then(() => addAndRun(load)),
   async fill({ count }) {
     for (let left = count; left > 0; left -= BULK) {
-      await queue.addMany(Array.from({ length: Math.min(left, BULK) }, () => DATA))
+      await queue.addMany(Array.from({ length: Math.min(left, BULK) }, nextData))
     }
     globalThis.gc?.()
   },
   async work() {
     queue.work(async () => {}, CONCURRENCY)
-    await queue.add(DATA)
+    await queue.add(nextData())
   },
 }
 

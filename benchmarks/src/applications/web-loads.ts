@@ -4,10 +4,11 @@
 import { Agent, type IncomingHttpHeaders, type RequestOptions, request } from 'node:http'
 import { io, type Socket } from 'socket.io-client'
 import { errorText } from '../base/error-text.js'
+import { randomTexts } from '../measure/payloads.js'
 
 export const FLOOD_LIMIT = 100
 const SAVE_EVERY = 10
-const TEXT = 'x'.repeat(200)
+const nextText = randomTexts(200)
 
 export type WebLoad = 'session' | 'unchanged' | 'within' | 'flood' | 'broadcast'
 
@@ -118,6 +119,6 @@ async function createBroadcaster(ports: readonly number[]): Promise<Step> {
         if (missing === 0) resolve()
       }
       waiting[caller] = { arrive, reject }
-      sockets[(caller + turn) % sockets.length]?.emit('say', caller, TEXT)
+      sockets[(caller + turn) % sockets.length]?.emit('say', caller, nextText())
     })
 }

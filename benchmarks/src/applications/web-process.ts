@@ -11,6 +11,7 @@ import { ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
 import { importFrom } from '../cluster/checkouts.js'
 import { openMember, reachSteadyState } from '../cluster/member.js'
 import { serveCalls } from '../cluster/serve-calls.js'
+import { randomTexts } from '../measure/payloads.js'
 import { type Connection, importPackage } from './systems.js'
 import { FLOOD_LIMIT } from './web-loads.js'
 
@@ -63,12 +64,13 @@ async function redisStores(socket: object, packages: string | undefined): Promis
 
 async function listen(connection: Connection): Promise<number> {
   const { sessions, limits, adapter } = await storesOf(connection)
+  const nextProfile = randomTexts(200)
   const app = express()
   const settings = { secret: 'a benchmark', resave: false, saveUninitialized: false, cookie: { maxAge: 86_400_000 } }
   app.all('/basket', session({ ...settings, store: sessions }), (request, response) => {
     const basket = request.session as { profile?: string; pieces?: number }
     if (request.method === 'POST') {
-      basket.profile ??= 'x'.repeat(200)
+      basket.profile ??= nextProfile()
       basket.pieces = (basket.pieces ?? 0) + 1
     }
     response.end(String(basket.pieces))

@@ -4,6 +4,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { Level } from 'level'
 import { IoRecorder } from '../measure/hops.js'
 import { closedLoop, type Load } from '../measure/load.js'
+import { randomPayloads } from '../measure/payloads.js'
 import { syncedBatches } from './bare-level.js'
 import { follow, lead, recycledFile } from './bare-node.js'
 import type { IoTraceCalls } from './calls.js'
@@ -49,8 +50,8 @@ const calls: { readonly [C in keyof BareCalls]: (request: BareCalls[C][0]) => Pr
     return null
   },
   load({ callers, seconds, commandBytes }) {
-    const command = new Uint8Array(commandBytes).fill(1)
-    return closedLoop({ callers, seconds, call: moments.timed(() => propose(command)) })
+    const command = randomPayloads(commandBytes)
+    return closedLoop({ callers, seconds, call: moments.timed(() => propose(command())) })
   },
   beginMoments: async () => moments.begin(),
   endMoments: async () => moments.end(),

@@ -5,6 +5,7 @@ import { watchStalls } from '../measure/stalls.js'
 import { THIS_CHECKOUT } from './checkouts.js'
 import { loadLibrary } from './library.js'
 import { serveCalls } from './serve-calls.js'
+import { createUsers } from './users.js'
 
 export interface ComparisonSetup {
   readonly id: string
@@ -28,10 +29,7 @@ const stateMachine = createStateMachine({
   apply() {},
   digest: isHashed ? undefined : () => '',
 })
-const { users } = stateMachine.state
-for (let at = 0; at < recordCount; at += 1) {
-  users.set(`user-${at}`, { email: `user-${at}@example.com`, balance: at * 1.5, tags: ['a', 'b'] })
-}
+stateMachine.state.users = createUsers(recordCount)
 let hasSkippedField = false
 const warn = (fields: object): void => {
   hasSkippedField ||= 'field' in fields

@@ -12,6 +12,7 @@ import { Hashes } from './hashes.js'
 import { KeyedState } from './keyed-state.js'
 import { IoRecorder } from '../measure/hops.js'
 import { closedLoop, type Load } from '../measure/load.js'
+import { randomPayloads } from '../measure/payloads.js'
 import { Profiler } from '../measure/profiler.js'
 import { watchStalls } from '../measure/stalls.js'
 import type { Library } from './library.js'
@@ -127,8 +128,8 @@ export class Host {
 
   #load({ on, callers, seconds, commandBytes = DEFAULT_BYTES, keys, read, watchesStalls }: LoadRequest): Promise<Load> {
     const node = this.#node(on)
-    const same = new Uint8Array(commandBytes).fill(1)
-    const command = () => (keys === undefined ? same : KeyedState.command(this.#nextKey++ % keys, commandBytes))
+    const payload = randomPayloads(commandBytes)
+    const command = keys === undefined ? payload : () => KeyedState.command(this.#nextKey++ % keys, payload())
     const call = read === undefined ? () => node.propose(command()) : () => node.read(() => 1, { consistency: read })
     this.#loadEnd = new AbortController()
     return closedLoop({
@@ -186,13 +187,13 @@ function viewOf(node: Node): NodeView {
 }
 
 async function fill(node: Node, entries: number, commandBytes: number): Promise<null> {
-  const command = new Uint8Array(commandBytes).fill(1)
+  const command = randomPayloads(commandBytes)
   let missing = entries
   async function filler(): Promise<void> {
     while (missing > 0) {
       const taken = Math.min(missing, FILL.entries)
       missing -= taken
-      await node.proposeMany(Array.from({ length: taken }, () => command))
+      await node.proposeMany(Array.from({ length: taken }, command))
     }
   }
   await Promise.all(Array.from({ length: FILL.calls }, filler))
@@ -201,10 +202,9 @@ async function fill(node: Node, entries: number, commandBytes: number): Promise<
 
 /** Proposes at a fixed interval, like a retrying client, and resolves as soon as any attempt commits. */
 async function firstCommit(node: Node): Promise<null> {
-  const command = new Uint8Array(DEFAULT_BYTES)
   await new Promise<void>((resolve) => {
     const attempt = () => {
-      node.propose(command, { timeoutMs: READY_MS }).then(
+      node.propose(crypto.getRandomValues(new Uint8Array(DEFAULT_BYTES)), { timeoutMs: READY_MS }).then(
         () => {
           clearInterval(timer)
           resolve()
@@ -222,16 +222,20 @@ async function firstCommit(node: Node): Promise<null> {
 async function hold(node: Node, { proposals, commandBytes, profile }: Omit<HoldRequest, 'on'>): Promise<number> {
   node.reconfigure({ electionTimeoutMs: LONG_ELECTION_TIMEOUT_MS })
   const calls: Promise<unknown>[] = new Array(proposals)
+  const command = randomPayloads(commandBytes)
   collectGarbage()
   const sampler = profile === undefined ? null : new Profiler('heap')
   await sampler?.take(null)
   const before = heldBytes()
   for (let at = 0; at < proposals; at += 1) {
-    calls[at] = node.propose(new Uint8Array(commandBytes), { timeoutMs: READY_MS })
+    // A copy, so that the figure includes the caller's buffer if the node holds on to it.
+    calls[at] = node.propose(command().slice(), { timeoutMs: READY_MS })
   }
   await wait(SETTLE_MS)
   collectGarbage()
   const held = heldBytes() - before
+  // Keeps the payloads alive until now. Collecting them would lower the figure.
+  command()
   await sampler?.take(profile ?? null)
   // Attach handlers only after measuring, so that their memory isn't counted.
   void Promise.allSettled(calls)

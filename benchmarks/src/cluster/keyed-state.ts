@@ -20,8 +20,9 @@ export class KeyedState implements StateMachine<Uint8Array, number> {
   }
 
   /** Returns a command that sets `key`. */
-  static command(key: number, valueBytes: number): Uint8Array {
-    const command = new Uint8Array(KEY_BYTES + valueBytes).fill(1)
+  static command(key: number, value: Uint8Array): Uint8Array {
+    const command = new Uint8Array(KEY_BYTES + value.length)
+    command.set(value, KEY_BYTES)
     new DataView(command.buffer).setUint32(0, key)
     return command
   }

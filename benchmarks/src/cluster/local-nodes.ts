@@ -1,8 +1,9 @@
 // Runs nodes in this process, over a network in memory, with a state machine that does nothing.
 import type { RaftNodeOptions, StateMachine, RaftNode as RaftNodeInstance } from 'helios-raft'
+import { randomTexts } from '../measure/payloads.js'
 import { importFrom, THIS_CHECKOUT } from './checkouts.js'
 
-export const COMMAND: string = 'x'.repeat(100)
+export const nextCommand: () => string = randomTexts(100)
 
 export const emptyStateMachine = (): StateMachine<string, number> => ({
   apply: () => 0,

@@ -3,6 +3,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Cluster, ClusterOptions } from 'helios-raft/cluster'
 import { closedLoop, countedLoop, type Load } from '../measure/load.js'
+import { randomTexts } from '../measure/payloads.js'
 import { openMember, reachSteadyState } from './member.js'
 import { serveCalls } from './serve-calls.js'
 
@@ -44,14 +45,15 @@ let cluster: Cluster
 
 function createWriter(commandBytes: number): () => Promise<unknown> {
   const map = cluster.map('values')
-  const value = 'v'.repeat(commandBytes)
+  const value = randomTexts(commandBytes)
   let count = 0
-  return () => map.set(String(count++ % KEYS), value)
+  return () => map.set(String(count++ % KEYS), value())
 }
 
 async function load({ callers, seconds, commandBytes }: Writes): Promise<Written> {
+  const call = createWriter(commandBytes)
   const before = process.cpuUsage()
-  const measured = await closedLoop({ callers, seconds, call: createWriter(commandBytes) })
+  const measured = await closedLoop({ callers, seconds, call })
   const endedAt = performance.now()
   const { commitIndex } = cluster.node.status()
   // Wait for slow members, because catching them up is part of the cost of these writes.

@@ -1,10 +1,10 @@
 // A member of `bench:peers --regions`: a bare RaftNode, or `openCluster` with a map or a ReplicatedLevel, each with
 // `walStorage`. It answers each line of JSON on stdin with a line on stdout, and exits when stdin ends or a request fails.
 // benchmarks/peers/etcd-regions answers the same requests for etcd.
-import { randomBytes } from 'node:crypto'
 import { createInterface } from 'node:readline'
 import type { RaftNode as RaftNodeInstance } from 'helios-raft'
 import { closedLoop, type Load } from '../measure/load.js'
+import { randomPayloads } from '../measure/payloads.js'
 import { importFrom, THIS_CHECKOUT } from './checkouts.js'
 import { Counter } from './counter.js'
 import { reachSteadyState } from './member.js'
@@ -56,7 +56,7 @@ export type RegionRequest =
 interface Member {
   readonly node: Pick<RaftNodeInstance, 'id' | 'isLeader' | 'status' | 'transferLeadership'>
   /** `space` is the name of a map, or the prefix of the key in the one database. */
-  write(place: { readonly space: string; readonly key: string }, value: Buffer): Promise<unknown>
+  write(place: { readonly space: string; readonly key: string }, value: Uint8Array): Promise<unknown>
   /** A linearizable read. */
   read(options?: { readonly timeoutMs: number }): Promise<unknown>
   prepare(): Promise<void>
@@ -89,7 +89,8 @@ async function openLayer({ layer, timings, ...place }: RegionProcessOptions): Pr
   const states = layer === 'level' ? { data: new LevelState() } : {}
   const cluster = await openCluster({ ...place, states, node: { logger, ...timings } })
   const encodings = { valueEncoding: 'buffer' }
-  const db = layer === 'level' ? new ReplicatedLevel<string, Buffer>(cluster.state('data'), 'bench', encodings) : null
+  const db =
+    layer === 'level' ? new ReplicatedLevel<string, Uint8Array>(cluster.state('data'), 'bench', encodings) : null
   const maps: Record<string, ReturnType<typeof cluster.map>> = {}
   return {
     node: cluster.node,
@@ -104,9 +105,9 @@ async function openLayer({ layer, timings, ...place }: RegionProcessOptions): Pr
 function run({ operation, bytes, keys, ...load }: RegionLoad, position: number): Promise<Load> {
   if (operation === 'read') return closedLoop({ ...load, call: () => member.read() })
   const space = `load-${position}`
-  const value = randomBytes(bytes)
+  const value = randomPayloads(bytes)
   let count = 0
-  return closedLoop({ ...load, call: () => member.write({ space, key: String(count++ % keys) }, value) })
+  return closedLoop({ ...load, call: () => member.write({ space, key: String(count++ % keys) }, value()) })
 }
 
 async function answer(request: RegionRequest): Promise<unknown> {

@@ -2,6 +2,7 @@
 // benchmark measures whole nodes, so the difference is the driver, the sockets and the disk.
 import { BareCluster } from './bare-core.js'
 import type { OptionsOf } from './options.js'
+import { randomPayloads } from '../measure/payloads.js'
 import { orderForRound, type Progress, type Result, spreadCells } from '../measure/rounds.js'
 
 const NODES = 3
@@ -40,7 +41,7 @@ function measure(
   cluster: BareCluster,
   { batch, commandBytes, seconds }: { readonly batch: number; readonly commandBytes: number; readonly seconds: number },
 ): number {
-  const commands = Array.from({ length: batch }, () => new Uint8Array(commandBytes).fill(1))
+  const commands = Array.from({ length: batch }, randomPayloads(commandBytes))
   const before = process.cpuUsage()
   const end = performance.now() + seconds * 1_000
   let proposals = 0

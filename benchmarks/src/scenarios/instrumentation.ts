@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { NodeTracerProvider, ParentBasedSampler, TraceIdRatioBasedSampler } from '@opentelemetry/sdk-trace-node'
 import type { Instrumentation, RaftNode } from 'helios-raft'
 import { Registry } from 'prom-client'
-import { COMMAND, withLocalNodes } from '../cluster/local-nodes.js'
+import { nextCommand, withLocalNodes } from '../cluster/local-nodes.js'
 import { inSandbox } from '../cluster/sandbox.js'
 import { countedLoop } from '../measure/load.js'
 import { ownCpuUs } from '../measure/processes.js'
@@ -44,7 +44,7 @@ export async function instrumentationBenchmark(options: Options, progress: Progr
 
 async function cpuUsPerProposal(leader: Leader, load: { callers: number; count: number }): Promise<number> {
   const before = ownCpuUs()
-  await countedLoop({ ...load, call: () => leader.propose(COMMAND) })
+  await countedLoop({ ...load, call: () => leader.propose(nextCommand()) })
   return (ownCpuUs() - before) / load.count
 }
 

@@ -201,6 +201,10 @@ export const BENCHMARKS = {
     description: 'CPU time and pause of comparing plain states between members',
     defaults: { ...COMMON, rounds: 7, records: [1_000, 30_000, 300_000] },
   },
+  'plain-state': {
+    description: 'pause for a snapshot of createStateMachine, and for a first start with a filled state',
+    defaults: { ...COMMON, ...CHECKOUTS, rounds: 7, records: [100_000] },
+  },
   'map-reads': {
     description: 'read time and memory of a replicated map, compared with a plain Map',
     defaults: { ...COMMON, rounds: 15, keys: 100_000 },

@@ -2,7 +2,7 @@
 // process with their logs in memory, so that neither a disk nor a socket hides the cost of binding async contexts.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { buildsOf } from '../cluster/checkouts.js'
-import { COMMAND, withLocalNodes } from '../cluster/local-nodes.js'
+import { nextCommand, withLocalNodes } from '../cluster/local-nodes.js'
 import { closedLoop } from '../measure/load.js'
 import type { Progress, Result } from '../measure/rounds.js'
 import { inTurns, type Ratio, type Rows, turnTables } from '../measure/turns.js'
@@ -27,7 +27,7 @@ function measure(checkout: string, options: Options): Promise<Rows> {
     IDS,
     () => ({}),
     async (leader) => ({
-      ...(await ratesOf('writes', () => leader.propose(COMMAND), options)),
+      ...(await ratesOf('writes', () => leader.propose(nextCommand()), options)),
       ...(await ratesOf('reads', () => leader.read(() => 0), options)),
       ...(await ratesOf('local reads', () => leader.read(() => 0, { consistency: 'local' }), options)),
     }),

@@ -1,7 +1,7 @@
 // Measures the effect of timeouts, batching and snapshots, for docs/how-to/run-in-production.md. `failovers` runs real nodes in
 // virtual time, so its figures are the same on every machine.
 import { join } from 'node:path'
-import { COMMAND, emptyStateMachine, withLocalNodes } from '../cluster/local-nodes.js'
+import { emptyStateMachine, nextCommand, withLocalNodes } from '../cluster/local-nodes.js'
 import { inSandbox } from '../cluster/sandbox.js'
 import { closedLoop } from '../measure/load.js'
 import { type Progress, type Result, spreadCells } from '../measure/rounds.js'
@@ -51,7 +51,7 @@ async function downtimeMs(options: (typeof TIMINGS)[number], seed: number): Prom
   const cluster = new SimulatedCluster({ stateMachine: emptyStateMachine, seed, cluster: { voters: 3, options } })
   async function writeOnLeader(stepMs: number, except?: string): Promise<void> {
     while (cluster.leader === null || cluster.leader.id === except) await cluster.advance(stepMs)
-    await cluster.settle(cluster.leader.propose(COMMAND, { timeoutMs: 60_000 }))
+    await cluster.settle(cluster.leader.propose(nextCommand(), { timeoutMs: 60_000 }))
   }
   await cluster.inject({ type: 'link', lossRatio: 0, duplicateRatio: 0, latencyMs: [1, 1] })
   await writeOnLeader(10)
@@ -72,13 +72,13 @@ const withoutSnapshots = (directory: string) => (id: string) => ({
 
 function batches({ directory, seconds }: Options): Promise<Table> {
   return withLocalNodes(['a', 'b', 'c'], withoutSnapshots(directory), async (leader) => {
-    const many = Array.from({ length: BATCH }, () => COMMAND)
+    const many = (): string[] => Array.from({ length: BATCH }, nextCommand)
     const ways: Record<string, () => Promise<unknown>> = {
       async 'one by one'() {
-        for (const command of many) await leader.propose(command)
+        for (const command of many()) await leader.propose(command)
       },
-      [`${BATCH} concurrent calls`]: () => Promise.all(many.map((command) => leader.propose(command))),
-      [`proposeMany of ${BATCH}`]: () => leader.proposeMany(many),
+      [`${BATCH} concurrent calls`]: () => Promise.all(many().map((command) => leader.propose(command))),
+      [`proposeMany of ${BATCH}`]: () => leader.proposeMany(many()),
     }
     for (const call of Object.values(ways)) await closedLoop({ callers: 1, seconds, call })
     const rows: Cell[][] = []
@@ -96,7 +96,7 @@ async function starts({ directory, entries }: Options): Promise<Table> {
     const optionsOf = withoutSnapshots(join(directory, String(count)))
     await withLocalNodes(['a'], optionsOf, async (node) => {
       for (let left = count; left > 0; left -= FILL_BATCH) {
-        await node.proposeMany(Array.from({ length: Math.min(left, FILL_BATCH) }, () => COMMAND))
+        await node.proposeMany(Array.from({ length: Math.min(left, FILL_BATCH) }, nextCommand))
       }
     })
     const timesMs: number[] = []

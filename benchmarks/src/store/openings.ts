@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { progress } from '../base/command-line.js'
+import { randomPayloads } from '../measure/payloads.js'
 import { orderForRound, spreadCells } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
 import type { StoreOptions } from './options.js'
@@ -48,7 +49,7 @@ function open(name: LogStoreName, directory: string): string {
 async function fill(name: LogStoreName, directory: string, entries: number): Promise<void> {
   const store = LOG_STORES[name](directory)
   await store.open()
-  const data = Array.from({ length: 2_000 }, () => crypto.getRandomValues(new Uint8Array(ENTRY_BYTES)))
+  const data = Array.from({ length: 2_000 }, randomPayloads(ENTRY_BYTES))
   for (let first = 1; first <= entries; first += data.length) {
     const batch = data.slice(0, entries - first + 1)
     await store.write({

@@ -1,10 +1,12 @@
 // Writes to a log store as a node does: sequential durable batches, with concurrent compaction. Also provides a raw
 // writer of the same number of bytes, as the disk's upper bound.
+import { randomBytes } from 'node:crypto'
 import { constants } from 'node:fs'
 import { open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LogEntry, LogStore } from 'helios-raft'
 import { importFrom, THIS_CHECKOUT } from '../cluster/checkouts.js'
+import { randomPayloads } from '../measure/payloads.js'
 
 const { levelStorage } = await importFrom(THIS_CHECKOUT, './level')
 const { walStorage } = await importFrom(THIS_CHECKOUT, './wal')
@@ -30,12 +32,11 @@ export interface Writer {
 export async function storeWriter(store: LogStore): Promise<Writer> {
   let { lastIndex, firstIndex } = await store.open()
   let compaction: Promise<void> = Promise.resolve()
-  // Random, so that no store can compress them.
-  const payloads = Array.from({ length: 1_024 }, () => crypto.getRandomValues(new Uint8Array(ENTRY_BYTES)))
+  const payload = randomPayloads(ENTRY_BYTES)
   return {
     async write(entryCount) {
       const entries = Array.from({ length: entryCount }, (_, at): LogEntry => {
-        const data = payloads[at % payloads.length] as Uint8Array
+        const data = payload()
         return { index: lastIndex + 1 + at, term: 1, type: 'command', timestamp: 0, data }
       })
       await store.write({ entries })
@@ -60,8 +61,7 @@ export async function bareWriter(directory: string): Promise<Writer> {
   await fresh.sync()
   await fresh.close()
   const file = await open(path, constants.O_WRONLY | constants.O_DSYNC)
-  const bytes = crypto.getRandomValues(new Uint8Array(65_536))
-  const source = Buffer.concat(Array.from({ length: 16 }, () => bytes))
+  const source = randomBytes(1024 * 1024)
   let position = 0
   return {
     async write(entryCount) {
