@@ -56,6 +56,15 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
     expect(onFileLost.mock.calls).toEqual([[path]])
   })
 
+  test('levelStorage reports a journal that is deleted while the log is idle', async () => {
+    const { directory, onFileLost, append } = await openLog('level')
+    await append(1)
+    await poll(() => readHighWaterMark(join(directory, 'log')))
+    destroyLogFiles(directory, 'deleted')
+    await poll(() => onFileLost.mock.calls.length > 0)
+    expect(onFileLost).toHaveBeenCalledOnce()
+  })
+
   test('levelStorage replaces a deleted journal before it acknowledges the next write', async () => {
     const { directory, append } = await openLog('level')
     destroyLogFiles(directory, 'deleted')
