@@ -87,6 +87,8 @@ export class Journal {
    * segment reserves space for it.
    */
   readonly #seal = new BatchEncoder().encode(draftOf(SEAL_METADATA, []))
+  /** Size of a whole segment on this volume. Only files of this size are recycled. */
+  #segmentBytes: number
   #spares: readonly Spare[]
   #end: JournalEnd | null
   #file: LogFile | null = null
@@ -96,6 +98,7 @@ export class Journal {
     this.#options = options
     this.#readingFiles = new ReadingFiles(options.files)
     this.#markFile = new HighWaterMarkFile(options.files)
+    this.#segmentBytes = options.segmentBytes
     this.#end = options.end
     this.#spares = options.spares
   }
@@ -211,9 +214,9 @@ export class Journal {
 
   /** Removes spare files that exceed the limit or differ from the segment size. */
   async tidy(): Promise<void> {
-    const { files, segmentBytes } = this.#options
+    const { files } = this.#options
     const maxSpares = await this.#maxSpares()
-    const usable = this.#spares.filter(({ sizeBytes }) => sizeBytes === segmentBytes).slice(0, maxSpares)
+    const usable = this.#spares.filter(({ sizeBytes }) => sizeBytes === this.#segmentBytes).slice(0, maxSpares)
     // Never remove the spare file that has the next segment's name. Once a segment is sealed (closed), recovery
     // requires the next one to exist, even if it is empty.
     const next = segmentName(this.segment + 1)
@@ -244,10 +247,10 @@ export class Journal {
 
   /** Returns how many spare files to keep. Near the volume's reserve, that is only the one for the next segment. */
   async #maxSpares(): Promise<number> {
-    const { files, segmentBytes } = this.#options
+    const { files } = this.#options
     const space = this.#spares.length === 0 ? null : await files.storePlace?.space?.().catch(() => null)
     if (space === null || space === undefined) return MAX_SPARES
-    const isShort = space.freeBytes < 2 * defaultReserveBytes(space) + MAX_SPARES * segmentBytes
+    const isShort = space.freeBytes < 2 * defaultReserveBytes(space) + MAX_SPARES * this.#segmentBytes
     if (!isShort) return MAX_SPARES
     return this.#next === null ? 1 : 0
   }
@@ -276,7 +279,7 @@ export class Journal {
   /** Prepares the next segment from a spare or new file: writes its header and renames it. */
   async #prepare(leastBytes: number): Promise<Ready> {
     const { files, seed, segmentBytes } = this.#options
-    let sizeBytes = Math.max(leastBytes, segmentBytes)
+    let sizeBytes = Math.max(leastBytes, this.#segmentBytes)
     const segment = this.segment + 1
     const name = segmentName(segment)
     let spare = this.#spares.find((each) => each.sizeBytes === sizeBytes)
@@ -286,8 +289,10 @@ export class Journal {
       await files.remove(spare.name)
       spare = undefined
     }
-    if (spare === undefined && files.storePlace?.space !== undefined) {
-      sizeBytes = Math.max(leastBytes, affordableBytes(sizeBytes, await files.storePlace.space()))
+    const space = spare === undefined && files.storePlace?.space !== undefined ? await files.storePlace.space() : null
+    if (space !== null) {
+      this.#segmentBytes = Math.min(segmentBytes, inPages(defaultReserveBytes(space) * SEGMENT_SHARE))
+      sizeBytes = Math.max(leastBytes, affordableBytes(this.#segmentBytes, space))
     }
     if (spare === undefined) await files.create(UNFINISHED, sizeBytes)
     const { header, bytes } = makeSegmentHeader({ segment, seed })
@@ -299,17 +304,15 @@ export class Journal {
   }
 }
 
-/** Returns the size for a new segment. On a small volume or near the reserve, a whole one could fill the disk. */
-function affordableBytes(wantedBytes: number, space: VolumeSpace | null): number {
-  if (space === null) return wantedBytes
-  const reserveBytes = defaultReserveBytes(space)
+/** Returns the size for a new segment. Near the reserve it is small, because a whole one could fill the disk. */
+function affordableBytes(wantedBytes: number, space: VolumeSpace): number {
   // A LevelState may share the volume. Only on a small one does a segment take much of its headroom.
-  const isShort = space.freeBytes - wantedBytes < reserveBytes + compactionHeadroomBytes(space)
-  const mostBytes = Math.min(
-    reserveBytes * SEGMENT_SHARE,
-    isShort ? space.freeBytes / SMALL_SEGMENT_DIVISOR : wantedBytes,
-  )
-  return Math.min(wantedBytes, Math.ceil(mostBytes / PAGE_BYTES + 1) * PAGE_BYTES)
+  if (space.freeBytes - wantedBytes >= defaultReserveBytes(space) + compactionHeadroomBytes(space)) return wantedBytes
+  return Math.min(wantedBytes, inPages(space.freeBytes / SMALL_SEGMENT_DIVISOR))
+}
+
+function inPages(bytes: number): number {
+  return Math.ceil(bytes / PAGE_BYTES + 1) * PAGE_BYTES
 }
 
 /**
