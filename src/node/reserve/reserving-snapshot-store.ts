@@ -142,6 +142,7 @@ export class ReservingSnapshotStore implements SnapshotStore {
     if (!isPlausible(volume)) return Number.POSITIVE_INFINITY
     const reserveBytes = diskSpace.reserveOf(volume)
     if (reserveBytes === 0) return Number.POSITIVE_INFINITY
+    diskSpace.recordSnapshotVolume(volume)
     const reachedBytes = doneBytes + chunkBytes
     const stepBytes = reserveBytes * CHECK_SHARE
     const smallBytes = demand.isFreeing ? stepBytes : Math.min(smallCopyBytes, volume.freeBytes * SMALL_COPY_SHARE)

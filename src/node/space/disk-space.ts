@@ -11,7 +11,7 @@ import {
   SMALL_COPY_SHARE,
   stateCompactionBytes,
 } from '../../interfaces/disk-thresholds.js'
-import { defaultReserveBytes, FLOOR_SHARE, type VolumeSpace } from '../../interfaces/volume-space.js'
+import { defaultReserveBytes, FLOOR_SHARE, MARGIN_SHARE, type VolumeSpace } from '../../interfaces/volume-space.js'
 import type { Settings } from '../options/settings.js'
 
 const MIB = 1024 * 1024
@@ -45,6 +45,8 @@ const NEVER: Mark = { at: Number.NEGATIVE_INFINITY, writtenBytes: 0 }
 export class DiskSpace {
   /** The space that may be taken before additions pause for a snapshot. Set by `recordSpareBesideSnapshot`. */
   spareBesideSnapshotBytes: number = Number.POSITIVE_INFINITY
+  /** Whether the snapshot store was last seen on another volume than the log. */
+  areSnapshotsApart = false
   /** The lowest reserve that is safe to configure. */
   lowestReserveBytes = 0
   readonly #context: DiskSpaceContext
@@ -183,9 +185,14 @@ export class DiskSpace {
     this.spareBesideSnapshotBytes = bytes
   }
 
+  /** The stores don't name their volumes, so this compares sizes. On ZFS, one volume's size varies a little. */
+  recordSnapshotVolume({ totalBytes }: VolumeSpace): void {
+    this.areSnapshotsApart = Math.abs(totalBytes - (this.#volume?.totalBytes ?? totalBytes)) > totalBytes * MARGIN_SHARE
+  }
+
   /** Records the size of the snapshot being written. Pass 0 once it is committed or removed. */
   recordSnapshotProgress(sizeBytes: number): void {
-    this.#sinkBytes = sizeBytes
+    this.#sinkBytes = this.areSnapshotsApart ? 0 : sizeBytes
     if (sizeBytes === 0 && this.#borrowedBytes > 0) this.#volumeDue = NEVER
   }
 

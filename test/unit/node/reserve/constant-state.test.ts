@@ -53,6 +53,18 @@ function holdSnapshots(cluster: SpaceCluster, id: string): () => void {
 }
 
 describe('a state of constant size on a tight volume', { tags: 'slow' }, () => {
+  it("a node whose snapshots are on another volume doesn't pause additions for them", async () => {
+    const cluster = await start({ a: TIGHT_BYTES })
+    cluster.disk('a').storage.snapshotStore.space = async () => ({ freeBytes: 50e9, totalBytes: 100e9 })
+    await cluster.propose('a', 'memory', COMMAND)
+    await cluster.settled(cluster.run('a').node.takeSnapshot())
+    const release = holdSnapshots(cluster, 'a')
+    const refusals = new Set<string | null>()
+    for (let bytes = 0; bytes < 4 * MIB; bytes += COMMAND.length) refusals.add(await overwrite(cluster))
+    release()
+    expect([...refusals]).toEqual([null])
+  })
+
   it('a node takes more writes than its volume holds, without resting between its snapshots', async () => {
     const cluster = await start({ a: TIGHT_BYTES })
     const began = cluster.clock.now()
