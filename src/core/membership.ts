@@ -64,6 +64,8 @@ export function beginChange(
   }
   const removedLearnerId = removedLearner(state.change, asked)
   if (removedLearnerId !== undefined) endChange(core, 'cancelled', removedLearnerId)
+  // A voter whose restore hangs looks as if it were gaining, so only `force` ends the wait for it.
+  if (force && state.change?.phase === 'catchingUp' && state.change.confirmation) endChange(core, 'cancelled')
   if (state.change !== null) return respondToChange(core, to, { type: 'refused', id, reason: 'pending', problem: '' })
   state.change = { ...to, asked, force, askedAt: state.now, phase: 'waiting', wanted: [], catchUps: [] }
 }

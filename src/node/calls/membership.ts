@@ -255,7 +255,7 @@ export class Membership {
       case 'cancelled':
         return new RaftError(
           'RAFT_ABORTED',
-          `the membership change was cancelled: ${member === '' ? 'no caller was waiting for it' : `'${member}' was removed before it had caught up`}`,
+          `the membership change was cancelled: ${member === '' ? 'no caller was waiting for it, or a change with force replaced it' : `'${member}' was removed before it had caught up`}`,
         )
     }
   }

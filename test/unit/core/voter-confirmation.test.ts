@@ -206,6 +206,17 @@ describe('a change of voters that depends on a lagging voter', () => {
     }
     expect(leader.changes).toMatchObject(waits ? [] : [{ reason: 'noQuorum' }])
   })
+
+  it('a change with force replaces one that waits for a voter whose restore hangs', () => {
+    const { leader, run } = removeB({ isCompacted: true })
+    for (let count = 0; count < 10; count++) {
+      run(100)
+      leader.receive('c', appendResponse({ term: 1, index: 11, outcome: 'busy' }))
+    }
+    leader.change('remove', ['c'], true)
+    expect(leader.changes).toMatchObject([{ reason: 'cancelled' }])
+    expect(leader.voters).toBe('ab/')
+  })
 })
 
 describe('a change of voters that depends on a voter with a full disk', () => {
