@@ -49,7 +49,7 @@ interface Sending {
   /** The bytes and the messages in flight, including this one. */
   readonly inflightBytes: number
   readonly inflightCount: number
-  /** The total payload that the leader had appended. */
+  /** The total size of the entries that the leader had appended. */
   readonly appendedBytes: number
 }
 
@@ -103,8 +103,10 @@ export class CatchUpWindow {
     const isGrowing = nowMs < this.#growsUntilMs
     const isDraining = !isGrowing && nowMs >= this.#drainAtMs
 
+    // Growth must allow one more message, however long each takes.
+    const growthMs = Math.max(this.#messageMs, Math.min(this.#latencyMs, GROWTH_QUEUE_MS))
     // Each peer takes the others' queues for latency, so they share one queue, and drain it further.
-    const queueMs = QUEUE_MS + (isGrowing ? Math.min(this.#latencyMs, GROWTH_QUEUE_MS) : 0)
+    const queueMs = QUEUE_MS + (isGrowing ? growthMs : 0)
     const linkBytes = isDraining
       ? (DRAIN_WINDOW_SHARE * latestRate * this.#latencyMs) / countPeers()
       : rate * this.#latencyMs + Math.min(QUEUE_BYTES, (rate * queueMs) / countPeers())

@@ -49,15 +49,15 @@ function makeBusy(world: FarCluster, afterMs: number): void {
   }
 }
 
-/** Each write to the snapshot store of `c` takes 60 ms, whatever its size. */
-function slowDownStore(world: FarCluster): void {
+/** Each write to the snapshot store of `c` takes `writeMs`, whatever its size. */
+function slowDownStore(world: FarCluster, writeMs: number): void {
   const store = world.storage('c').snapshotStore
   const create = store.create.bind(store)
   store.create = async (...args) => {
     const sink = await create(...args)
     const write = sink.write.bind(sink)
     sink.write = async (chunk) => {
-      await new Promise<void>((resolve) => world.clock.schedule(world.clock.now() + 60, resolve))
+      await new Promise<void>((resolve) => world.clock.schedule(world.clock.now() + writeMs, resolve))
       await write(chunk)
     }
     return sink
@@ -104,9 +104,23 @@ describe.each(['a snapshot', 'the log'] as const)('catching up from %s', (from) 
   })
 })
 
+it('writes on a shared uplink stay fast while a follower receives a log of one-byte commands', async () => {
+  const link = { bytesPerSecond: 1.25 * MB, sizeBytes: 30_000, entryBytes: 1, roundTripMs: 20, isUplink: true }
+  const { longestWriteMs } = await worstOf({ ...link, from: 'the log' })
+  expect(longestWriteMs).toBeLessThan(200)
+})
+
 it('a follower whose snapshot store needs 60 ms for any write still reaches most of the possible speed', async () => {
-  const { share } = await worstOf({ ...LINK, from: 'a snapshot', roundTripMs: 2, prepare: slowDownStore })
+  const prepare = (world: FarCluster) => slowDownStore(world, 60)
+  const { share } = await worstOf({ ...LINK, from: 'a snapshot', roundTripMs: 2, prepare })
   expect(share).toBeGreaterThan(0.8)
+})
+
+it('a follower whose snapshot store needs 1.5 s for any write gets ever larger chunks', async () => {
+  const prepare = (world: FarCluster) => slowDownStore(world, 1_500)
+  const link = { bytesPerSecond: 125 * MB, sizeBytes: 4 * MB, roundTripMs: 20 }
+  const { tookMs } = await worstOf({ ...link, from: 'a snapshot', prepare })
+  expect(tookMs).toBeLessThan(50_000)
 })
 
 it('a snapshot arrives over a fast link that loses a tenth of its messages', async () => {

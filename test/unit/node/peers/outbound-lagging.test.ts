@@ -22,7 +22,9 @@ describe('Outbound with a lagging peer', () => {
   })
 
   test('a lagging follower is sent no more than its byte window, in messages of the usual size', async () => {
-    const { outbound, state, spans } = await leader({ appendEntries: 2, appendBytes: 20, inflightBytes: 70 }, 20)
+    const limits = { appendEntries: 2, appendBytes: 2_000, inflightBytes: 7_100 }
+    const { outbound, state, store, spans } = await leader(limits, 20)
+    store.entries = store.entries.map(({ index }) => entry(index, 5, 1_000))
     state.progress.get('b')!.state = 'replicate'
     for (let first = 1; first < 19; first += 2) outbound.send([{ to: 'b', message: range(first, first + 1) }])
     state.log.lastIndex = 23

@@ -2,7 +2,7 @@ import { describe, expect, test, vi } from 'vitest'
 import type { CoreState } from '../../../../src/core/state.js'
 import { newProgress } from '../../../../src/core/progress.js'
 import { settle } from '../../../support/test-cluster.js'
-import { entry, leader, range } from './outbound-leader.js'
+import { entry, leader, range, SENT_BYTES } from './outbound-leader.js'
 
 describe('Outbound', () => {
   test("the leader builds an AppendEntries message from cached log entries and sends the message to the follower's address", async () => {
@@ -61,7 +61,7 @@ describe('Outbound', () => {
   })
 
   test("the leader holds back entries that exceed a follower's in-flight limit (inflightBytes), and sends them all as acknowledgements arrive", async () => {
-    const { outbound, spans, acknowledge, dropped } = await leader({ appendBytes: 20, inflightBytes: 40 })
+    const { outbound, spans, acknowledge, dropped } = await leader({ appendBytes: 20, inflightBytes: 4 * SENT_BYTES })
     outbound.send([{ to: 'b', message: range(1, 12) }])
     expect(spans()).toEqual([
       [0, 1, 2],
@@ -139,7 +139,7 @@ describe('Outbound', () => {
   })
 
   test('the leader probes a follower even when the in-flight limit (inflightBytes) is used up, but sends at most that many bytes per probe', async () => {
-    const { outbound, state, spans } = await leader({ inflightBytes: 40, appendBytes: 20 })
+    const { outbound, state, spans } = await leader({ inflightBytes: 4 * SENT_BYTES, appendBytes: 20 })
     state.progress.get('b')!.state = 'replicate'
     outbound.send([{ to: 'b', message: range(1, 8) }])
     expect(spans().at(-1)).toEqual([2, 3, 4])
