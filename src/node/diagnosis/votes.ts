@@ -1,29 +1,10 @@
 // Describes which members vote and why, and what autopilot does about it. Under `openCluster` the leader promotes
 // spares and removes members that stay down, so findings shouldn't advise doing that by hand. The member tags show
 // whether a cluster runs autopilot.
-import type { Member, NodeId } from '../../core/types.js'
+import type { NodeId } from '../../core/types.js'
 import { tagsOf } from '../options/member-tags.js'
 import type { Evidence } from './evidence.js'
 import { formatIds } from './finding.js'
-
-const WHY_NO_VOTE = {
-  may: 'spare: gets a vote when one is needed',
-  never: 'never votes',
-  diskless: 'no disk: never votes',
-}
-
-/** Returns short labels for a member's voting role, zone and leadership preference. The zone is user-supplied text. */
-export function voteLabels(member: Member): readonly string[] {
-  const tags = tagsOf(member)
-  if (tags === null) return [member.suffrage]
-  return [
-    member.suffrage === 'voter' ? 'voter' : WHY_NO_VOTE[tags.votes],
-    ...(tags.zone === undefined ? [] : [`zone ${tags.zone}`]),
-    ...(tags.leadership === undefined
-      ? []
-      : [tags.leadership === 'prefer' ? 'preferred as leader' : 'avoids leadership']),
-  ]
-}
 
 /**
  * Whether autopilot manages the voters, judging by the leader's member tags. If there is no leader, uses those of the

@@ -1,6 +1,6 @@
 // The tables of members: their states, their logs and their metadata. On a phone each row is a card.
+import type { Member } from '../../core/types.js'
 import { isRunning } from '../../node/diagnosis/evidence.js'
-import { voteLabels } from '../../node/diagnosis/votes.js'
 import { tagsOf, withoutTags } from '../../node/options/member-tags.js'
 import type { MemberView, Overview } from '../overview.js'
 import { html, type Markup } from './markup.js'
@@ -9,6 +9,12 @@ import { type Cell, table, tableRow } from './table.js'
 import { bytes, count, counted, duration, UNKNOWN } from './format.js'
 
 const LOG_COLUMNS = ['Committed', 'Applied', 'Log', 'Snapshot', 'Slowest write']
+
+const WHY_NO_VOTE = {
+  may: 'spare: gets a vote when one is needed',
+  never: 'never votes',
+  diskless: 'no disk: never votes',
+}
 
 export function membersTable(overview: Overview): Markup {
   const rows = overview.members.map((view) => row(view, cellsOf(view, overview)))
@@ -101,5 +107,18 @@ function logCellsOf(view: MemberView, isAlone: boolean): readonly Cell[] {
       snapshotIndex === 0 ? 'none' : html`up to ${count(snapshotIndex)}<small>${bytes(snapshotBytes)}</small>`,
     ],
     ['Slowest write', typeof slowestWriteMs === 'number' ? duration(slowestWriteMs) : UNKNOWN],
+  ]
+}
+
+/** Returns short labels for a member's voting role, zone and leadership preference. The zone is user-supplied text. */
+function voteLabels(member: Member): readonly string[] {
+  const tags = tagsOf(member)
+  if (tags === null) return [member.suffrage]
+  return [
+    member.suffrage === 'voter' ? 'voter' : WHY_NO_VOTE[tags.votes],
+    ...(tags.zone === undefined ? [] : [`zone ${tags.zone}`]),
+    ...(tags.leadership === undefined
+      ? []
+      : [tags.leadership === 'prefer' ? 'preferred as leader' : 'avoids leadership']),
   ]
 }
