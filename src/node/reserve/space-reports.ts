@@ -128,6 +128,8 @@ export class SpaceReports {
     const { state, settings, options, diskSpace } = this.#runtime
     const { currentTerm: term, now, leaderId } = state
     for (const [id, received] of this.#received) if (this.#current(received) === UNLIMITED) this.#received.delete(id)
+    // A node that has become leader gets no further announcement that would replace this one.
+    if (this.#current(this.#announced) === UNLIMITED) this.#announced = null
     const isAnnouncement = state.role === 'leader'
     const unpausedBytes = isAnnouncement ? this.clusterBytes : this.ownBytes
     const bytes = diskSpace.spareBesideSnapshotBytes > 0 ? unpausedBytes : 0

@@ -50,6 +50,16 @@ describe('advice about disk space', { tags: 'slow' }, () => {
     expect(adviceOf(cluster)).not.toContain('delete')
   })
 
+  it('the successor of a leader whose disk was full recommends deleting once that disk has space again', async () => {
+    const cluster = await startWithState(IDS, 50)
+    await cluster.setFree(MIB, 'a')
+    await cluster.until(() => ['b', 'c'].includes(cluster.leaderId))
+    await cluster.setFree(RESERVE / 2, ...IDS)
+    await cluster.clock.run(10_000)
+    expect(cluster.leaderId).not.toBe('a')
+    expect(cluster.run(cluster.leaderId).node.status().diskSpace?.advice).toContain('delete')
+  })
+
   it('a node whose state machine has no addsData does not recommend deleting', async () => {
     const cluster = await startWithState(['a'], 50)
     await cluster.stop(cluster.run('a'))
