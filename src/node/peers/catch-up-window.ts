@@ -5,7 +5,6 @@
 // Like BBR, it estimates the peer's rate from the fastest delivery, and its latency from the shortest round trip, so
 // jitter or a retransmission doesn't shrink the window. Every few seconds, it drains the queue and measures again.
 import type { Clock } from '../../interfaces/clock.js'
-import type { EntryCache } from '../log/entry-cache.js'
 
 /** Number of messages into which a window is divided at most. Several keep the link busy without long bursts. */
 export const WINDOW_MESSAGES = 8
@@ -35,7 +34,8 @@ const RATE_DECAY = 0.9
 
 export interface CatchUpContext {
   readonly clock: Clock
-  readonly cache: Pick<EntryCache, 'appendedBytes'>
+  /** Returns a count of bytes that grows by the size of each entry that the leader appends. */
+  readonly appendedBytes: () => number
   /** Returns how many peers are catching up, at least one. They may share the leader's uplink. */
   readonly countPeers: () => number
 }
@@ -84,10 +84,10 @@ export class CatchUpWindow {
 
   /** Records a message with data up to position `end`. `inflightBytes` includes it. */
   sent(end: number, inflightBytes: number): void {
-    const { clock, cache } = this.#context
+    const { clock, appendedBytes } = this.#context
     const atMs = end > this.#highestEnd ? clock.now() : null
     const inflightCount = this.inflightCount + 1
-    this.#inflight.push({ end, atMs, inflightBytes, inflightCount, appendedBytes: cache.appendedBytes })
+    this.#inflight.push({ end, atMs, inflightBytes, inflightCount, appendedBytes: appendedBytes() })
     this.#highestEnd = Math.max(this.#highestEnd, end)
   }
 
@@ -96,7 +96,7 @@ export class CatchUpWindow {
     const earlierCount = this.#inflight.findLastIndex((each) => each.end <= end)
     const sent = this.#inflight.splice(0, earlierCount + 1).at(-1)
     if (sent === undefined) return
-    const { clock, cache, countPeers } = this.#context
+    const { clock, appendedBytes, countPeers } = this.#context
     const nowMs = clock.now()
     const latestRate = this.#measure(sent, nowMs)
     const rate = Math.min(this.#rate, MAX_OVERESTIMATE * latestRate)
@@ -113,8 +113,8 @@ export class CatchUpWindow {
     // Messages that are acknowledged together waited for a busy process or a disk, not for the link.
     const batchBytes = earlierCount * this.messageBytes
     // Writes may fill the link by themselves. The peer must gain on the log all the same.
-    const neededBytes = MIN_GAIN * (cache.appendedBytes - Math.min(sent.appendedBytes, this.#appendedAtAnswer))
-    this.#appendedAtAnswer = cache.appendedBytes
+    const neededBytes = MIN_GAIN * (appendedBytes() - Math.min(sent.appendedBytes, this.#appendedAtAnswer))
+    this.#appendedAtAnswer = appendedBytes()
     const allowedBytes = Math.min(MAX_GROWTH * sent.inflightBytes, linkBytes + batchBytes)
     this.sizeBytes = Math.floor(Math.max(MIN_BYTES, neededBytes, allowedBytes))
 

@@ -4,7 +4,7 @@ import { TestClock } from '../../../support/test-cluster.js'
 
 it('a catch-up window does not time a resent message, whose acknowledgement may belong to the first copy', () => {
   const clock = new TestClock()
-  const window = new CatchUpWindow({ clock, cache: { appendedBytes: 0 }, countPeers: () => 1 }, 8_192)
+  const window = new CatchUpWindow({ clock, appendedBytes: () => 0, countPeers: () => 1 }, 8_192)
   const roundTripOf = (end: number, tookMs: number) => {
     window.sent(end, 1_000)
     clock.jump(tookMs)
