@@ -6,8 +6,8 @@ import { ADD, MIB, RESERVE, SpaceCluster } from './space-cluster.js'
 
 const IDS = ['a', 'b', 'c']
 
-async function startWithState(ids: readonly string[], stateMib: number): Promise<SpaceCluster> {
-  const cluster = await SpaceCluster.start(ids)
+async function startWithState(ids: readonly string[], stateMib: number, options = {}): Promise<SpaceCluster> {
+  const cluster = await SpaceCluster.start(ids, options)
   await cluster.propose('a', 'x', ADD)
   for (const id of ids) cluster.volume(id).stateBytes = stateMib * MIB
   await cluster.clock.run(5_000)
@@ -58,6 +58,22 @@ describe('advice about disk space', { tags: 'slow' }, () => {
     await cluster.clock.run(10_000)
     expect(cluster.leaderId).not.toBe('a')
     expect(cluster.run(cluster.leaderId).node.status().diskSpace?.advice).toContain('delete')
+  })
+
+  it('a leader asks for the space of a full snapshot once a follower needs one', async () => {
+    const cluster = await startWithState(IDS, 50, { snapshot: { trailingEntries: 0 } })
+    const neededMib = async (): Promise<number> => {
+      await cluster.setFree(RESERVE / 2, 'a', 'b')
+      return Number(/needs ([\d.]+) MiB free/.exec(adviceOf(cluster)!)![1])
+    }
+    expect(await neededMib()).toBe(25)
+
+    await cluster.setFree(1_000 * MIB, 'a', 'b')
+    await cluster.stop(cluster.run('c'))
+    await cluster.clock.run(2_000)
+    for (let count = 0; count < 5; count++) await cluster.propose('a', 'x', ADD)
+    await cluster.settled(cluster.run('a').node.takeSnapshot())
+    expect(await neededMib()).toBeGreaterThan(25 + 50)
   })
 
   it('a node whose state machine has no addsData does not recommend deleting', async () => {
