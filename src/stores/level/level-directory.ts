@@ -42,6 +42,14 @@ const WRITE_BUFFER_BYTES = 4 * 1024 * 1024
 const LARGE_WRITE_BUFFER_BYTES = 32 * 1024 * 1024
 /** A compaction takes up to 25 tables, but only 12 flushed write buffers, so a buffer may be this many tables large. */
 const TABLES_PER_BUFFER = 2
+/**
+ * Tables grow with the write buffer, up to this size. LevelDB moves the output of a compaction to the next level one
+ * table at a time, and each move waits for a compaction of the state. With many small tables, level 0 fills up meanwhile,
+ * and writes stop.
+ */
+const MAX_TABLE_BYTES = 8 * 1024 * 1024
+/** Total size of the tables that each start verifies. A larger table would never be verified. */
+const VERIFIED_BYTES = 12 * 1024 * 1024
 
 /** A LevelDatabase stored in `<location>/log`. */
 export class LevelDirectory implements LevelDatabase {
@@ -123,16 +131,20 @@ export class LevelDirectory implements LevelDatabase {
     const isNew = !(await hasDatabase(folder))
     const verified = isNew
       ? null
-      : await verifyDatabase(original, undefined, repair).catch(async (error: unknown) => {
+      : await verifyDatabase(original, VERIFIED_BYTES, repair).catch(async (error: unknown) => {
           await refuseIfLocked(folder)
           throw fileFailure(`The log in '${original}' can't be read`, error)
         })
     const volume = await volumeSpaceOf(folder)
-    this.#lock.levelBufferBytes = writeBufferBytesFor(volume, options)
+    const bufferBytes = writeBufferBytesFor(volume, options)
+    this.#lock.levelBufferBytes = bufferBytes
     const level = await openWithJournals<Uint8Array, Uint8Array>(folder, verified, {
       ...BYTES,
-      maxFileSize: tableBytesFor(volume, TABLE_BYTES, { share: FLOOR_SHARE }),
-      writeBufferSize: this.#lock.levelBufferBytes,
+      maxFileSize: Math.max(
+        tableBytesFor(volume, TABLE_BYTES, { share: FLOOR_SHARE }),
+        Math.min(Math.floor(bufferBytes / TABLES_PER_BUFFER), MAX_TABLE_BYTES),
+      ),
+      writeBufferSize: bufferBytes,
     })
     const flush = async (): Promise<void> => {
       // An iterator must not be open when a later write is flushed (see `ReadFence`).

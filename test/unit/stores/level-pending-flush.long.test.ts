@@ -1,13 +1,17 @@
-// All LevelDB databases of a process share one compaction thread. This test blocks it, so it needs its own process.
+// All LevelDB databases of a process share one compaction thread. These tests block it, so they need their own process.
 import { execFileSync } from 'node:child_process'
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Level } from 'level'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { createStateMachine, MemoryNetwork, type RaftError, RaftNode } from '../../../src/index.js'
 import { BYTES } from '../../../src/stores/level/database.js'
 import { journalsAmong } from '../../../src/stores/level/file-names.js'
+import { levelStorage } from '../../../src/stores/level/index.js'
 import { LevelDirectory } from '../../../src/stores/level/level-directory.js'
 import { has } from '../../support/facilities.js'
+import { SILENT } from '../../support/fake-runtime.js'
+import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const MIB = 1024 * 1024
@@ -53,5 +57,46 @@ test.runIf(has('linux') && has('mkfifo'))(
     await compacted
     expect(Math.min(...(await journals()))).toBeGreaterThan(Math.max(...before))
     expect(await log.get(key, BYTES)).toHaveLength(100)
+  },
+)
+
+test.runIf(has('linux') && has('mkfifo'))(
+  'if stop() gives up on a LevelDB log that waits for the compaction thread, a restart gets RAFT_LOCKED until the log has closed, and then has every write',
+  async () => {
+    const directory = tempDirectory('helios-log-')
+    const logger = { ...SILENT, error: vi.fn() }
+    const start = async () => {
+      const node = new RaftNode({
+        id: 'a',
+        bootstrap: [{ id: 'a', address: 'a' }],
+        transport: new MemoryNetwork().transport('a'),
+        stateMachine: createStateMachine({ initialState: { count: 0 }, apply: (state, _: string) => ++state.count }),
+        logger,
+        ...levelStorage({ directory }),
+      })
+      onTestFinished(() => node.stop())
+      await node.start()
+      return node
+    }
+    const first = await start()
+    const release = await blockCompactionThread()
+    onTestFinished(release)
+    let count = 0
+    // A second journal means that a full write buffer waits for its flush.
+    while (journalsAmong(await readdir(join(directory, 'log'))).length < 2) {
+      count = (await first.propose('x'.repeat(MIB / 2))).result
+    }
+
+    await first.stop()
+    expect(logger.error).toHaveBeenCalledWith(expect.anything(), 'Disk hangs, stores stay open until it answers')
+    await expect(start()).rejects.toMatchObject({ code: 'RAFT_LOCKED' })
+
+    await release()
+    const unlessLocked = (error: RaftError) => (error.code === 'RAFT_LOCKED' ? undefined : Promise.reject(error))
+    const second = await poll(() => start().catch(unlessLocked), {
+      description: 'the log to close',
+      retryOnError: false,
+    })
+    expect((await second.propose('next')).result).toBe(count + 1)
   },
 )

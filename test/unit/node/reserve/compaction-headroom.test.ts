@@ -187,15 +187,20 @@ describe('the headroom for LevelDB compactions', { tags: 'slow' }, () => {
   })
 })
 
-it.each<[number, Omit<Setup, 'freeMib'>]>([
-  [4, { totalMib: 100_000 }],
-  [32, { totalMib: 100_000, hasLevelState: true }],
-  [8, { totalMib: 4_000, hasLevelState: true }],
-  [1, { totalMib: 128, hasLevelState: true }],
-  [8, { totalMib: 100_000, hasLevelState: true, limits: { diskReserveBytes: 400 * MIB } }],
-  [4, { totalMib: 100_000, hasLevelState: true, limits: { diskReserveBytes: 100 * MIB } }],
-])("a LevelDB log's write buffer has %i MiB with %j", { tags: 'slow' }, async (bufferMib, setup) => {
-  vi.mocked(openWithJournals).mockClear()
-  await startNode({ ...setup, freeMib: setup.totalMib })
-  expect(vi.mocked(openWithJournals).mock.calls[0]![2].writeBufferSize).toBe(bufferMib * MIB)
-})
+it.each<[number, number, Omit<Setup, 'freeMib'>]>([
+  [4, 2, { totalMib: 100_000 }],
+  [32, 8, { totalMib: 100_000, hasLevelState: true }],
+  [8, 4, { totalMib: 4_000, hasLevelState: true }],
+  [1, 1, { totalMib: 128, hasLevelState: true }],
+  [8, 4, { totalMib: 100_000, hasLevelState: true, limits: { diskReserveBytes: 400 * MIB } }],
+  [4, 2, { totalMib: 100_000, hasLevelState: true, limits: { diskReserveBytes: 100 * MIB } }],
+])(
+  'a LevelDB log has a write buffer of %i MiB and tables of %i MiB with %j',
+  { tags: 'slow' },
+  async (bufferMib, tableMib, setup) => {
+    vi.mocked(openWithJournals).mockClear()
+    await startNode({ ...setup, freeMib: setup.totalMib })
+    const sizes = { writeBufferSize: bufferMib * MIB, maxFileSize: tableMib * MIB }
+    expect(vi.mocked(openWithJournals).mock.calls[0]![2]).toMatchObject(sizes)
+  },
+)
