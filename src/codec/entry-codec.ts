@@ -14,20 +14,14 @@ const ENTRY_VERSION = 1
  * CRC-32 (4).
  */
 export const ENTRY_HEADER_BYTES = 36
-const CRC_OFFSET = 32
+/** Size of the header without its CRC. */
+export const FIELDS_BYTES = 32
+export const LENGTH_OFFSET = 28
 /** Maximum payload size of one entry, in bytes. Far above any limit that a node accepts. */
 const MAX_ENTRY_BYTES = 0x3fff_ffff
 
-// These numbers are stored on disk: never change or reuse one.
-const TYPE_NUMBERS: ReadonlyMap<string, number> = new Map([
-  ['command', 1],
-  ['noop', 2],
-  ['configuration', 3],
-  ['session', 4],
-])
-const TYPE_NAMES: ReadonlyMap<number, LogEntry['type']> = new Map(
-  [...TYPE_NUMBERS].map(([name, number]) => [number, name as LogEntry['type']]),
-)
+// A type is stored as its position here, counted from 1, so never reorder this list.
+const TYPES: readonly LogEntry['type'][] = ['command', 'noop', 'configuration', 'session']
 
 /**
  * Encodes an entry into a new buffer. Index, term and timestamp must already be validated (`log-shape.ts`). Throws
@@ -35,30 +29,35 @@ const TYPE_NAMES: ReadonlyMap<number, LogEntry['type']> = new Map(
  */
 export function encodeEntry(entry: LogEntry): Uint8Array<ArrayBuffer> {
   const { data } = entry
-  const type = TYPE_NUMBERS.get(entry.type)
-  if (type === undefined) {
-    throw new RaftError('RAFT_INVARIANT', `Entry ${entry.index} has the type '${entry.type}', which can't be stored.`)
-  }
   if (data.byteLength > MAX_ENTRY_BYTES) {
     const sizes = `${data.byteLength} bytes, the most that can be stored is ${MAX_ENTRY_BYTES}`
     throw new RaftError('RAFT_TOO_LARGE', `Entry ${entry.index} has ${sizes}.`)
   }
   const record = Buffer.allocUnsafe(ENTRY_HEADER_BYTES + data.byteLength)
   record[0] = ENTRY_VERSION
-  record[1] = type
-  record[2] = 0
-  record[3] = 0
-  putInteger(record, 4, entry.index)
-  putInteger(record, 12, entry.term)
-  putFloat64(record, 20, entry.timestamp)
-  putUint32(record, 28, data.byteLength)
+  putFields(record, 0, entry)
   record.set(data, ENTRY_HEADER_BYTES)
-  putUint32(record, CRC_OFFSET, recordCrc(record, data))
+  putUint32(record, FIELDS_BYTES, recordCrc(record, data))
   return record
 }
 
+/** Writes the fields of an entry's header that follow the version. Throws RAFT_INVARIANT for an unknown entry type. */
+export function putFields(record: Uint8Array, at: number, entry: LogEntry): void {
+  const type = TYPES.indexOf(entry.type) + 1
+  if (type === 0) {
+    throw new RaftError('RAFT_INVARIANT', `Entry ${entry.index} has the type '${entry.type}', which can't be stored.`)
+  }
+  record[at + 1] = type
+  record[at + 2] = 0
+  record[at + 3] = 0
+  putInteger(record, at + 4, entry.index)
+  putInteger(record, at + 12, entry.term)
+  putFloat64(record, at + 20, entry.timestamp)
+  putUint32(record, at + LENGTH_OFFSET, entry.data.length)
+}
+
 /** Builds the error for a record that fails validation. Supplied by the store, which knows the record's location. */
-type CorruptionErrorFactory = (reason: string, index: LogIndex) => Error
+export type CorruptionErrorFactory = (reason: string, index: LogIndex) => Error
 
 /**
  * Decodes the record stored under `index`, and keeps no view of `record` (H96). The payload gets a buffer of its own,
@@ -71,30 +70,39 @@ export function decodeEntry(record: Uint8Array, index: LogIndex, damage: Corrupt
   }
   const payload = record.subarray(ENTRY_HEADER_BYTES)
   const expected = recordCrc(record, payload)
-  const stored = uint32At(record, CRC_OFFSET)
+  const stored = uint32At(record, FIELDS_BYTES)
   if (stored !== expected) throw damage(`its CRC is ${hex(stored)}, its content gives ${hex(expected)}`, index)
   if (record[0] !== ENTRY_VERSION) throw damage(`its record version is ${record[0]}, not ${ENTRY_VERSION}`, index)
-  const type = TYPE_NAMES.get(record[1] ?? 0)
-  if (type === undefined) throw damage(`its type number ${record[1]} is unknown`, index)
-  const length = uint32At(record, 28)
+  const length = uint32At(record, LENGTH_OFFSET)
   if (length !== byteLength - ENTRY_HEADER_BYTES) {
     throw damage(`it claims ${length} bytes of payload and has ${byteLength - ENTRY_HEADER_BYTES}`, index)
   }
-  const storedIndex = indexInRecord(record)
-  if (storedIndex !== index) throw damage(`it is the record of index ${storedIndex}`, index)
-  const term = integerAt(record, 12)
-  if (term < 0) throw damage('its term is not below 2^53', index)
-  const data = new Uint8Array(payload)
-  return { index, term, type, timestamp: float64At(record, 20), data }
+  return entryOf(record, { at: 0, index, payload }, damage)
 }
 
-/** Returns the index that a record claims to have. Only `decodeEntry` verifies it. */
+/** Returns the entry whose header begins at `at` in a record with a valid CRC. Copies the payload. */
+export function entryOf(
+  record: Uint8Array,
+  { at, index, payload }: { readonly at: number; readonly index: LogIndex; readonly payload: Uint8Array },
+  damage: CorruptionErrorFactory,
+): LogEntry {
+  const type = TYPES[(record[at + 1] ?? 0) - 1]
+  if (type === undefined) throw damage(`its type number ${record[at + 1]} is unknown`, index)
+  const storedIndex = integerAt(record, at + 4)
+  if (storedIndex !== index) throw damage(`it is the record of index ${storedIndex}`, index)
+  const term = integerAt(record, at + 12)
+  if (term < 0) throw damage('its term is not below 2^53', index)
+  const data = new Uint8Array(payload)
+  return { index, term, type, timestamp: float64At(record, at + 20), data }
+}
+
+/** Returns the first index that a record claims to hold. Only decoding verifies it. */
 export function indexInRecord(record: Uint8Array): LogIndex {
   return integerAt(record, 4)
 }
 
 function recordCrc(record: Uint8Array, payload: Uint8Array): number {
-  return crc32(payload, crc32OfPrefix(record, CRC_OFFSET))
+  return crc32(payload, crc32OfPrefix(record, FIELDS_BYTES))
 }
 
 function hex(value: number): string {

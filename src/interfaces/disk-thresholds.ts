@@ -36,6 +36,8 @@ export const SMALL_COPY_SHARE: number = 1 / 16
  * level 1 before it deletes anything. That is usually 15 MiB, but under load they grow to 12 tables and about 30 MiB.
  */
 const COMPACTION_BYTES = 48 * MIB
+/** A compaction of level 0 usually takes 4 flushed write buffers. With level 1, that is less than this many. */
+const BUFFERS_PER_COMPACTION = 6
 /** The free space that a `LevelState` needs with its largest tables: 25 of 16 MiB. */
 const MAX_STATE_COMPACTION_BYTES = 400 * MIB
 /** Allows for the databases' growth between two measurements. */
@@ -52,7 +54,7 @@ export function stateCompactionBytes({ totalBytes }: VolumeSpace): number {
 
 /** Returns the free space that LevelDB needs for a compaction, which never writes more than the databases hold. */
 export function compactionBytes(volume: VolumeSpace, use?: LevelUse): number {
-  if (!use?.hasLevelState) return COMPACTION_BYTES
+  if (!use?.hasLevelState) return Math.max(COMPACTION_BYTES, BUFFERS_PER_COMPACTION * (use?.logBufferBytes ?? 0))
   const mostBytes = stateCompactionBytes(volume)
   // A state's write buffer is as large as a table. Each database fills one buffer while it flushes another.
   const bufferBytes = 2 * (mostBytes / TABLES_PER_COMPACTION + use.logBufferBytes)

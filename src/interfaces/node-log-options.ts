@@ -3,8 +3,14 @@ import type { LogIndex } from '../core/types.js'
 import type { LogOpenOptions, StorePlace } from './log-store.js'
 
 export interface NodeLogOpenOptions extends LogOpenOptions {
-  /** Set if the node has a `LevelState`. `reserveBytes` is `limits.diskReserveBytes`, or undefined for the default. */
-  readonly levelState?: { readonly reserveBytes: number | undefined }
+  readonly hasLevelState?: boolean | undefined
+  /** The node's limits. Its reserve is the default one if they are given, but lack `diskReserveBytes`. */
+  readonly limits?: { readonly diskReserveBytes?: number }
+  /**
+   * Whether a log that this call creates may keep several entries in one record, which earlier releases refuse. It is off
+   * by default, so that a wrapper that drops the options can't defeat `maxVersion`.
+   */
+  readonly allowsBatchRecords?: boolean
 }
 
 export interface NodeStorePlace extends StorePlace {

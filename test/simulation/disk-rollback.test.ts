@@ -6,7 +6,7 @@ import { Counter } from '../support/counter.js'
 import { ScriptedCluster } from './scripted-cluster.js'
 
 describe('a rolled-back disk', () => {
-  it.each(['entries', 'level', 'wal'] as const)(
+  it.each(['entries', 'level', 'levelBatches', 'wal'] as const)(
     "when the simulator rolls a follower's disk (store type %s) back to an earlier copy, the leader repairs that follower's log",
     { tags: 'slow' },
     async (storedAs) => {

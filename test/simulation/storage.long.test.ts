@@ -23,6 +23,7 @@ describe('the storage profile', () => {
       ...hits,
       'hit.damageAtOpen',
       'point.levelStore',
+      'point.batchRecord',
       'point.walStore',
       'point.compaction',
       'point.crashedAtEffect',

@@ -7,6 +7,7 @@ import { randomPayloads } from '../measure/payloads.js'
 import { orderForRound, spreadCells } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
 import type { StoreOptions } from './options.js'
+import { NODE_OPEN_OPTIONS } from '../base/node-open-options.js'
 import { ENTRY_BYTES, LOG_STORES, type LogStoreName } from './writers.js'
 
 /** Log length that the figures' names state. */
@@ -48,7 +49,7 @@ function open(name: LogStoreName, directory: string): string {
 
 async function fill(name: LogStoreName, directory: string, entries: number): Promise<void> {
   const store = LOG_STORES[name](directory)
-  await store.open()
+  await store.open(NODE_OPEN_OPTIONS)
   const data = Array.from({ length: 2_000 }, randomPayloads(ENTRY_BYTES))
   for (let first = 1; first <= entries; first += data.length) {
     const batch = data.slice(0, entries - first + 1)

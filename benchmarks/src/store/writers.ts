@@ -5,6 +5,7 @@ import { constants } from 'node:fs'
 import { open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LogEntry, LogStore } from 'helios-raft'
+import { NODE_OPEN_OPTIONS } from '../base/node-open-options.js'
 import { importFrom, THIS_CHECKOUT } from '../cluster/checkouts.js'
 import { randomPayloads } from '../measure/payloads.js'
 
@@ -30,7 +31,7 @@ export interface Writer {
 }
 
 export async function storeWriter(store: LogStore): Promise<Writer> {
-  let { lastIndex, firstIndex } = await store.open()
+  let { lastIndex, firstIndex } = await store.open(NODE_OPEN_OPTIONS)
   let compaction: Promise<void> = Promise.resolve()
   const payload = randomPayloads(ENTRY_BYTES)
   return {

@@ -1,6 +1,7 @@
 // Drives a disk store or the TCP transport directly, on real files and sockets. No node takes part, because a node sizes
 // its batches by how long I/O takes. Here each batch has a fixed size, and ends before the next one starts.
 import type { LogEntry, Message, Transport } from 'helios-raft'
+import { NODE_OPEN_OPTIONS } from '../base/node-open-options.js'
 import { importFrom } from '../cluster/checkouts.js'
 
 /** Stores or replicates consecutive entries. Calls must not overlap. */
@@ -19,7 +20,7 @@ export async function openLog(
     store === 'wal'
       ? (await importFrom(checkout, './wal')).walStorage({ directory, segmentBytes: SEGMENT_BYTES })
       : (await importFrom(checkout, './level')).levelStorage({ directory })
-  await logStore.open()
+  await logStore.open(NODE_OPEN_OPTIONS)
   return (entries) => logStore.write({ entries })
 }
 

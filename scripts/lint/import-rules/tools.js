@@ -7,7 +7,7 @@ function folder(name, folders = []) {
 
 export const tools = [
   folder('base'),
-  folder('media'),
+  folder('media', ['base']),
   folder('sockets'),
   folder('bugs', ['media']),
   folder('scenarios'),

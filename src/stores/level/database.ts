@@ -78,3 +78,8 @@ export interface LevelDatabase {
    */
   seal?(): Promise<void>
 }
+
+/** A database that the library manages. An application's keeps one record per entry, because its code may read them. */
+export interface OwnDatabase extends LevelDatabase {
+  readonly allowsBatchRecords: true
+}

@@ -4,8 +4,6 @@ import { sliceBytesOf } from '../read-slices.js'
 import { BYTES, type LevelDatabase } from './database.js'
 import { keyOf, TABLE } from './keys.js'
 
-/** Maximum number of entries per iterator call of a scan. */
-export const PAGE_ENTRIES = 256
 /** Each entry counts as at least this many bytes of a page, because small entries also take time to decode. */
 const MIN_ENTRY_BYTES = 256
 /** The most that a closed iterator may keep of a page, apart from one entry. */
@@ -17,20 +15,29 @@ const MAX_HELD_BYTES = 64 * 1024
  */
 export type Taken = 'more' | 'enough' | 'mismatch'
 
+interface Page {
+  readonly first: LogIndex
+  readonly last: LogIndex
+  readonly maxBytes: number
+  /** The most entries in one record, whose key is the last of them. */
+  readonly recordEntries: number
+}
+
 /**
  * Passes one page of records from the start of `first..last` to `take`. Returns the last result of `take`, or
  * `mismatch` if there are no records. Rejects with the database's error.
  */
 export async function readPage(
   database: LevelDatabase,
-  { first, last, maxBytes }: { readonly first: LogIndex; readonly last: LogIndex; readonly maxBytes: number },
+  { first, last, maxBytes, recordEntries }: Page,
   take: (record: Uint8Array) => Taken,
 ): Promise<Taken> {
   const pageBytes = sliceBytesOf(maxBytes)
   const count = Math.min(Math.floor(pageBytes / MIN_ENTRY_BYTES), last - first + 1)
+  const lt = keyOf(TABLE.entry, first + count + (recordEntries - 1))
   // Each record contains its index, and a buffer for its key would cost as much as the record's. Only our own
   // database knows this option: an application's wrapper may rely on the keys.
-  const range = { gte: keyOf(TABLE.entry, first), lt: keyOf(TABLE.entry, first + count), skipsKeys: true }
+  const range = { gte: keyOf(TABLE.entry, first), lt, skipsKeys: true }
   const iterator = database.iterator({ ...BYTES, ...range, highWaterMarkBytes: pageBytes })
   try {
     let taken: Taken = 'mismatch'

@@ -13,13 +13,13 @@ export const OPENING_FILES = 12
 /** Wraps the error of a failed database call. Such failures are never retried (H78). */
 export function databaseFailure(place: string, doing: string, error: unknown): RaftError {
   if (isRaftError(error)) return error
-  const codes = codesOf(error)
-  if (codes.includes('LEVEL_LOCKED')) {
+  const causes = causesOf(error)
+  if (causes.some((cause) => hasCode(cause, 'LEVEL_LOCKED'))) {
     const advice = 'Stop the other one, or give this node a directory of its own'
     return new RaftError('RAFT_LOCKED', `${place} is in use by another process or store. ${advice}.`, { cause: error })
   }
   const text = `${doing} failed in ${place}: ${innermost(error)}`
-  if (codes.includes('LEVEL_CORRUPTION')) {
+  if (causes.some((cause) => hasCode(cause, 'LEVEL_CORRUPTION'))) {
     return new RaftError('RAFT_CORRUPTION', `${text}. ${CORRUPTION_ADVICE}.`, { cause: error })
   }
   const advice =
@@ -50,10 +50,6 @@ export function lacksFiles(error: unknown): boolean {
 
 const NO_SPACE = /^IO error: (.+): No space left on device$/
 const LACKING = /: (Too many open files|No file descriptors available)/
-
-function codesOf(error: unknown): readonly unknown[] {
-  return causesOf(error).map((cause) => ('code' in cause ? cause.code : undefined))
-}
 
 function innermost(error: unknown): string {
   return causesOf(error).at(-1)?.message ?? String(error)

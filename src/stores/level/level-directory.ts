@@ -16,9 +16,9 @@ import {
   BYTES,
   type BytesOptions,
   type LevelBatch,
-  type LevelDatabase,
   type LevelIterator,
   type LevelRange,
+  type OwnDatabase,
 } from './database.js'
 import { type BlockRepair, hasDatabase, verifyDatabase } from './directory-guard.js'
 import { JournalWriter, type JournalWriterOptions, newestJournal } from './journal-writer.js'
@@ -34,6 +34,12 @@ import { hasCode } from '../../values.js'
 /** LevelDB's default sizes, in bytes. A small volume gets smaller ones, so that a compaction fits on a `full` node. */
 const TABLE_BYTES = 2 * 1024 * 1024
 const WRITE_BUFFER_BYTES = 4 * 1024 * 1024
+/**
+ * The write buffer with the default reserve, whose last quarter holds 12 of them. Every write includes low keys (its
+ * number, the log's bounds), so all flushed buffers overlap, and LevelDB merges them once there are four. With this size,
+ * a snapshot usually lets it drop their entries first.
+ */
+const DEFAULT_RESERVE_BUFFER_BYTES = 10 * 1024 * 1024
 /**
  * The write buffer beside a `LevelState`. A process has one compaction thread, which can't flush the log's buffer while
  * it compacts the state, so the buffer must hold all writes of that time. Half this size still stalled imports, and
@@ -52,11 +58,13 @@ const MAX_TABLE_BYTES = 8 * 1024 * 1024
 const VERIFIED_BYTES = 12 * 1024 * 1024
 
 /** A LevelDatabase stored in `<location>/log`. */
-export class LevelDirectory implements LevelDatabase {
+export class LevelDirectory implements OwnDatabase {
+  readonly allowsBatchRecords = true
   readonly location: string
   readonly supports: { readonly implicitSnapshots: boolean } = { implicitSnapshots: true }
   readonly markers: LogMarkers
   readonly stateFolders: StateFolders
+  readonly #folder: string
   readonly #lock: DirectoryLock & { levelBufferBytes: number }
   readonly #options: JournalWriterOptions
   #level: ReopeningLevel | null = null
@@ -65,12 +73,13 @@ export class LevelDirectory implements LevelDatabase {
 
   constructor(location: string, options: JournalWriterOptions = {}) {
     this.location = location
+    this.#folder = logFolder(location, 'level')
     this.#options = options
     // The mark makes the node leave disk space for compactions (see `LevelUse`).
-    this.#lock = Object.assign(new DirectoryLock(logFolder(location, 'level')), {
+    this.#lock = Object.assign(new DirectoryLock(this.#folder), {
       levelBufferBytes: WRITE_BUFFER_BYTES,
     })
-    this.markers = new MarkerFiles(logFolder(location, 'level'), this.#lock)
+    this.markers = new MarkerFiles(this.#folder, this.#lock)
     this.stateFolders = stateFoldersIn(location, this.#lock)
   }
 
@@ -83,7 +92,7 @@ export class LevelDirectory implements LevelDatabase {
   }
 
   async openLog(options: NodeLogOpenOptions): Promise<void> {
-    const folder = logFolder(this.location, 'level')
+    const folder = this.#folder
     await refuseOtherLog(this.location, 'level')
     await refuseMissingLog({ folder, kind: 'level', given: this.location }, options)
     // Without LevelDB, fail before anything is created.
@@ -126,7 +135,7 @@ export class LevelDirectory implements LevelDatabase {
   async #openDatabase(repair: BlockRepair, options: NodeLogOpenOptions): Promise<OpenedLevel> {
     const { folder } = repair
     // Verify the original database even if a copy is opened, so that errors name the original files.
-    const original = logFolder(this.location, 'level')
+    const original = this.#folder
     if (!(await syncDirectory(folder))) throw needsSync(folder)
     const isNew = !(await hasDatabase(folder))
     const verified = isNew
@@ -185,7 +194,7 @@ export class LevelDirectory implements LevelDatabase {
   }
 
   async sizeBytes(): Promise<number> {
-    return await directoryBytes(logFolder(this.location, 'level'))
+    return await directoryBytes(this.#folder)
   }
 
   /**
@@ -202,11 +211,14 @@ export class LevelDirectory implements LevelDatabase {
   }
 }
 
-function writeBufferBytesFor(volume: VolumeSpace | null, { levelState }: NodeLogOpenOptions): number {
-  const usualBytes = tableBytesFor(volume, WRITE_BUFFER_BYTES, { share: FLOOR_SHARE })
-  if (levelState === undefined) return usualBytes
+function writeBufferBytesFor(volume: VolumeSpace | null, { hasLevelState, limits }: NodeLogOpenOptions): number {
+  const reserveBytes = limits?.diskReserveBytes
+  const usualBytes =
+    limits && reserveBytes === undefined
+      ? tableBytesFor(volume, DEFAULT_RESERVE_BUFFER_BYTES, { share: TABLES_PER_BUFFER * FLOOR_SHARE })
+      : tableBytesFor(volume, WRITE_BUFFER_BYTES, { share: FLOOR_SHARE })
+  if (!hasLevelState) return usualBytes
   // Only the default reserve comes with headroom for the compactions of a `LevelState`, which the log can use too.
-  const { reserveBytes } = levelState
   const share = TABLES_PER_BUFFER * (reserveBytes ? FLOOR_SHARE : 1)
   return Math.max(usualBytes, tableBytesFor(volume, LARGE_WRITE_BUFFER_BYTES, { bytes: reserveBytes, share }))
 }

@@ -1,7 +1,8 @@
 // A LogStore in an abstract-level database. Each write is one atomic batch with `sync: true`, containing the entries
 // and the small index records (H79, H80). Keeps the log's shape in memory, but never the entries. Rejects all calls
 // after a failed write (H78). Startup reads only the two ends of the log (restore.ts).
-import { decodeEntry, encodeEntry, indexInRecord } from '../../codec/entry-codec.js'
+import { decodeRecord, encodeRecords } from '../../codec/batch-record.js'
+import { indexInRecord } from '../../codec/entry-codec.js'
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
 import type {
@@ -14,16 +15,26 @@ import type {
   StateFolders,
   StorePlace,
 } from '../../interfaces/log-store.js'
+import type { NodeLogOpenOptions } from '../../interfaces/node-log-options.js'
 import { damaged, refused } from '../files/failures.js'
 import { retryOnExhaustion } from '../files/exhaustion.js'
 import { EMPTY_SHAPE, isConfiguration, type LogShape, shapeAfter, shapeCompacted, termAt } from '../log-shape.js'
-import { BYTES, type LevelBatch, type LevelDatabase } from './database.js'
-import { PAGE_ENTRIES, readPage, type Taken } from './entry-page.js'
+import { BYTES, type LevelBatch, type LevelDatabase, type OwnDatabase } from './database.js'
+import { readPage, type Taken } from './entry-page.js'
 import { databaseFailure, lacksFiles } from './failures.js'
 import { endOf, indexOf, keyOf, META, TABLE } from './keys.js'
+import { DatabaseReader, readRange } from './database-reader.js'
 import { ReadFence } from './read-fence.js'
-import { encodeBounds, encodeCommitted, encodeHardState, encodeIdentity, encodeMark, encodeTermRun } from './records.js'
-import { type Discards, restore } from './restore.js'
+import {
+  encodeBounds,
+  encodeCommitted,
+  encodeHardState,
+  encodeIdentity,
+  encodeMark,
+  encodeCount,
+  putMeta,
+} from './records.js'
+import { restore, trackDiscards } from './restore.js'
 import { tableBytesFor } from './table-size.js'
 import { Serial } from '../serial.js'
 import { processWide } from '../../process-wide.js'
@@ -54,6 +65,7 @@ const inUse: WeakSet<LevelDatabase> = processWide('databases-in-use', () => new 
 export class LevelLogStore implements LogStore {
   readonly #database: LevelDatabase
   readonly #location: string
+  readonly #reader: DatabaseReader
   readonly #serial: Serial = new Serial()
   readonly #fence: ReadFence = new ReadFence()
   #opened = false
@@ -93,6 +105,7 @@ export class LevelLogStore implements LogStore {
     }
     this.#database = database
     this.#location = typeof database.location === 'string' ? `'${database.location}'` : 'the database'
+    this.#reader = new DatabaseReader(database, this.#location)
   }
 
   /** Size in bytes at startup or after the last compaction, plus the bytes written since. */
@@ -126,7 +139,9 @@ export class LevelLogStore implements LogStore {
     try {
       const discards = trackDiscards(options)
       await (this.#database.openLog?.({ ...options, mayDiscard: discards.mayDiscard }) ?? this.#database.open())
-      const { log, shape } = await restore(this.#database, this.#location, discards)
+      const isOwn = (this.#database as Partial<OwnDatabase>).allowsBatchRecords === true
+      const { allowsBatchRecords = false } = options as NodeLogOpenOptions
+      const { log, shape } = await restore(this.#reader, discards, isOwn && allowsBatchRecords)
       const volume = (await this.storePlace?.space?.().catch(() => null)) ?? null
       this.#reclaimBytes = RECLAIM_TABLES * tableBytesFor(volume, RECLAIM_BYTES / RECLAIM_TABLES)
       this.#failure = null
@@ -149,7 +164,8 @@ export class LevelLogStore implements LogStore {
 
   /**
    * Writes a batch and resolves once it is durable. After RAFT_INVARIANT or RAFT_TOO_LARGE, nothing has changed. After
-   * RAFT_STORAGE, the batch may or may not be durable, and every later call except `close` is rejected.
+   * RAFT_STORAGE, the batch may or may not be durable, and every later call except `close` is rejected. Later calls are
+   * also rejected after RAFT_CORRUPTION, which means that the batch would split a damaged record of several entries.
    */
   async write(batch: LogWrite): Promise<void> {
     this.#requireUsable('write')
@@ -163,6 +179,8 @@ export class LevelLogStore implements LogStore {
       try {
         if (batch.resetTo !== undefined) {
           await retryOnExhaustion(() => this.#deleteAfter(operations, shape.baseIndex), lacksFiles)
+        } else if (this.#replacedFrom <= this.#shape.lastIndex) {
+          await this.#truncate(operations, shape)
         }
         this.#fill(operations, batch, shape)
         filled = true
@@ -186,13 +204,14 @@ export class LevelLogStore implements LogStore {
    */
   async read(first: LogIndex, last: LogIndex, maxBytes: number): Promise<readonly LogEntry[]> {
     this.#requireUsable('read')
-    const found = await retryOnExhaustion(() => this.#scan(first, last, maxBytes), lacksFiles)
+    const scan = () => retryOnExhaustion(() => this.#scan(first, last, maxBytes), lacksFiles)
+    const found = await scan()
     if (found !== null) return found
     // The in-memory log metadata and the database may disagree while a write or compaction is in progress. Retry the
     // read after that operation has finished; a mismatch then means corruption.
     return await this.#serial.run(async () => {
       this.#requireUsable('read')
-      const entries = await retryOnExhaustion(() => this.#scan(first, last, maxBytes), lacksFiles)
+      const entries = await scan()
       if (entries === null) {
         const record = `An entry of ${first}..${Math.min(last, this.#shape.lastIndex)}`
         throw damaged(this.#location, record, 'it is missing, or an overwritten entry is in its place')
@@ -227,7 +246,7 @@ export class LevelLogStore implements LogStore {
     await this.#serial.run(async () => {
       this.#requireUsable('noteCommitted')
       const operations = this.#database.batch()
-      put(operations, META.committed, (key) => encodeCommitted(key, position))
+      putMeta(operations, META.committed, encodeCommitted, position)
       await this.#commit(operations, 'A write', { sync: false })
     })
   }
@@ -314,28 +333,37 @@ export class LevelLogStore implements LogStore {
 
   #fill(operations: LevelBatch, batch: LogWrite, shape: LogShape): void {
     const { hardState, identity, entries = [] } = batch
-    // Delete the truncated entries beyond the new end of the log. A `resetTo` write doesn't need this, because it has
-    // already deleted all entries after the new base index.
-    if (batch.resetTo === undefined && entries.length > 0) {
-      for (let index = shape.lastIndex + 1; index <= this.#shape.lastIndex; index++) {
-        operations.del(keyOf(TABLE.entry, index), BYTES)
-      }
-    }
-    for (const entry of entries) {
-      const record = encodeEntry(entry)
-      operations.put(keyOf(TABLE.entry, entry.index), record, BYTES)
+    this.#putEntries(operations, entries)
+    if (shape !== this.#shape) this.#putIndex(operations, shape, entries)
+    if (hardState !== undefined) putMeta(operations, META.hardState, encodeHardState, hardState)
+    if (identity !== undefined) putMeta(operations, META.identity, encodeIdentity, identity)
+  }
+
+  #putEntries(operations: LevelBatch, entries: readonly LogEntry[]): void {
+    encodeRecords(entries, this.#reader.recordEntries, (lastIndex, record) => {
+      operations.put(keyOf(TABLE.entry, lastIndex), record, BYTES)
       this.#addedBytes += record.byteLength
       this.#unreclaimedBytes += record.byteLength
+    })
+  }
+
+  /** Adds the deletion of the replaced entries to the batch. If that splits a record, its first part is written again. */
+  async #truncate(operations: LevelBatch, shape: LogShape): Promise<void> {
+    const hasBatches = this.#reader.recordEntries > 1
+    // With one record per entry, the new entries overwrite the keys up to their end.
+    const keptIndex = hasBatches ? this.#replacedFrom - 1 : shape.lastIndex
+    for (let index = keptIndex + 1; index <= this.#shape.lastIndex; index++) {
+      operations.del(keyOf(TABLE.entry, index), BYTES)
     }
-    if (shape !== this.#shape) this.#putIndex(operations, shape, entries)
-    if (hardState !== undefined) put(operations, META.hardState, (key) => encodeHardState(key, hardState))
-    if (identity !== undefined) put(operations, META.identity, (key) => encodeIdentity(key, identity))
+    if (!hasBatches || keptIndex === shape.baseIndex) return
+    const found = await retryOnExhaustion(() => this.#reader.recordOf(keptIndex), lacksFiles)
+    if (found.lastIndex > keptIndex) this.#putEntries(operations, this.#reader.entriesUpTo(keptIndex, found))
   }
 
   /** Adds the index records that differ between the current shape and `shape` to the batch. */
   #putIndex(operations: LevelBatch, shape: LogShape, entries: readonly LogEntry[] = []): void {
     const { runs, configurations } = this.#shape
-    put(operations, META.bounds, (key) => encodeBounds(key, shape))
+    putMeta(operations, META.bounds, encodeBounds, shape)
     if (shape.runs !== runs) {
       const terms = new Map(shape.runs.map((run) => [run.first, run.term]))
       for (const run of runs) if (!terms.has(run.first)) operations.del(keyOf(TABLE.termRun, run.first), BYTES)
@@ -343,7 +371,7 @@ export class LevelLogStore implements LogStore {
       for (const [first, term] of terms) {
         if (stored.get(first) === term) continue
         const key = keyOf(TABLE.termRun, first)
-        operations.put(key, encodeTermRun(key, term), BYTES)
+        operations.put(key, encodeCount(key, term), BYTES)
       }
     }
     if (shape.configurations === configurations) return
@@ -361,15 +389,8 @@ export class LevelLogStore implements LogStore {
    * are not yet deleted. Iterates over existing keys, because the jump to `index` may be arbitrarily large.
    */
   async #deleteAfter(operations: LevelBatch, index: LogIndex): Promise<void> {
-    const range = { ...BYTES, gt: keyOf(TABLE.entry, index), lt: endOf(TABLE.entry) }
-    const iterator = this.#database.iterator(range)
-    try {
-      for (let page = await iterator.nextv(PAGE_ENTRIES); page.length > 0; page = await iterator.nextv(PAGE_ENTRIES)) {
-        for (const [key] of page) operations.del(key, BYTES)
-      }
-    } finally {
-      await iterator.close()
-    }
+    const range = { ...BYTES, gt: keyOf(TABLE.entry, index), lt: endOf(TABLE.entry), values: false }
+    for (const [key] of await readRange(this.#database, range)) operations.del(key, BYTES)
   }
 
   /**
@@ -381,8 +402,10 @@ export class LevelLogStore implements LogStore {
     const { baseIndex } = this.#shape
     if (!this.#opened || this.#failure !== null || this.#trimmedIndex >= baseIndex) return false
     try {
-      const range = { behind: this.#trimmedIndex, upTo: baseIndex }
-      const first = await retryOnExhaustion(() => this.#firstEntry(range), lacksFiles)
+      const gt = keyOf(TABLE.entry, this.#trimmedIndex)
+      const range = { ...BYTES, gt, lt: keyOf(TABLE.entry, baseIndex + 1), limit: 1, values: false }
+      const [found] = await retryOnExhaustion(() => readRange(this.#database, range), lacksFiles)
+      const first = found === undefined ? null : indexOf(found[0])
       const last = first === null ? baseIndex : Math.min(first + TRIM_ENTRIES - 1, baseIndex)
       if (first !== null) {
         const keys = { ...BYTES, gte: keyOf(TABLE.entry, first), lt: keyOf(TABLE.entry, last + 1) }
@@ -400,17 +423,6 @@ export class LevelLogStore implements LogStore {
     }
   }
 
-  async #firstEntry({ behind, upTo }: { behind: LogIndex; upTo: LogIndex }): Promise<LogIndex | null> {
-    const range = { gt: keyOf(TABLE.entry, behind), lt: keyOf(TABLE.entry, upTo + 1), limit: 1, values: false }
-    const iterator = this.#database.iterator({ ...BYTES, ...range })
-    try {
-      const [first] = await iterator.nextv(1)
-      return first === undefined ? null : indexOf(first[0])
-    } finally {
-      await iterator.close()
-    }
-  }
-
   /**
    * Reads entries, with one iterator per page so that no write waits long. Returns null if a write replaced entries
    * meanwhile, if an entry is missing, or if its term differs from the in-memory log metadata.
@@ -421,26 +433,30 @@ export class LevelLogStore implements LogStore {
     if (end >= this.#replacedFrom) return null
     if (first <= baseIndex || first > lastIndex) return []
     const replacementCount = this.#replacementCount
+    const { recordEntries } = this.#reader
     const found: LogEntry[] = []
     let bytes = 0
-    const damage = (reason: string, index: LogIndex) => damaged(this.#location, `The entry of index ${index}`, reason)
+    const damage = (reason: string, index: LogIndex) => this.#reader.wrong(TABLE.entry, index, reason)
     const take = (record: Uint8Array): Taken => {
       const expected = first + found.length
       const isLaterEntry = indexInRecord(record) > expected
       if (isLaterEntry || this.#replacementCount !== replacementCount) return 'mismatch'
-      const entry = decodeEntry(record, expected, damage)
-      // Check the term as well as the CRC. A corrupt database may return an old, overwritten entry at this index, and
-      // its CRC would still be valid (H81).
-      if (entry.term !== termAt(this.#shape, expected)) return 'mismatch'
-      bytes += entry.data.byteLength
-      if (bytes > maxBytes && found.length > 0) return 'enough'
-      found.push(entry)
+      for (const entry of decodeRecord(record, expected, damage)) {
+        if (entry.index < expected) continue
+        // Check the term as well as the CRC. A corrupt database may return an old, overwritten entry at this index, and
+        // its CRC would still be valid (H81).
+        if (entry.term !== termAt(this.#shape, entry.index)) return 'mismatch'
+        bytes += entry.data.byteLength
+        if (bytes > maxBytes && found.length > 0) return 'enough'
+        found.push(entry)
+        if (entry.index === end) return 'enough'
+      }
       return 'more'
     }
     try {
       let taken: Taken = 'more'
       while (taken === 'more' && first + found.length <= end) {
-        const rest = { first: first + found.length, last: end, maxBytes: maxBytes - bytes }
+        const rest = { first: first + found.length, last: end, maxBytes: maxBytes - bytes, recordEntries }
         taken = await this.#fence.read(() => readPage(this.#database, rest, take))
       }
       return taken === 'mismatch' ? null : found
@@ -448,22 +464,4 @@ export class LevelLogStore implements LogStore {
       throw databaseFailure(this.#location, `Reading the entries ${first}..${end}`, error)
     }
   }
-}
-
-/** Wraps `mayDiscard` to record the highest index for which it has returned true. */
-function trackDiscards({ mayDiscard }: LogOpenOptions): Discards {
-  const discards = {
-    index: 0,
-    mayDiscard: async (index: LogIndex, damage: Error): Promise<boolean> => {
-      if ((await mayDiscard?.(index, damage)) !== true) return false
-      discards.index = Math.max(discards.index, index)
-      return true
-    },
-  }
-  return discards
-}
-
-function put(operations: LevelBatch, index: number, encode: (key: Uint8Array) => Uint8Array): void {
-  const key = keyOf(TABLE.meta, index)
-  operations.put(key, encode(key), BYTES)
 }

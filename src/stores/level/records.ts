@@ -1,5 +1,5 @@
 // The small records of a log in LevelDB: schema, hard state, identity, bounds, term runs and configuration positions.
-// Each record's CRC covers its key (stores/files/record.ts). Entries have their own format (codec/entry-codec.ts).
+// Each record's CRC covers its key (stores/files/record.ts). Entries have their own format (codec/batch-record.ts).
 // Source: H88, H89.
 import type { HardState, LogIndex, Term } from '../../core/types.js'
 import type { LogPosition, StoreIdentity } from '../../interfaces/log-store.js'
@@ -12,9 +12,18 @@ import {
   writeHardState,
   writeIdentity,
 } from '../files/record.js'
+import { BYTES, type LevelBatch } from './database.js'
+import { keyOf, TABLE } from './keys.js'
 
 /** Version of the database format. Raise it when an older release could misread what a newer one writes. */
-export const SCHEMA_VERSION = 1
+export const SCHEMA_VERSION = 2
+/** The version of a log that has one record per entry. A log keeps the version that it was created with. */
+export const SCHEMA_WITHOUT_BATCHES = 1
+/**
+ * The most entries in a batch record. Its key is its last index, so the first key at or after an index holds that entry,
+ * and deleting the keys up to an index never deletes a later entry. Part of the format: readers look this far for a key.
+ */
+export const MAX_BATCH_ENTRIES = 256
 
 /** Where the log begins and ends. */
 interface Bounds {
@@ -23,12 +32,12 @@ interface Bounds {
   readonly lastIndex: LogIndex
 }
 
-/** Encodes the schema version record, which must stay readable by every release. */
-export function encodeSchema(key: Uint8Array): Uint8Array {
-  return new RecordWriter().count(SCHEMA_VERSION).seal(key)
+/** Encodes a record of one integer: the term of a run, or the schema version, which every release must be able to read. */
+export function encodeCount(key: Uint8Array, count: number): Uint8Array {
+  return new RecordWriter().count(count).seal(key)
 }
 
-export function decodeSchema(key: Uint8Array, record: Uint8Array, damage: RecordErrorFactory): number {
+export function decodeCount(key: Uint8Array, record: Uint8Array, damage: RecordErrorFactory): number {
   return new RecordReader(key, record, damage).finish((reader) => reader.count())
 }
 
@@ -74,15 +83,6 @@ export function decodeCommitted(key: Uint8Array, record: Uint8Array): LogPositio
   }
 }
 
-/** Encodes the term of a run. The key holds the run's first index. */
-export function encodeTermRun(key: Uint8Array, term: Term): Uint8Array {
-  return new RecordWriter().count(term).seal(key)
-}
-
-export function decodeTermRun(key: Uint8Array, record: Uint8Array, damage: RecordErrorFactory): Term {
-  return new RecordReader(key, record, damage).finish((reader) => reader.count())
-}
-
 /** Encodes an empty record, whose key marks the index of a configuration entry. */
 export function encodeMark(key: Uint8Array): Uint8Array {
   return new RecordWriter().seal(key)
@@ -90,4 +90,15 @@ export function encodeMark(key: Uint8Array): Uint8Array {
 
 export function checkMark(key: Uint8Array, record: Uint8Array, damage: RecordErrorFactory): void {
   new RecordReader(key, record, damage).finish(() => undefined)
+}
+
+/** Adds a record of the meta table to a batch. */
+export function putMeta<T>(
+  batch: LevelBatch,
+  index: number,
+  encode: (key: Uint8Array, value: T) => Uint8Array,
+  value: T,
+): void {
+  const key = keyOf(TABLE.meta, index)
+  batch.put(key, encode(key, value), BYTES)
 }

@@ -1,34 +1,33 @@
 // Reads and cross-checks what open() needs: the metadata records and the two ends of the log, never the whole log. A
 // missing, corrupt or inconsistent record is RAFT_CORRUPTION, unless it is an entry that a snapshot covers. Nothing is
 // guessed or deleted. Sources: H84, H88, H89.
-import { decodeEntry } from '../../codec/entry-codec.js'
 import type { TermRun } from '../../core/log-trail.js'
 import type { HardState, LogEntry, LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
 import type { LogOpenOptions, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 import { EMPTY_SHAPE, isConfiguration, type LogShape, restoredShape, shapeCompacted, termAt } from '../log-shape.js'
 import { shapeProblem } from '../files/shape-problem.js'
-import { BYTES, type LevelDatabase, type LevelRange } from './database.js'
+import { BYTES } from './database.js'
 import { damaged } from '../files/failures.js'
 import { databaseFailure } from './failures.js'
-import { endOf, indexOf, keyOf, META, type Table, TABLE } from './keys.js'
+import { endOf, indexOf, keyOf, META, TABLE } from './keys.js'
+import type { DatabaseReader } from './database-reader.js'
 import {
   checkMark,
   decodeBounds,
   decodeCommitted,
   decodeHardState,
   decodeIdentity,
-  decodeSchema,
-  decodeTermRun,
+  decodeCount,
   encodeBounds,
   encodeHardState,
   encodeIdentity,
-  encodeSchema,
+  encodeCount,
+  MAX_BATCH_ENTRIES,
+  putMeta,
   SCHEMA_VERSION,
+  SCHEMA_WITHOUT_BATCHES,
 } from './records.js'
-
-/** Maximum number of records per iterator call. */
-const PAGE_RECORDS = 1000
 
 /** The recovered log and its shape. */
 interface Restored {
@@ -38,28 +37,43 @@ interface Restored {
 }
 
 /** Decides and records which damaged log entries may be discarded. */
-export interface Discards extends Pick<LogOpenOptions, 'mayDiscard'> {
+interface Discards extends Pick<LogOpenOptions, 'mayDiscard'> {
   /** The highest index that `mayDiscard` has allowed to be discarded so far; 0 if none. */
   readonly index: LogIndex
 }
 
+/** Wraps `mayDiscard` to record the highest index for which it has returned true. */
+export function trackDiscards({ mayDiscard }: LogOpenOptions): Discards {
+  const discards = {
+    index: 0,
+    mayDiscard: async (index: LogIndex, damage: Error): Promise<boolean> => {
+      if ((await mayDiscard?.(index, damage)) !== true) return false
+      discards.index = Math.max(discards.index, index)
+      return true
+    },
+  }
+  return discards
+}
+
 /**
- * Restores the log from an open database, or creates a new log in an empty one. `place` names the database in errors.
+ * Restores the log from an open database, or creates a new log in an empty one, and sets the reader's `recordEntries`.
+ * @param allowsBatchRecords - applies only to a new log
  */
 export async function restore(
-  database: LevelDatabase,
-  place: string,
-  discards: Discards = { index: 0 },
+  reader: DatabaseReader,
+  discards: Discards,
+  allowsBatchRecords: boolean,
 ): Promise<Restored> {
-  const reader = new Reader(database, place)
   const schema = await reader.find(TABLE.meta, META.schema)
-  if (schema === undefined) return create(reader)
-  const version = reader.decode(TABLE.meta, META.schema, schema, decodeSchema)
+  const newVersion = allowsBatchRecords ? SCHEMA_VERSION : SCHEMA_WITHOUT_BATCHES
+  const version = schema === undefined ? newVersion : reader.decode(TABLE.meta, META.schema, schema, decodeCount)
+  reader.recordEntries = version > SCHEMA_WITHOUT_BATCHES ? MAX_BATCH_ENTRIES : 1
+  if (schema === undefined) return create(reader, version)
   if (version > SCHEMA_VERSION) {
     const versions = `schema version ${version}; this release reads up to ${SCHEMA_VERSION}`
     throw new RaftError(
       'RAFT_VERSION',
-      `The log in ${place} has ${versions}. Start a release at least as new as the one that wrote it.`,
+      `The log in ${reader.place} has ${versions}. Start a release at least as new as the one that wrote it.`,
     )
   }
   const shape = await readShape(reader)
@@ -83,7 +97,7 @@ export async function restore(
 /**
  * Creates a new log. Writes all small records in one batch, so that any record missing later must have been lost (H88).
  */
-async function create(reader: Reader): Promise<Restored> {
+async function create(reader: DatabaseReader, version: number): Promise<Restored> {
   const [other] = await reader.range({ ...BYTES, limit: 1 })
   if (other !== undefined) {
     const reason = 'other records are there, so it was lost, or the database belongs to another application'
@@ -91,14 +105,10 @@ async function create(reader: Reader): Promise<Restored> {
   }
   const hardState: HardState = { currentTerm: 0, votedFor: null }
   const batch = reader.database.batch()
-  const put = (index: number, encode: (key: Uint8Array) => Uint8Array) => {
-    const key = keyOf(TABLE.meta, index)
-    batch.put(key, encode(key), BYTES)
-  }
-  put(META.schema, encodeSchema)
-  put(META.hardState, (key) => encodeHardState(key, hardState))
-  put(META.identity, (key) => encodeIdentity(key, null))
-  put(META.bounds, (key) => encodeBounds(key, EMPTY_SHAPE))
+  putMeta(batch, META.schema, encodeCount, version)
+  putMeta(batch, META.hardState, encodeHardState, hardState)
+  putMeta(batch, META.identity, encodeIdentity, null)
+  putMeta(batch, META.bounds, encodeBounds, EMPTY_SHAPE)
   await batch.write({ sync: true }).catch((error: unknown) => {
     throw databaseFailure(reader.place, 'Creating the log', error)
   })
@@ -106,10 +116,10 @@ async function create(reader: Reader): Promise<Restored> {
   return { shape: EMPTY_SHAPE, log }
 }
 
-async function readShape(reader: Reader): Promise<LogShape> {
+async function readShape(reader: DatabaseReader): Promise<LogShape> {
   const bounds = await reader.must(TABLE.meta, META.bounds, decodeBounds)
   const runs = await reader.table(TABLE.termRun, (first, key, record, damage): TermRun => {
-    return { first, term: decodeTermRun(key, record, damage) }
+    return { first, term: decodeCount(key, record, damage) }
   })
   const configurations = await reader.table(TABLE.configuration, (index, key, record, damage): LogIndex => {
     checkMark(key, record, damage)
@@ -121,7 +131,7 @@ async function readShape(reader: Reader): Promise<LogShape> {
   return shape
 }
 
-async function checkEnds(reader: Reader, shape: LogShape, discards: Discards): Promise<void> {
+async function checkEnds(reader: DatabaseReader, shape: LogShape, discards: Discards): Promise<void> {
   const { baseIndex, lastIndex } = shape
   const [stale] = await reader.range({
     ...BYTES,
@@ -143,107 +153,25 @@ async function checkEnds(reader: Reader, shape: LogShape, discards: Discards): P
   }
 }
 
-/** Reads an entry. Returns null if it is damaged and a snapshot covers it. */
+/** Reads an entry. Returns null if its record is damaged and a snapshot covers all of that record. */
 async function entryUnlessDiscarded(
-  reader: Reader,
+  reader: DatabaseReader,
   { index, shape }: { readonly index: LogIndex; readonly shape: LogShape },
   discards: Discards,
 ): Promise<LogEntry | null> {
   if (index <= discards.index) return null
+  // A record that can't be found may have reached this far.
+  let lastIndex = Math.min(index + reader.recordEntries - 1, shape.lastIndex)
   try {
-    const entry = await reader.entry(index)
-    // If the term is wrong, read the entry again with an iterator. Under an earlier release, google/leveldb#320 may
-    // have made lookups return a truncated entry instead of its replacement, but iterators aren't affected.
-    return entry.term === termAt(shape, index) ? entry : ((await reader.iteratedEntry(index)) ?? entry)
+    const found = await reader.recordOf(index)
+    lastIndex = found.lastIndex
+    const entry = reader.entriesUpTo(index, found).at(-1) as LogEntry
+    if (entry.term === termAt(shape, index) || reader.recordEntries > 1) return entry
+    // The term is wrong, so read the entry again with an iterator. Under a release without batch records,
+    // google/leveldb#320 may have made lookups return a truncated entry instead of its replacement. Iterators aren't affected.
+    return (await reader.iteratedEntry(index)) ?? entry
   } catch (error) {
-    if (isRaftError(error, 'RAFT_CORRUPTION') && (await discards.mayDiscard?.(index, error)) === true) return null
+    if (isRaftError(error, 'RAFT_CORRUPTION') && (await discards.mayDiscard?.(lastIndex, error)) === true) return null
     throw error
   }
-}
-
-type Decode<T> = (key: Uint8Array, record: Uint8Array, damage: (reason: string) => Error) => T
-
-/** Reads records from one database. Every error names the location and the record. */
-class Reader {
-  readonly database: LevelDatabase
-  readonly place: string
-
-  constructor(database: LevelDatabase, place: string) {
-    this.database = database
-    this.place = place
-  }
-
-  async find(table: Table, index: number): Promise<Uint8Array | undefined> {
-    try {
-      return await this.database.get(keyOf(table, index), BYTES)
-    } catch (error) {
-      throw databaseFailure(this.place, `Reading ${nameOf(table, index)}`, error)
-    }
-  }
-
-  async must<T>(table: Table, index: number, decode: Decode<T>): Promise<T> {
-    const record = await this.find(table, index)
-    if (record === undefined) throw this.wrong(table, index, 'it is missing')
-    return this.decode(table, index, record, decode)
-  }
-
-  decode<T>(table: Table, index: number, record: Uint8Array, decode: Decode<T>): T {
-    return decode(keyOf(table, index), record, (reason) => this.wrong(table, index, reason))
-  }
-
-  async entry(index: LogIndex): Promise<LogEntry> {
-    const record = await this.find(TABLE.entry, index)
-    if (record === undefined) throw this.wrong(TABLE.entry, index, 'it is missing')
-    return decodeEntry(record, index, (reason) => this.wrong(TABLE.entry, index, reason))
-  }
-
-  async iteratedEntry(index: LogIndex): Promise<LogEntry | undefined> {
-    const [found] = await this.range({ ...BYTES, gte: keyOf(TABLE.entry, index), lt: keyOf(TABLE.entry, index + 1) })
-    return found && decodeEntry(found[1], index, (reason) => this.wrong(TABLE.entry, index, reason))
-  }
-
-  /** Reads all records of a small table, in order. */
-  async table<T>(
-    table: Table,
-    read: (index: LogIndex, key: Uint8Array, record: Uint8Array, damage: (reason: string) => Error) => T,
-  ): Promise<readonly T[]> {
-    const found = await this.range({ ...BYTES, gte: Uint8Array.of(table), lt: endOf(table) })
-    return found.map(([key, record]) => {
-      const index = indexOf(key)
-      const damage = (reason: string) => this.wrong(table, index, reason)
-      if (!Number.isSafeInteger(index)) throw damage('its key holds no index')
-      return read(index, key, record, damage)
-    })
-  }
-
-  async range(range: LevelRange): Promise<readonly (readonly [Uint8Array, Uint8Array])[]> {
-    const found: [Uint8Array, Uint8Array][] = []
-    try {
-      const iterator = this.database.iterator(range)
-      try {
-        for (let page = await iterator.nextv(PAGE_RECORDS); page.length > 0; ) {
-          found.push(...page)
-          page = await iterator.nextv(PAGE_RECORDS)
-        }
-      } finally {
-        await iterator.close()
-      }
-    } catch (error) {
-      throw databaseFailure(this.place, 'Reading the index of the log', error)
-    }
-    return found
-  }
-
-  wrong(table: Table, index: number, reason: string): RaftError {
-    return damaged(this.place, nameOf(table, index), reason)
-  }
-}
-
-const META_NAMES: readonly string[] = ['The schema record', 'The hard state', 'The identity', 'The bounds record']
-
-function nameOf(table: Table, index: number): string {
-  if (table === TABLE.meta) return META_NAMES[index] ?? `Meta record ${index}`
-  if (table === TABLE.termRun) return `The term run at index ${index}`
-  if (table === TABLE.configuration) return `The configuration mark of index ${index}`
-  return `The entry of index ${index}`
 }

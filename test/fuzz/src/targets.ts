@@ -4,6 +4,7 @@ import type { FuzzTarget } from './harness/target.js'
 import { CERTIFICATE_TARGETS } from './library/certificates.js'
 import { HISTORY_TARGETS } from './library/histories.js'
 import { LEVEL_TARGETS } from './library/level-files.js'
+import { LEVEL_RECORD_TARGETS } from './library/level-records.js'
 import { LOG_TARGETS } from './library/log.js'
 import { RECORDING_TARGETS } from './library/recordings.js'
 import { SNAPSHOT_TARGETS } from './library/snapshots.js'
@@ -16,6 +17,7 @@ export const TARGETS: readonly FuzzTarget[] = withCorpus(new URL('../corpus/', i
   ...LOG_TARGETS,
   ...SNAPSHOT_TARGETS,
   ...STORE_TARGETS,
+  ...LEVEL_RECORD_TARGETS,
   ...LEVEL_TARGETS,
   ...RECORDING_TARGETS,
   ...HISTORY_TARGETS,

@@ -9,6 +9,13 @@ import { SEED } from '../../support/seed.js'
 
 const PROGRAM = fileURLToPath(new URL('../../tools/dist/crash/crash-main.js', import.meta.url))
 
+/** How the summary of each store's run begins. It shows which format a LevelDB log had. */
+const STORES: Readonly<Record<string, string>> = {
+  level: 'store=level batchRecords=[1-9]\\d*',
+  'level-unbatched': 'store=level-unbatched batchRecords=0',
+  wal: 'store=wal',
+}
+
 async function crash(...args: readonly string[]) {
   const program = spawn(process.execPath, [PROGRAM, ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
   const exit = new Promise((resolve) => program.on('exit', resolve))
@@ -16,21 +23,21 @@ async function crash(...args: readonly string[]) {
   return { code: await exit, stdout, stderr }
 }
 
-test.each(['level', 'wal'])(
+test.each(Object.keys(STORES))(
   'the %s store loses no acknowledged write and invents no entry when its writer is killed',
   async (store) => {
     const { code, stdout, stderr } = await crash('--store', store, '--kills', '8', '--seed', String(SEED))
-    expect(stdout, stderr).toMatch(new RegExp(`^store=${store} kills=8 acknowledged=[1-9]\\d* lost=0 invented=0\n$`))
+    expect(stdout, stderr).toMatch(new RegExp(`^${STORES[store]} kills=8 acknowledged=[1-9]\\d* lost=0 invented=0\n$`))
     expect(code).toBe(0)
   },
 )
 
-test.each(['level', 'wal'])(
+test.each(Object.keys(STORES))(
   'a bit flipped in the files of the %s log store is reported as corruption, unless it falls in unused bytes, and never silently changes the log',
   async (store) => {
     const { code, stdout, stderr } = await crash('--store', store, '--flips', '150', '--seed', String(SEED))
     expect(stdout, stderr).toMatch(
-      new RegExp(`^store=${store} flips=150 reported=[1-9]\\d* unused=\\d+ lost=0 invented=0\n$`),
+      new RegExp(`^${STORES[store]} flips=150 reported=[1-9]\\d* unused=\\d+ lost=0 invented=0\n$`),
     )
     expect(code).toBe(0)
   },
@@ -62,11 +69,11 @@ test('when nodes with on-disk states are killed around commits and restores, eac
   expect(code).toBe(0)
 }, 900_000)
 
-test.each(['level', 'wal'])(
+test.each(Object.keys(STORES))(
   'damage to the files of the %s log store is reported as RAFT_CORRUPTION or is harmless, and never loses data silently',
   async (store) => {
     const { code, stdout, stderr } = await crash('--store', store, '--damage')
-    expect(stdout, stderr).toMatch(new RegExp(`\nstore=${store} damages=[1-9]\\d* lost=0\n$`))
+    expect(stdout, stderr).toMatch(new RegExp(`\n${STORES[store]} damages=[1-9]\\d* lost=0\n$`))
     expect(code).toBe(0)
     expect(new Set(stdout.match(/RAFT_[A-Z_]+/g))).toEqual(new Set(['RAFT_CORRUPTION']))
   },
@@ -77,5 +84,5 @@ test.each(['level', 'wal'])(
 test('the crash test tool (npm run crash) exits with code 2 and lists the valid values when --store is unknown', async () => {
   const { code, stdout, stderr } = await crash('--store', 'paper')
   expect({ code, stdout }).toEqual({ code: 2, stdout: '' })
-  expect(stderr).toContain("unknown --store 'paper': use level or wal")
+  expect(stderr).toContain("unknown --store 'paper': use level, level-unbatched or wal")
 })

@@ -1,7 +1,8 @@
-// `npm run upgrade-test -- [--from REVISION] [--seconds S]` builds an earlier release from git, and tests upgrades from
-// it to the working tree under load:
+// `npm run upgrade-test -- [--from REVISION] [--seconds S] [--store NAME]` builds an earlier release from git, and tests
+// upgrades from it to the working tree under load:
 // - A leader on the working tree repairs the rolled-back disk of a node on the earlier release.
 // - A cluster is upgraded node by node, rolled back, and upgraded again in the opposite order.
+// - With `--store level`, those two use `levelStorage`, and the earlier release gets logs that the working tree created.
 // - If the release has `openCluster`: an application that sets `maxVersion` is upgraded, leader first and leader last.
 // - If it has queues: one application uses queues, and another moves to the newest state version automatically.
 // - If it has queues but no states on disk: two programs move their state machines to disk.
@@ -13,6 +14,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { upgradeLevelFormat } from './level-format.mjs'
+import { rollBackNewLogs } from './new-level-logs.mjs'
 import { upgradeToNewestVersion } from './newest-version.mjs'
 import { hasOpenCluster, upgradeOpenCluster } from './open-cluster.mjs'
 import { hasQueues, upgradeQueues } from './queues.mjs'
@@ -20,11 +22,12 @@ import { buildRelease, FIRST_RELEASE, FIXED_VOTES_RELEASE, MEMORY_STATES_RELEASE
 import { repairEarlier, upgrade } from './run.mjs'
 import { hasStatesOnDisk, upgradeStatesToDisk, upgradeToDisk } from './states-on-disk.mjs'
 
-const USAGE = `usage: npm run upgrade-test [-- --from REVISION] [--seconds S]
+const USAGE = `usage: npm run upgrade-test [-- --from REVISION] [--seconds S] [--store NAME]
   --from REVISION  the commit of the earlier release (default ${FIRST_RELEASE}). One with openCluster,
                    such as ${FIXED_VOTES_RELEASE}, is also upgraded as an application whose processes come and go.
                    From ${MEMORY_STATES_RELEASE}, so are one that uses queues and one whose state moves to disk
-  --seconds S      the time between two changes (default 3)`
+  --seconds S      the time between two changes (default 3)
+  --store NAME     wal or level: the store for the rolling upgrade of RaftNode and the repair of a disk (default wal)`
 
 function refuse(problem) {
   console.error(`${problem}\n${USAGE}`)
@@ -34,8 +37,9 @@ function refuse(problem) {
 function optionsGiven() {
   const from = { type: 'string', default: FIRST_RELEASE }
   const seconds = { type: 'string', default: '3' }
+  const store = { type: 'string', default: 'wal' }
   try {
-    return parseArgs({ options: { from, seconds, help: { type: 'boolean' } } }).values
+    return parseArgs({ options: { from, seconds, store, help: { type: 'boolean' } } }).values
   } catch (error) {
     return refuse(error.message)
   }
@@ -48,6 +52,8 @@ if (values.help) {
 }
 const secondsEach = Number(values.seconds)
 if (!(secondsEach >= 0)) refuse(`--seconds is ${values.seconds}: give the seconds between two changes`)
+const { store } = values
+if (store !== 'wal' && store !== 'level') refuse(`--store is ${store}: use wal or level`)
 
 console.log(`building ${values.from} ...`)
 const { commit, folder } = buildRelease(values.from)
@@ -91,12 +97,19 @@ async function runScenario(name, run) {
 }
 
 try {
-  const repair = await repairEarlier({ directory: join(directory, 'repair'), earlier: folder })
+  const repair = await repairEarlier({ directory: join(directory, 'repair'), earlier: folder, store })
   console.log(`today's leader repaired an old disk of ${nameOf(folder)}: ${textOf(repair)}`)
-  const rolling = await upgrade({ directory: join(directory, 'upgrade'), earlier: folder, secondsEach, onChange })
+  const rolling = await upgrade({
+    directory: join(directory, 'upgrade'),
+    earlier: folder,
+    store,
+    secondsEach,
+    onChange,
+  })
   console.log(`from=${nameOf(folder)} to=today ${textOf(rolling)} longestGapMs=${Math.round(rolling.longestGapMs)}`)
   const isRight = ({ lost, doubled, wrongResults }) => lost + doubled + wrongResults === 0
   const verdicts = [isRight(repair), isRight(rolling)]
+  if (store === 'level') verdicts.push(await runScenario('new-logs', rollBackNewLogs))
   if (hasOpenCluster(folder)) verdicts.push(await upgradeApplication(true), await upgradeApplication(false))
   if (hasQueues(folder)) {
     verdicts.push(await upgradeWithQueues())

@@ -3,6 +3,10 @@ import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect, test } from 'vitest'
 import { has } from '../../support/facilities.js'
+import { tempDirectory } from '../../support/temp-directory.js'
+import { rollBackNewLogs } from './new-level-logs.mjs'
+import { buildRelease } from './release.mjs'
+import { upgrade } from './run.mjs'
 
 const PROGRAM = fileURLToPath(new URL('main.mjs', import.meta.url))
 const { PREVIOUS_RELEASE } = await import(new URL('../../../scripts/compat/old-releases.mjs', import.meta.url).href)
@@ -19,5 +23,25 @@ test.runIf(has('gitHistory'))(
     )
     expect(error, printed).toBeNull()
     expect(printed).toMatch(/^from=\w+ to=today writes=[1-9]\d* lost=0 /m)
+  },
+)
+
+test.runIf(has('gitHistory'))(
+  'with levelStorage, a rolling upgrade from the previous release and a rollback to it lose no write',
+  { timeout: 360_000 },
+  async () => {
+    const earlier = buildRelease(PREVIOUS_RELEASE).folder
+    const run = await upgrade({ directory: tempDirectory(), earlier, store: 'level', secondsEach: 0.3 })
+    expect(run.writes).toBeGreaterThan(0)
+    expect(run).toMatchObject({ lost: 0, doubled: 0, wrongResults: 0 })
+  },
+)
+
+test.runIf(has('gitHistory'))(
+  'the previous release runs on a new LevelDB log that was created under maxVersion, and damages no other new log',
+  { timeout: 360_000 },
+  async () => {
+    const run = await rollBackNewLogs({ directory: tempDirectory(), earlier: buildRelease(PREVIOUS_RELEASE).folder })
+    expect(run).toMatchObject({ lost: 0, doubled: 0, problems: [] })
   },
 )

@@ -15,6 +15,7 @@ export interface UpgradeRun {
 export function upgrade(options: {
   readonly directory: string
   readonly earlier: string
+  readonly store?: 'wal' | 'level'
   readonly secondsEach: number
 }): Promise<UpgradeRun>
 

@@ -7,10 +7,11 @@ import { ROOT } from './release.mjs'
 /**
  * @param directory - holds the three nodes' data
  * @param earlier - the folder of a built release
+ * @param store - `wal` or `level`
  * @param secondsEach - time between two changes
  */
-export async function upgrade({ directory, earlier, secondsEach, onChange = () => {} }) {
-  const cluster = new Cluster({ directory, release: earlier })
+export async function upgrade({ directory, earlier, store = 'wal', secondsEach, onChange = () => {} }) {
+  const cluster = new Cluster({ directory, release: earlier, settings: { store } })
   const passes = [
     { release: ROOT, isLeaderFirst: true },
     { release: earlier, isLeaderFirst: true },
@@ -42,8 +43,8 @@ export async function upgrade({ directory, earlier, secondsEach, onChange = () =
  * A current leader repairs a follower on the earlier release. The other follower is down meanwhile, so nothing else can
  * catch it up.
  */
-export async function repairEarlier({ directory, earlier }) {
-  const cluster = new Cluster({ directory, release: earlier, settings: PUT_BACK_SETTINGS })
+export async function repairEarlier({ directory, earlier, store = 'wal' }) {
+  const cluster = new Cluster({ directory, release: earlier, settings: { ...PUT_BACK_SETTINGS, store } })
   const [leader, victim, other] = cluster.processes
   const { everyEntries, trailingEntries } = PUT_BACK_SETTINGS.snapshot
   try {

@@ -8,12 +8,14 @@ import { expect, test } from 'vitest'
 import type { LogEntry } from '../../../src/core/types.js'
 import { FileSnapshotStore } from '../../../src/stores/files/index.js'
 import { LevelLogStore } from '../../../src/stores/level/index.js'
+import { withFormat } from '../../tools/src/base/level-formats.js'
 import { VirtualFiles } from '../../tools/src/media/virtual-files.js'
 import { openStore, immediateAccess } from '../../support/crashing-log.js'
 import { WatchedDatabase } from '../../support/watched-database.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
-const LEVEL = fileURLToPath(new URL('../../golden/level-schema-1.txt', import.meta.url))
+const levelFile = (version: number) =>
+  fileURLToPath(new URL(`../../golden/level-schema-${version}.txt`, import.meta.url))
 const WAL = fileURLToPath(new URL('../../golden/wal-format-1.txt', import.meta.url))
 const REACHED = fileURLToPath(new URL('../../golden/wal-reached-1.txt', import.meta.url))
 const SNAPSHOT = fileURLToPath(new URL('../../golden/snapshot-file-1.txt', import.meta.url))
@@ -48,18 +50,18 @@ const identity = {
   bootstrapDigest: 'd',
 }
 
-test('the LevelDB log records match the golden file', async () => {
-  const database = new WatchedDatabase()
-  const store = new LevelLogStore({ database })
+test.each([1, 2])('the LevelDB log records of schema version %i match the golden file', async (version) => {
+  const database = Object.assign(new WatchedDatabase(), { allowsBatchRecords: true })
+  const store = withFormat(new LevelLogStore({ database }), { allowsBatchRecords: version === 2 })
   await store.open()
   await store.write({ hardState, identity, resetTo: { index: 5, term: 1 }, entries })
   const lines = [...(await database.raw())].map(([key, value]) => `${key} ${value} # ${TABLES[key.slice(0, 2)]}`)
-  await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(LEVEL)
+  await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(levelFile(version))
 })
 
-test('a LevelDB log written with schema version 1 is still readable', async () => {
+test.each([1, 2])('a LevelDB log written with schema version %i is still readable', async (version) => {
   const database = new WatchedDatabase()
-  for (const line of (await readFile(LEVEL, 'utf8')).trim().split('\n')) {
+  for (const line of (await readFile(levelFile(version), 'utf8')).trim().split('\n')) {
     const [key = '', value = ''] = line.split(' ')
     await database.putRaw(key, value)
   }

@@ -10,6 +10,7 @@ import { levelStorage } from '../../../src/stores/level/index.js'
 import { DirectoryFiles } from '../../../src/stores/wal/directory-files.js'
 import { WalLogStore } from '../../../src/stores/wal/index.js'
 import { entry } from '../../support/log-entries.js'
+import { withFormat } from '../../tools/src/base/level-formats.js'
 
 const ENTRY_COUNT = 6_000
 const ENTRY_BYTES = 1_024
@@ -71,11 +72,15 @@ test('the WAL keeps a segment open between large reads, and closes it after a sm
   expect(calls).toEqual(['open', 'close', 'open', 'close'])
 })
 
-test('the LevelDB log store reads 6 MB of entries in two slices', { tags: 'slow' }, async () => {
-  const { logStore } = levelStorage({ directory: await temporaryDirectory() })
-  await fill(logStore)
-  const iterator = vi.spyOn(Level.prototype, 'iterator')
-  onTestFinished(() => iterator.mockRestore())
-  expect(await readAll(logStore)).toHaveLength(ENTRY_COUNT)
-  expect(iterator).toHaveBeenCalledTimes(2)
-})
+test.each([false, true])(
+  'the LevelDB log store reads 6 MB of entries in two slices (batch records: %s)',
+  { tags: 'slow' },
+  async (allowsBatchRecords) => {
+    const { logStore } = levelStorage({ directory: await temporaryDirectory() })
+    await fill(withFormat(logStore, { allowsBatchRecords }))
+    const iterator = vi.spyOn(Level.prototype, 'iterator')
+    onTestFinished(() => iterator.mockRestore())
+    expect(await readAll(logStore)).toHaveLength(ENTRY_COUNT)
+    expect(iterator).toHaveBeenCalledTimes(2)
+  },
+)

@@ -5,8 +5,7 @@ import { MemoryLevel } from 'memory-level'
 import { describe, expect, test } from 'vitest'
 import type { LogEntry } from '../../../src/core/types.js'
 import { LevelLogStore } from '../../../src/stores/level/index.js'
-import { encodeSchema, encodeTermRun } from '../../../src/stores/level/records.js'
-import { crc32 } from '../../../src/codec/crc32.js'
+import { encodeCount } from '../../../src/stores/level/records.js'
 import { ALL, command, commands, configurationEntry } from '../../../src/testing/suites/log-fixture.js'
 import { flipBit, WatchedDatabase } from '../../support/watched-database.js'
 
@@ -200,14 +199,10 @@ describe('LevelLogStore at open', () => {
   test('LevelLogStore.open fails with RAFT_VERSION if the database has a newer schema version than this release supports (H89)', async () => {
     const database = await filled()
     const key = Buffer.from(SCHEMA, 'hex')
-    const body = Buffer.from(encodeSchema(key)).subarray(0, -4)
-    body.writeUInt32BE(2, 5)
-    const crc = Buffer.alloc(4)
-    crc.writeUInt32BE(crc32(body, crc32(key)))
-    await database.putRaw(SCHEMA, Buffer.concat([body, crc]).toString('hex'))
+    await database.putRaw(SCHEMA, Buffer.from(encodeCount(key, 3)).toString('hex'))
     const error = await rejection(open(database))
     expect(error).toMatchObject({ code: 'RAFT_VERSION' })
-    expect(String(error)).toContain('schema version 2; this release reads up to 1')
+    expect(String(error)).toContain('schema version 3; this release reads up to 2')
   })
 
   test("LevelLogStore refuses a database with another application's data and leaves it unchanged", async () => {
@@ -249,7 +244,7 @@ describe('LevelLogStore at open', () => {
   test('LevelLogStore.open fails with RAFT_CORRUPTION if its records have valid checksums but say that terms decrease along the log (H84)', async () => {
     const database = await filled()
     const key = Buffer.from(run(5), 'hex')
-    await database.putRaw(run(5), Buffer.from(encodeTermRun(key, 9)).toString('hex'))
+    await database.putRaw(run(5), Buffer.from(encodeCount(key, 9)).toString('hex'))
     const error = await rejection(open(database))
     expect(error).toMatchObject({ code: 'RAFT_CORRUPTION' })
     expect(String(error)).toContain("the run of term 2 from 6 doesn't follow term 9 at 5")

@@ -4,11 +4,13 @@ import { cp, mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { MemoryLevel } from 'memory-level'
-import { describe, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import type { LogStore } from '../../../src/interfaces/log-store.js'
 import type { RaftStorage } from '../../../src/interfaces/snapshot-store.js'
 import { LevelLogStore } from '../../../src/stores/level/index.js'
 import { levelStorage } from '../../../src/stores/level/index.js'
+import { CountedBatch } from '../../../src/stores/level/counted-batch.js'
+import { TABLE } from '../../../src/stores/level/keys.js'
 import { MemoryLogStore } from '../../../src/stores/memory/index.js'
 import type { StoreFactory } from '../../../src/testing/suites/conformance.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
@@ -17,6 +19,7 @@ import { WITHOUT_LOCKS } from '../../support/directory-locks.js'
 import { SEED } from '../../support/seed.js'
 import { bySize } from '../../support/test-size.js'
 import { forbidWarnings } from '../../support/process-warnings.js'
+import { isBatchRecord, withFormat } from '../../tools/src/base/level-formats.js'
 
 forbidWarnings()
 
@@ -45,6 +48,25 @@ describe('LevelLogStore over memory-level', () => {
 
 describe('LevelLogStore over LevelDB', () => {
   void testLogStore(() => directoryFactory(levelStorage), test, { seed: SEED })
+})
+
+describe('LevelLogStore over LevelDB, with batch records', () => {
+  let batchRecords = 0
+  beforeAll(() => {
+    const { put } = CountedBatch.prototype
+    const spy = vi.spyOn(CountedBatch.prototype, 'put').mockImplementation(function (this: CountedBatch, key, value) {
+      if (key[0] === TABLE.entry && isBatchRecord(value)) batchRecords += 1
+      put.call(this, key, value)
+    })
+    return () => spy.mockRestore()
+  })
+  afterAll(() => expect(batchRecords, 'batch records that the suite wrote').toBeGreaterThan(0))
+
+  const batchedStorage = (options: { directory: string }): RaftStorage => {
+    const storage = levelStorage(options)
+    return { ...storage, logStore: withFormat(storage.logStore, { allowsBatchRecords: true }) }
+  }
+  void testLogStore(() => directoryFactory(batchedStorage), test, { seed: SEED })
 })
 
 // Each case zero-fills its segments first. At the default size that takes as long as all the other stores together.

@@ -48,15 +48,15 @@ interface Outcome {
 }
 
 async function kill(options: Options, kills: number): Promise<Outcome> {
-  const { acknowledged, lost, invented } = await runKills({ ...options, kills })
-  const text = `store=${options.store} kills=${kills} acknowledged=${acknowledged} lost=${lost} invented=${invented}`
-  return { text, wrongs: lost + invented }
+  const { acknowledged, lost, invented, batchRecords } = await runKills({ ...options, kills })
+  const found = `acknowledged=${acknowledged} lost=${lost} invented=${invented}`
+  return { text: `${storeText(options, batchRecords)} kills=${kills} ${found}`, wrongs: lost + invented }
 }
 
 async function flip(options: Options, flips: number): Promise<Outcome> {
-  const { reported, unused, lost, invented } = await runFlips({ ...options, flips })
+  const { reported, unused, lost, invented, batchRecords } = await runFlips({ ...options, flips })
   const found = `reported=${reported} unused=${unused} lost=${lost} invented=${invented}`
-  return { text: `store=${options.store} flips=${flips} ${found}`, wrongs: lost + invented }
+  return { text: `${storeText(options, batchRecords)} flips=${flips} ${found}`, wrongs: lost + invented }
 }
 
 async function putBack(options: Options, rounds: number): Promise<Outcome> {
@@ -84,9 +84,14 @@ async function levelFaults(options: Options, count: number): Promise<Outcome> {
 }
 
 async function damage(options: Options): Promise<Outcome> {
-  const rows = await runDamage(options)
+  const { rows, batchRecords } = await runDamage(options)
   const lost = rows.filter((row) => row.lost !== null).length
-  return { text: `${damageTable(rows)}\n\nstore=${options.store} damages=${rows.length} lost=${lost}`, wrongs: lost }
+  const found = `damages=${rows.length} lost=${lost}`
+  return { text: `${damageTable(rows)}\n\n${storeText(options, batchRecords)} ${found}`, wrongs: lost }
+}
+
+function storeText({ store }: Options, batchRecords: number): string {
+  return store === 'wal' ? 'store=wal' : `store=${store} batchRecords=${batchRecords}`
 }
 
 try {

@@ -9,6 +9,7 @@ import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { copyDirectory } from './copied-directory.js'
 import type { Verdict } from './crash-checker-main.js'
+import { batchRecordsOf } from './crash-stores.js'
 import { DAMAGE_TARGETS, type DamageTarget } from './damage-targets.js'
 import { type Damage, type DamagedFile, DAMAGES } from './damages.js'
 
@@ -33,19 +34,27 @@ export interface DamageRow {
   readonly lost: string | null
 }
 
+interface DamageTotals {
+  readonly rows: readonly DamageRow[]
+  /** LevelDB's batch records in the undamaged log. */
+  readonly batchRecords: number
+}
+
 /** Number of writes before the older copy is taken, and in total: enough to fill more than one file. */
 const OLDER_WRITES = 38
 const WRITES = 45
 const WRITER = fileURLToPath(new URL('../../dist/crash/crash-writer-main.js', import.meta.url))
 const CHECKER = fileURLToPath(new URL('../../dist/crash/crash-checker-main.js', import.meta.url))
 
-export async function runDamage(options: DamageRunOptions): Promise<readonly DamageRow[]> {
+export async function runDamage(options: DamageRunOptions): Promise<DamageTotals> {
   const { store, onProgress } = options
   const root = await mkdtemp(join(options.directory, 'helios-damage-'))
   const rows: DamageRow[] = []
+  let batchRecords = 0
   try {
     for (const ending of ['closed', 'killed'] as const) {
       const log = await makeLog(store, join(root, ending), ending)
+      if (ending === 'closed') batchRecords = await batchRecordsOf(store, log.directory)
       for (const target of DAMAGE_TARGETS[store] ?? []) {
         for (const damage of DAMAGES) {
           const row = await tryDamage({ ...options, root, ending, log }, target, damage)
@@ -55,7 +64,7 @@ export async function runDamage(options: DamageRunOptions): Promise<readonly Dam
         }
       }
     }
-    return rows
+    return { rows, batchRecords }
   } finally {
     await rm(root, { recursive: true, force: true })
   }

@@ -24,14 +24,17 @@ const BASIC_DAMAGES = [
 
 const SEGMENT = /^wal\/\d+\.wal$/
 
+const LEVEL_FILES: readonly DamageTarget[] = [
+  { name: 'the journal', path: /^log\/\d+\.log$/, which: 'newest' },
+  { name: 'a table', path: /^log\/\d+\.ldb$/, which: 'newest', damages: BASIC_DAMAGES },
+  { name: 'the manifest', path: /^log\/MANIFEST-\d+$/, which: 'newest', damages: BASIC_DAMAGES },
+  { name: '`CURRENT`', path: /^log\/CURRENT$/, which: 'newest', damages: BASIC_DAMAGES },
+  { name: '`reached`', path: /^log\/reached$/, which: 'newest', damages: BASIC_DAMAGES },
+]
+
 export const DAMAGE_TARGETS: { readonly [store: string]: readonly DamageTarget[] } = Object.freeze({
-  level: [
-    { name: 'the journal', path: /^log\/\d+\.log$/, which: 'newest' },
-    { name: 'a table', path: /^log\/\d+\.ldb$/, which: 'newest', damages: BASIC_DAMAGES },
-    { name: 'the manifest', path: /^log\/MANIFEST-\d+$/, which: 'newest', damages: BASIC_DAMAGES },
-    { name: '`CURRENT`', path: /^log\/CURRENT$/, which: 'newest', damages: BASIC_DAMAGES },
-    { name: '`reached`', path: /^log\/reached$/, which: 'newest', damages: BASIC_DAMAGES },
-  ],
+  level: LEVEL_FILES,
+  'level-unbatched': LEVEL_FILES,
   wal: [
     { name: 'the newest segment', path: SEGMENT, which: 'newest', headerBytes: 32 },
     { name: 'an older segment', path: SEGMENT, which: 'oldest', headerBytes: 32, damages: BASIC_DAMAGES },

@@ -5,7 +5,7 @@ import { cp, mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isRaftError } from '../../../../dist/errors.js'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
-import { CRASH_STORES, type StorageMaker } from './crash-stores.js'
+import { batchRecordsOf, CRASH_STORES, type StorageMaker } from './crash-stores.js'
 import { flipBit } from './damages.js'
 import { checkRestoredLog } from './log-checker.js'
 import { lastNumber, NumberedLog } from './numbered-log.js'
@@ -27,6 +27,8 @@ interface FlipTotals {
   unused: number
   lost: number
   invented: number
+  /** LevelDB's batch records in the undamaged logs. */
+  batchRecords: number
 }
 
 /**
@@ -46,11 +48,12 @@ export async function runFlips(options: FlipRunOptions): Promise<FlipTotals> {
   const { store, flips, seed, onProgress } = options
   const make = CRASH_STORES[store] as StorageMaker
   const root = await mkdtemp(join(options.directory, 'helios-flips-'))
-  const totals: FlipTotals = { flips: 0, reported: 0, unused: 0, lost: 0, invented: 0 }
+  const totals: FlipTotals = { flips: 0, reported: 0, unused: 0, lost: 0, invented: 0, batchRecords: 0 }
   const random = new SimulationRandom(seed)
   try {
     const logs: ClosedLog[] = []
     for (const [at, sessions] of SESSIONS.entries()) logs.push(await closedLog(make, join(root, `log-${at}`), sessions))
+    for (const { directory } of logs) totals.batchRecords += await batchRecordsOf(store, directory)
     while (totals.flips < flips) {
       const log = random.pick(logs)
       const copy = join(root, 'copy')

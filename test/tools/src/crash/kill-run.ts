@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url'
 import { isRaftError } from '../../../../dist/errors.js'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { copyDirectory } from './copied-directory.js'
-import { CRASH_STORES, type StorageMaker } from './crash-stores.js'
+import { batchRecordsOf, CRASH_STORES, type StorageMaker } from './crash-stores.js'
 import { type LogCheckResult, checkRestoredLog, type Range } from './log-checker.js'
 
 interface KillRunOptions {
@@ -28,6 +28,8 @@ interface KillTotals {
   acknowledged: number
   lost: number
   invented: number
+  /** LevelDB's batch records, summed over the logs that were found after each kill. */
+  batchRecords: number
   /** Copies that opened as the log at some point in time, and those that the store reported as damaged. */
   copiesOpened: number
   copiesRefused: number
@@ -69,6 +71,7 @@ class KillRun {
     acknowledged: 0,
     lost: 0,
     invented: 0,
+    batchRecords: 0,
     copiesOpened: 0,
     copiesRefused: 0,
   }
@@ -119,6 +122,7 @@ class KillRun {
     if (copy !== null) await this.#checkCopy(copy)
     // The in-flight write may be present, but only in full.
     await this.#checkLog({ least: this.#acknowledged, most: this.#acknowledged + 1 })
+    if (this.#directory !== '') this.#totals.batchRecords += await batchRecordsOf(this.#options.store, this.#directory)
   }
 
   /** Runs a writer and kills it. Returns its error output if it exited on its own. */

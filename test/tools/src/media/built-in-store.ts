@@ -75,7 +75,13 @@ export class BuiltInStore implements LogStore {
   async #write(batch: LogWrite): Promise<void> {
     if (this.#host.gate.isDead) return new Promise(() => {})
     this.#batch = batch
-    await this.#inner.write(batch)
+    try {
+      await this.#inner.write(batch)
+    } catch (error) {
+      // A truncation reads the batch record that it splits.
+      if (isRaftError(error, 'RAFT_CORRUPTION') && this.#host.disk.isRotten) this.#host.disk.callFailed('damageAtRead')
+      throw error
+    }
   }
 
   read(first: LogIndex, last: LogIndex, maxBytes: number): Promise<readonly LogEntry[]> {

@@ -126,6 +126,7 @@ export const REQUIRED_BUCKETS: readonly string[] = [
   'point.elected.clean',
   'point.elected.withUncommitted',
   'point.levelStore',
+  'point.batchRecord',
   'point.walStore',
   'point.liveOnSlowDisks',
   'point.bareMajority.afterChange',

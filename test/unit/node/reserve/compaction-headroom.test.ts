@@ -89,6 +89,7 @@ describe('the headroom for LevelDB compactions', { tags: 'slow' }, () => {
     { totalMib: 128, freeMib: 31, store: 'walStorage' },
     { totalMib: 99, freeMib: 31 },
     { totalMib: 1024, freeMib: 31 },
+    { totalMib: 2_560, freeMib: 399 },
     { totalMib: 100_000, freeMib: 399 },
   ])('a node without LevelDB, or on a tiny or large volume, counts all free space: %j', async (setup) => {
     const node = await startNode(setup)
@@ -114,7 +115,8 @@ describe('the headroom for LevelDB compactions', { tags: 'slow' }, () => {
   )
 
   it.each<[Setup, RegExp]>([
-    [{ totalMib: 20_480, freeMib: 450 }, /lower limits.diskReserveBytes to 192.0 MiB/],
+    [{ totalMib: 20_480, freeMib: 450 }, /lower limits.diskReserveBytes to 240.0 MiB/],
+    [{ totalMib: 20_480, freeMib: 450, limits: { diskReserveBytes: 512 * MIB } }, /to 192.0 MiB/],
     [{ totalMib: 20_480, freeMib: 450, hasLevelState: true }, /^((?!lower).)*$/],
     [
       { totalMib: 20_480, freeMib: 1_700, hasLevelState: true, limits: { diskReserveBytes: 2_000 * MIB } },
@@ -188,7 +190,10 @@ describe('the headroom for LevelDB compactions', { tags: 'slow' }, () => {
 })
 
 it.each<[number, number, Omit<Setup, 'freeMib'>]>([
-  [4, 2, { totalMib: 100_000 }],
+  [10, 5, { totalMib: 100_000 }],
+  [2, 2, { totalMib: 1_000 }],
+  [4, 2, { totalMib: 100_000, limits: { diskReserveBytes: 2_000 * MIB } }],
+  [4, 2, { totalMib: 100_000, limits: { diskReserveBytes: 0 } }],
   [32, 8, { totalMib: 100_000, hasLevelState: true }],
   [8, 4, { totalMib: 4_000, hasLevelState: true }],
   [1, 1, { totalMib: 128, hasLevelState: true }],
