@@ -7,7 +7,6 @@ import { withStateVersion } from '../../core/state-version.js'
 import type { MemberSpec } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
-import type { NodeLogOpenOptions } from '../../interfaces/node-log-options.js'
 import type { RaftStorage } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { BackupReader } from './backup-reader.js'
@@ -60,7 +59,7 @@ export async function restoreVerified(options: RestoreBackupOptions): Promise<Sn
 
 async function restoreInto(options: RestoreBackupOptions, target: Target): Promise<SnapshotMeta> {
   const { logStore, snapshotStore, backup } = options
-  const log = await logStore.open({ allowsBatchRecords: true } as NodeLogOpenOptions)
+  const log = await logStore.open()
   try {
     await requireEmpty(options, log)
     const reader = new BackupReader(backup)

@@ -77,9 +77,9 @@ test("an application's database keeps one record per entry, even if it has the m
   expect(await countBatchRecords(database)).toBe(0)
 })
 
-test('a log that restoreBackup creates has batch records', async () => {
+test('a node with maxVersion that starts on a restored backup keeps one record per entry', async () => {
   const directory = tempDirectory()
   const source = await startAndWrite(levelStorage({ directory: tempDirectory() }))
   await restoreBackup({ ...levelStorage({ directory }), member: MEMBER, backup: source.backup() })
-  expect(await run(directory, { bootstrap: undefined })).toBeGreaterThan(0)
+  expect(await run(directory, { bootstrap: undefined, maxVersion: 1 })).toBe(0)
 })
