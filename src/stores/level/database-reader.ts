@@ -10,6 +10,8 @@ import { endOf, indexOf, keyOf, type Table, TABLE } from './keys.js'
 
 /** Maximum number of records per iterator call. */
 const PAGE_RECORDS = 1000
+/** Maximum number of concurrent lookups. Each round waits for a turn of the event loop. */
+const MAX_LOOKUPS = 32
 
 /** The record that should hold an entry, and the index in its key. */
 interface FoundRecord {
@@ -55,9 +57,15 @@ export class DatabaseReader {
    * open, and might return a deleted record instead.
    */
   async recordOf(index: LogIndex): Promise<FoundRecord> {
-    for (let distance = 0; distance < this.recordEntries; distance++) {
-      const record = await this.find(TABLE.entry, index + distance)
-      if (record !== undefined) return { lastIndex: index + distance, record }
+    for (let distance = 0; distance < this.recordEntries; ) {
+      const length = Math.min(distance || 1, MAX_LOOKUPS)
+      const lookups = Array.from({ length }, (_, at) => this.find(TABLE.entry, index + distance + at))
+      await Promise.allSettled(lookups)
+      for (const lookup of lookups) {
+        const record = await lookup
+        if (record !== undefined) return { lastIndex: index + distance, record }
+        distance += 1
+      }
     }
     throw this.wrong(TABLE.entry, index, 'it is missing')
   }

@@ -50,6 +50,23 @@ describe('truncation', () => {
     expect(await store.read(1, ALL, ALL)).toEqual(expected)
   })
 
+  test('a truncation at the start of a full batch record takes few turns of the event loop', async () => {
+    const { database, store, keys } = await filled([commands(1, 256, 1)])
+    const get = database.get.bind(database)
+    let turns = 0
+    let turn: Promise<unknown> | undefined
+    database.get = async (key) => {
+      await (turn ??= new Promise(setImmediate).then(() => {
+        turns += 1
+        turn = undefined
+      }))
+      return await get(key)
+    }
+    await store.write({ entries: commands(2, 3, 2) })
+    expect(await keys()).toEqual([1, 3])
+    expect(turns).toBeLessThan(16)
+  })
+
   test('a truncation inside a batch record whose write fails leaves the record whole', async () => {
     const { database, store } = await filled()
     database.failure = { call: 'write', error: new Error('IO error') }
