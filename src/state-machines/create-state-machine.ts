@@ -3,7 +3,7 @@
 import { msgpackCodec } from '../codec/msgpack.js'
 import { RaftError } from '../errors.js'
 import type { ApplyContext, StateMachine } from '../interfaces/state-machine.js'
-import { readAll, snapshotChunks } from '../node/platform/snapshot-chunks.js'
+import { chunksOf, readAll } from '../node/platform/snapshot-chunks.js'
 import { ORIGIN, type Origin } from '../node/platform/machine-tree.js'
 import { checkFunction, checkKeys, isOptions, refuse, show } from '../option-checks.js'
 import { isPlainObject, joined } from '../values.js'
@@ -92,7 +92,7 @@ export function createStateMachine<State extends object, Command, Result>(
   const machine: PlainStateMachine<State, Command, Result> = {
     state,
     apply: (command, context) => apply(state, command, context),
-    snapshot: () => snapshotChunks(encode(state, 'state', fields)),
+    snapshot: () => chunksOf(encode(state, 'state', fields)),
     async restore(chunks) {
       const stored = decode(await readAll(chunks), state)
       const isCurrent = stored.fields.length === fields.length && fields.every((key, at) => key === stored.fields[at])

@@ -11,9 +11,14 @@ const MAX_ITEM_BYTES = 64
 /** Type bytes of the MessagePack specification. Those that start with FIX also hold a length. */
 const FIXARRAY = 0x90
 const FIXSTR = 0xa0
+const NIL = 0xc0
+const FALSE = 0xc2
+const TRUE = 0xc3
 const FLOAT_64 = 0xcb
 const UINT_8 = 0xcc
 const UINT_16 = 0xcd
+const INT_8 = 0xd0
+const INT_16 = 0xd1
 const STR_8 = 0xd9
 const ARRAY_16 = 0xdc
 
@@ -27,20 +32,21 @@ export class MsgpackWriter {
     else writeWide(this.#reserve(), ARRAY_16, length)
   }
 
-  /** Writes an unsigned 32-bit integer. */
-  uint(value: number): void {
+  /** Writes a signed or unsigned 32-bit integer. */
+  int(value: number): void {
     const piece = this.#reserve()
-    if (value >= 0x100) return writeWide(piece, UINT_16, value)
-    if (value >= 0x80) piece.uint8(UINT_8)
+    if (value >= 0x100 || value < -0x80) return writeWide(piece, value < 0 ? INT_16 : UINT_16, value)
+    if (value >= 0x80 || value < -0x20) piece.uint8(value < 0 ? INT_8 : UINT_8)
     piece.uint8(value)
   }
 
-  /** Writes a short ASCII string, or a number other than -0 and the negative 32-bit integers. False for anything else. */
+  /** Writes null, a boolean, a number or a short ASCII string. False for anything else. */
   tryValue(value: unknown): boolean {
     if (typeof value === 'string') return tryShortAscii(this.#reserve(), value)
-    if (typeof value !== 'number') return false
-    if (Object.is(value, value >>> 0)) this.uint(value)
-    else if (value === (value | 0)) return false
+    if (value === null) this.#reserve().uint8(NIL)
+    else if (typeof value === 'boolean') this.#reserve().uint8(value ? TRUE : FALSE)
+    else if (typeof value !== 'number') return false
+    else if (Object.is(value, value < 0 ? value | 0 : value >>> 0)) this.int(value)
     else {
       const piece = this.#reserve()
       piece.uint8(FLOAT_64)
@@ -72,8 +78,9 @@ export class MsgpackWriter {
 
 /** @param type - the type byte for a number of 16 bits; that for 32 bits follows it */
 function writeWide(piece: ByteWriter, type: number, value: number): void {
-  piece.uint8(value < 0x1_0000 ? type : type + 1)
-  if (value < 0x1_0000) piece.uint16(value)
+  const isShort = value >= -0x8000 && value < 0x1_0000
+  piece.uint8(isShort ? type : type + 1)
+  if (isShort) piece.uint16(value)
   else piece.uint32(value)
 }
 

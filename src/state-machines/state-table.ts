@@ -59,8 +59,8 @@ export function encodeTable(state: object, name: string, positions?: Map<object,
       positions?.set(value, positionIn(holder, at))
     }
     rows.array(2)
-    rows.uint(TAGS.object)
-    rows.uint(rowNumber)
+    rows.int(TAGS.object)
+    rows.int(rowNumber)
   }
 
   // The map grows during the loop. Unlike recursion, this can't overflow the stack on a long chain of objects.
@@ -70,7 +70,7 @@ export function encodeTable(state: object, name: string, positions?: Map<object,
     if (problem !== null) fail(positions?.get(value), problem)
     const contents = isBinary(kind) ? [value] : contentsOf(value, kind)
     rows.array(1 + contents.length)
-    rows.uint(KINDS.indexOf(kind))
+    rows.int(KINDS.indexOf(kind))
     if (isBinary(kind)) rows.value(value)
     else for (let at = 0; at < contents.length; at++) writeCell(contents[at], value, at)
   }

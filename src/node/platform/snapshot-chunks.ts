@@ -10,7 +10,7 @@ export const SNAPSHOT_CHUNK_BYTES: number = 64 * 1024
  * is applied, because the bytes may be the live state or a reused buffer, and are copied now.
  */
 export function snapshotChunks(snapshot: SnapshotData): AsyncIterable<Uint8Array> {
-  return isBytes(snapshot) ? split(new Uint8Array(snapshot)) : snapshot
+  return isBytes(snapshot) ? chunksOf(new Uint8Array(snapshot)) : snapshot
 }
 
 /** Concatenates the chunks. Each is copied when it arrives, because its source may reuse the buffer. */
@@ -20,6 +20,7 @@ export async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<Uint8A
   return joined(pieces)
 }
 
-async function* split(bytes: Uint8Array): AsyncGenerator<Uint8Array, void> {
+/** Splits bytes that never change, without a copy. */
+export async function* chunksOf(bytes: Uint8Array): AsyncGenerator<Uint8Array, void> {
   for (let at = 0; at < bytes.length; at += SNAPSHOT_CHUNK_BYTES) yield bytes.subarray(at, at + SNAPSHOT_CHUNK_BYTES)
 }

@@ -5,6 +5,8 @@ import { isDeepStrictEqual } from 'node:util'
 import { expect, it } from 'vitest'
 import { createStateMachine, msgpackCodec, type SnapshotMeta } from '../../../src/index.js'
 import { readAll, snapshotChunks } from '../../../src/node/platform/snapshot-chunks.js'
+import { MsgpackWriter } from '../../../src/state-machines/msgpack-writer.js'
+import { joined } from '../../../src/values.js'
 import { randomState } from '../../support/random-state.js'
 import { SEED } from '../../support/seed.js'
 
@@ -84,4 +86,17 @@ it('a snapshot encodes strings of every length up to 70 and numbers of every wid
     [2, ...value],
   ]
   expect(hexOf(await snapshotOf(value))).toBe(hexOf(msgpackCodec.encode(['helios-raft/state/1', ['value'], table])))
+})
+
+it.each([null, true, false, -1, -33, -129, -(2 ** 31), -0])('%s is written without a call of the codec', (value) => {
+  const writer = new MsgpackWriter()
+  expect(writer.tryValue(value)).toBe(true)
+  expect(hexOf(joined(writer.pieces()))).toBe(hexOf(msgpackCodec.encode(value)))
+})
+
+it.each([62, 63, 64])('a string of %i characters is written whole into a piece with the least space', (length) => {
+  const text = 'x'.repeat(length)
+  const writer = new MsgpackWriter()
+  if (!writer.tryValue(text)) writer.value(text)
+  expect(hexOf(joined(writer.pieces()))).toBe(hexOf(msgpackCodec.encode(text)))
 })
