@@ -55,7 +55,7 @@ const TABLES_PER_BUFFER = 2
  */
 const MAX_TABLE_BYTES = 8 * 1024 * 1024
 /** Total size of the tables that each start verifies. A larger table would never be verified. */
-const VERIFIED_BYTES = 12 * 1024 * 1024
+const VERIFIED_BYTES = 14 * 1024 * 1024
 
 /** A LevelDatabase stored in `<location>/log`. */
 export class LevelDirectory implements OwnDatabase {

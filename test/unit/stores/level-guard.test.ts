@@ -64,6 +64,22 @@ describe('a cleanly closed LevelDB log', () => {
     await expectDamage(directory, table, 'it is missing')
   })
 
+  test('a start verifies a table that holds a full write buffer and a command of 3 MiB', { tags: 'slow' }, async () => {
+    const { logStore } = levelStorage({ directory: root })
+    await logStore.open()
+    await logStore.write({ entries: commands(1, 13, 1).map((entry) => ({ ...entry, data: randomBytes(2 ** 20) })) })
+    await logStore.close()
+    // Opening moves the journal into a table.
+    await logStore.open()
+    await logStore.close()
+    const [oldest] = (await readdir(join(root, 'log'))).filter((name) => name.endsWith('.ldb')).sort()
+    const table = join(root, 'log', oldest!)
+    const bytes = await readFile(table)
+    bytes.writeUInt8(bytes.readUInt8(6_000_000) ^ 1, 6_000_000)
+    await writeFile(table, bytes)
+    await expectDamage(root, table, 'fails its checksum')
+  })
+
   test('corruption in the last write of a cleanly closed log is detected (H81)', async () => {
     const directory = await closedLog(1)
     const journal = await newest(directory, /\.log$/)
