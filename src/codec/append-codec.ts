@@ -4,7 +4,7 @@
 // error. Browser-compatible.
 import type { AppendEntries, AppendEntriesResponse } from '../core/messages.js'
 import type { LogEntry } from '../core/types.js'
-import { ENTRY_TYPES, entryOverheadBytes, MAX_ENTRIES_PER_MESSAGE, putEntry, putEntryHeader } from './entries-field.js'
+import { ENTRY_TYPES, entryOverheadBytes, MAX_ENTRIES_PER_MESSAGE, putEntry } from './entries-field.js'
 import { float64At, integerAt, isCount, putInteger, putUint32, uint32At } from './integers.js'
 
 /** Returns a buffer of `size` bytes. It may be uninitialized, because the caller overwrites all of it. */
@@ -14,10 +14,8 @@ export type Allocate = (size: number) => Uint8Array<ArrayBuffer>
 const APPEND_HEAD = 0x0105_0000
 const RESPONSE_HEAD = 0x0106_0000
 const COUNT_OFFSET = 48
-const ENTRIES_OFFSET = 52
+export const ENTRIES_OFFSET = 52
 const RESPONSE_BYTES = 49
-/** The average payload from which two more pieces per entry cost less than a copy. */
-const MIN_SCATTERED_BYTES = 4096
 const OUTCOMES = ['success', 'mismatch', 'busy'] as const
 
 /** Encodes an AppendEntries. Returns null unless its entries are contiguous and none is a configuration entry. */
@@ -35,31 +33,8 @@ export function encodeAppend(
   return bytes
 }
 
-/**
- * Like `encodeAppend`, but returns pieces that include the entries' own payloads, without a copy. The first piece has
- * the prefix. Also returns null if the payloads are so small that copying them is cheaper.
- */
-export function scatterAppend(message: AppendEntries, prefixBytes: number, allocate: Allocate): Uint8Array[] | null {
-  const { entries } = message
-  let payloadBytes = 0
-  for (const { data } of entries) payloadBytes += data.length
-  if (payloadBytes <= MIN_SCATTERED_BYTES * entries.length || entries.length > MAX_ENTRIES_PER_MESSAGE) return null
-  if (payloadBytesOf(message) === -1 || message.prevTermTimestamp !== undefined) return null
-  const headers = allocate(prefixBytes + ENTRIES_OFFSET + entries.length * entryOverheadBytes)
-  const pieces: Uint8Array[] = []
-  let start = 0
-  let end = putHead(headers, prefixBytes, message)
-  for (const entry of entries) {
-    end = putEntryHeader(headers, end, entry)
-    pieces.push(headers.subarray(start, end))
-    if (entry.data.length > 0) pieces.push(entry.data)
-    start = end
-  }
-  return pieces
-}
-
 /** Writes the fields before the entries, and returns the offset after them. */
-function putHead(bytes: Uint8Array, at: number, message: AppendEntries): number {
+export function putHead(bytes: Uint8Array, at: number, message: AppendEntries): number {
   putUint32(bytes, at, APPEND_HEAD)
   putUint32(bytes, at + 4, 0)
   putInteger(bytes, at + 8, message.term)
@@ -132,7 +107,14 @@ export function decodeAppendResponse(bytes: Uint8Array): AppendEntriesResponse |
  * Returns the total payload size, or -1 if a field is invalid, the entries are not contiguous, or one is a
  * configuration entry.
  */
-function payloadBytesOf({ term, addedAt, prevLogIndex, prevLogTerm, leaderCommit, entries }: AppendEntries): number {
+export function payloadBytesOf({
+  term,
+  addedAt,
+  prevLogIndex,
+  prevLogTerm,
+  leaderCommit,
+  entries,
+}: AppendEntries): number {
   const areCounts = isCount(term) && isCount(addedAt) && isCount(prevLogIndex) && isCount(prevLogTerm)
   if (!areCounts || !isCount(leaderCommit) || !isCount(prevLogIndex + entries.length)) return -1
   let index = prevLogIndex

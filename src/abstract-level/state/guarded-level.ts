@@ -9,7 +9,7 @@ import type { ReserveOptions } from '../../node/disks/open-context.js'
 import { ensureDirectory } from '../../stores/files/directory.js'
 import { needDescriptors, retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { volumeSpaceOf } from '../../stores/files/space.js'
-import { countOperation } from '../../stores/level/counted-batch.js'
+import { COUNT_KEY, countRecord } from '../../stores/level/counted-batch.js'
 import { DamagedFile, hasDatabase, verifyDatabase } from '../../stores/level/directory-guard.js'
 import { lacksFiles, OPENING_FILES } from '../../stores/level/failures.js'
 import type { VerifiedJournals } from '../../stores/level/journal-content.js'
@@ -200,4 +200,9 @@ async function openVerified(folder: string, verified: VerifiedJournals | null, t
  */
 export function failDamaged(error: unknown): never {
   throw error instanceof DamagedFile ? new RaftError('RAFT_CORRUPTION', `'${error.path}': ${error.reason}`) : error
+}
+
+/** Returns the operation that ends a batch and records its sequence number. */
+function countOperation(number: number): Operation {
+  return { type: 'put', key: String.fromCharCode(...COUNT_KEY), value: countRecord(number) }
 }

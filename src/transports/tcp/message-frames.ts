@@ -1,7 +1,7 @@
 // Encodes outgoing messages as frames. Large entries are not copied, and a leader's followers share one frame, so each
 // payload is checksummed once.
 import { reusableBuffer } from '../../buffers.js'
-import { scatterAppend } from '../../codec/append-codec.js'
+import { scatterAppend } from '../../codec/scatter-append.js'
 import { encodeMessageWithPrefix } from '../../codec/message-codec.js'
 import type { AppendEntries, Message } from '../../core/messages.js'
 import { textOf } from '../../errors.js'
