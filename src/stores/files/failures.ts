@@ -18,8 +18,3 @@ export function refused(place: string, failure: RaftError): RaftError {
   const text = `The log store in ${place} refuses every call because an earlier one failed`
   return new RaftError('RAFT_STORAGE', `${text}: ${failure.message}`, { cause: failure })
 }
-
-/** Builds the error for a call that would change a log that was opened with `readOnly`. */
-export function readOnlyError(place: string, call: string): RaftError {
-  return new RaftError('RAFT_INVARIANT', `${call} was called on a log store that is open read-only (${place}).`)
-}

@@ -15,7 +15,7 @@ import type {
 } from '../../interfaces/log-store.js'
 import { hasCode } from '../../values.js'
 import { directoryOption, fileFailure } from '../files/directory.js'
-import { damaged, readOnlyError, refused } from '../files/failures.js'
+import { damaged, refused } from '../files/failures.js'
 import { shapeCompacted } from '../log-shape.js'
 import { Serial } from '../serial.js'
 import { deferOf } from './deprecated.js'
@@ -291,7 +291,12 @@ export class WalLogStore implements LogStore {
 
   #usable(call: string): Journal {
     if (this.#failure !== null) throw refused(this.#files.place, this.#failure)
-    if (this.#journal !== null && this.#isReadOnly && call !== 'read') throw readOnlyError(this.#files.place, call)
+    if (this.#journal !== null && this.#isReadOnly && call !== 'read') {
+      throw new RaftError(
+        'RAFT_INVARIANT',
+        `${call} was called on a log store that is open read-only (${this.#files.place}).`,
+      )
+    }
     if (this.#journal !== null) return this.#journal
     const text = `${call} was called on a log store that is not open (${this.#files.place}). Call open() first.`
     throw new RaftError('RAFT_STOPPED', text)
