@@ -11,17 +11,17 @@ describe('the cluster profile', () => {
     expect(await runSeed(1n, { profile: 'cluster' })).toMatchObject({ traceHash })
   })
 
-  it('a scheduled job does not run again early when log time jumps ahead (simulation seed 77)', async () => {
-    expect(await runSeed(77n, { profile: 'cluster', bug: 'job-freed-by-jump' })).toMatchObject({
+  it('a scheduled job does not run again early when log time jumps ahead (simulation seed 83)', async () => {
+    expect(await runSeed(83n, { profile: 'cluster', bug: 'job-freed-by-jump' })).toMatchObject({
       check: 'once-in-time',
     })
-    expect(await runSeed(77n, { profile: 'cluster' })).toMatchObject({ violation: null })
+    expect(await runSeed(83n, { profile: 'cluster' })).toMatchObject({ violation: null })
   })
 
   // Each search starts at a seed that is known to find the bug.
   it.each([
     ['job-free-too-early', 'once-in-time', 1n],
-    ['job-freed-by-jump', 'once-in-time', 77n],
+    ['job-freed-by-jump', 'once-in-time', 83n],
     ['silence-too-short', 'one-holder', 12n],
     ['held-without-drift', 'one-holder', 4n],
     ['held-until-timer', 'one-holder', 174n],

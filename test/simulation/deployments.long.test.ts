@@ -44,8 +44,8 @@ describe('the deployments profile', () => {
     expect(await runSeed(seed, { profile: 'deployments' })).toMatchObject({ violation: null })
   })
 
-  it('a stalled voter is replaced although another leader transfers leadership meanwhile (simulation seed 11000007930)', async () => {
-    const { violation, coverage, steps } = await traceSeed(11_000_007_930n, { profile: 'deployments' })
+  it('a stalled voter is replaced although another leader transfers leadership meanwhile (simulation seed 11000019360)', async () => {
+    const { violation, coverage, steps } = await traceSeed(11_000_019_360n, { profile: 'deployments' })
     expect(violation).toBeNull()
     expect(coverage).toMatchObject({ 'deployments.hungApply': 1, 'deployments.stalledReplaced': 1 })
     const stall = steps.find(({ step }) => step === 'applyStalled')!
