@@ -57,7 +57,7 @@ export class CatchUpWindow {
   /** Another message may be sent while fewer bytes are in flight. */
   sizeBytes: number
   /** Maximum payload of the next message. */
-  messageBytes: number = MIN_BYTES
+  messageBytes: number
   /** The latest time to an acknowledgement, in ms. */
   roundTripMs: number = Number.POSITIVE_INFINITY
   readonly #context: CatchUpContext
@@ -76,6 +76,7 @@ export class CatchUpWindow {
   constructor(context: CatchUpContext, initialBytes: number) {
     this.#context = context
     this.sizeBytes = initialBytes
+    this.messageBytes = initialBytes / 2
   }
 
   get inflightCount(): number {
