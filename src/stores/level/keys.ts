@@ -2,6 +2,9 @@
 // Changing a number here changes the format: raise SCHEMA_VERSION in records.ts.
 import type { LogIndex } from '../../core/types.js'
 
+/** Key of a write's sequence number. Sorts before every key of the log. */
+export const COUNT_KEY: Uint8Array<ArrayBuffer> = Uint8Array.of(0)
+
 /** Table prefixes, stored in the first byte of a key. */
 export const TABLE: {
   readonly meta: 1

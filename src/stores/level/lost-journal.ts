@@ -6,8 +6,8 @@ import type { Level } from 'level'
 import { hasCode } from '../../values.js'
 import { readSome } from '../files/file-calls.js'
 import { openWithoutReserve } from '../files/open-file.js'
-import { COUNT_KEY } from './counted-batch.js'
 import { BYTES, type LevelDatabase } from './database.js'
+import { COUNT_KEY } from './keys.js'
 
 /** This many bytes are never all zero at the start of a journal, or at the end of a durable write. */
 const PROBE_BYTES = 16

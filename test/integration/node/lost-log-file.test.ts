@@ -1,6 +1,6 @@
 // Another program destroys the log files of all members together, on real directories.
-import { cpSync, existsSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { copyFileSync, existsSync, mkdirSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { type Logger, MemoryNetwork, RaftNode, type RaftNodeOptions } from 'helios-raft'
 import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'
 import { levelStorage } from 'helios-raft/level'
@@ -58,10 +58,19 @@ async function start<Machine extends object>(
 /** Returns a copy of running members' directories, which is what a crash of all of them would leave. */
 function afterCrash(root: string): string {
   const copy = tempDirectory('helios-crashed-')
-  // Leave out the locks, whose owner is still alive.
-  const filter = (path: string) => !/^(owner|lock)-/.test(basename(path))
-  cpSync(root, copy, { recursive: true, filter })
+  copyFolder(root, copy)
   return copy
+}
+
+/** Copies synchronously, so that the running nodes change nothing meanwhile. */
+function copyFolder(from: string, to: string): void {
+  mkdirSync(to, { recursive: true })
+  for (const entry of readdirSync(from, { withFileTypes: true })) {
+    // Leave out the locks, whose owner is still alive.
+    if (/^(owner|lock)-/.test(entry.name)) continue
+    const copy = entry.isDirectory() ? copyFolder : copyFileSync
+    copy(join(from, entry.name), join(to, entry.name))
+  }
 }
 
 /** Whether the node has warned, and has taken the snapshot that the warning names, if any. */
