@@ -76,7 +76,7 @@ export class CatchUpWindow {
   constructor(context: CatchUpContext, initialBytes: number) {
     this.#context = context
     this.sizeBytes = initialBytes
-    this.messageBytes = initialBytes / 2
+    this.messageBytes = Math.max(MIN_BYTES, initialBytes / 4)
   }
 
   get inflightCount(): number {
