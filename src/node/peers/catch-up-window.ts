@@ -4,6 +4,7 @@
 //
 // Like BBR, it estimates the peer's rate from the fastest delivery, and its latency from the shortest round trip, so
 // jitter or a retransmission doesn't shrink the window. Every few seconds, it drains the queue and measures again.
+import { messageOverheadBytes } from '../../codec/message-codec.js'
 import type { Clock } from '../../interfaces/clock.js'
 
 /** Number of messages into which a window is divided at most. Several keep the link busy without long bursts. */
@@ -76,7 +77,8 @@ export class CatchUpWindow {
   constructor(context: CatchUpContext, initialBytes: number) {
     this.#context = context
     this.sizeBytes = initialBytes
-    this.messageBytes = Math.max(MIN_BYTES, initialBytes / 4)
+    // Two messages fit with their headers. Smaller ones would split a short backlog.
+    this.messageBytes = Math.max(MIN_BYTES, initialBytes / 2 - messageOverheadBytes)
   }
 
   get inflightCount(): number {
