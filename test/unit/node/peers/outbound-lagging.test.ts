@@ -41,7 +41,7 @@ describe('Outbound with a lagging peer', () => {
     { rule: 'one read of 512 entries at a time on a LAN', roundTripMs: 2, growth: 1, count: 512 },
     { rule: 'twice as many entries as the log grew', roundTripMs: 2, growth: 1_000, count: 2_000 },
     { rule: 'more entries at a time over a long round trip', roundTripMs: 60, growth: 1, count: 2_560 },
-    { rule: 'the whole backlog if the log stands still', roundTripMs: 2, growth: 0, count: 4_000 },
+    { rule: 'the whole backlog if no writes arrive', roundTripMs: 2, growth: 0, count: 4_000 },
   ])('new writes take precedence over a lagging follower, which gets $rule', async ({ roundTripMs, growth, count }) => {
     const { outbound, state, store, cache, clock, appends, acknowledge } = await leader({}, 21)
     cache.append([entry(10_000, 5, 1)])
