@@ -3,10 +3,14 @@
 import type { Core } from './core.js'
 import type { Progress } from './progress.js'
 
+/** How often lost entries are resent at once. Further attempts wait for a heartbeat. */
+const IMMEDIATE_RESENDS = 4
+
 /** Marks the peer as not stuck: entries reach it, or it needs none. */
 export function clearStuck(progress: Progress): void {
   progress.stuckSince = null
   progress.lostAt = null
+  progress.resends = 0
 }
 
 /**
@@ -15,6 +19,12 @@ export function clearStuck(progress: Progress): void {
  */
 export function recordLoss({ state }: Core, progress: Progress): void {
   if (progress.stuckSince !== null) progress.lostAt = state.now
+}
+
+/** Counts a resend of lost entries, and returns whether it must wait, because the link may keep losing them. */
+export function shouldDelayResend(progress: Progress): boolean {
+  progress.resends = (progress.resends ?? 0) + 1
+  return progress.resends > IMMEDIATE_RESENDS
 }
 
 /**

@@ -77,6 +77,7 @@ export function normalizeTime(state: CoreState, keeps: KeptTimes): void {
     progress.busyAt = Number.NEGATIVE_INFINITY
     progress.stuckSince = null
     progress.lostAt = null
+    progress.resends = 0
     progress.contactAt = null
     const hasAnswered = keeps.echoes && progress.peerSentMs >= 0
     progress.confirmedAt = hasAnswered ? NOW : Number.NEGATIVE_INFINITY

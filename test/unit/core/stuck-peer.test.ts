@@ -119,6 +119,39 @@ describe('peersWithoutEntries', () => {
   )
 })
 
+describe('a link that keeps losing the first message of a backlog', () => {
+  /** Lets c reject the second message and accept the probe, until the leader pauses. Returns the number of resends. */
+  function loseUntilPause(leader: Leader): number {
+    const progress = leader.state.progress.get('c')!
+    for (let resends = 0; resends < 100; resends++) {
+      const sentBefore = leader.sent.length
+      const { matchIndex } = progress
+      leader.acknowledge('c', matchIndex + 1, { outcome: 'mismatch', hintIndex: matchIndex, hintTerm: 1 })
+      if (leader.sent.length === sentBefore) return resends
+      leader.acknowledge('c', matchIndex)
+    }
+    return Number.POSITIVE_INFINITY
+  }
+
+  it('the leader resends lost entries four times at once, and then once per heartbeat', () => {
+    const leader = new Leader()
+    leader.propose('2', '3', '4')
+    expect(loseUntilPause(leader)).toBe(4)
+    leader.advance(10)
+    expect(leader.sent.findLast(({ to }) => to === 'c')?.message).toMatchObject({ entries: { length: 3 } })
+    leader.acknowledge('c', 1)
+    expect(loseUntilPause(leader)).toBe(0)
+  })
+
+  it('the leader resends lost entries at once again after the follower has acknowledged one', () => {
+    const leader = new Leader()
+    leader.propose('2', '3', '4')
+    loseUntilPause(leader)
+    leader.acknowledge('c', 2)
+    expect(loseUntilPause(leader)).toBe(4)
+  })
+})
+
 describe('a leader that cannot commit', () => {
   function escapeAgain(leader: Leader): void {
     leader.advance(1_000)

@@ -137,6 +137,19 @@ describe('a process that makes no progress', () => {
     },
   )
 
+  it('a follower whose link loses only the first message of a long backlog is replaced, and later catches up', async () => {
+    await sim.bootstrap(['a', 'b', 'c'], faulty)
+    await sim.add('spare', faulty('spare'))
+    const [id = ''] = sim.followers
+    await inject(id, 'link')
+
+    for (let count = 0; count < 100; count++) await sim.settled(sim.leader.state('app').propose('x'.repeat(500)))
+
+    await sim.until(() => sim.voters.includes('spare') && !sim.voters.includes(id))
+    faults.clear()
+    await sim.until(() => sim.of(id).health().ready)
+  })
+
   it('a follower that still applies entries, but is far behind, loses its lead() role and is listed as missing in health()', async () => {
     await sim.bootstrap(['a', 'b', 'c'], faulty)
     const [id = ''] = sim.followers
