@@ -111,6 +111,15 @@ describe('a leave that keeps the majority', () => {
     expect(sim.members).toEqual(['a'])
   })
 
+  it.each(['a', 'c'])('with shrinkOnClose, the last voter takes writes after %s leaves while b closes', async (id) => {
+    await ledByA('abc', () => ({ shrinkOnClose: true }))
+    await Promise.all([sim.close(id, LEAVE), sim.close('b')])
+    const staying = id === 'a' ? 'c' : 'a'
+    await write(staying)
+    expect(sim.voters).toEqual([staying])
+    expect(sim.members).not.toContain(id)
+  })
+
   it.each(['hangs', 'is full'])('a voter whose own disk %s leaves', async (fault) => {
     const storage = memoryStorage()
     let freeBytes = 50e9
