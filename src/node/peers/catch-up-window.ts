@@ -109,16 +109,14 @@ export class CatchUpWindow {
     // Growth must allow one more message, however long each takes.
     const growthMs = Math.max(this.#messageMs, Math.min(this.#latencyMs, GROWTH_QUEUE_MS))
     // Each peer takes the others' queues for latency, so they share one queue, and drain it further.
-    const queueMs = QUEUE_MS + (isGrowing ? growthMs : 0)
-    const linkBytes = isDraining
-      ? (DRAIN_WINDOW_SHARE * latestRate * this.#latencyMs) / countPeers()
-      : rate * this.#latencyMs + Math.min(QUEUE_BYTES, (rate * queueMs) / countPeers())
+    const queueMs = isDraining ? 0 : QUEUE_MS + (isGrowing ? growthMs : 0)
+    const linkBytes = (isDraining ? (DRAIN_WINDOW_SHARE * latestRate) / countPeers() : rate) * this.#latencyMs
     // Messages that are acknowledged together waited for a busy process or a disk, not for the link.
-    const batchBytes = earlierCount * this.messageBytes
+    const queueBytes = (rate * queueMs) / countPeers() + earlierCount * this.messageBytes
     // Writes may fill the link by themselves. The peer must gain on the log all the same.
     const neededBytes = MIN_GAIN * (appendedBytes() - Math.min(sent.appendedBytes, this.#appendedAtAnswer))
     this.#appendedAtAnswer = appendedBytes()
-    const allowedBytes = Math.min(MAX_GROWTH * sent.inflightBytes, linkBytes + batchBytes)
+    const allowedBytes = Math.min(MAX_GROWTH * sent.inflightBytes, linkBytes + Math.min(QUEUE_BYTES, queueBytes))
     this.sizeBytes = Math.floor(Math.max(MIN_BYTES, neededBytes, allowedBytes))
 
     // If each message takes a fixed time, as with a slow store, only larger ones raise the rate. If it doesn't, a
