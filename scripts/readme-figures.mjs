@@ -14,6 +14,7 @@ const PEERS = { dragonboat: 'dragonboat', 'hashicorp-wal': 'hashicorp/raft' }
 const DEFAULT_CODEC = { 'helios-wal-msgpack': '`walStorage`', 'helios-level-msgpack': '`levelStorage`' }
 const WRITERS = {
   ...DEFAULT_CODEC,
+  'helios-wal-old-space': '`walStorage`, with `node --initial-old-space-size=128`',
   'helios-wal': '`walStorage`, `bytesCodec`',
   'helios-level': '`levelStorage`, `bytesCodec`',
   dragonboat: 'dragonboat, Tan',

@@ -45,6 +45,8 @@ export interface ClusterOptions {
   readonly protection?: Protection
   /** Additional environment variables of the nodes' processes. */
   readonly env?: NodeJS.ProcessEnv
+  /** Additional Node.js flags of the nodes' processes. */
+  readonly nodeFlags?: readonly string[]
 }
 
 interface NodeHandle {
@@ -258,7 +260,7 @@ export class Cluster implements AsyncDisposable {
       takesSnapshots,
       largestCommandBytes,
     }
-    return new Child(setup, undefined, [], this.#options.env)
+    return new Child(setup, undefined, this.#options.nodeFlags, this.#options.env)
   }
 
   async #listen(): Promise<void> {

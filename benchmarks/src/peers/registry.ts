@@ -21,6 +21,9 @@ const WHERE_TO_GET = {
   'redis-benchmark': 'the Debian package redis-tools',
 }
 
+/** The flag that the tuning guide recommends for large commands. */
+const OLD_SPACE_FLAG = '--initial-old-space-size=128'
+
 interface Entry {
   readonly tools: readonly Tool[]
   readonly start: (place: SystemOptions & { readonly checkout: string }) => Promise<System>
@@ -36,6 +39,10 @@ const ENTRIES: { readonly [N in SystemName]: Entry } = {
   'helios-level': { tools: [], start: (place) => startHelios({ ...place, store: 'level' }) },
   'helios-wal': { tools: [], start: (place) => startHelios({ ...place, store: 'wal' }) },
   'helios-wal-msgpack': { tools: [], start: (place) => startHelios({ ...place, store: 'wal', codec: 'msgpackCodec' }) },
+  'helios-wal-old-space': {
+    tools: [],
+    start: (place) => startHelios({ ...place, store: 'wal', codec: 'msgpackCodec', nodeFlags: [OLD_SPACE_FLAG] }),
+  },
   'helios-level-msgpack': {
     tools: [],
     start: (place) => startHelios({ ...place, store: 'level', codec: 'msgpackCodec' }),

@@ -51,6 +51,8 @@ it('the README compares both stores with the fastest peer of each load, and show
     ['dragonboat', 'propose-at-1024', 1_000],
     ['helios-wal-msgpack', 'propose-at-1024-16KiB', 600],
     ['dragonboat', 'propose-at-1024-16KiB', 1_000],
+    // The README ignores figures that need a flag.
+    ['helios-wal-old-space', 'propose-at-1024-16KiB', 500],
     ['helios-wal-msgpack', 'propose-at-1', 400],
     ['helios-level-msgpack', 'propose-at-1', 200],
     ['dragonboat', 'propose-at-1', 250],
