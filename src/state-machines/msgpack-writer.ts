@@ -5,8 +5,10 @@ import { ByteWriter } from '../codec/binary.js'
 import { encodeTemporarily } from '../codec/msgpack.js'
 
 const PIECE_BYTES = 64 * 1024
-/** Enough for any item but those of the codec, whose native UTF-8 encoder is faster for longer strings. */
-const MAX_ITEM_BYTES = 64
+/** The codec's native UTF-8 encoder is faster for longer strings. */
+const MAX_STRING_LENGTH = 62
+/** Enough for any item but those of the codec. */
+const MAX_ITEM_BYTES = 2 + 3 * MAX_STRING_LENGTH
 
 /** Type bytes of the MessagePack specification. Those that start with FIX also hold a length. */
 const FIXARRAY = 0x90
@@ -40,9 +42,9 @@ export class MsgpackWriter {
     piece.uint8(value)
   }
 
-  /** Writes null, a boolean, a number or a short ASCII string. False for anything else. */
+  /** Writes null, a boolean, a number or most short strings. False for anything else. */
   tryValue(value: unknown): boolean {
-    if (typeof value === 'string') return tryShortAscii(this.#reserve(), value)
+    if (typeof value === 'string') return tryShortString(this.#reserve(), value)
     if (value === null) this.#reserve().uint8(NIL)
     else if (typeof value === 'boolean') this.#reserve().uint8(value ? TRUE : FALSE)
     else if (typeof value !== 'number') return false
@@ -84,18 +86,22 @@ function writeWide(piece: ByteWriter, type: number, value: number): void {
   else piece.uint32(value)
 }
 
-function tryShortAscii(piece: ByteWriter, text: string): boolean {
-  const { length } = text
-  if (length + 2 > MAX_ITEM_BYTES) return false
-  const { bytes } = piece
-  let end = piece.offset
-  if (length >= 32) bytes[end++] = STR_8
-  bytes[end++] = length < 32 ? FIXSTR + length : length
-  for (let at = 0; at < length; at++) {
+function tryShortString(piece: ByteWriter, text: string): boolean {
+  if (text.length > MAX_STRING_LENGTH) return false
+  const { bytes, offset } = piece
+  let end = offset + 1
+  for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
-    if (code >= 0x80) return false
-    bytes[end++] = code
+    // Surrogates and U+FEFF need further checks.
+    if (code >= 0xd800) return false
+    if (code >= 0x800) bytes[end++] = 0xe0 | (code >> 12)
+    if (code >= 0x80) bytes[end++] = (code < 0x800 ? 0xc0 : 0x80) | ((code >> 6) & 0x3f)
+    bytes[end++] = code < 0x80 ? code : 0x80 | (code & 0x3f)
   }
+  const size = end - offset - 1
+  if (size >= 32) bytes.copyWithin(offset + 2, offset + 1, end++)
+  piece.uint8(size < 32 ? FIXSTR + size : STR_8)
+  if (size >= 32) piece.uint8(size)
   piece.offset = end
   return true
 }
