@@ -99,10 +99,13 @@ function tryShortString(piece: ByteWriter, text: string): boolean {
     bytes[end++] = code < 0x80 ? code : 0x80 | (code & 0x3f)
   }
   const size = end - offset - 1
-  if (size >= 32) bytes.copyWithin(offset + 2, offset + 1, end++)
-  piece.uint8(size < 32 ? FIXSTR + size : STR_8)
-  if (size >= 32) piece.uint8(size)
-  piece.offset = end
+  if (size < 32) piece.uint8(FIXSTR + size)
+  else {
+    bytes.copyWithin(offset + 2, offset + 1, end)
+    piece.uint8(STR_8)
+    piece.uint8(size)
+  }
+  piece.offset += size
   return true
 }
 
