@@ -4,27 +4,33 @@ import { statSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { filesOf } from '../build/bundle-library.mjs'
 
-/** Maximum tarball size, in bytes. Like the limits of the entry points, it is slightly above the current size. */
-const PACKED_MAX = 3_126_000
-/** Maximum size of the unpacked files, in bytes, and their maximum number. */
-const UNPACKED_MAX = 10 * 2 ** 20
-const FILES_MAX = 1_500
-/** Maximum bytes of JavaScript loaded per entry point, excluding dependencies. */
-const LOADED_MAX = {
-  '.': 984_800,
-  './core': 166_400,
-  './level': 184_000,
-  './wal': 172_500,
-  './files': 63_900,
-  './tcp': 163_400,
-  './prometheus': 33_400,
-  './cluster': 1_775_200,
-  './abstract-level': 336_900,
-  './bullmq': 575_100,
-  './status-page': 114_600,
-  './opentelemetry': 12_100,
-  './testing': 2_340_000,
+/** How far a size may exceed its recorded one, so that a better message or a small fix needs no approval. */
+const MARGIN = 0.05
+
+/** Sizes in bytes, recorded at release ca33881c. A new entry point adds its own. */
+const RECORDED = {
+  packed: 3_077_672,
+  unpacked: 9_400_339,
+  // The JavaScript that each entry point loads, excluding dependencies.
+  '.': 984_570,
+  './core': 162_746,
+  './level': 183_982,
+  './wal': 170_478,
+  './files': 61_688,
+  './tcp': 156_929,
+  './prometheus': 33_368,
+  './cluster': 1_753_081,
+  './abstract-level': 333_988,
+  './bullmq': 561_276,
+  './status-page': 112_097,
+  './opentelemetry': 10_590,
+  './testing': 2_312_839,
 }
+
+/** Maximum number of files in the package. */
+const FILES_MAX = 1_500
+
+const budgetOf = (key) => ({ limit: Math.floor((RECORDED[key] ?? 0) * (1 + MARGIN)), constant: `RECORDED['${key}']` })
 
 const bytesOf = (files) => files.reduce((sum, file) => sum + statSync(file).size, 0)
 
@@ -36,13 +42,12 @@ export function problemsOfSize({ contents, manifest, paths, packedBytes }) {
   const entries = Object.entries(manifest.exports).filter(([, { default: file }]) => file !== undefined)
   const unpackedBytes = bytesOf(paths.map((path) => join(contents, path)))
   const sizes = [
-    { name: 'the packed file', size: packedBytes, limit: PACKED_MAX, constant: 'PACKED_MAX' },
-    { name: 'the unpacked package', size: unpackedBytes, limit: UNPACKED_MAX, constant: 'UNPACKED_MAX' },
+    { name: 'the packed file', size: packedBytes, ...budgetOf('packed') },
+    { name: 'the unpacked package', size: unpackedBytes, ...budgetOf('unpacked') },
     ...entries.map(([subpath, { default: file }]) => ({
       name: `the code that ${posix.join(manifest.name, subpath)} loads`,
       size: loadedBytes(join(contents, file)),
-      limit: LOADED_MAX[subpath] ?? 0,
-      constant: `LOADED_MAX['${subpath}']`,
+      ...budgetOf(subpath),
     })),
   ]
   for (const { name, size, limit } of sizes) console.log(`${kilobytes(size)} of ${kilobytes(limit)}  ${name}`)

@@ -65,8 +65,18 @@ it('an exceeded size budget is reported with its excess and the constant that se
   // An entry point without a limit has a budget of 0.
   const manifest = { name: 'helios-raft', exports: { './core': { default: 'new.js' }, './new': { default: 'new.js' } } }
   expect(problemsOfSize({ contents, manifest, paths: ['new.js'], packedBytes: 1e9 })).toEqual([
-    expect.stringMatching(/^the packed file has 1000000000 bytes, \d+ above its budget of \d+\..* PACKED_MAX in /),
+    expect.stringMatching(
+      /^the packed file has 1000000000 bytes, \d+ above its budget of \d+\..* RECORDED\['packed'\] /,
+    ),
     'the code that helios-raft/new loads has 10 bytes, 10 above its budget of 0. Make it smaller: ' +
-      "raising LOADED_MAX['./new'] in scripts/release/package-size.mjs needs a maintainer's approval.",
+      "raising RECORDED['./new'] in scripts/release/package-size.mjs needs a maintainer's approval.",
   ])
+})
+
+it('the packed file may exceed its recorded size by 5 %, and by no byte more', () => {
+  const log = vi.spyOn(console, 'log').mockImplementation(() => {})
+  onTestFinished(() => log.mockRestore())
+  const problemsAt = (packedBytes: number) => problemsOfSize({ manifest: { exports: {} }, paths: [], packedBytes })
+  expect(problemsAt(3_231_555)).toEqual([])
+  expect(problemsAt(3_231_556)).toHaveLength(1)
 })
