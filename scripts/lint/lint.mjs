@@ -1,5 +1,5 @@
-// `npm run lint`: runs the linters, and checks the budgets and the generated files. Exits with 1 if any check fails,
-// after running all of them. Needs all projects built.
+// `npm run lint`: runs the linters, and checks the format, the budgets and the generated files. Exits with 1 if any
+// check fails, after running all of them. Needs all projects built.
 import { GENERATED_PAGES } from '../docs/generated-pages.mjs'
 import { runChecks } from './run-checks.mjs'
 
@@ -13,6 +13,7 @@ const CHECKS = {
   oxlint: ['oxlint', '--type-aware'],
   knip: ['knip'],
   'API reports': ['node', 'scripts/release/api-report.mjs', '--check'],
+  format: ['biome', 'format', '.'],
   'token budget': ['node', 'scripts/lint/token-budget.mjs'],
   ...GENERATED_PAGES,
 }
