@@ -105,4 +105,5 @@ export const ACCEPTED_DIFFERENCES = {
   '4c4e4d7e': [],
   '692621eb': [],
   '761343a4': [],
+  ca33881c: [],
 }

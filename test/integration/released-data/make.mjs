@@ -4,7 +4,7 @@
 import { cpSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { buildRelease, ROOT } from '../upgrade/release.mjs'
 import { Counts } from './counts.mjs'
@@ -54,6 +54,8 @@ try {
   await first.takeSnapshot()
   await second.takeSnapshot()
   await first.addMember({ id: 'guest', address: 'guest', suffrage: 'learner' })
+  // Concurrent commands share a write, and in a LevelDB log since version 2 also a record.
+  await Promise.all(Array.from({ length: 40 }, (_, by) => first.propose(['concurrent', by])))
   const { result } = await session.propose(['paid', 1000])
   const { index } = await second.propose(['зима ❄', 7])
   await second.waitFor(({ lastApplied }) => lastApplied >= index)
@@ -68,10 +70,10 @@ try {
   const members = ['guest', 'level', 'wal']
   const expected = { counts: counts.all, session: { id: 'payer', openedAt, lastSequence, lastResult: result }, members }
   writeFileSync(join(out, 'expected.json'), `${JSON.stringify(expected, null, 2)}\n`)
-  // Copy while the nodes run, so that the result looks like the disk of a killed process. Sockets are skipped.
-  for (const id of ['wal', 'level']) {
-    cpSync(join(disks, id), join(out, id), { recursive: true, filter: (path) => !statSync(path).isSocket() })
-  }
+  // Copy while the nodes run, so that the result looks like the disk of a killed process. The lock's socket and
+  // owner file are skipped, because they belong to this machine.
+  const isData = (path) => !statSync(path).isSocket() && !basename(path).startsWith('owner-')
+  for (const id of ['wal', 'level']) cpSync(join(disks, id), join(out, id), { recursive: true, filter: isData })
 } finally {
   await Promise.all(nodes.map((node) => node.stop()))
   rmSync(disks, { recursive: true, force: true })

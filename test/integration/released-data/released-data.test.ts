@@ -10,6 +10,7 @@ import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
 import { PacedClock } from '../../support/paced-clock.js'
 import { tempDirectory } from '../../support/temp-directory.js'
+import { countBatchRecordsIn } from '../../tools/src/base/level-formats.js'
 import { Counts } from './counts.mjs'
 
 interface Expected {
@@ -72,6 +73,12 @@ describe.each(readdirSync(RELEASES))('data written by release %s', (release) => 
     expect(value).toEqual(expected.counts)
     await node.stop()
   })
+})
+
+it('the LevelDB log written by release ca33881c has batch records, so the tests above read that format', async () => {
+  const directory = tempDirectory('helios-released-')
+  await cp(join(RELEASES, 'ca33881', 'level'), directory, { recursive: true })
+  expect(await countBatchRecordsIn(directory)).toBeGreaterThan(0)
 })
 
 function open(kind: string, disks: string): RaftStorage {
