@@ -1,6 +1,7 @@
 // Routes membership change requests and their responses. A client may be on the leader, or on another node, which
 // forwards the request and retries until it gets a response. The leader deduplicates by each node's last request.
 // Otherwise a delayed duplicate of a `remove` could remove a node that has since been added again.
+import { awaitedVoters, droppedMember, pendingRefusal } from './awaited-members.js'
 import { findMember } from './configuration.js'
 import { type Core, currentConfiguration } from './core.js'
 import type { ChangeMembershipEvent } from './event.js'
@@ -29,20 +30,29 @@ export function onChangeMembership(core: Core, { id, change: asked, force }: Cha
     beginChange(core, { id, origin: null, boot: 0, asked, force })
   } else if (state.leaderId === null) {
     output.changes.push({ type: 'retry', id })
-  } else if (state.forwardedChange !== null) {
-    output.changes.push({ type: 'refused', id, reason: 'pending', problem: '' })
-  } else {
+  } else if (state.forwardedChange === null) {
     state.forwardedChange = { id, asked, force, sentAt: state.now }
     sendChangeToLeader(core, state.leaderId)
+  } else if (droppedMember(state, asked) !== undefined || (force && awaitedVoters(state).length > 0)) {
+    // Only the leader knows whether the earlier change can still be cancelled, so its answer must come first.
+    sendCancellation(core, state.forwardedChange.id)
+    output.changes.push({ type: 'retry', id })
+  } else {
+    output.changes.push(pendingRefusal(state, id))
   }
 }
 
 /** Cancels a membership change that a local client requested. */
 export function onCancelChange(core: Core, id: number): void {
-  const { state, options } = core
+  const { state } = core
   cancelChange(core, id, null)
   if (state.forwardedChange?.id !== id) return
   state.forwardedChange = null
+  sendCancellation(core, id)
+}
+
+function sendCancellation(core: Core, id: number): void {
+  const { state, options } = core
   if (state.leaderId === null) return
   const term = state.currentTerm
   const boot = options.boot
@@ -145,7 +155,8 @@ export function handleMembershipResponse(core: Core, message: MembershipResponse
   const { forwardedChange } = state
   if (forwardedChange === null || message.boot !== options.boot || message.number !== forwardedChange.id) return
   output.changes.push(outcomeOf(message))
-  if (message.outcome !== 'progress') state.forwardedChange = null
+  const awaited = [...new Set(forwardedChange.awaited).add(message.member)]
+  state.forwardedChange = message.outcome === 'progress' ? { ...forwardedChange, awaited } : null
 }
 
 function sendChangeToLeader(core: Core, leader: NodeId): void {

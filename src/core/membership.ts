@@ -5,6 +5,7 @@
 //
 // A second change isn't queued, because it would apply to members that its caller hasn't seen.
 import { assert } from './assert.js'
+import { awaitedMembers, droppedMember, pendingRefusal } from './awaited-members.js'
 import type { Core } from './core.js'
 import { largestConfigurationBytes } from './configuration-codec.js'
 import { withMemberTags } from './member-tags.js'
@@ -62,21 +63,11 @@ export function beginChange(
   if (state.transfer !== null) {
     return respondToChange(core, to, { type: 'refused', id, reason: 'transferring', problem: '' })
   }
-  const removedLearnerId = removedLearner(state.change, asked)
-  if (removedLearnerId !== undefined) endChange(core, 'cancelled', removedLearnerId)
-  // A voter whose restore hangs looks as if it were gaining, so only `force` ends the wait for it.
+  const droppedId = droppedMember(state, asked)
+  if (droppedId !== undefined) endChange(core, 'cancelled', droppedId)
   if (force && state.change?.phase === 'catchingUp' && state.change.confirmation) endChange(core, 'cancelled')
-  if (state.change !== null) return respondToChange(core, to, { type: 'refused', id, reason: 'pending', problem: '' })
+  if (state.change !== null) return respondToChange(core, to, pendingRefusal(state, id))
   state.change = { ...to, asked, force, askedAt: state.now, phase: 'waiting', wanted: [], catchUps: [] }
-}
-
-/**
- * Returns a learner that the pending membership change is waiting for and that the new request (`asked`) removes, if
- * any. This lets an operator remove a learner that may never catch up.
- */
-function removedLearner(change: Change | null, asked: Change['asked']): NodeId | undefined {
-  if (change === null || change.phase !== 'catchingUp' || asked.type !== 'remove') return undefined
-  return change.catchUps.find(({ id }) => asked.members.some((member) => member.id === id))?.id
 }
 
 /** Records that `origin` resent its request, which shows that a client is still waiting for the change. */
@@ -185,12 +176,12 @@ function changeTo(members: readonly Member[]): Change {
   return { ...noRequester, asked, force: false, phase: 'waiting', wanted: [], catchUps: [] }
 }
 
-/** Reports the learners' progress to the node that requested the change. Runs with each scheduled heartbeat. */
+/** Reports the awaited members' progress to the node that requested the change. Runs with each scheduled heartbeat. */
 export function reportCatchUp(core: Core): void {
-  const { change, progress, log } = core.state
+  const { change, progress, log, persistedIndex } = core.state
   if (change === null) return
-  for (const { id: member } of change.catchUps) {
-    const matchIndex = progress.get(member)?.matchIndex ?? 0
+  for (const member of awaitedMembers(core.state)) {
+    const matchIndex = member === core.options.id ? persistedIndex : (progress.get(member)?.matchIndex ?? 0)
     respondToChange(core, change, { type: 'progress', id: change.id, member, matchIndex, lastIndex: log.lastIndex })
   }
 }

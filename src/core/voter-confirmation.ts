@@ -16,6 +16,10 @@ const CONFIRMATION_TIMEOUTS = 2
 /** Factor by which a voter's backlog may grow before the change fails. It allows for bursts of writes. */
 const MAX_BACKLOG_GROWTH = 2
 
+/** The backlog must fall to this share within this many rounds. A smaller gain can't be told from jitter. */
+const SHRUNK_SHARE = 0.9
+const MAX_STEADY_ROUNDS = 10
+
 /** A report of disk space expires after this many election timeouts. */
 export const EXPIRY_TIMEOUTS = 4
 
@@ -46,21 +50,24 @@ export function confirmVoters(core: Core, change: Change): boolean | null {
   }
   if (!voters.some(isGaining)) return false
   // The others must confirm again, because they may die during a long wait. The index stays, so that the wait ends.
-  startRound(core, change, { ...confirmation, isRepeat: true })
+  const awaited = voters.filter((id) => !confirmedVoters.includes(id))
+  startRound(core, change, { ...confirmation, isRepeat: true, awaited })
   return null
 }
 
 /**
  * After a long wait, the voters must also store the entries that were committed meanwhile, or all writes would stall
- * until they have them (H46). That backlog shrinks each time, unless writes outrun a voter.
+ * until they have them (H46). That backlog shrinks each time, unless writes outrun a voter or keep it at a steady lag.
  */
 function confirmBacklog(core: Core, change: Change, last: Confirmation): boolean | null {
   if (!last.isRepeat) return true
   const index = core.state.commitIndex
   const backlog = index - last.index
-  const { firstBacklog = backlog } = last
-  if (backlog > MAX_BACKLOG_GROWTH * firstBacklog) return false
-  startRound(core, change, { index, firstBacklog })
+  const { firstBacklog = backlog, lowMark: mark } = last
+  const hasShrunk = mark === undefined || backlog < SHRUNK_SHARE * mark.backlog
+  const lowMark = hasShrunk ? { backlog, roundsSince: 0 } : { ...mark, roundsSince: mark.roundsSince + 1 }
+  if (backlog > MAX_BACKLOG_GROWTH * firstBacklog || lowMark.roundsSince >= MAX_STEADY_ROUNDS) return false
+  startRound(core, change, { ...last, index, firstBacklog, lowMark, isRepeat: false })
   return null
 }
 

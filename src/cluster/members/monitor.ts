@@ -142,7 +142,9 @@ export class MemberMonitor {
         await ask()
         return
       } catch (error) {
-        if (!isBusy(error)) throw error
+        // Another process's request cancels this change if it removes a voter that this change waits for.
+        const isCancelled = isRaftError(error, 'RAFT_ABORTED') && signal?.aborted !== true
+        if (!isBusy(error) && !isCancelled) throw error
         await this.nextChange(signal)
       }
     }

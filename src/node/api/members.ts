@@ -18,7 +18,8 @@ export interface Members {
    * @param member - its id, the address at which the others reach it, and `suffrage: 'learner'` if it should never vote
    * @throws RaftError RAFT_CONFIGURATION_PENDING (another change is in progress), RAFT_INVALID_CONFIGURATION (no voter would be left, an id
    *   is listed twice, an address is wrong, or too few voters could be reached), RAFT_IDENTITY (the id is a member with a different store),
-   *   RAFT_TIMEOUT (the deadline passed, or the member didn't catch up), RAFT_ABORTED (also if the member was removed in the meantime),
+   *   RAFT_TIMEOUT (the deadline passed, or the member didn't catch up), RAFT_ABORTED (also if another call removes or demotes a member
+   *   that this one waits for),
    *   RAFT_TRANSFERRING, RAFT_INVALID_OPTION, RAFT_NOT_MEMBER, RAFT_STOPPED
    * @example
    * await newNode('d').start()

@@ -8,6 +8,7 @@ import { LAST_JOIN_NUMBER } from '../../core/membership-calls.js'
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { ChangeOutcome } from '../../core/output.js'
 import { isResponsive } from '../../core/progress.js'
+import { isVoter } from '../../core/quorum.js'
 import type { Configuration, LogIndex, NodeId } from '../../core/types.js'
 import { findMember } from '../../core/configuration.js'
 import { RaftError } from '../../errors.js'
@@ -37,6 +38,8 @@ class ChangeCall extends PendingCall<Configuration> {
   /** Id of the last event submitted to the core for this call. */
   id = 0
   retry: Timer | undefined
+  /** The lagging voter whose progress the leader reported last; null if none. */
+  awaitedVoter: NodeId | null = null
 
   constructor(calls: PendingCalls, options: ResolvedMembershipOptions, parts: CallParts, span: Span | null) {
     super(calls, options, span)
@@ -111,7 +114,7 @@ export class Membership {
     } else if (outcome.type === 'retry') this.#retryLater(call)
     else if (outcome.type === 'refused') call.reject(refusalOf(outcome.reason, outcome.problem))
     else if (outcome.reason === 'steppedDown') this.#retryLater(call)
-    else call.reject(this.#endError(outcome.reason, outcome.member))
+    else call.reject(this.#endError(call, outcome.reason, outcome.member))
   }
 
   #submit(call: ChangeCall): void {
@@ -210,6 +213,7 @@ export class Membership {
 
   #onProgress(call: ChangeCall, { member, matchIndex, lastIndex }: Extract<ChangeOutcome, { type: 'progress' }>): void {
     const { id: node, logger } = this.#runtime.options
+    if (isVoter(this.#runtime.state.quorum, member)) call.awaitedVoter = member
     try {
       call.parts.onProgress?.({ id: member, matchIndex, lastIndex })
     } catch (error) {
@@ -232,7 +236,7 @@ export class Membership {
     })
   }
 
-  #endError(reason: Exclude<ChangeEndReason, 'steppedDown'>, member: NodeId): RaftError {
+  #endError({ awaitedVoter }: ChangeCall, reason: Exclude<ChangeEndReason, 'steppedDown'>, member: NodeId): RaftError {
     const { electionTimeoutMs } = this.#runtime.settings
     switch (reason) {
       case 'unreachable':
@@ -247,16 +251,20 @@ export class Membership {
           member === ''
             ? `fewer than a majority of the remaining voters were heard from within ${electionTimeoutMs} ms: first bring them back, or remove those that don't answer; a voter that lags and isn't catching up doesn't count either`
             : `the disk of '${member}' is full, and too few of the other future voters confirmed the change: first free space on that disk, or remove '${member}'`
+        const wait = awaitedVoter === null ? '' : `the change waited in vain for '${awaitedVoter}' to catch up: `
         return new RaftError(
           'RAFT_INVALID_CONFIGURATION',
-          `${problem}; with force the change is made anyway, and nothing may commit until they are back`,
+          `${wait}${problem}; with force the change is made anyway, and nothing may commit until they are back`,
         )
       }
-      case 'cancelled':
-        return new RaftError(
-          'RAFT_ABORTED',
-          `the membership change was cancelled: ${member === '' ? 'no caller was waiting for it, or a change with force replaced it' : `'${member}' was removed before it had caught up`}`,
-        )
+      case 'cancelled': {
+        const verb = isVoter(this.#runtime.state.quorum, member) ? 'was to be removed or demoted' : 'was removed'
+        const cause =
+          member === ''
+            ? 'no caller was waiting for it, or another change replaced it'
+            : `'${member}' ${verb} before it had caught up`
+        return new RaftError('RAFT_ABORTED', `the membership change was cancelled: ${cause}`)
+      }
     }
   }
 }
@@ -271,7 +279,9 @@ function refusalOf(reason: ChangeRefusal, problem: string): RaftError {
     case 'notLeader':
       return new RaftError(
         'RAFT_CONFIGURATION_PENDING',
-        "another membership change is in progress: wait for the 'configuration' event, then retry",
+        problem === ''
+          ? "another membership change is in progress: wait for the 'configuration' event, then retry"
+          : `another membership change is in progress, and ${problem}: retry when it has ended, or cancel it by removing or demoting that voter`,
       )
   }
 }

@@ -1,6 +1,7 @@
 // Logs a node's routine work: replicating, applying, and sending and receiving heartbeats. Each check logs what has
 // changed since the previous one. Checks are throttled, so a busy node logs no more than an idle one, and lines below
 // the log level cost almost nothing.
+import { awaitedVoters } from '../../core/awaited-members.js'
 import type { CoreView } from '../../core/state.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
 import type { Logger } from '../../interfaces/logger.js'
@@ -53,6 +54,7 @@ export class ProgressLogger {
     if (state.now < this.#nextCheckAt) return
     this.#nextCheckAt = state.now + CHECK_INTERVAL_MS
     if (state.role === 'leader') this.#logPeers(state)
+    if (state.change !== null) this.#logAwaitedVoters(state)
     if (this.#lastApplied !== null && state.lastApplied > this.#lastApplied) {
       const { lastApplied, commitIndex } = state
       this.#logger.debug({ node: this.#node, lastApplied, commitIndex }, 'Entries applied')
@@ -77,6 +79,13 @@ export class ProgressLogger {
         hasCaughtUp: phase !== 'snapshot' && (hasJustCaughtUp || logged?.hasCaughtUp === true),
       })
     }
+  }
+
+  #logAwaitedVoters(state: CoreView): void {
+    const voters = awaitedVoters(state).join(',')
+    if (voters === '' || !this.#throttle.allows(`awaited ${voters}`)) return
+    const text = 'A membership change waits for voters to catch up: removing or demoting one of them cancels it'
+    this.#logger.warn({ node: this.#node, voters }, text)
   }
 
   #logHeartbeats({ now, role, currentTerm: term, commitIndex, leaderId, ...state }: CoreView): void {

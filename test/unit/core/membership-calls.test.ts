@@ -48,6 +48,27 @@ describe('a follower that is asked for a membership change', () => {
     expect(node.take('membershipRequest')).toHaveLength(1)
   })
 
+  it.each([
+    { leaderSays: 'cancelled', outcome: { type: 'ended', reason: 'cancelled' } },
+    { leaderSays: 'done', outcome: { type: 'done' } },
+  ] as const)(
+    "a follower that removes an awaited member asks to cancel its earlier change, and reports the leader's answer '$leaderSays'",
+    ({ leaderSays, outcome }) => {
+      const node = follower()
+      const first = node.change('add', ['d'])
+      node.receive('b', response({ outcome: 'progress', member: 'd' }))
+      node.sent = []
+      node.changes = []
+      const second = node.change('remove', ['d'])
+      expect(node.take('membershipRequest')).toEqual([{ to: 'b', message: request({ number: first, change: null }) }])
+      node.receive('b', response({ outcome: leaderSays, configuration: { members: [LEARNER], votersOutgoing: [] } }))
+      expect(node.changes).toMatchObject([
+        { type: 'retry', id: second },
+        { id: first, ...outcome },
+      ])
+    },
+  )
+
   it('a follower resends an unanswered membership request once per election timeout', () => {
     const node = follower()
     node.change('add', ['d'])

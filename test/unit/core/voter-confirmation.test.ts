@@ -139,11 +139,13 @@ describe('a change of voters that depends on a lagging voter', () => {
     return { leader, run }
   }
 
+  const outcomesOf = ({ changes }: SoloCore) => changes.filter(({ type }) => type !== 'progress')
+
   /** Every 150 ms, commits `written` entries with b and lets c store `stored`, until the leader decides on the change. */
-  function removeBUnderWrites(written: (step: number) => number, stored: number) {
+  function removeBUnderWrites(written: (step: number) => number, stored: number, steps = 100) {
     const { leader, run } = removeB()
     let matchIndex = 1
-    for (let step = 0; step < 100 && leader.state.change?.phase === 'catchingUp'; step++) {
+    for (let step = 0; step < steps && leader.state.change?.phase === 'catchingUp'; step++) {
       leader.propose(...'x'.repeat(written(step)))
       leader.acknowledge('b', leader.state.log.lastIndex)
       matchIndex = Math.min(matchIndex + stored, leader.state.log.lastIndex)
@@ -166,16 +168,29 @@ describe('a change of voters that depends on a lagging voter', () => {
 
   it('a change of voters fails if writes outrun a lagging voter', () => {
     const { leader } = removeBUnderWrites(() => 3, 1)
-    expect([leader.voters, leader.changes]).toMatchObject(['abc/', [{ reason: 'noQuorum' }]])
+    expect([leader.voters, outcomesOf(leader)]).toMatchObject(['abc/', [{ reason: 'noQuorum' }]])
+  })
+
+  it.each([
+    { pattern: 'steady', written: () => 2 },
+    { pattern: 'fluctuating', written: (step: number) => [1, 2, 3][step % 3]! },
+  ])('a change of voters fails if $pattern writes keep a voter at the same lag', ({ written }) => {
+    const { leader } = removeBUnderWrites(written, 2)
+    expect([leader.voters, outcomesOf(leader)]).toMatchObject(['abc/', [{ reason: 'noQuorum' }]])
+  })
+
+  it('a change of voters waits for dozens of rounds for a voter that gains only 3 % in each', () => {
+    const { leader } = removeBUnderWrites((step) => (step === 0 ? 400 : 29), 30, 500)
+    expect(leader.voters).toBe('ac/')
   })
 
   it('a change of voters fails within four election timeouts after a lagging voter stops gaining', () => {
     const { leader, run } = removeB()
     leader.acknowledge('c', 2)
     run(390)
-    expect(leader.changes).toEqual([])
+    expect(outcomesOf(leader)).toEqual([])
     run(10)
-    expect(leader.changes).toMatchObject([{ reason: 'noQuorum' }])
+    expect(outcomesOf(leader)).toMatchObject([{ reason: 'noQuorum' }])
   })
 
   it('a voter that dies while a change of voters waits for another no longer confirms that change', () => {
@@ -186,7 +201,7 @@ describe('a change of voters that depends on a lagging voter', () => {
       leader.acknowledge('c', index)
     }
     run(400, ['b', 'c'])
-    expect([leader.voters, leader.changes]).toMatchObject(['abcde/', [{ reason: 'noQuorum' }]])
+    expect([leader.voters, outcomesOf(leader)]).toMatchObject(['abcde/', [{ reason: 'noQuorum' }]])
   })
 
   it.each([
@@ -204,18 +219,68 @@ describe('a change of voters that depends on a lagging voter', () => {
       leader.receive('c', { type: 'installSnapshotResponse', ...response })
       if (step === 'restores') leader.receive('c', appendResponse({ term: 1, index: 11, outcome: 'busy' }))
     }
-    expect(leader.changes).toMatchObject(waits ? [] : [{ reason: 'noQuorum' }])
+    expect(outcomesOf(leader)).toMatchObject(waits ? [] : [{ reason: 'noQuorum' }])
   })
 
-  it('a change with force replaces one that waits for a voter whose restore hangs', () => {
-    const { leader, run } = removeB({ isCompacted: true })
-    for (let count = 0; count < 10; count++) {
-      run(100)
-      leader.receive('c', appendResponse({ term: 1, index: 11, outcome: 'busy' }))
+  /** Lets the removal of b wait for c, whose restore hangs. */
+  function awaitHungRestore() {
+    const { leader, run: runHeartbeats } = removeB({ isCompacted: true })
+    const run = (ms: number, alive?: string[]): void => {
+      for (let left = ms; left > 0; left -= 100) {
+        runHeartbeats(100, alive)
+        leader.receive('c', appendResponse({ term: 1, index: 11, outcome: 'busy' }))
+      }
     }
+    run(1_000)
+    return { leader, run }
+  }
+
+  it('a change with force replaces one that waits for a voter whose restore hangs', () => {
+    const { leader } = awaitHungRestore()
     leader.change('remove', ['c'], true)
-    expect(leader.changes).toMatchObject([{ reason: 'cancelled' }])
+    expect(outcomesOf(leader)).toMatchObject([{ reason: 'cancelled' }])
     expect(leader.voters).toBe('ab/')
+  })
+
+  it.each([
+    { type: 'remove', ids: ['c'] },
+    { type: 'demote', ids: ['c'] },
+    { type: 'set', ids: ['a', 'b'] },
+    { type: 'set', ids: ['a', 'b', 'c?'] },
+  ] as const)('the change "$type $ids" cancels one that waits for the voter c', ({ type, ids }) => {
+    const { leader, run } = awaitHungRestore()
+    leader.change(type, ids)
+    expect(outcomesOf(leader)).toMatchObject([{ reason: 'cancelled', member: 'c' }])
+    run(100)
+    expect(leader.voters).toBe('ab/')
+  })
+
+  it('the removal of an awaited voter fails if the remaining voters do not confirm it', () => {
+    const { leader, run } = awaitHungRestore()
+    leader.change('remove', ['c'])
+    run(300, ['c'])
+    expect(outcomesOf(leader)).toMatchObject([{ reason: 'cancelled' }, { reason: 'noQuorum' }])
+    expect(leader.voters).toBe('abc/')
+  })
+
+  it.each([
+    { type: 'add', ids: ['d'] },
+    { type: 'remove', ids: ['a'] },
+    { type: 'promote', ids: ['c'] },
+    { type: 'set', ids: ['a', 'c'] },
+  ] as const)(
+    'the change "$type $ids" is refused with the name of the voter that another waits for',
+    ({ type, ids }) => {
+      const { leader } = awaitHungRestore()
+      leader.change(type, ids)
+      expect(outcomesOf(leader)).toMatchObject([{ reason: 'pending', problem: expect.stringContaining("'c'") }])
+    },
+  )
+
+  it('a removal does not cancel a change whose first heartbeat round has not timed out', () => {
+    const { leader } = removeB()
+    leader.change('remove', ['c'])
+    expect(leader.changes).toMatchObject([{ reason: 'pending', problem: '' }])
   })
 })
 
