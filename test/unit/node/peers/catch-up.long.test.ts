@@ -1,7 +1,7 @@
 // Flow control for members that catch up, over consecutive seeds in virtual time (H94).
 import { describe, expect, it } from 'vitest'
 import { type CatchUp, measureCatchUp } from '../../../support/catch-up.js'
-import type { FarCluster } from '../../../support/far-cluster.js'
+import { type FarCluster, startFarCluster } from '../../../support/far-cluster.js'
 import type { SeededRandom } from '../../../support/seeded-random.js'
 import { bySize } from '../../../support/test-size.js'
 
@@ -49,15 +49,15 @@ function makeBusy(world: FarCluster, afterMs: number): void {
   }
 }
 
-/** Each write to the snapshot store of `c` takes `writeMs`, whatever its size. */
-function slowDownStore(world: FarCluster, writeMs: number): void {
+/** Each write to the snapshot store of `c` takes `writeMs()`, whatever its size. */
+function slowDownStore(world: FarCluster, writeMs: () => number): void {
   const store = world.storage('c').snapshotStore
   const create = store.create.bind(store)
   store.create = async (...args) => {
     const sink = await create(...args)
     const write = sink.write.bind(sink)
     sink.write = async (chunk) => {
-      await new Promise<void>((resolve) => world.clock.schedule(world.clock.now() + writeMs, resolve))
+      await new Promise<void>((resolve) => world.clock.schedule(world.clock.now() + writeMs(), resolve))
       await write(chunk)
     }
     return sink
@@ -111,16 +111,50 @@ it('writes on a shared uplink stay fast while a follower receives a log of one-b
 })
 
 it('a follower whose snapshot store needs 60 ms for any write still reaches most of the possible speed', async () => {
-  const prepare = (world: FarCluster) => slowDownStore(world, 60)
+  const prepare = (world: FarCluster) => slowDownStore(world, () => 60)
   const { share } = await worstOf({ ...LINK, from: 'a snapshot', roundTripMs: 2, prepare })
   expect(share).toBeGreaterThan(0.8)
 })
 
 it('a follower whose snapshot store needs 1.5 s for any write gets ever larger chunks', async () => {
-  const prepare = (world: FarCluster) => slowDownStore(world, 1_500)
+  const prepare = (world: FarCluster) => slowDownStore(world, () => 1_500)
   const link = { bytesPerSecond: 125 * MB, sizeBytes: 4 * MB, roundTripMs: 20 }
   const { tookMs } = await worstOf({ ...link, from: 'a snapshot', prepare })
   expect(tookMs).toBeLessThan(50_000)
+})
+
+it('a follower whose snapshot store needs 20 to 200 ms for any write stores about a full chunk with each', async () => {
+  const prepare = (world: FarCluster, random: SeededRandom) => slowDownStore(world, () => 20 + random.below(180))
+  const link = { bytesPerSecond: 125 * MB, sizeBytes: 20 * MB, roundTripMs: 1 }
+  const { tookMs } = await worstOf({ ...link, from: 'a snapshot', prepare })
+  expect(tookMs).toBeLessThan(4_000)
+})
+
+it('a snapshot that starts over at three quarters is sent as fast the second time', async () => {
+  const sizeBytes = 20 * MB
+  const world = await startFarCluster({ snapshotBytes: sizeBytes, node: { snapshot: { trailingEntries: 0 } } })
+  await world.stop('c')
+  await world.clock.run(1_000)
+  await world.settled(world.node('a').propose(1))
+  await world.settled(world.node('a').takeSnapshot())
+  world.roundTrips['ac'] = 100
+  world.rates['ac'] = 12.5 * MB
+  // The store can't resume.
+  const store = world.storage('c').snapshotStore
+  const create = store.create.bind(store)
+  store.create = (...args) => create(...args).then((sink) => sink.abort().then(() => create(...args)))
+  const timeThreeQuarters = async (): Promise<number> => {
+    await world.start('c')
+    const doneBytes = () => world.node('c').status().snapshotProgress?.doneBytes ?? 0
+    await world.until(() => doneBytes() > 0)
+    const tookMs = await world.timed(world.until(() => doneBytes() > 0.75 * sizeBytes))
+    await world.stop('c')
+    return tookMs
+  }
+  const firstMs = await timeThreeQuarters()
+  expect(await timeThreeQuarters()).toBeLessThan(1.2 * firstMs)
+  const transfers = world.sent.flatMap(({ message }) => (message.type === 'installSnapshot' ? message.transfer : []))
+  expect(new Set(transfers).size).toBe(1)
 })
 
 it('a snapshot arrives over a fast link that loses a tenth of its messages', async () => {
