@@ -124,12 +124,14 @@ export interface ReadEvent {
 }
 
 /** A local client asks how many voters have persisted `index`. The result, if any, appears in `Output.replicas`. */
-interface ReplicasEvent {
+export interface ReplicasEvent {
   readonly type: 'replicas'
   readonly now: number
   /** Request id, unique within one boot. */
   readonly id: number
   readonly index: LogIndex
+  /** Counts only this member instead, which may be a learner. The leader needs protocol version 10. */
+  readonly member?: NodeId
 }
 
 /** A peer connection was established (`up`), closed by this node (`closed`), or closed by the peer (`reset`). */

@@ -5,6 +5,7 @@ import type { Engine } from '../engine/engine.js'
 import type { CurrentHealth } from '../deprecated.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { layerAccess } from '../../node/layer-access.js'
+import { ignore } from '../../node/platform/promises.js'
 import { excludedIds } from '../state/excluded.js'
 import { Autopilot } from './autopilot.js'
 import { exclude, readmit } from './exclusion.js'
@@ -121,7 +122,7 @@ export class Members {
 
   /**
    * Returns whether enough of the other voters store a new entry to continue without this process. The members' health
-   * can't tell, because a voter that was killed looks alive for seconds.
+   * can't tell, because a voter or spare that was killed looks alive for seconds.
    */
   async #doOthersAnswer(): Promise<boolean> {
     const { engine } = this.#monitor
@@ -134,15 +135,23 @@ export class Members {
     let index = Math.max(lastIndex, access?.knownCommitIndex() ?? 0) + 1
     const applied = engine.tick().then(() => (index = node.status().lastApplied))
     await liveness.waiters.settled(applied, { timeoutMs: NO_OP_MS })
+    const answeringSpares = new Set<string>()
     let count = 0
     for (let timeoutMs = FIRST_WAIT_MS; ; timeoutMs *= 2) {
       // The voters may change during the wait.
-      const needed = replicasToLeave(this.#monitor.view(), index)
+      const membersView = this.#monitor.view()
+      const spares = sparesFor(membersView, node.id).map(({ id }) => id)
+      const hasSpare = spares.some((id) => answeringSpares.has(id))
+      const needed = replicasToLeave(membersView, index, hasSpare)
       if (count >= needed) return true
       // Wait once more if no leader has answered, because an election may be in progress.
       if (timeoutMs > (count === 0 ? 2 : 1) * LAST_WAIT_MS) return false
+      const round = new AbortController()
+      for (const id of spares)
+        access?.untilPersisted(id, index, round.signal).then(() => answeringSpares.add(id), ignore)
       // This fails if the node has stopped or was removed, and closing it then costs no vote.
       count = await node.replicas(index, needed, { timeoutMs }).catch(() => Number.POSITIVE_INFINITY)
+      round.abort()
     }
   }
 
@@ -162,13 +171,9 @@ export class Members {
 }
 
 /** Returns how many voters must have stored entry `index` before this process may leave. */
-function replicasToLeave(membersView: MembersView, index: number): number {
-  const { id, suffrage, configuration, peers, persistedIndex } = membersView.status
+function replicasToLeave({ status }: MembersView, index: number, hasSpare: boolean): number {
+  const { suffrage, configuration, persistedIndex } = status
   if (suffrage !== 'voter') return 0
-  // Only the leader knows whether a spare has the entry.
-  const hasSpare = sparesFor(membersView, id).some(
-    (spare) => !peers.some((peer) => peer.id === spare.id && peer.matchIndex < index),
-  )
   const half = votersIn(configuration).length / 2
   // The count doesn't say which voters have the entry, so it must allow for this one.
   return (hasSpare ? Math.floor(half) : Math.ceil(half)) + Number(persistedIndex >= index)

@@ -1,14 +1,15 @@
 // Calls that wait until enough voters have persisted an entry. Only the leader knows the count, and its response may be
 // lost and is always slightly stale, so it is polled until the count is high enough. A call that times out resolves
 // with the last count.
+import { MEMBER_REPLICAS_SINCE } from '../../codec/message-layout.js'
 import type { ReplicaCount } from '../../core/output.js'
-import type { LogIndex } from '../../core/types.js'
+import type { LogIndex, NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'
-import type { NodeRuntime } from '../runtime/runtime.js'
+import type { ProtocolRuntime } from '../runtime/runtime.js'
 
 /** Maximum number of pending calls. */
 const MAX_PENDING_COUNTS = 16_384
@@ -16,6 +17,8 @@ const MAX_PENDING_COUNTS = 16_384
 interface Wanted {
   readonly index: LogIndex
   readonly count: number
+  /** Counts only this member, which may be a learner. A leader that is too old for that question is taken to say yes. */
+  readonly member?: NodeId | undefined
 }
 
 class CountCall extends PendingCall<number> {
@@ -55,13 +58,13 @@ class CountCall extends PendingCall<number> {
 }
 
 export class ReplicaCounts {
-  readonly #runtime: NodeRuntime
+  readonly #runtime: ProtocolRuntime
   readonly #calls: PendingCalls
   readonly #waiting = new Map<number, CountCall>()
   #lastId = 0
   #timer: Timer | null = null
 
-  constructor(runtime: NodeRuntime, calls: PendingCalls) {
+  constructor(runtime: ProtocolRuntime, calls: PendingCalls) {
     this.#runtime = runtime
     this.#calls = calls
   }
@@ -70,7 +73,7 @@ export class ReplicaCounts {
    * Resolves with the number of voters that have the entry: at least `count`, or fewer on timeout.
    * @throws RaftError RAFT_OVERLOADED
    */
-  wait(index: LogIndex, count: number, options: ResolvedCallOptions): Promise<number> {
+  wait(index: LogIndex, count: number, options: ResolvedCallOptions, member?: NodeId): Promise<number> {
     if (this.#waiting.size >= MAX_PENDING_COUNTS) {
       throw new RaftError(
         'RAFT_OVERLOADED',
@@ -80,9 +83,9 @@ export class ReplicaCounts {
     this.#lastId += 1
     const id = this.#lastId
     const release = (): void => void this.#waiting.delete(id)
-    const call = new CountCall(this.#calls, options, { index, count, release })
+    const call = new CountCall(this.#calls, options, { index, count, member, release })
     this.#waiting.set(id, call)
-    this.#runtime.push({ type: 'replicas', id, index })
+    this.#poll(id, call)
     this.#arm()
     return call.promise
   }
@@ -100,6 +103,18 @@ export class ReplicaCounts {
     this.#timer = null
   }
 
+  #poll(id: number, call: CountCall): void {
+    const { index, member } = call.wanted
+    if (member !== undefined && this.#hasOlderLeader()) call.resolve(1)
+    else this.#runtime.push({ type: 'replicas', id, index, ...(member !== undefined && { member }) })
+  }
+
+  #hasOlderLeader(): boolean {
+    const { state, peers } = this.#runtime
+    const protocol = state.role === 'leader' || state.leaderId === null ? null : peers.protocolOf(state.leaderId)
+    return protocol !== null && protocol < MEMBER_REPLICAS_SINCE
+  }
+
   /**
    * Schedules the next request to the leader for the replica counts. They are polled four times per heartbeat interval,
    * with backoff while a request may still be on its way.
@@ -111,7 +126,7 @@ export class ReplicaCounts {
       for (const [id, call] of this.#waiting) {
         call.silentPolls += 1
         if (call.silentPolls === 1 || call.silentPolls === 4 || call.silentPolls % 16 === 0) {
-          this.#runtime.push({ type: 'replicas', id, index: call.wanted.index })
+          this.#poll(id, call)
         }
       }
       if (this.#waiting.size > 0) this.#arm()

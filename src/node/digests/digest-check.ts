@@ -14,7 +14,7 @@ import type { ResolvedReadOptions } from '../options/call-options.js'
 import { type Divergence, DivergenceTracker, holdsMajority, summarizeHashes } from './divergence.js'
 import { divergedError } from '../failures/failures.js'
 import { isCompared, ORIGIN } from '../platform/machine-tree.js'
-import type { NodeRuntime } from '../runtime/runtime.js'
+import type { ProtocolRuntime } from '../runtime/runtime.js'
 import { DIGEST_SCOPE, type Hashes, StateHashes } from './state-hashes.js'
 
 /** Interval between two comparisons, in election timeouts. */
@@ -23,8 +23,7 @@ const INTERVAL_TIMEOUTS = 20
 export const MAX_DIGEST_LENGTH = 256
 
 /** The node runtime, plus what `DigestCheck` needs from the components above it. */
-export interface DigestCheckRuntime extends NodeRuntime {
-  readonly peers: { protocolOf(peer: NodeId): number | null }
+export interface DigestCheckRuntime extends ProtocolRuntime {
   onDiverged(divergence: Divergence): void
 }
 

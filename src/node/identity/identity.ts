@@ -27,7 +27,7 @@ import { tagsOf } from '../options/member-tags.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** Versions of the wire format that this version of the library speaks. */
-const PROTOCOL_VERSIONS: { readonly min: number; readonly max: number } = Object.freeze({ min: 1, max: 9 })
+const PROTOCOL_VERSIONS: { readonly min: number; readonly max: number } = Object.freeze({ min: 1, max: 10 })
 
 /** The hello of a node, and its checks on other nodes' hellos. */
 export class Identity {

@@ -27,6 +27,13 @@ describe('message extensions', () => {
     },
   )
 
+  it('a replicasRequest about one member round-trips, and needs protocol version 10', () => {
+    const request = { type: 'replicasRequest', term: 1, boot: 2, number: 3, index: 4 } as const
+    const message = { ...request, member: 'spare é' }
+    expect(decodeMessage(encodeMessage(message))).toEqual(message)
+    expect([protocolOf(request), protocolOf(message)]).toEqual([1, 10])
+  })
+
   it("a message's extension field only sets a header flag and appends its own bytes", () => {
     const expected = [...encodeMessage(probe).with(2, 1), 0x3f, 0xf0, 0, 0, 0, 0, 0, 0]
     expect([...encodeMessage({ ...probe, prevTermTimestamp: 1 })]).toEqual(expected)

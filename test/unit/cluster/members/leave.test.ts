@@ -1,7 +1,8 @@
 // `close({ leave: true })` just after another process was killed, and other moments at which the members' health
 // misleads.
-import { memoryStorage } from 'helios-raft'
+import { memoryStorage, RaftError } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { decodeHello, encodeHello } from '../../../../src/codec/hello.js'
 import { ProcessCluster } from '../process-cluster.js'
 
 const LEAVE = { leave: true }
@@ -65,6 +66,17 @@ describe('a leave that would cost the majority', () => {
     await write('a')
   })
 
+  it.each(['a', 'c'])(
+    "the voter %s can't leave just after another voter and the only spare were killed",
+    async (id) => {
+      await ledByA('abc', () => ({ aliveMs: 30_000 }))
+      await sim.add('d', { aliveMs: 30_000 })
+      for (const killed of ['b', 'd']) await sim.kill(killed)
+      await expect(sim.close(id, LEAVE)).rejects.toMatchObject(REFUSED)
+      await write('a')
+    },
+  )
+
   it("a voter can't leave just after all other voters were killed", async () => {
     await ledByA('abc')
     for (const id of ['a', 'b']) await sim.kill(id)
@@ -95,6 +107,39 @@ describe('a leave that keeps the majority', () => {
     await sim.close('c', LEAVE)
     await write('d')
     expect(sim.voters).toEqual(['a', 'b', 'd'])
+  })
+
+  it('a follower leaves its vote to the spare that answers, just after a voter and another spare were killed', async () => {
+    await ledByA('abc', () => ({ voters: 3 }))
+    for (const id of ['d', 'e']) await sim.add(id, { voters: 3 })
+    for (const killed of ['b', 'd']) await sim.kill(killed)
+    await sim.close('c', LEAVE)
+    await write('e')
+    expect(sim.voters).toContain('e')
+  })
+
+  it('a follower still counts a spare under a leader of protocol version 9, which it never asks about the spare', async () => {
+    const transport = sim.network.transport('c')
+    const start = transport.start.bind(transport)
+    const asOlder = (hello: Uint8Array) => encodeHello({ ...decodeHello(hello), maxVersion: 9 })
+    transport.start = (local) =>
+      start(Object.create(local, { accept: { value: (hello: Uint8Array) => local.accept(asOlder(hello)) } }))
+    const send = vi.spyOn(transport, 'send')
+    await ledByA('abc', (id) => (id === 'c' ? { transport } : {}))
+    await sim.add('d')
+    await sim.kill('b')
+    await sim.close('c', LEAVE)
+    await write('d')
+    const requests = send.mock.calls.flatMap(([, message]) => (message.type === 'replicasRequest' ? message : []))
+    expect(new Set(requests.map(({ member }) => member))).toEqual(new Set([undefined]))
+  })
+
+  it("a voter asks again if another process's change cancels its removal", async () => {
+    await ledByA('abc')
+    const cancelled = new RaftError('RAFT_ABORTED', 'the membership change was cancelled')
+    vi.spyOn(sim.of('c').node, 'removeMember').mockRejectedValueOnce(cancelled)
+    await sim.close('c', LEAVE)
+    await sim.until(() => sim.members.join() === 'a,b')
   })
 
   it('one of five voters leaves during an election', async () => {

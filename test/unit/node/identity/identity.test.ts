@@ -20,7 +20,7 @@ import type { TestClock } from '../../../support/test-cluster.js'
 
 const hello: Hello = {
   minVersion: 1,
-  maxVersion: 9,
+  maxVersion: 10,
   clusterId: 'blue',
   nonce: '',
   nodeId: 'b',
@@ -60,7 +60,7 @@ describe('Identity.accept (H47, H49)', () => {
     expect(hears(own, hello)).toBe('b')
     expect(hears(own, { ...hello, nodeId: 'stranger' })).toBe('stranger')
     expect(hears(own, { ...hello, clusterId: '', bootstrapDigest: '' })).toBe('b')
-    expect(hears(own, { ...hello, maxVersion: 10 })).toBe('b')
+    expect(hears(own, { ...hello, maxVersion: 11 })).toBe('b')
   })
 
   test.each([
@@ -75,7 +75,7 @@ describe('Identity.accept (H47, H49)', () => {
     ['our own id', { nodeId: 'a' }, 'RAFT_IDENTITY', /id of its own/],
     ['our own store', { storeId: 'store-a' }, 'RAFT_IDENTITY', /copy/],
     ['a receive limit below our commands (H124)', { maxMessageBytes: 1024 }, 'RAFT_IDENTITY', /1024.*1048704/],
-    ['only newer protocol versions', { minVersion: 10, maxVersion: 11 }, 'RAFT_VERSION', /10 to 11/],
+    ['only newer protocol versions', { minVersion: 11, maxVersion: 12 }, 'RAFT_VERSION', /11 to 12/],
   ] as const)('the handshake check refuses a peer with %s', (_what, changes, code, message) => {
     const refused = refusal(own, { ...hello, ...changes })
     expect(refused?.code).toBe(code)
