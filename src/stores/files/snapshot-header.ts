@@ -88,13 +88,23 @@ export function decodeHeader(bytes: Uint8Array, damage: (reason: string) => Raft
 function parseMeta(bytes: Uint8Array, damage: (reason: string) => RaftError): SnapshotMeta {
   let meta: SnapshotMeta
   try {
-    meta = JSON.parse(new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)) as SnapshotMeta
+    const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes)
+    meta = JSON.parse(text, refuseUnwritable) as SnapshotMeta
   } catch {
-    throw damage('its meta is not JSON')
+    throw damage('its meta is not JSON, or has a number that no release writes')
   }
   const problem = typeof meta === 'object' && meta !== null ? metaProblem(meta) : 'it is not an object'
   if (problem !== null) throw damage(`its meta is invalid: ${problem}`)
   return meta
+}
+
+/**
+ * Refuses the numbers that `JSON.stringify` never writes, such as 1e999. `metaProblem` doesn't see them in a field that
+ * this release doesn't know, and they would change when the meta is stored again.
+ */
+function refuseUnwritable(_key: string, value: unknown): unknown {
+  if (typeof value === 'number' && (!Number.isFinite(value) || Object.is(value, -0))) throw new RangeError()
+  return value
 }
 
 function headerCrc(bytes: Uint8Array): number {
