@@ -82,6 +82,9 @@ export class FileSnapshotStore implements SnapshotStore {
     let position: SnapshotPosition = { index: meta.lastIncludedIndex, sequence: 0 }
     const name = source === undefined ? `local-${randomUUID()}.tmp` : `received-${hex(source.digest)}.partial`
     try {
+      // Another program may have deleted the directory. List it first, because `ensureDirectory` waits for libuv's pool,
+      // which the application may keep busy.
+      if ((await this.#names()).length === 0) await this.#guard.guard(() => ensureDirectory(this.#directory))
       if (source !== undefined) await this.#removeAll((other) => RECEIVED.test(other) && other !== name)
       const sink = await FileSink.open({
         directory: this.#directory,

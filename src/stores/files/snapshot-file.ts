@@ -12,7 +12,7 @@ import { fileFailure } from './directory.js'
 import { type OpenFile, openFile, readInto, removeFile } from './open-file.js'
 import { readAhead } from './read-ahead.js'
 import { decodeHeader, FIXED_HEADER_BYTES, headerLength, type SnapshotHeader } from './snapshot-header.js'
-import { equalBytes } from '../../values.js'
+import { equalBytes, hasCode } from '../../values.js'
 import { builtInReads, fileDigests } from '../../store-traits.js'
 
 /**
@@ -67,7 +67,10 @@ export class SnapshotFile {
     this.#isClosed = isClosed
   }
 
-  /** Reads and checks the header once; the content is checked by `read`. Rejects with RAFT_CORRUPTION, RAFT_VERSION, RAFT_STORAGE. */
+  /**
+   * Reads and checks the header once; the content is checked by `read`. Rejects with RAFT_CORRUPTION, RAFT_VERSION,
+   * RAFT_STORAGE, or with RAFT_STALE if `retire` removed the file meanwhile.
+   */
   async snapshot(): Promise<StoredSnapshot> {
     const header = this.#header ?? (await this.#load())
     return new FileSnapshot(header, (fromOffset) => this.#read(header, fromOffset))
@@ -104,10 +107,7 @@ export class SnapshotFile {
   async *#read(header: SnapshotHeader, fromOffset: number): AsyncGenerator<Uint8Array> {
     // A snapshot that was replaced by a newer one can still be read while it has other readers, because its file isn't
     // removed until they finish.
-    if (this.#retired && this.#readers === 0) {
-      const text = `The snapshot of index ${this.position.index} was replaced by a newer one before this read began`
-      throw new RaftError('RAFT_STALE', `${text}. Ask latest() again.`)
-    }
+    if (this.#retired && this.#readers === 0) throw this.#stale()
     if (fromOffset === header.sizeBytes && fromOffset > 0) return
     this.#readers++
     try {
@@ -159,8 +159,21 @@ export class SnapshotFile {
 
   async #open(): Promise<OpenFile> {
     return await openFile(this.#path, 'r').catch((error: unknown) => {
+      if (hasCode(error, 'ENOENT')) throw this.#retired ? this.#stale() : this.#missing()
       throw fileFailure(`The snapshot '${this.#path}' can't be opened`, error)
     })
+  }
+
+  #stale(): RaftError {
+    const text = `The snapshot of index ${this.position.index} was replaced by a newer one before this read began`
+    return new RaftError('RAFT_STALE', `${text}. Ask latest() again.`)
+  }
+
+  /** Has the code of damage, which makes a running node take a new snapshot. */
+  #missing(): RaftError {
+    const advice =
+      'Exclude the data directory from cleanup jobs and from `jest -u`, and keep the node running until it has a new snapshot'
+    return new RaftError('RAFT_CORRUPTION', `The snapshot '${this.#path}' is missing. ${advice}.`)
   }
 
   #damaged(reason: string): RaftError {

@@ -361,6 +361,8 @@ describe('FileSnapshotStore misuse', () => {
     expect(await rejection(sink.commit())).toMatchObject({ code: 'RAFT_STORAGE', outcome: 'unknown' })
     expect(await rejection(sink.commit())).toMatchObject({ code: 'RAFT_STOPPED' })
     expect(await store.latest()).toBeNull()
+    // A directory that is only missing would be created again.
+    await writeFile(directory, '')
     expect(await rejection(store.create(metaAt(5)))).toMatchObject({ code: 'RAFT_STORAGE' })
   })
 
