@@ -1,5 +1,5 @@
 // What logrotate and cleanup jobs do to the files of a running log.
-import { readdirSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import { copyFileSync, readdirSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 export const LOG_FILE_FAULTS = {
@@ -13,6 +13,18 @@ export const LOG_FILE_FAULTS = {
 }
 
 export type LogFileFault = keyof typeof LOG_FILE_FAULTS
+
+/** Faults that leave a file with the same content, which only LevelDB's journals are checked for. */
+export const JOURNAL_COPIES = {
+  'rotated and copied back': (path: string): void => {
+    renameSync(path, `${path}.1`)
+    copyFileSync(`${path}.1`, path)
+  },
+  'overwritten by a copy': (path: string): void => {
+    copyFileSync(path, `${path}.1`)
+    renameSync(`${path}.1`, path)
+  },
+}
 
 /** Returns the paths of all LevelDB journals and WAL segments under `directory`. */
 export function logFilesIn(directory: string): string[] {

@@ -26,9 +26,9 @@ export class JournalSizes {
       if (keepsOpen && this.#open?.journal !== journal) await this.#keepOpen(journal)
       if (this.#open?.journal === journal) {
         const { nlink, size } = fstatSync(this.#open.file.fd)
-        // A journal that another program has deleted still grows, but its writes are lost. One that was moved, or has
-        // another hard link, is noticed only after the next `release`, within a second.
-        return nlink > 0 ? size : null
+        // A journal that another program has deleted still grows, but only the file under its name counts. One that was
+        // moved, or has another hard link, is noticed only after the next `release`, within a second.
+        if (nlink > 0) return size
       }
       const { size } = await fileCall('stat', this.#pathOf(journal), EXACT)
       return Number(size)

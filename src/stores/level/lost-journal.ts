@@ -13,18 +13,26 @@ import { COUNT_KEY } from './keys.js'
 const PROBE_BYTES = 16
 
 /**
- * Resolves to whether the journal at `path` lacks the durable write that ended at `endBytes`, or its first write if
- * that is 0. Rejects if the file can't be read.
+ * Resolves to whether the next start would miss the journal at `path`, or one of the durable writes that ended at
+ * `ends`, where 0 stands for its first write. Rejects if the file can't be read for a reason that may pass.
  */
-export async function lacksWrite(path: string, endBytes: number): Promise<boolean> {
-  const bytes = new Uint8Array(PROBE_BYTES)
+export async function isJournalLost(path: string, ends: readonly number[]): Promise<boolean> {
+  const file = await openWithoutReserve(path, 'r').catch((error: unknown) => {
+    // logrotate's `create` leaves a file that may belong to another user.
+    if (hasCode(error, 'ENOENT', 'EACCES')) return null
+    throw error
+  })
+  if (file === null) return true
   try {
-    const file = await openWithoutReserve(path, 'r')
-    await readSome(file.fd, bytes, Math.max(0, endBytes - PROBE_BYTES)).finally(() => file.close())
-  } catch (error) {
-    if (!hasCode(error, 'ENOENT')) throw error
+    for (const endBytes of ends) {
+      const bytes = new Uint8Array(PROBE_BYTES)
+      await readSome(file.fd, bytes, Math.max(0, endBytes - PROBE_BYTES))
+      if (!bytes.some(Boolean)) return true
+    }
+    return false
+  } finally {
+    await file.close()
   }
-  return !bytes.some(Boolean)
 }
 
 /** Makes LevelDB start a new journal, and write all that it holds in memory to a table. */

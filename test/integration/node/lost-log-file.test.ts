@@ -156,4 +156,25 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
     expect([paths.filter(existsSync), reports.length, warnings]).toEqual([[], 1, [expect.stringMatching(LOST)]])
     expect(await (await open()).db.get('key')).toBe('value')
   })
+
+  test('a LevelState that has only been read since its start reports a deleted journal, and starts again', async () => {
+    const warnings = recordWarnings()
+    const root = tempDirectory('helios-lost-')
+    const open = async () => {
+      const { node, machine } = (await start(root, { store: 'wal', machine: () => new LevelState(), ids: ['a'] }))[0]!
+      return { node, db: new ReplicatedLevel({ node, machine }, 'db') }
+    }
+    const first = await open()
+    await first.db.put('key', 'value')
+    await first.node.takeSnapshot()
+    await first.node.stop()
+    const { node, db } = await open()
+    expect(await db.get('key')).toBe('value')
+
+    destroyLogFiles(join(root, 'a', 'states'), 'deleted')
+    await poll(() => warnings.length > 0)
+    await node.stop()
+    expect(warnings).toEqual([expect.stringMatching(LOST)])
+    expect(await (await open()).db.get('key')).toBe('value')
+  })
 })

@@ -4,11 +4,13 @@ import { appendFile, mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { syncDirectory } from '../../../src/stores/files/directory.js'
+import { needDescriptors } from '../../../src/stores/files/exhaustion.js'
 import { JournalWriter, type JournalWriterOptions } from '../../../src/stores/level/journal-writer.js'
 import { readHighWaterMark } from '../../../src/stores/level/high-water-mark.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 vi.mock('../../../src/stores/files/directory.js', { spy: true })
+vi.mock('../../../src/stores/files/exhaustion.js', { spy: true })
 
 test('retrying JournalWriter.close() after LevelDB has started a new journal file does not record that file as holding the last write', async () => {
   const root = tempDirectory('helios-journal-')
@@ -82,4 +84,34 @@ test('JournalWriter reports no loss if LevelDB has flushed and deleted the journ
   await journal.checkJournal()
   await journal.close()
   expect(onFileLost).not.toHaveBeenCalled()
+})
+
+test('JournalWriter reports no loss of an empty journal, before or after LevelDB replaces it without a write', async () => {
+  const folder = tempDirectory('helios-journal-')
+  const onFileLost = vi.fn()
+  await writeFile(join(folder, '000005.log'), '')
+  const journal = new JournalWriter(folder, 5, { lock: { guard: (write) => write(), onFileLost } })
+  await journal.checkJournal()
+  await writeFile(join(folder, '000009.log'), '')
+  await journal.checkJournal()
+  await rm(join(folder, '000005.log'))
+  await journal.checkJournal()
+  await journal.close()
+  expect(onFileLost).not.toHaveBeenCalled()
+})
+
+test('a write that finds its journal replaced waits for free file descriptors before the flush, instead of failing', async () => {
+  const folder = tempDirectory('helios-journal-')
+  let hasDescriptors = false
+  vi.mocked(needDescriptors)
+    .mockRejectedValueOnce(Object.assign(new Error('too many open files'), { code: 'EMFILE' }))
+    .mockImplementationOnce(async () => void (hasDescriptors = true))
+  // Without a descriptor, LevelDB starts no journal, and reports no error.
+  const flush = async () => void (hasDescriptors && (await writeFile(join(folder, '000009.log'), '')))
+  const onFileLost = vi.fn()
+  const journal = new JournalWriter(folder, 5, { lock: { guard: (write) => write(), onFileLost }, flush })
+  onTestFinished(() => journal.close())
+  await journal.commit(() => writeFile(join(folder, '000005.log'), 'record'))
+  await journal.commit(() => writeFile(join(folder, '000005.log.1'), 'record'))
+  expect(onFileLost).toHaveBeenCalledOnce()
 })

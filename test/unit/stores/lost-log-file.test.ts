@@ -1,19 +1,31 @@
 // The log stores on real directories, while another program deletes, rotates or truncates their files.
+import { chmodSync, chownSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { LogStore } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
+import { Level } from 'level'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { NodeStorePlace } from '../../../src/interfaces/node-log-options.js'
 import { readHighWaterMark } from '../../../src/stores/level/high-water-mark.js'
+import { JournalWriter, newestJournal } from '../../../src/stores/level/journal-writer.js'
+import { flushLevel } from '../../../src/stores/level/lost-journal.js'
 import { DirectoryFiles } from '../../../src/stores/wal/directory-files.js'
 import { Journal } from '../../../src/stores/wal/journal.js'
 import { has } from '../../support/facilities.js'
-import { destroyLogFiles, LOG_FILE_FAULTS, type LogFileFault, logFilesIn } from '../../support/log-file-faults.js'
+import {
+  destroyLogFiles,
+  JOURNAL_COPIES,
+  LOG_FILE_FAULTS,
+  type LogFileFault,
+  logFilesIn,
+} from '../../support/log-file-faults.js'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const FAULTS = Object.keys(LOG_FILE_FAULTS) as LogFileFault[]
+const COPIES = Object.keys(JOURNAL_COPIES) as (keyof typeof JOURNAL_COPIES)[]
+const NOBODY = 65_534
 const HARD_STATE = { currentTerm: 3, votedFor: 'b' }
 const SEGMENT_BYTES = 8_192
 
@@ -41,6 +53,16 @@ async function openLog(kind: 'level' | 'wal') {
     return await store.open({ mayDiscard: async (index) => index <= snapshotIndex })
   }
   return { directory, store, onFileLost, append, reopen }
+}
+
+/** Runs `work` as a user who owns `directory`, and for whom file modes count, which they don't for root. */
+async function withoutRoot(directory: string, work: () => Promise<unknown>): Promise<void> {
+  if (process.geteuid!() !== 0) return void (await work())
+  for (const name of ['', ...readdirSync(directory, { recursive: true, encoding: 'utf8' })]) {
+    chownSync(join(directory, name), NOBODY, NOBODY)
+  }
+  process.seteuid!(NOBODY)
+  await work().finally(() => process.seteuid!(0))
 }
 
 describe.runIf(has('openFileChanges'))('a lost log file', () => {
@@ -71,6 +93,81 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
     await append(1)
     expect(logFilesIn(directory)).toHaveLength(1)
   })
+
+  test.each(COPIES)('levelStorage keeps every entry if its journal is %s just before a clean stop', async (fault) => {
+    const { directory, onFileLost, append, reopen } = await openLog('level')
+    await append(4)
+    const [path] = logFilesIn(directory)
+    JOURNAL_COPIES[fault](path!)
+    await append(2)
+    expect(await reopen()).toMatchObject({ hardState: HARD_STATE, lastIndex: 6 })
+    expect(onFileLost.mock.calls).toEqual([[path]])
+  })
+
+  test.each(COPIES)(
+    'levelStorage replaces an idle journal that was %s before it acknowledges the next write, each time',
+    async (fault) => {
+      const { directory, onFileLost, append, reopen } = await openLog('level')
+      await poll(() => readHighWaterMark(join(directory, 'log')))
+      for (let round = 1; round <= 2; round++) {
+        const [path] = logFilesIn(directory)
+        JOURNAL_COPIES[fault](path!)
+        await append(1)
+        expect(onFileLost).toHaveBeenNthCalledWith(round, path)
+        expect(logFilesIn(directory)).not.toContain(path)
+      }
+      expect(await reopen()).toMatchObject({ hardState: HARD_STATE, lastIndex: 2 })
+    },
+  )
+
+  test('levelStorage replaces a busy journal that was overwritten by a copy before it acknowledges the next write', async () => {
+    const { directory, onFileLost, append } = await openLog('level')
+    const [path] = logFilesIn(directory)
+    JOURNAL_COPIES['overwritten by a copy'](path!)
+    await append(1)
+    expect(onFileLost.mock.calls).toEqual([[path]])
+  })
+
+  test.runIf(has('unixModes'))(
+    'levelStorage reports an idle journal that was rotated and replaced by an unreadable file, and keeps every entry',
+    async () => {
+      const { directory, onFileLost, append, reopen } = await openLog('level')
+      await append(4)
+      const path = logFilesIn(directory)[0]!
+      await withoutRoot(directory, () => {
+        LOG_FILE_FAULTS.rotated(path)
+        chmodSync(path, 0)
+        return poll(() => !logFilesIn(directory).includes(path))
+      })
+      expect(await reopen()).toMatchObject({ hardState: HARD_STATE, lastIndex: 4 })
+      expect(onFileLost.mock.calls).toEqual([[path]])
+    },
+  )
+
+  test.runIf(has('unixModes'))(
+    'an unreadable journal is reported and replaced even if a compaction has started it since the last write',
+    async () => {
+      const folder = tempDirectory('helios-lost-')
+      const level = new Level(folder)
+      await level.open()
+      const onFileLost = vi.fn()
+      const flush = () => flushLevel(level)
+      const journal = new JournalWriter(folder, await newestJournal(folder), {
+        lock: { guard: (write) => write(), onFileLost },
+        flush,
+      })
+      onTestFinished(() => level.close().finally(() => journal.close()))
+      await journal.commit((_, options) => level.put('key', 'value', options))
+      await journal.compact(flush)
+      const path = logFilesIn(folder)[0]!
+      await withoutRoot(folder, () => {
+        chmodSync(path, 0)
+        return journal.checkJournal()
+      })
+      expect(onFileLost.mock.calls).toEqual([[path]])
+      expect(logFilesIn(folder)).not.toContain(path)
+    },
+  )
 
   test('levelStorage reports nothing when LevelDB replaces its journal, during a write or a requested compaction', async () => {
     const { directory, store, onFileLost, append, reopen } = await openLog('level')
