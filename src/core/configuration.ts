@@ -28,9 +28,10 @@ export function configurationProblem(configuration: Configuration): string | nul
   if (members.length > MAX_MEMBERS) return `there are ${members.length} members: at most ${MAX_MEMBERS} are allowed`
   const seen = new Set<NodeId>()
   for (const member of members) {
-    if (!isNodeId(member.id)) return `'${member.id}' is not a node id (1 to 64 of A-Z a-z 0-9 . _ -)`
     if (seen.has(member.id)) return `member '${member.id}' is listed twice`
     seen.add(member.id)
+  }
+  for (const member of [...members, ...votersOutgoing]) {
     const problem = memberProblem(member)
     if (problem !== null) return problem
   }
@@ -42,6 +43,7 @@ export function configurationProblem(configuration: Configuration): string | nul
 }
 
 function memberProblem({ id, address, metadata }: Member): string | null {
+  if (!isNodeId(id)) return `'${id}' is not a node id (1 to 64 of A-Z a-z 0-9 . _ -)`
   if (address.length > MAX_ADDRESS_LENGTH) {
     return `the address of '${id}' has ${address.length} characters: at most ${MAX_ADDRESS_LENGTH} are allowed`
   }

@@ -23,6 +23,11 @@ describe('configurationProblem', () => {
     ['there is no voter', of([member('a', { suffrage: 'learner' })])],
     ['there is no voter', of([])],
     ['an outgoing voter is listed twice', of([member('a')], [member('b'), member('b')])],
+    ["'b c' is not a node id (1 to 64 of A-Z a-z 0-9 . _ -)", of([member('a')], [member('b c')])],
+    [
+      "the metadata of 'b' has 1025 characters: at most 1024 are allowed",
+      of([member('a')], [member('b', { metadata: { zone: 'x'.repeat(1_021) } })]),
+    ],
     ["the address of 'a' has 256 characters: at most 255 are allowed", of([member('a', { address: 'x'.repeat(256) })])],
     [
       "the metadata of 'a' has 1025 characters: at most 1024 are allowed",
