@@ -74,6 +74,7 @@ const isWhole = having({
       fields: maybe(listOf(isText)),
     }),
   ),
+  uncomparedFields: maybe(listOf(having({ field: isText, reason: isText }), MAX_PARTS)),
   snapshotFailure: maybe(having({ reason: isText })),
   ...Object.fromEntries(
     ['currentTerm', 'commitIndex', 'lastApplied', 'firstIndex', 'lastIndex', 'snapshotIndex', 'snapshotBytes'].map(

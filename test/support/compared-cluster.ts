@@ -27,7 +27,7 @@ export class ComparedCluster {
   /** Each `diverged` and `fatal` event, and each message that its receiver couldn't decode. */
   readonly alarms: unknown[] = []
   /** Changes each message on its way. */
-  rewrite = (message: raft.Message): raft.Message => message
+  rewrite: (message: raft.Message, from: string) => raft.Message = (message) => message
   readonly network = new raft.MemoryNetwork()
   readonly #storages = new Map<string, raft.RaftStorage>(IDS.map((id) => [id, raft.memoryStorage()]))
   readonly #members = new Map<string, Member>()
@@ -89,6 +89,11 @@ export class ComparedCluster {
     return this.clock.run(42 * ELECTION_TIMEOUT_MS)
   }
 
+  /** Runs for this many intervals between comparisons. */
+  rounds(count: number): Promise<void> {
+    return this.clock.run(count * 20 * ELECTION_TIMEOUT_MS)
+  }
+
   settled<T>(promise: Promise<T>): Promise<T> {
     return this.clock.settled(promise, { stepMs: 10, withinMs: 60_000 })
   }
@@ -133,7 +138,7 @@ export class ComparedCluster {
     const send = transport.send.bind(transport)
     transport.send = (to, message) => {
       try {
-        send(to, (this.#builds.get(to.id) ?? build).decodeMessage(build.encodeMessage(this.rewrite(message))))
+        send(to, (this.#builds.get(to.id) ?? build).decodeMessage(build.encodeMessage(this.rewrite(message, id))))
       } catch (error) {
         this.alarms.push(error)
       }

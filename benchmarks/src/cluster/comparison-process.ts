@@ -18,7 +18,6 @@ export interface ComparisonSetup {
 export interface ComparisonCalls {
   readonly start: [null, null]
   readonly measure: [durationMs: number, { readonly cpuPercent: number; readonly pauseMs: number }]
-  readonly hasSkippedField: [null, boolean]
 }
 
 const { id, addresses, recordCount, isHashed } = JSON.parse(process.argv[2] ?? '') as ComparisonSetup
@@ -30,16 +29,12 @@ const stateMachine = createStateMachine({
   digest: isHashed ? undefined : () => '',
 })
 stateMachine.state.users = createUsers(recordCount)
-let hasSkippedField = false
-const warn = (fields: object): void => {
-  hasSkippedField ||= 'field' in fields
-}
 const node = new RaftNode({
   id,
   bootstrap: Object.entries(addresses).map(([member, address]) => ({ id: member, address })),
   stateMachine,
   transport: new TcpTransport({ listen: addresses[id] ?? '' }),
-  logger: { ...consoleLogger('silent'), warn },
+  logger: consoleLogger('silent'),
   ...memoryStorage(),
 })
 
@@ -55,5 +50,4 @@ serveCalls<keyof ComparisonCalls>({
     const cpuMs = (ownCpuUs() - beforeUs) / 1_000
     return { cpuPercent: (100 * cpuMs) / durationMs, pauseMs: longestStall() }
   },
-  hasSkippedField: async () => hasSkippedField,
 })

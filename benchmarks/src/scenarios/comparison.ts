@@ -43,8 +43,7 @@ export async function comparisonBenchmark(
         })
       }
       turns.set(name, rows)
-      const outcome = (await hashed[0].request('hasSkippedField', null)) ? 'skipped' : 'hashed whole'
-      notes.push(`${name}: the first comparison paused for ${Math.round(first.pauseMs)} ms; the map was ${outcome}.`)
+      notes.push(`${name}: the first comparison paused for ${Math.round(first.pauseMs)} ms.`)
     } finally {
       await Promise.all(members.map((member) => member.kill()))
     }

@@ -15,6 +15,7 @@ import {
   snapshotFailureFindings,
   otherClusterFindings,
   refusedClusterFindings,
+  uncomparedFindings,
   waitingFindings,
 } from './node-findings.js'
 
@@ -57,7 +58,9 @@ export function findingsOf(
     ...divergenceFindings(evidence),
     ...snapshotFailureFindings(evidence),
     ...waitingFindings(evidence, isExplained),
-    ...[lostEntriesFindings, clockFindings, evenVoters, distantVoters].flatMap((find) => find(evidence)),
+    ...[lostEntriesFindings, clockFindings, evenVoters, distantVoters, uncomparedFindings].flatMap((find) =>
+      find(evidence),
+    ),
   ]
   return all.sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
 }

@@ -135,6 +135,19 @@ export function divergenceFindings(evidence: Evidence): readonly CurrentFinding[
   })
 }
 
+/** Reports the gaps in the comparison of states as `waiting`, because programs take any `diverged` for an alarm. */
+export function uncomparedFindings({ nodes }: Evidence): readonly CurrentFinding[] {
+  const membersByCause = new Map<string, string[]>()
+  for (const { id, uncomparedFields } of nodes.values()) {
+    for (const { field, reason } of uncomparedFields ?? []) {
+      const cause = `A difference in the field '${field}' of the state may go unnoticed, because ${reason}.`
+      membersByCause.set(cause, [...(membersByCause.get(cause) ?? []), id])
+    }
+  }
+  const fix = 'Give its state machine a digest: see docs/reference/state-machine.md#the-default-comparison.'
+  return [...membersByCause].map(([cause, members]) => finding('waiting', 'advice', { cause, fix, members }))
+}
+
 /** Reports failing snapshots as `lowDisk`, because the log then fills the disk, whereas `failed` means a stopped node. */
 export function snapshotFailureFindings({ nodes }: Evidence): readonly CurrentFinding[] {
   return [...nodes.values()].flatMap(({ id, snapshotFailure }) => {

@@ -5,22 +5,33 @@
 //
 // A plain state without a digest is compared by hashes that the node computes itself. Their result is only reported: it
 // never outvotes a member, because the application didn't ask for the comparison.
-import { HASHES_SINCE } from '../../codec/message-layout.js'
+import { HASHES_SINCE, WINDOWS_SINCE } from '../../codec/message-layout.js'
 import type { DigestRequest, DigestResponse } from '../../core/digest-messages.js'
 import type { Message } from '../../core/messages.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import { isRaftError, textOf } from '../../errors.js'
 import type { ResolvedReadOptions } from '../options/call-options.js'
-import { type Divergence, DivergenceTracker, holdsMajority, summarizeHashes } from './divergence.js'
+import {
+  type Divergence,
+  DivergenceTracker,
+  holdsMajority,
+  summarizeHashes,
+  type UncomparedField,
+} from './divergence.js'
 import { divergedError } from '../failures/failures.js'
+import { reportMistake, reportProblem } from '../platform/fallback-logger.js'
 import { isCompared, ORIGIN } from '../platform/machine-tree.js'
 import type { ProtocolRuntime } from '../runtime/runtime.js'
 import { DIGEST_SCOPE, type Hashes, StateHashes } from './state-hashes.js'
+import { WindowComparison } from './window-comparison.js'
+import type { HashWindow } from './window-hash.js'
 
 /** Interval between two comparisons, in election timeouts. */
 const INTERVAL_TIMEOUTS = 20
 /** Maximum length of a valid digest, in characters. */
 export const MAX_DIGEST_LENGTH = 256
+
+const UNCOMPARED_TEXT = 'A field of the state is not compared: give its state machine a digest'
 
 /** The node runtime, plus what `DigestCheck` needs from the components above it. */
 export interface DigestCheckRuntime extends ProtocolRuntime {
@@ -34,6 +45,10 @@ interface Comparison {
   readonly index: LogIndex
   readonly digests: Map<NodeId, string>
   readonly hashes: Map<NodeId, Hashes>
+  readonly window: HashWindow | undefined
+  /** Number of members that were asked for hashes, including the leader. */
+  readonly hashingCount: number
+  isWindowEvaluated: boolean
 }
 
 export class DigestCheck {
@@ -45,6 +60,7 @@ export class DigestCheck {
   readonly #stateHashes: StateHashes
   readonly #byDigests: DivergenceTracker
   readonly #byHashes: DivergenceTracker
+  readonly #byWindows: WindowComparison
   #comparison: Comparison | null = null
   /** The result of the last comparison of digests, among the members that answered. */
   #verdict: Divergence | null = null
@@ -64,11 +80,13 @@ export class DigestCheck {
     const { stateDigest, tree } = runtime.options.stateMachine
     this.#digest = stateDigest
     this.#isCompared = isCompared(tree.given)
+    const { id: node, logger } = runtime.options
     this.#stateHashes = new StateHashes(tree, (field, reason) =>
-      runtime.report('warn', 'A field of the state is not compared: give its state machine a digest', {
-        field,
-        reason,
-      }),
+      reportMistake(logger, { node, field, reason }, UNCOMPARED_TEXT),
+    )
+    this.#byWindows = new WindowComparison(
+      (found) => runtime.onDiverged(found),
+      (field, reason) => reportProblem(logger, 'warn', { node, field, reason }, UNCOMPARED_TEXT),
     )
     this.#byDigests = new DivergenceTracker((found) => runtime.onDiverged(found))
     this.#byHashes = new DivergenceTracker((found) => runtime.onDiverged(found))
@@ -76,7 +94,14 @@ export class DigestCheck {
 
   /** The latest divergence that this leader detected; null if the members agree. */
   get divergence(): Divergence | null {
-    return this.#byDigests.current ?? this.#byHashes.current
+    return this.#byDigests.current ?? this.#byHashes.current ?? this.#byWindows.divergence
+  }
+
+  /** The fields that this node doesn't hash completely, and those in which this leader can't compare the members. */
+  get uncomparedFields(): readonly UncomparedField[] {
+    const own = [...this.#stateHashes.uncompared].map(([field, reason]) => ({ field, reason }))
+    const withOtherKeys = [...this.#byWindows.keyDifferences.values()].map(({ field, reason }) => ({ field, reason }))
+    return [...own, ...withOtherKeys]
   }
 
   /** Starts a comparison if this node is the leader and one is due. Called at the end of each turn. */
@@ -89,6 +114,7 @@ export class DigestCheck {
       this.#verdict = null
       this.#byDigests.reset()
       this.#byHashes.reset()
+      this.#byWindows.reset()
       return
     }
     if (this.#comparison?.term === state.currentTerm) this.#evaluate(this.#comparison)
@@ -111,18 +137,21 @@ export class DigestCheck {
     const { options, state, peers } = this.#runtime
     const term = state.currentTerm
     const index = state.log.lastIndex
-    this.#comparison = { term, index, digests: new Map(), hashes: new Map() }
     // A lone state machine with a digest has nothing to hash.
     const hasHashes = this.#digest === undefined || options.stateMachine.tree.given[ORIGIN]?.parts !== undefined
-    let needsOwnHashes = false
+    const window = this.#byWindows.next
+    let hashingCount = 1
     for (const peer of state.progress.keys()) {
-      const wantsHashes = hasHashes && (peers.protocolOf(peer) ?? 0) >= HASHES_SINCE
+      const protocol = peers.protocolOf(peer) ?? 0
+      const wantsHashes = hasHashes && protocol >= HASHES_SINCE
       if (!wantsHashes && this.#digest === undefined) continue
-      needsOwnHashes ||= wantsHashes
-      const outvotedAt = this.#outvoted(peer)
-      this.#runtime.send(peer, { type: 'digestRequest', term, index, outvotedAt, ...(wantsHashes && { wantsHashes }) })
+      if (wantsHashes) hashingCount += 1
+      const extensions = { ...(wantsHashes && { wantsHashes }), ...(protocol >= WINDOWS_SINCE && window && { window }) }
+      this.#runtime.send(peer, { type: 'digestRequest', term, index, outvotedAt: this.#outvoted(peer), ...extensions })
     }
-    const own = await this.#responseTo({ term, index, wantsHashes: needsOwnHashes })
+    const answers = { digests: new Map(), hashes: new Map() }
+    this.#comparison = { term, index, ...answers, window, hashingCount, isWindowEvaluated: false }
+    const own = await this.#responseTo({ term, index, wantsHashes: hashingCount > 1, ...(window && { window }) })
     if (own !== null) this.#onResponse(options.id, own)
   }
 
@@ -134,12 +163,13 @@ export class DigestCheck {
   }
 
   async #respond(leader: NodeId, request: DigestRequest): Promise<void> {
-    const { term, index, outvotedAt } = request
+    const { term, index, outvotedAt, window } = request
     if (term < this.#runtime.state.currentTerm) return
     this.#onVerdict(outvotedAt === this.#answeredIndex ? outvotedAt : 0)
     const response = await this.#responseTo(request)
     if (response !== null && !this.#isClosed) {
       this.#answeredIndex = index
+      if (window !== undefined) this.#byWindows.follow(window, new Map(response.hashes))
       this.#runtime.send(leader, response)
     }
   }
@@ -149,6 +179,8 @@ export class DigestCheck {
     if (comparison?.term !== term || comparison.index !== index) return
     if (hashes !== undefined) comparison.hashes.set(from, new Map(hashes))
     if (hashes?.some(([key]) => key === DIGEST_SCOPE) !== false) comparison.digests.set(from, digest)
+    // The followers have moved on to the next window, so a change of leader within the interval would skip this one.
+    if (comparison.hashes.size === comparison.hashingCount) this.#evaluateWindow(comparison)
   }
 
   /** Resolves with null if the state is already past the requested index or doesn't reach it soon. */
@@ -156,13 +188,14 @@ export class DigestCheck {
     term,
     index,
     wantsHashes,
+    window,
   }: Omit<DigestRequest, 'type' | 'outvotedAt'>): Promise<DigestResponse | null> {
     if (this.#isClosed || (this.#digest === undefined && !wantsHashes)) return null
     let hashes: Hashes | undefined
     const digest = await this.#digestAt(index, () => {
       const { appliedIndex, settings } = this.#runtime
       // Before the application's digest, whose failure shouldn't hide a difference in another part.
-      if (wantsHashes && appliedIndex === index) hashes = this.#stateHashes.compute(settings.electionTimeoutMs)
+      if (wantsHashes && appliedIndex === index) hashes = this.#stateHashes.compute(settings.electionTimeoutMs, window)
       return this.#digest === undefined ? '' : this.#digest()
     })
     if (digest === null && hashes === undefined) return null
@@ -191,9 +224,21 @@ export class DigestCheck {
     }
   }
 
-  #evaluate({ index, digests, hashes }: Comparison): void {
-    const { state, options } = this.#runtime
-    const members = [options.id, ...state.progress.keys()]
+  /** All members, this leader first. */
+  get #members(): readonly NodeId[] {
+    return [this.#runtime.options.id, ...this.#runtime.state.progress.keys()]
+  }
+
+  #evaluateWindow(comparison: Comparison): void {
+    if (comparison.isWindowEvaluated) return
+    comparison.isWindowEvaluated = true
+    this.#byWindows.evaluate({ ...comparison, members: this.#members, names: this.#stateHashes.names })
+  }
+
+  #evaluate(comparison: Comparison): void {
+    const { index, digests, hashes } = comparison
+    const members = this.#members
+    this.#evaluateWindow(comparison)
     this.#byHashes.record(index, members, summarizeHashes(hashes, this.#stateHashes.names))
     if (this.#digest === undefined) return
     // While a deployment gives a part a digest, the members' digests cover different parts. Those that cover the same
@@ -202,7 +247,7 @@ export class DigestCheck {
     const scope = members.map(scopeOf).find((each) => each !== undefined)
     const summaries = new Map([...digests].filter(([id]) => (scopeOf(id) ?? scope) === scope))
     this.#verdict = this.#byDigests.record(index, members, { summaries })
-    this.#onVerdict(this.#outvoted(options.id))
+    this.#onVerdict(this.#outvoted(this.#runtime.options.id))
   }
 
   #onVerdict(outvotedAt: LogIndex): void {

@@ -17,6 +17,12 @@ export interface Divergence {
   readonly fields?: readonly string[] | undefined
 }
 
+/** A top-level field of a plain state that isn't compared, or not all of it. */
+export interface UncomparedField {
+  readonly field: string
+  readonly reason: string
+}
+
 /** What the members have answered for one index. */
 interface Answers extends Pick<Divergence, 'fields'> {
   /** A summary of each member's state. */
@@ -59,7 +65,7 @@ export class DivergenceTracker {
 }
 
 /** Groups the members by summary, largest group first. */
-function groupsOf(summaries: Answers['summaries']): Divergence['groups'] {
+export function groupsOf(summaries: Answers['summaries']): Divergence['groups'] {
   const groups = new Map<string, NodeId[]>()
   for (const [id, summary] of summaries) groups.set(summary, [...(groups.get(summary) ?? []), id])
   const sorted = [...groups.values()].map((ids) => ids.toSorted())

@@ -1,19 +1,29 @@
 // Hashes each top-level field of the states from `createStateMachine` that have no `digest`, and limits the work of one
 // comparison. A hash is sent under a key that is derived from its field's name, so members compare only the fields that
-// both have hashed.
+// both have hashed. Of a `Map`, `Set` or array that is too large, the leader asks for one window at a time.
 import { isMap, isSet } from '../../values.js'
 import { ORIGIN, type Subtree } from '../platform/machine-tree.js'
 import { fieldOf, hashOfText, StructuralHash } from './structural-hash.js'
+import { type CollectionField, type HashWindow, hashWindow, isCollection, type WindowHash } from './window-hash.js'
 
 /** The most work for all fields together, in the units of `StructuralHash`. */
 export const MAX_COST = 625_000
 /** Below this election timeout, the limit shrinks in proportion, or the pause would cause elections. */
 const SHORT_TIMEOUT_MS = 150
 /** Maximum number of fields in all parts. With two hashes each, they fit into the smallest TCP frame. */
-const MAX_FIELDS = 200
+export const MAX_FIELDS = 200
 
 /** The key of the hash that identifies the parts which a member's digest covers. A member without a digest omits it. */
 export const DIGEST_SCOPE = 0
+/** The keys of the parts of a `WindowHash`. A member that abstains sends at most the capacity. */
+export const WINDOW_KEYS = 1
+export const WINDOW_RECORDS = 2
+export const WINDOW_CAPACITY = 3
+
+/** Returns the key of a field's size. */
+export function sizeKeyOf(key: number): number {
+  return ~key >>> 0
+}
 
 /** One member's hashes at one index, by key. */
 export type Hashes = Map<number, number>
@@ -29,9 +39,11 @@ interface Field {
 export class StateHashes {
   /** The field that each key of the latest hashes belongs to. */
   readonly names: Map<number, string> = new Map()
+  /** Why a field, or some of it, isn't compared, by the field's name. */
+  readonly uncompared: Map<string, string> = new Map()
   readonly #tree: Subtree
   readonly #onSkipped: (field: string, reason: string) => void
-  /** The fields of which only the size is compared. */
+  /** The fields that aren't hashed whole. */
   readonly #skippedKeys = new Set<number>()
   /** The fields that are compared in a state with too many, which would take too long to list again. */
   readonly #firstNames = new Map<object, readonly string[]>()
@@ -42,18 +54,20 @@ export class StateHashes {
   }
 
   /** Hashes the current state. Called between two applies. */
-  compute(electionTimeoutMs: number): Hashes {
+  compute(electionTimeoutMs: number, window?: HashWindow): Hashes {
     const maxCost = MAX_COST * Math.min(1, electionTimeoutMs / SHORT_TIMEOUT_MS)
     const hashes: Hashes = new Map()
+    const fields = this.#listFields(this.#tree, '', [])
+    const collectionKeys = new Set<number>()
     this.names.clear()
     let totalCost = 0
-    let largest = { key: 0, name: '', cost: 0 }
-    for (const { key, name, value, state } of this.#listFields(this.#tree, '', [])) {
-      const sizeKey = ~key >>> 0
-      this.names.set(sizeKey, name).set(key, name)
+    let largest = { key: 0, cost: 0 }
+    for (const { key, name, value, state } of fields) {
+      this.names.set(sizeKeyOf(key), name).set(key, name)
       const hasher = new StructuralHash(state, maxCost)
       try {
-        hashes.set(sizeKey, sizeOf(value) >>> 0)
+        hashes.set(sizeKeyOf(key), sizeOf(value) >>> 0)
+        if (isCollection(value)) collectionKeys.add(key)
         // The fields after the limit wait for the next comparison.
         if (totalCost <= maxCost && !this.#skippedKeys.has(key)) hashes.set(key, hasher.of(value) >>> 0)
       } catch {
@@ -61,15 +75,31 @@ export class StateHashes {
         if (!this.#skippedKeys.has(key)) hasher.cost = Number.POSITIVE_INFINITY
       }
       totalCost += hasher.cost
-      if (hasher.cost > largest.cost) largest = { key, name, cost: hasher.cost }
+      if (hasher.cost > largest.cost) largest = { key, cost: hasher.cost }
     }
     // Skipping the largest field, rather than the last, keeps most fields compared.
-    if (totalCost > maxCost) {
-      this.#skippedKeys.add(largest.key)
-      this.#onSkipped(largest.name, 'it is too large or too deeply nested, so only its size is compared')
+    if (totalCost > maxCost) this.#skippedKeys.add(largest.key)
+    for (const field of fields) {
+      if (!collectionKeys.has(field.key)) {
+        if (this.#skippedKeys.has(field.key)) this.#report(field.name, 'it is too large or too deeply nested')
+      } else if (field.key === window?.key && totalCost < maxCost) {
+        this.#addWindow(hashes, field.name, hashWindow(field as CollectionField, window, maxCost - totalCost))
+      }
     }
     if (this.#tree.given.digest !== undefined) hashes.set(DIGEST_SCOPE, digestScopeOf(this.#tree, '') >>> 0)
     return hashes
+  }
+
+  #addWindow(all: Hashes, name: string, { hashes, capacity }: WindowHash): void {
+    all.set(WINDOW_CAPACITY, capacity)
+    if (hashes !== null) all.set(WINDOW_KEYS, hashes.keys).set(WINDOW_RECORDS, hashes.records)
+    if (capacity === 0) this.#report(name, 'a record in it was too large or too deeply nested')
+  }
+
+  #report(name: string, reason: string): void {
+    if (this.uncompared.has(name)) return
+    this.uncompared.set(name, reason)
+    this.#onSkipped(name, reason)
   }
 
   /** Appends the fields of a state machine and of its parts to `fields`, and returns that list. */
@@ -81,7 +111,7 @@ export class StateHashes {
     const names = allNames.slice(0, MAX_FIELDS - fields.length)
     if (names.length < allNames.length && !this.#firstNames.has(state)) {
       this.#firstNames.set(state, names)
-      this.#onSkipped(`${path}…`, `only the first ${MAX_FIELDS} top-level fields are compared`)
+      this.#report(`${path}…`, `only the first ${MAX_FIELDS} top-level fields are compared`)
     }
     for (const name of names.filter((each) => Object.hasOwn(state, each))) {
       // The name of a field that `apply` has added may be user data (H110).

@@ -36,10 +36,13 @@ export class StructuralHash {
   /** How often an ancestor or a cached object was reached. */
   #revisitCount = 0
 
-  /** @param state - a reference to it isn't followed, because its other fields may differ during a deployment */
-  constructor(state: object, maxCost: number) {
+  /**
+   * @param state - a reference to it isn't followed, because its other fields may differ during a deployment
+   * @param collection - nor is one to the field of which only some records are hashed
+   */
+  constructor(state: object, maxCost: number, collection: object = state) {
     this.#maxCost = maxCost
-    this.#cache.set(state, 0)
+    this.#cache.set(state, 0).set(collection, 0)
   }
 
   /** @throws RangeError past `maxCost` or `MAX_DEPTH` */
@@ -141,7 +144,7 @@ function hashOfNumber(value: number): number {
 }
 
 /** Adds a word to a hash. Changing only one of the two always changes the result. */
-function mix(hash: number, word: number): number {
+export function mix(hash: number, word: number): number {
   const product = Math.imul(Math.imul(hash + 1, 0x85ebca6b) ^ word, 0x9e3779b1)
   return product ^ (product >>> 15)
 }

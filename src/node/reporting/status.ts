@@ -9,7 +9,7 @@ import type { Configuration, LogIndex, Member, NodeId, Role, Term } from '../../
 import type { RaftError, RaftErrorCode } from '../../errors.js'
 import { rejoinAdvice } from '../bootstrap/bootstrap.js'
 import { VOTE_RESPONSE_TIMEOUTS } from '../peers/peers.js'
-import type { Divergence } from '../digests/divergence.js'
+import type { Divergence, UncomparedField } from '../digests/divergence.js'
 import { ownAddressOf } from '../platform/relocation.js'
 import type { FixedOptions } from '../options/options.js'
 import { RULES } from '../../core/rules.js'
@@ -139,6 +139,8 @@ export interface RaftStatus {
   readonly snapshotFailure?:
     | { readonly count: number; readonly code: RaftErrorCode; readonly reason: string }
     | undefined
+  /** The fields of a state without a `digest` in which a difference may go unnoticed, and why. Absent if there are none. */
+  readonly uncomparedFields?: readonly { readonly field: string; readonly reason: string }[] | undefined
   /** The state machines that keep their state on disk. Absent if there are none, or if the node isn't running. */
   readonly statesOnDisk?: readonly DiskStateStatus[] | undefined
   /** The space on the log's volume. Absent if the store doesn't report it, or if the node isn't running. */
@@ -165,7 +167,11 @@ interface StatusFacts extends PeerStatusFacts {
   readonly wallTimeMs: number
   readonly isReady: boolean
   /** Result of the digest check, which compares the members' states. */
-  readonly digests: { readonly divergence: Divergence | null; readonly outvotedAt: LogIndex }
+  readonly digests: {
+    readonly divergence: Divergence | null
+    readonly outvotedAt: LogIndex
+    readonly uncomparedFields?: readonly UncomparedField[]
+  }
   readonly pendingProposals: number
   readonly uncommittedBytes: number
   readonly diskSpace?: DiskSpaceStatus | undefined
@@ -178,6 +184,7 @@ interface StatusFacts extends PeerStatusFacts {
 /** The status of a running node. */
 export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
   const { options, now, otherClusterPeers = [] } = facts
+  const { uncomparedFields = [] } = facts.digests
   const configuration = currentConfiguration(state)
   const contactMs = state.role === 'leader' ? 0 : Math.max(0, now - state.leaderContactAt)
   return addDeprecatedStatus<Omit<RaftStatus, 'foundingId'>>({
@@ -219,6 +226,7 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
     ...(otherClusterPeers.length > 0 && { otherClusterPeers }),
     ...(facts.snapshotProgress && { snapshotProgress: facts.snapshotProgress }),
     ...(facts.snapshotFailure && { snapshotFailure: { ...facts.snapshotFailure } }),
+    ...(uncomparedFields.length > 0 && { uncomparedFields }),
     ...(facts.statesOnDisk && { statesOnDisk: facts.statesOnDisk }),
     ...(facts.diskSpace && { diskSpace: facts.diskSpace }),
     ...(facts.stateVersion && { stateVersion: facts.stateVersion }),

@@ -84,6 +84,18 @@ describe('hashes in digest messages', () => {
     },
   )
 
+  it.each([{}, { wantsHashes: true }])(
+    'a digest request with a window and %j round-trips, and needs protocol version 10',
+    (fields) => {
+      const window = { key: 2 ** 32 - 1, start: 1, count: 2 }
+      const message: Message = { type: 'digestRequest', term: 1, index: 2, outvotedAt: 0, ...fields, window }
+      const bytes = encodeMessage(message)
+      expect(decodeMessage(bytes)).toEqual(message)
+      expect([bytes.length, protocolOf(message)]).toEqual([encodedSize(message), 10])
+      expect(() => decodeMessage(bytes.with(2, 4))).toThrow(/its flags are 4/)
+    },
+  )
+
   it('a digest response with more than 1,024 hashes is neither encoded nor decoded', () => {
     expect(() => encodeMessage(responseWith(1_025))).toThrow(/at most 1024/)
     expect(() => decodeMessage(encodeMessage(responseWith(1)).with(-10, 4))).toThrow(/has 1025 items/)

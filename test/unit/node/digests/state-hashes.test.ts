@@ -4,8 +4,9 @@ import fc from 'fast-check'
 import { combine, createStateMachine, encodeMessage } from 'helios-raft'
 import { expect, it } from 'vitest'
 import { summarizeHashes } from '../../../../src/node/digests/divergence.js'
-import { DIGEST_SCOPE, MAX_COST, StateHashes } from '../../../../src/node/digests/state-hashes.js'
+import { DIGEST_SCOPE, MAX_COST, StateHashes, WINDOW_KEYS } from '../../../../src/node/digests/state-hashes.js'
 import { hashOfText, StructuralHash } from '../../../../src/node/digests/structural-hash.js'
+import { hashWindow } from '../../../../src/node/digests/window-hash.js'
 
 const hashOf = (value: unknown) => new StructuralHash({}, MAX_COST).of(value)
 const machineOf = (fields: object = {}) => {
@@ -270,4 +271,27 @@ it("a top-level field that isn't in initialState is hashed, but its name is neve
   machine.state['ann@example.com'] = 2
   expect(hashes.compute(500)).not.toEqual(before)
   expect(new Set(hashes.names.values())).toEqual(new Set(['…']))
+})
+
+it('a window is hashed only with the work that the other fields leave', () => {
+  const window = { key: hashOfText('list') >>> 0, start: 0, count: 100 }
+  const hasWindow = (otherCost: number) => {
+    const list = Array<string>(1_000).fill(textCosting(1_000))
+    const given = machineOf({ other: textCosting(otherCost), list })
+    const hashes = new StateHashes({ given, diskStates: new Map() }, () => {})
+    hashes.compute(500)
+    return hashes.compute(500, window).has(WINDOW_KEYS)
+  }
+  // Each index costs 1 too.
+  expect([0, 1].map((excess) => hasWindow(MAX_COST - 100_100 + excess))).toEqual([true, false])
+})
+
+it('the hashes of a window of a sample Map are those of protocol version 10', () => {
+  const value = runInNewContext(`new Map([['a', 1], ['b', ${SAMPLE}], [3, null], ['d', 4]])`)
+  expect(hashWindow({ state: {}, value }, { key: 0, start: 1, count: 2 }, MAX_COST).hashes).toMatchInlineSnapshot(`
+    {
+      "keys": 2108070057,
+      "records": 1448495280,
+    }
+  `)
 })

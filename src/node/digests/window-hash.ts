@@ -1,0 +1,77 @@
+// Hashes a window of a `Map`, `Set` or array: a run of its records, by position. Correct replicas may hold a `Map` in
+// different orders, and so have other records in one window. The keys get a hash of their own, which tells that apart
+// from a wrong value.
+import type { DigestRequest } from '../../core/digest-messages.js'
+import { isMap, isSet } from '../../values.js'
+import { mix, StructuralHash } from './structural-hash.js'
+
+export type HashWindow = NonNullable<DigestRequest['window']>
+type Collection = Map<unknown, unknown> | Set<unknown> | unknown[]
+
+export interface CollectionField {
+  readonly state: object
+  readonly value: Collection
+}
+
+/** The share of the limit that a window is sized for, because the next records may cost more than these. */
+const PLANNED_SHARE = 0.75
+
+export interface WindowHash {
+  /** The hashes of the keys, and of the keys with their values. Null if the window is past the limit. */
+  readonly hashes: { readonly keys: number; readonly records: number } | null
+  /** How many records like these fit into a window; 0 if the first is past the limit by itself. */
+  readonly capacity: number
+}
+
+export function isCollection(value: unknown): value is Collection {
+  return isMap(value) || isSet(value) || Array.isArray(value)
+}
+
+export function hashWindow(
+  { state, value: collection }: CollectionField,
+  window: HashWindow,
+  maxCost: number,
+): WindowHash {
+  const hasher = new StructuralHash(state, maxCost, collection)
+  const plannedCost = PLANNED_SHARE * maxCost
+  let keys = 0
+  let records = 0
+  let count = 0
+  let plannedCount = 0
+  try {
+    for (const [key, value] of recordsOf(collection, window)) {
+      const keyHash = hasher.of(key)
+      keys = (keys + mix(0, keyHash)) >>> 0
+      records = (records + mix(keyHash, hasher.of(value))) >>> 0
+      count += 1
+      if (count === 1 || hasher.cost <= plannedCost) plannedCount = count
+    }
+  } catch {
+    // It is past a limit, or a record can't be read, like a revoked proxy.
+    return { hashes: null, capacity: plannedCount }
+  }
+  // A member without records here must not limit the others.
+  const capacity = Math.ceil(count === 0 ? plannedCost : (count * plannedCost) / hasher.cost)
+  return { hashes: { keys, records }, capacity }
+}
+
+/** Yields the keys and values in a window. An array's keys are its indexes, and a `Set` has only keys. */
+function* recordsOf(collection: Collection, { start, count }: HashWindow): Generator<readonly [unknown, unknown]> {
+  if (Array.isArray(collection)) {
+    for (let at = start; at < Math.min(start + count, collection.length); at++) yield [at, collection[at]]
+    return
+  }
+  // A Map's own methods would end the steps of a concurrent snapshot.
+  const map = isMap(collection) ? collection : null
+  const keys = map === null ? collection.keys() : Map.prototype.keys.call(map)
+  skip(keys, start)
+  let left = count
+  for (const key of keys) {
+    if (left-- === 0) return
+    yield [key, map && Map.prototype.get.call(map, key)]
+  }
+}
+
+function skip(iterator: Iterator<unknown>, count: number): void {
+  for (let at = 0; at < count; at++) if (iterator.next().done === true) return
+}

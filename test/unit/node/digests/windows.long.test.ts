@@ -1,0 +1,215 @@
+// The default comparison of a `Map`, `Set` or array that is too large to hash whole.
+import { createStateMachine, diagnose, type Message } from 'helios-raft'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { ComparedCluster, IDS, PLACEMENTS } from '../../../support/compared-cluster.js'
+import { createShop, ordersOf, PASS_ROUNDS, RECORD_COUNT } from '../../../support/large-fields.js'
+
+/** Starts an idle cluster whose members hold what `fieldsOf` returns, and waits until each has met the limit. */
+async function holding<Fields extends object>(fieldsOf: (id: string) => Fields, options = {}) {
+  const states: Record<string, Fields> = {}
+  const cluster = await new ComparedCluster('alone', options).start((id) => {
+    const fields = fieldsOf(id)
+    const initialState = Object.fromEntries<unknown>(Object.keys(fields).map((name) => [name, null]))
+    const main = createStateMachine({ initialState, apply() {} })
+    states[id] = Object.assign(main.state, fields)
+    return { main }
+  })
+  await cluster.rounds(2)
+  const divergence = () => cluster.statuses.find(({ role }) => role === 'leader')!.divergence
+  return { cluster, stateOf: (id: string) => states[id]!, divergence }
+}
+
+/** Returns the positions of `orders` that each member hashes from now on. */
+function watchHashed(cluster: ComparedCluster): Map<string, Set<number>> {
+  const hashed = new Map<string, Set<number>>()
+  let window: Extract<Message, { type: 'digestRequest' }>['window']
+  cluster.rewrite = (message, from) => {
+    if (message.type === 'digestRequest') window = message.window
+    if (message.type !== 'digestResponse' || !message.hashes?.some(([key]) => key === 1)) return message
+    const positions = hashed.get(from) ?? new Set()
+    for (let at = window!.start; at < Math.min(RECORD_COUNT, window!.start + window!.count); at++) positions.add(at)
+    hashed.set(from, positions)
+    return message
+  }
+  return hashed
+}
+
+const C_DIFFERS = { groups: [['a', 'b'], ['c']], fields: ['orders'], agreedIndex: 0 }
+
+describe('a wrong record in a large field', () => {
+  it('one wrong record among 100,000 is reported within one pass of the windows', async () => {
+    const orderOf = (id: number) => ({ id, customer: `customer-${id % 977}`, cents: id, status: 'paid', note: null })
+    const { cluster, stateOf, divergence } = await holding(() => ({
+      orders: new Map(Array.from({ length: 100_000 }, (_, id) => [`order-${id}`, orderOf(id)])),
+    }))
+    stateOf('c').orders.get('order-61234')!.cents += 1
+    // About 20,000 of these records fit into a window.
+    await cluster.rounds(6)
+    expect(divergence()).toMatchObject(C_DIFFERS)
+  })
+
+  it('wrong records throughout a large Map are reported within three rounds of their creation', async () => {
+    const shops = { a: createShop(), b: createShop(), c: createShop() }
+    const cluster = await new ComparedCluster('alone').start((id) => ({ main: shops[id as 'a'] }))
+    await cluster.propose(RECORD_COUNT)
+    for (const order of shops.c.state.orders.values()) order.cents += 1
+    await cluster.rounds(3)
+    expect(cluster.node('a').status().divergence).toMatchObject(C_DIFFERS)
+  })
+
+  it.each([0, 1_234, RECORD_COUNT - 1])(
+    "a wrong record at position %i of a Map stays reported until it is repaired, and stops no node despite onDivergence: 'stop'",
+    async (position) => {
+      const { cluster, stateOf, divergence } = await holding(() => ({ orders: new Map(ordersOf()) }))
+      stateOf('c').orders.get(position)!.cents += 1
+      await cluster.rounds(PASS_ROUNDS + 1)
+      for (let round = 0; round < PASS_ROUNDS; round++) {
+        expect(divergence()).toMatchObject(C_DIFFERS)
+        await cluster.rounds(1)
+      }
+      expect(diagnose(cluster.statuses)).toMatchObject([{ kind: 'diverged', severity: 'error' }])
+      stateOf('c').orders.get(position)!.cents -= 1
+      await cluster.rounds(1)
+      expect([divergence(), cluster.alarms, cluster.lines.length]).toEqual([null, [], 1])
+    },
+  )
+
+  it('a new leader reports a wrong record in its first comparison', async () => {
+    const { cluster, stateOf, divergence } = await holding(() => ({ orders: new Map(ordersOf()) }))
+    stateOf('c').orders.get(900)!.cents += 1
+    await cluster.rounds(PASS_ROUNDS + 2)
+    await cluster.lead('b')
+    await cluster.rounds(1)
+    expect(divergence()).toMatchObject(C_DIFFERS)
+  })
+
+  it('two swapped items of a large array are reported, although another large field is compared in turns', async () => {
+    const { cluster, stateOf, divergence } = await holding(() => ({ other: new Map(ordersOf()), orders: ordersOf() }))
+    const { orders } = stateOf('c')
+    orders.splice(1_500, 2, orders[1_501]!, orders[1_500]!)
+    await cluster.rounds(2 * PASS_ROUNDS + 3)
+    expect(divergence()).toMatchObject(C_DIFFERS)
+  })
+
+  it('a wrong record is reported although every record refers to its Map', async () => {
+    const { cluster, stateOf, divergence } = await holding(() => {
+      const orders = new Map(ordersOf())
+      for (const order of orders.values()) Object.assign(order, { orders })
+      return { orders }
+    })
+    stateOf('c').orders.get(5)!.cents += 1
+    await cluster.rounds(PASS_ROUNDS + 1)
+    expect(divergence()).toMatchObject(C_DIFFERS)
+  })
+
+  it('a divergence in a window ends when the field becomes empty', async () => {
+    const { cluster, stateOf, divergence } = await holding(() => ({ orders: new Map(ordersOf()) }))
+    for (const order of stateOf('c').orders.values()) order.cents += 1
+    await cluster.rounds(2)
+    expect(divergence()).not.toBeNull()
+    for (const id of IDS) stateOf(id).orders.clear()
+    await cluster.rounds(1)
+    expect(divergence()).toBeNull()
+  })
+})
+
+describe('the choice of windows', () => {
+  it('every record is hashed within one pass, although the leader changes after each comparison', async () => {
+    const { cluster } = await holding(() => ({ orders: new Map(ordersOf()) }))
+    await cluster.rounds(1)
+    const hashed = watchHashed(cluster)
+    for (let round = 0; round < PASS_ROUNDS; round++) {
+      await cluster.lead('ba'[round % 2]!)
+      await cluster.rounds(1)
+    }
+    expect(hashed.get('c')?.size).toBe(RECORD_COUNT)
+  })
+
+  it('a follower for which equal records cost more abstains, and then gets windows that it can hash', async () => {
+    // The others hash their shared object once, so that only c is past the limit.
+    const shared = { text: 'x'.repeat(8_000) }
+    const { cluster } = await holding((id) => ({
+      orders: Array.from({ length: RECORD_COUNT }, () => (id === 'c' ? { ...shared } : shared)),
+    }))
+    const hashed = watchHashed(cluster)
+    await cluster.rounds(PASS_ROUNDS + 2)
+    expect([hashed.get('c')?.size, cluster.lines]).toEqual([RECORD_COUNT, []])
+  })
+
+  it('a record that is past the limit by itself is passed over and reported, and the others are compared', async () => {
+    const { cluster, stateOf, divergence } = await holding(() => ({
+      orders: new Map(ordersOf(3)).set(1, { cents: 0, text: 'x'.repeat(6_000_000) }),
+    }))
+    await cluster.rounds(5)
+    stateOf('c').orders.get(2)!.cents += 1
+    await cluster.rounds(5)
+    expect(divergence()).toMatchObject(C_DIFFERS)
+    expect(diagnose(cluster.statuses).slice(1)).toMatchObject([
+      { severity: 'advice', cause: expect.stringMatching(/'orders'.* a record in it was too large/), members: IDS },
+    ])
+  })
+})
+
+describe('correct members with a large field', () => {
+  it.each(PLACEMENTS)('writes and a restored member raise no alarm (%s)', async (placement) => {
+    const cluster = await new ComparedCluster(placement).start(() => ({ main: createShop() }))
+    await cluster.propose(RECORD_COUNT)
+    const hashed = watchHashed(cluster)
+    for (let round = 0; round < 2 * PASS_ROUNDS; round++) {
+      if (round === 4) {
+        await cluster.settled(cluster.node('c').takeSnapshot())
+        await cluster.restart('c', { main: createShop() })
+      }
+      for (let write = 0; write < 20; write++) await cluster.propose(3).then(() => cluster.rounds(1 / 20))
+    }
+    expect(hashed.get('c')?.size).toBe(RECORD_COUNT)
+    expect([cluster.lines, cluster.alarms, diagnose(cluster.statuses)]).toEqual([[], [], []])
+  })
+
+  it.each([
+    { type: 'Map', create: (entries: [number, object][]) => new Map(entries) },
+    { type: 'Set', create: (entries: [number, object][]) => new Set(entries) },
+  ])('another order of a large $type is only advice, which ends once the order is the same', async ({ create }) => {
+    const { cluster, stateOf, divergence } = await holding((id) => ({
+      orders: create(id === 'c' ? ordersOf().reverse() : ordersOf()),
+    }))
+    for (let round = 0; round < PASS_ROUNDS; round++) {
+      await cluster.rounds(1)
+      expect(divergence()).toBeNull()
+    }
+    expect(diagnose(cluster.statuses)).toMatchObject([
+      { kind: 'waiting', severity: 'advice', cause: expect.stringMatching(/'orders'.*another order: a, b \| c/) },
+    ])
+    expect(cluster.lines).toMatchObject([{ node: 'a', field: 'orders' }])
+    stateOf('c').orders = create(ordersOf())
+    await cluster.rounds(PASS_ROUNDS)
+    expect(diagnose(cluster.statuses)).toEqual([])
+  })
+
+  it('members with the same order are still compared beside one with another', async () => {
+    const { cluster, stateOf, divergence } = await holding((id) => ({
+      orders: new Map(id === 'a' ? ordersOf().reverse() : ordersOf()),
+    }))
+    stateOf('c').orders.get(3)!.cents += 1
+    await cluster.rounds(PASS_ROUNDS + 1)
+    expect(divergence()?.groups).toEqual([['b'], ['c']])
+  })
+})
+
+it('without a logger, each member prints once which fields are not compared, and diagnose gives advice for each', async () => {
+  const print = vi.spyOn(console, 'error').mockImplementation(() => {})
+  onTestFinished(() => print.mockRestore())
+  const { exitCode } = process
+  const { cluster } = await holding(
+    () => ({ text: 'x'.repeat(6_000_000), byId: Object.fromEntries(ordersOf()), orders: new Map(ordersOf()) }),
+    { logger: undefined },
+  )
+  await cluster.rounds(PASS_ROUNDS)
+  const printed = print.mock.calls.map(([line]) => /not compared.*field=(\w+)/.exec(line)?.[1])
+  expect(printed.sort()).toEqual(['byId', 'byId', 'byId', 'text', 'text', 'text'])
+  expect(diagnose(cluster.statuses)).toMatchObject([
+    { severity: 'advice', cause: expect.stringContaining("'text'"), members: IDS },
+    { severity: 'advice', cause: expect.stringContaining("'byId'"), members: IDS },
+  ])
+  expect(process.exitCode).toBe(exitCode)
+})
