@@ -32,7 +32,7 @@ export interface DigestResponse {
   /**
    * Up to 1,024 unsigned 32-bit hashes of the fields that no digest covers, each with a key that stands for its field.
    * The key 0 identifies the parts that `digest` covers; without that key, there is no digest. Since protocol version 9.
-   * The keys 1 to 3 answer a request's `window`.
+   * The keys 1 to 4 answer a request's `window`.
    */
   readonly hashes?: readonly (readonly [key: number, hash: number])[]
 }

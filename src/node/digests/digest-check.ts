@@ -19,7 +19,7 @@ import {
   type UncomparedField,
 } from './divergence.js'
 import { divergedError } from '../failures/failures.js'
-import { reportMistake, reportProblem } from '../platform/fallback-logger.js'
+import { reportMistake } from '../platform/fallback-logger.js'
 import { isCompared, ORIGIN } from '../platform/machine-tree.js'
 import type { ProtocolRuntime } from '../runtime/runtime.js'
 import { DIGEST_SCOPE, type Hashes, StateHashes } from './state-hashes.js'
@@ -30,8 +30,6 @@ import type { HashWindow } from './window-hash.js'
 const INTERVAL_TIMEOUTS = 20
 /** Maximum length of a valid digest, in characters. */
 export const MAX_DIGEST_LENGTH = 256
-
-const UNCOMPARED_TEXT = 'A field of the state is not compared: give its state machine a digest'
 
 /** The node runtime, plus what `DigestCheck` needs from the components above it. */
 export interface DigestCheckRuntime extends ProtocolRuntime {
@@ -61,6 +59,8 @@ export class DigestCheck {
   readonly #byDigests: DivergenceTracker
   readonly #byHashes: DivergenceTracker
   readonly #byWindows: WindowComparison
+  /** The uncompared fields that have been logged. Only those of `initialState` have names, which bounds the set. */
+  readonly #warnedFields = new Set<string>()
   #comparison: Comparison | null = null
   /** The result of the last comparison of digests, among the members that answered. */
   #verdict: Divergence | null = null
@@ -80,13 +80,10 @@ export class DigestCheck {
     const { stateDigest, tree } = runtime.options.stateMachine
     this.#digest = stateDigest
     this.#isCompared = isCompared(tree.given)
-    const { id: node, logger } = runtime.options
-    this.#stateHashes = new StateHashes(tree, (field, reason) =>
-      reportMistake(logger, { node, field, reason }, UNCOMPARED_TEXT),
-    )
+    this.#stateHashes = new StateHashes(tree, (field, reason) => this.#warnOnce({ field, reason }))
     this.#byWindows = new WindowComparison(
       (found) => runtime.onDiverged(found),
-      (field, reason) => reportProblem(logger, 'warn', { node, field, reason }, UNCOMPARED_TEXT),
+      (uncompared) => this.#warnOnce(uncompared),
     )
     this.#byDigests = new DivergenceTracker((found) => runtime.onDiverged(found))
     this.#byHashes = new DivergenceTracker((found) => runtime.onDiverged(found))
@@ -100,8 +97,7 @@ export class DigestCheck {
   /** The fields that this node doesn't hash completely, and those in which this leader can't compare the members. */
   get uncomparedFields(): readonly UncomparedField[] {
     const own = [...this.#stateHashes.uncompared].map(([field, reason]) => ({ field, reason }))
-    const withOtherKeys = [...this.#byWindows.keyDifferences.values()].map(({ field, reason }) => ({ field, reason }))
-    return [...own, ...withOtherKeys]
+    return [...own, ...this.#byWindows.fieldsWithOtherKeys]
   }
 
   /** Starts a comparison if this node is the leader and one is due. Called at the end of each turn. */
@@ -248,6 +244,17 @@ export class DigestCheck {
     const summaries = new Map([...digests].filter(([id]) => (scopeOf(id) ?? scope) === scope))
     this.#verdict = this.#byDigests.record(index, members, { summaries })
     this.#onVerdict(this.#outvoted(this.#runtime.options.id))
+  }
+
+  #warnOnce(uncompared: UncomparedField): void {
+    if (this.#warnedFields.has(uncompared.field)) return
+    this.#warnedFields.add(uncompared.field)
+    const { id: node, logger } = this.#runtime.options
+    reportMistake(
+      logger,
+      { node, ...uncompared },
+      'A field of the state is not compared: give its state machine a digest',
+    )
   }
 
   #onVerdict(outvotedAt: LogIndex): void {

@@ -4,21 +4,21 @@
 import { isMap, isSet } from '../../values.js'
 import { ORIGIN, type Subtree } from '../platform/machine-tree.js'
 import { fieldOf, hashOfText, StructuralHash } from './structural-hash.js'
-import { type CollectionField, type HashWindow, hashWindow, isCollection, type WindowHash } from './window-hash.js'
+import { type CollectionField, type HashWindow, idOfWindow, isCollection, WindowHasher } from './window-hash.js'
 
 /** The most work for all fields together, in the units of `StructuralHash`. */
 export const MAX_COST = 625_000
 /** Below this election timeout, the limit shrinks in proportion, or the pause would cause elections. */
 const SHORT_TIMEOUT_MS = 150
+/** The share of the limit that the other fields may take from a window. With more, a pass would take too long. */
+const MAX_WHOLE_SHARE = 0.75
 /** Maximum number of fields in all parts. With two hashes each, they fit into the smallest TCP frame. */
 export const MAX_FIELDS = 200
 
 /** The key of the hash that identifies the parts which a member's digest covers. A member without a digest omits it. */
 export const DIGEST_SCOPE = 0
-/** The keys of the parts of a `WindowHash`. A member that abstains sends at most the capacity. */
-export const WINDOW_KEYS = 1
-export const WINDOW_RECORDS = 2
-export const WINDOW_CAPACITY = 3
+/** The keys of the answer to a window: its id, and the parts of its `WindowHash`. A member that abstains omits the last two. */
+export const WINDOW = { id: 1, capacity: 2, keys: 3, records: 4 } as const
 
 /** Returns the key of a field's size. */
 export function sizeKeyOf(key: number): number {
@@ -45,6 +45,7 @@ export class StateHashes {
   readonly #onSkipped: (field: string, reason: string) => void
   /** The fields that aren't hashed whole. */
   readonly #skippedKeys = new Set<number>()
+  readonly #windowHasher = new WindowHasher()
   /** The fields that are compared in a state with too many, which would take too long to list again. */
   readonly #firstNames = new Map<object, readonly string[]>()
 
@@ -79,21 +80,27 @@ export class StateHashes {
     }
     // Skipping the largest field, rather than the last, keeps most fields compared.
     if (totalCost > maxCost) this.#skippedKeys.add(largest.key)
-    for (const field of fields) {
-      if (!collectionKeys.has(field.key)) {
-        if (this.#skippedKeys.has(field.key)) this.#report(field.name, 'it is too large or too deeply nested')
-      } else if (field.key === window?.key && totalCost < maxCost) {
-        this.#addWindow(hashes, field.name, hashWindow(field as CollectionField, window, maxCost - totalCost))
+    for (const { key, name } of fields) {
+      if (this.#skippedKeys.has(key) && !collectionKeys.has(key))
+        this.#report(name, 'it is too large or too deeply nested')
+    }
+    const field = fields.find(({ key }) => key === window?.key && collectionKeys.has(key))
+    if (window !== undefined && field !== undefined && totalCost < maxCost) {
+      this.#addWindow(hashes, field, window, maxCost - totalCost)
+      if (totalCost > MAX_WHOLE_SHARE * maxCost && this.#skippedKeys.has(field.key)) {
+        if (collectionKeys.has(largest.key)) this.#skippedKeys.add(largest.key)
+        else this.#report(field.name, 'the other fields leave work for only a few of its records at a time')
       }
     }
     if (this.#tree.given.digest !== undefined) hashes.set(DIGEST_SCOPE, digestScopeOf(this.#tree, '') >>> 0)
     return hashes
   }
 
-  #addWindow(all: Hashes, name: string, { hashes, capacity }: WindowHash): void {
-    all.set(WINDOW_CAPACITY, capacity)
-    if (hashes !== null) all.set(WINDOW_KEYS, hashes.keys).set(WINDOW_RECORDS, hashes.records)
-    if (capacity === 0) this.#report(name, 'a record in it was too large or too deeply nested')
+  #addWindow(all: Hashes, field: Field, window: HashWindow, maxCost: number): void {
+    const { hashes, capacity } = this.#windowHasher.hash(field as CollectionField, window, maxCost)
+    all.set(WINDOW.id, idOfWindow(window)).set(WINDOW.capacity, capacity)
+    if (hashes !== null) all.set(WINDOW.keys, hashes.keys).set(WINDOW.records, hashes.records)
+    if (capacity === 0) this.#report(field.name, 'a record in it was too large or too deeply nested')
   }
 
   #report(name: string, reason: string): void {

@@ -2,11 +2,11 @@
 import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
 import { combine, createStateMachine, encodeMessage } from 'helios-raft'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { summarizeHashes } from '../../../../src/node/digests/divergence.js'
-import { DIGEST_SCOPE, MAX_COST, StateHashes, WINDOW_KEYS } from '../../../../src/node/digests/state-hashes.js'
+import { DIGEST_SCOPE, MAX_COST, StateHashes, WINDOW } from '../../../../src/node/digests/state-hashes.js'
 import { hashOfText, StructuralHash } from '../../../../src/node/digests/structural-hash.js'
-import { hashWindow } from '../../../../src/node/digests/window-hash.js'
+import { WindowHasher } from '../../../../src/node/digests/window-hash.js'
 
 const hashOf = (value: unknown) => new StructuralHash({}, MAX_COST).of(value)
 const machineOf = (fields: object = {}) => {
@@ -280,7 +280,7 @@ it('a window is hashed only with the work that the other fields leave', () => {
     const given = machineOf({ other: textCosting(otherCost), list })
     const hashes = new StateHashes({ given, diskStates: new Map() }, () => {})
     hashes.compute(500)
-    return hashes.compute(500, window).has(WINDOW_KEYS)
+    return hashes.compute(500, window).has(WINDOW.keys)
   }
   // Each index costs 1 too.
   expect([0, 1].map((excess) => hasWindow(MAX_COST - 100_100 + excess))).toEqual([true, false])
@@ -288,10 +288,37 @@ it('a window is hashed only with the work that the other fields leave', () => {
 
 it('the hashes of a window of a sample Map are those of protocol version 10', () => {
   const value = runInNewContext(`new Map([['a', 1], ['b', ${SAMPLE}], [3, null], ['d', 4]])`)
-  expect(hashWindow({ state: {}, value }, { key: 0, start: 1, count: 2 }, MAX_COST).hashes).toMatchInlineSnapshot(`
+  expect(
+    new WindowHasher().hash({ state: {}, value }, { key: 0, start: 1, count: 2 }, MAX_COST).hashes,
+  ).toMatchInlineSnapshot(`
     {
       "keys": 2108070057,
       "records": 1448495280,
     }
   `)
 })
+
+it('the keys of a record that is past the limit by itself are listed only once', () => {
+  const ownKeys = vi.fn(Reflect.ownKeys)
+  const record = new Proxy(Object.fromEntries(Array.from({ length: 200 }, (_, at) => [at, 0])), { ownKeys })
+  const hasher = new WindowHasher()
+  const hash = () => hasher.hash({ state: {}, value: [1, record] }, { key: 0, start: 0, count: 2 }, 1_000)
+  expect([hash(), hash()]).toEqual([0, 1].map(() => ({ hashes: null, capacity: 1 })))
+  expect(ownKeys).toHaveBeenCalledOnce()
+})
+
+it.each([
+  { type: 'an array', other: [textCosting(600_000)], capacity: 469, skipped: [] },
+  { type: 'a string', other: textCosting(600_000), capacity: 19, skipped: ['list'] },
+])(
+  'beside $type that takes most of the work, a window gets the whole limit or is reported',
+  ({ other, capacity, skipped: expected }) => {
+    const skipped: string[] = []
+    const given = machineOf({ other, list: Array<string>(1_000).fill(textCosting(1_000)) })
+    const hashes = new StateHashes({ given, diskStates: new Map() }, (field) => skipped.push(field))
+    const compute = () => hashes.compute(500, { key: hashOfText('list') >>> 0, start: 0, count: 10 })
+    compute()
+    compute()
+    expect([compute().get(WINDOW.capacity), skipped]).toEqual([capacity, expected])
+  },
+)

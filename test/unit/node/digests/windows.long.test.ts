@@ -1,6 +1,7 @@
 // The default comparison of a `Map`, `Set` or array that is too large to hash whole.
 import { createStateMachine, diagnose, type Message } from 'helios-raft'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { WINDOW } from '../../../../src/node/digests/state-hashes.js'
 import { ComparedCluster, IDS, PLACEMENTS } from '../../../support/compared-cluster.js'
 import { createShop, ordersOf, PASS_ROUNDS, RECORD_COUNT } from '../../../support/large-fields.js'
 
@@ -25,7 +26,7 @@ function watchHashed(cluster: ComparedCluster): Map<string, Set<number>> {
   let window: Extract<Message, { type: 'digestRequest' }>['window']
   cluster.rewrite = (message, from) => {
     if (message.type === 'digestRequest') window = message.window
-    if (message.type !== 'digestResponse' || !message.hashes?.some(([key]) => key === 1)) return message
+    if (message.type !== 'digestResponse' || !message.hashes?.some(([key]) => key === WINDOW.keys)) return message
     const positions = hashed.get(from) ?? new Set()
     for (let at = window!.start; at < Math.min(RECORD_COUNT, window!.start + window!.count); at++) positions.add(at)
     hashed.set(from, positions)
@@ -69,18 +70,32 @@ describe('a wrong record in a large field', () => {
       }
       expect(diagnose(cluster.statuses)).toMatchObject([{ kind: 'diverged', severity: 'error' }])
       stateOf('c').orders.get(position)!.cents -= 1
-      await cluster.rounds(1)
+      await cluster.rounds(PASS_ROUNDS)
       expect([divergence(), cluster.alarms, cluster.lines.length]).toEqual([null, [], 1])
     },
   )
 
-  it('a new leader reports a wrong record in its first comparison', async () => {
+  it('a wrong record stays reported while deletions move it through the windows', async () => {
     const { cluster, stateOf, divergence } = await holding(() => ({ orders: new Map(ordersOf()) }))
-    stateOf('c').orders.get(900)!.cents += 1
-    await cluster.rounds(PASS_ROUNDS + 2)
-    await cluster.lead('b')
-    await cluster.rounds(1)
+    stateOf('c').orders.get(1_500)!.cents += 1
+    await cluster.rounds(PASS_ROUNDS + 1)
+    for (let oldest = 0; oldest < 600; oldest += 30) {
+      for (const id of IDS) for (let key = oldest; key < oldest + 30; key++) stateOf(id).orders.delete(key)
+      await cluster.rounds(1)
+      expect(divergence()).toMatchObject(C_DIFFERS)
+    }
+  })
+
+  it('a divergence stays reported while its member is away, and the other members are still compared', async () => {
+    const { cluster, stateOf, divergence } = await holding(() => ({ orders: new Map(ordersOf()) }))
+    stateOf('c').orders.get(100)!.cents += 1
+    await cluster.rounds(PASS_ROUNDS + 1)
+    cluster.network.partition(['a', 'b'], ['c'])
+    await cluster.rounds(PASS_ROUNDS + 1)
     expect(divergence()).toMatchObject(C_DIFFERS)
+    stateOf('b').orders.get(1_500)!.cents += 1
+    await cluster.rounds(PASS_ROUNDS + 1)
+    expect(divergence()?.groups).toEqual([['a'], ['b']])
   })
 
   it('two swapped items of a large array are reported, although another large field is compared in turns', async () => {
@@ -184,6 +199,19 @@ describe('correct members with a large field', () => {
     stateOf('c').orders = create(ordersOf())
     await cluster.rounds(PASS_ROUNDS)
     expect(diagnose(cluster.statuses)).toEqual([])
+  })
+
+  it("a late answer in an idle cluster isn't taken for that of the current window", async () => {
+    const { cluster } = await holding(() => ({ orders: ordersOf() }))
+    let previous: Message | undefined
+    cluster.rewrite = (message, from) => {
+      if (from !== 'c' || message.type !== 'digestResponse') return message
+      const late = previous ?? message
+      previous = message
+      return late
+    }
+    await cluster.rounds(3)
+    expect([cluster.lines, diagnose(cluster.statuses)]).toEqual([[], []])
   })
 
   it('members with the same order are still compared beside one with another', async () => {
