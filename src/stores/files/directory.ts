@@ -30,12 +30,15 @@ export function directoryOption(directory: unknown): string {
   throw new RaftError('RAFT_INVALID_OPTION', text)
 }
 
-/** Durably creates `directory` (absolute) and any missing parents, with mode 0700. Rejects with RAFT_STORAGE. */
-export async function ensureDirectory(directory: string): Promise<void> {
+/** Durably creates `directory` (absolute), by default with any missing parents, with mode 0700. Rejects with RAFT_STORAGE. */
+export async function ensureDirectory(
+  directory: string,
+  { withParents = true }: { withParents?: boolean } = {},
+): Promise<void> {
   try {
     // Create them one by one. Node's recursive mkdir loops forever on a file system that fails with ENOENT, as /proc
     // does.
-    for (const missing of await missingPaths(directory)) {
+    for (const missing of withParents ? await missingPaths(directory) : [directory]) {
       await mkdir(missing, { mode: OWNER_ONLY }).catch(unlessItExists)
       await syncDirectory(dirname(missing))
     }

@@ -115,3 +115,14 @@ test('a write that finds its journal replaced waits for free file descriptors be
   await journal.commit(() => writeFile(join(folder, '000005.log.1'), 'record'))
   expect(onFileLost).toHaveBeenCalledOnce()
 })
+
+test('JournalWriter reports a lost journal once, although it repeats a flush that fails', async () => {
+  const folder = tempDirectory('helios-journal-')
+  const onFileLost = vi.fn()
+  const flush = vi.fn(async () => {})
+  const journal = new JournalWriter(folder, 5, { lock: { guard: (write) => write(), onFileLost }, flush })
+  await journal.checkJournal()
+  await journal.checkJournal()
+  await journal.close()
+  expect([flush.mock.calls.length > 1, onFileLost.mock.calls.length]).toEqual([true, 1])
+})

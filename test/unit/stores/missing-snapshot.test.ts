@@ -1,6 +1,6 @@
 // FileSnapshotStore on a real directory, while another program deletes its files or the directory itself.
 import { existsSync, readdirSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { sha256 } from '../../../src/codec/sha256.js'
 import { RaftError } from '../../../src/errors.js'
@@ -36,6 +36,13 @@ describe.runIf(has('openFileChanges'))('a missing snapshot', () => {
       code: 'RAFT_CORRUPTION',
       message: expect.stringContaining(`'${path}' is missing`),
     })
+  })
+
+  test('a snapshot fails with RAFT_STORAGE if the whole data directory was deleted, and leaves it deleted', async () => {
+    const { directory, write } = await storeWithSnapshot()
+    rmSync(dirname(directory), { recursive: true })
+    await expect(write(6)).rejects.toMatchObject({ code: 'RAFT_STORAGE' })
+    expect(existsSync(dirname(directory))).toBe(false)
   })
 
   test('the repair of a log treats a deleted snapshot as damaged, instead of failing', async () => {
