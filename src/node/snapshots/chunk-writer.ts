@@ -24,6 +24,7 @@ export class ChunkWriter {
   #previousWrite: Promise<void> = Promise.resolve()
   #lastWrite: Promise<void> = Promise.resolve()
   #hasFailed = false
+  #isClosed = false
 
   constructor(sink: SnapshotSink, options: ChunkWriterOptions) {
     this.#sink = sink
@@ -50,6 +51,11 @@ export class ChunkWriter {
     return this.#lastWrite
   }
 
+  /** Drops the chunks whose write hasn't begun. The transfer resumes from what the sink has. */
+  close(): void {
+    this.#isClosed = true
+  }
+
   /** Resolves once no write is in flight. Never rejects. */
   idle(): Promise<void> {
     return this.#lastWrite.catch(ignore)
@@ -59,6 +65,7 @@ export class ChunkWriter {
     const chunks = this.#batch
     this.#batch = []
     this.#batchBytes = 0
+    if (this.#isClosed) return
     const bytes = chunks.length === 1 ? (chunks[0] as Uint8Array) : joined(chunks)
     await this.#sink.write(bytes)
     if (!isNonRetaining(this.#sink, 'write')) return

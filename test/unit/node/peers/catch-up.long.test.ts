@@ -130,14 +130,13 @@ it('a follower whose snapshot store needs 20 to 200 ms for any write stores abou
   expect(tookMs).toBeLessThan(4_000)
 })
 
-it('a snapshot that starts over at three quarters is sent as fast the second time', async () => {
+it('a snapshot that starts over at three quarters adapts its window again, to a route that has become longer', async () => {
   const sizeBytes = 20 * MB
   const world = await startFarCluster({ snapshotBytes: sizeBytes, node: { snapshot: { trailingEntries: 0 } } })
   await world.stop('c')
   await world.clock.run(1_000)
   await world.settled(world.node('a').propose(1))
   await world.settled(world.node('a').takeSnapshot())
-  world.roundTrips['ac'] = 100
   world.rates['ac'] = 12.5 * MB
   // The store can't resume.
   const store = world.storage('c').snapshotStore
@@ -152,7 +151,9 @@ it('a snapshot that starts over at three quarters is sent as fast the second tim
     return tookMs
   }
   const firstMs = await timeThreeQuarters()
-  expect(await timeThreeQuarters()).toBeLessThan(1.2 * firstMs)
+  world.roundTrips['ac'] = 100
+  // A new window needs up to ten round trips to grow.
+  expect(await timeThreeQuarters()).toBeLessThan(firstMs + 1_000)
   const transfers = world.sent.flatMap(({ message }) => (message.type === 'installSnapshot' ? message.transfer : []))
   expect(new Set(transfers).size).toBe(1)
 })

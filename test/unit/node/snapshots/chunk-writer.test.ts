@@ -57,3 +57,14 @@ it('after a failed write, ChunkWriter writes nothing more, and rejects the next 
   await expect(writer.flush()).rejects.toThrow('no space')
   expect(writes).toHaveLength(1)
 })
+
+it('a closed ChunkWriter finishes the write in flight, and begins no other', async () => {
+  const { writer, writes, append } = heldWriter()
+  const appended = append(1, 2, 3, 4, 5)
+  await settle()
+  writer.close()
+  writes[0]!.resolve()
+  await appended
+  await writer.idle()
+  expect(writes).toHaveLength(1)
+})
