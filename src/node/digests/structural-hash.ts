@@ -29,6 +29,8 @@ const float = new DataView(new ArrayBuffer(8))
 export class StructuralHash {
   /** The work done so far. */
   cost = 0
+  /** Whether a value has led to a cycle, whose hash depends on the order in which its objects were reached. */
+  hasCycle = false
   readonly #maxCost: number
   /** The objects that are being hashed, outermost first. */
   readonly #ancestors: object[] = []
@@ -65,6 +67,7 @@ export class StructuralHash {
     const knownHash = position < 0 ? this.#cache.get(value) : position - ancestors.length
     if (knownHash !== undefined) {
       this.#revisitCount += 1
+      this.hasCycle ||= position >= 0
       return knownHash
     }
     const costBefore = this.cost

@@ -40,6 +40,7 @@ export class WindowHasher {
     const hasher = new StructuralHash(state, maxCost, collection)
     const plannedCost = PLANNED_SHARE * maxCost
     let keys = 0
+    let orderedKeys = 0
     let records = 0
     let count = 0
     let plannedCount = 0
@@ -47,6 +48,7 @@ export class WindowHasher {
       for (const [key, value] of recordsOf(collection, window)) {
         const keyHash = this.#hashOf(key, hasher, maxCost)
         keys = (keys + mix(0, keyHash)) >>> 0
+        orderedKeys = mix(orderedKeys, keyHash) >>> 0
         records = (records + mix(keyHash, this.#hashOf(value, hasher, maxCost))) >>> 0
         count += 1
         if (count === 1 || hasher.cost <= plannedCost) plannedCount = count
@@ -57,7 +59,8 @@ export class WindowHasher {
     }
     // A member without records here must not limit the others.
     const capacity = Math.ceil(count === 0 ? plannedCost : (count * plannedCost) / hasher.cost)
-    return { hashes: { keys, records }, capacity }
+    // Records on a cycle can be compared only if they were hashed in the same order.
+    return { hashes: { keys: hasher.hasCycle ? orderedKeys : keys, records }, capacity }
   }
 
   #hashOf(value: unknown, hasher: StructuralHash, maxCost: number): number {

@@ -322,3 +322,14 @@ it.each([
     expect([compute().get(WINDOW.capacity), skipped]).toEqual([capacity, expected])
   },
 )
+
+it.each([false, true])('the order of the keys in a window matters only if its records form a cycle: %s', (isCycle) => {
+  const ann: Record<string, unknown> = { name: 'ann' }
+  const bob = { name: 'bob', friend: ann }
+  if (isCycle) ann['friend'] = bob
+  const entries = Object.entries({ ann, bob })
+  const [one, other] = [entries, entries.toReversed()].map(
+    (each) => new WindowHasher().hash({ state: {}, value: new Map(each) }, { key: 0, start: 0, count: 2 }, 100).hashes,
+  )
+  expect([one?.keys === other?.keys, one?.records === other?.records]).toEqual([!isCycle, !isCycle])
+})
