@@ -6,7 +6,7 @@ import { sendHeartbeat } from './heartbeat.js'
 import { votersOf } from './membership-change.js'
 import type { SpaceReport } from './messages.js'
 import type { Change } from './state.js'
-import type { NodeId } from './types.js'
+import type { LogIndex, NodeId } from './types.js'
 
 type Confirmation = NonNullable<Change['confirmation']>
 
@@ -16,7 +16,7 @@ const CONFIRMATION_TIMEOUTS = 2
 /** Factor by which a voter's backlog may grow before the change fails. It allows for bursts of writes. */
 const MAX_BACKLOG_GROWTH = 2
 
-/** The backlog must fall to this share within this many rounds. A smaller gain can't be told from jitter. */
+/** A voter's lag must fall to this share within this many rounds. A smaller gain can't be told from jitter. */
 const SHRUNK_SHARE = 0.9
 const MAX_STEADY_ROUNDS = 10
 
@@ -39,14 +39,14 @@ export function confirmVoters(core: Core, change: Change): boolean | null {
     if (progress === undefined || hasFullDisk(core, id)) return false
     return progress.confirmedRound >= round && progress.matchIndex >= index
   })
-  if (confirmedVoters.length > voters.length / 2) return confirmBacklog(core, change, confirmation)
+  if (confirmedVoters.length > voters.length / 2) return confirmBacklog(core, change, confirmation, confirmedVoters)
   const waitedMs = state.now - Math.max(sentAt, state.quorumCheckSince)
   if (waitedMs < CONFIRMATION_TIMEOUTS * options.electionTimeoutMs) return null
   const isGaining = (id: NodeId, at: number): boolean => {
     const progress = state.progress.get(id)
     // A peer that is restoring a snapshot acknowledges nothing, and responds with `busy`.
     if (progress?.state === 'snapshot' && progress.busyAt > sentAt) return true
-    return (progress?.matchIndex ?? state.persistedIndex) < index && positionOf(core, id) !== positions?.[at]
+    return matchIndexOf(core, id) < index && positionOf(core, id) !== positions?.[at]
   }
   if (!voters.some(isGaining)) return false
   // The others must confirm again, because they may die during a long wait. The index stays, so that the wait ends.
@@ -59,13 +59,15 @@ export function confirmVoters(core: Core, change: Change): boolean | null {
  * After a long wait, the voters must also store the entries that were committed meanwhile, or all writes would stall
  * until they have them (H46). That backlog shrinks each time, unless writes outrun a voter or keep it at a steady lag.
  */
-function confirmBacklog(core: Core, change: Change, last: Confirmation): boolean | null {
+function confirmBacklog(core: Core, change: Change, last: Confirmation, voters: readonly NodeId[]): boolean | null {
   if (!last.isRepeat) return true
   const index = core.state.commitIndex
   const backlog = index - last.index
   const { firstBacklog = backlog, lowMark: mark } = last
-  const hasShrunk = mark === undefined || backlog < SHRUNK_SHARE * mark.backlog
-  const lowMark = hasShrunk ? { backlog, roundsSince: 0 } : { ...mark, roundsSince: mark.roundsSince + 1 }
+  // A voter acknowledges whole batches, so a small gain shows in its lag long before it shortens a round.
+  const lag = index - Math.min(...voters.map((id) => matchIndexOf(core, id)))
+  const hasShrunk = mark === undefined || lag < SHRUNK_SHARE * mark.lag
+  const lowMark = hasShrunk ? { lag, roundsSince: 0 } : { ...mark, roundsSince: mark.roundsSince + 1 }
   if (backlog > MAX_BACKLOG_GROWTH * firstBacklog || lowMark.roundsSince >= MAX_STEADY_ROUNDS) return false
   startRound(core, change, { ...last, index, firstBacklog, lowMark, isRepeat: false })
   return null
@@ -81,6 +83,10 @@ function startRound(core: Core, change: Change, target: Omit<Confirmation, 'roun
   // The scheduled heartbeats repeat the round if these are lost.
   for (const [peer, progress] of state.progress) if (voters.includes(peer)) sendHeartbeat(core, peer, progress)
   return confirmation
+}
+
+function matchIndexOf({ state }: Core, id: NodeId): LogIndex {
+  return state.progress.get(id)?.matchIndex ?? state.persistedIndex
 }
 
 /** Returns a number that changes whenever the member stores entries or a chunk of a snapshot. */

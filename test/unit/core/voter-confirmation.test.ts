@@ -142,13 +142,20 @@ describe('a change of voters that depends on a lagging voter', () => {
   const outcomesOf = ({ changes }: SoloCore) => changes.filter(({ type }) => type !== 'progress')
 
   /** Every 150 ms, commits `written` entries with b and lets c store `stored`, until the leader decides on the change. */
-  function removeBUnderWrites(written: (step: number) => number, stored: number, steps = 100) {
+  function removeBUnderWrites(
+    written: (step: number) => number,
+    stored: number | ((step: number) => number),
+    steps = 100,
+  ) {
     const { leader, run } = removeB()
     let matchIndex = 1
     for (let step = 0; step < steps && leader.state.change?.phase === 'catchingUp'; step++) {
       leader.propose(...'x'.repeat(written(step)))
       leader.acknowledge('b', leader.state.log.lastIndex)
-      matchIndex = Math.min(matchIndex + stored, leader.state.log.lastIndex)
+      matchIndex = Math.min(
+        matchIndex + (typeof stored === 'number' ? stored : stored(step)),
+        leader.state.log.lastIndex,
+      )
       leader.acknowledge('c', matchIndex)
       run(150)
     }
@@ -180,7 +187,11 @@ describe('a change of voters that depends on a lagging voter', () => {
   })
 
   it('a change of voters waits for dozens of rounds for a voter that gains only 3 % in each', () => {
-    const { leader } = removeBUnderWrites((step) => (step === 0 ? 400 : 29), 30, 500)
+    const { leader } = removeBUnderWrites(
+      (step) => (step === 0 ? 400 : 29),
+      (step) => (step < 3 ? 1 : 30),
+      600,
+    )
     expect(leader.voters).toBe('ac/')
   })
 

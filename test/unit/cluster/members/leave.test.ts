@@ -110,8 +110,8 @@ describe('a leave that keeps the majority', () => {
   })
 
   it('a follower leaves its vote to the spare that answers, just after a voter and another spare were killed', async () => {
-    await ledByA('abc', () => ({ voters: 3 }))
-    for (const id of ['d', 'e']) await sim.add(id, { voters: 3 })
+    await ledByA('abc', () => ({ voters: 3, aliveMs: 30_000 }))
+    for (const id of ['d', 'e']) await sim.add(id, { voters: 3, aliveMs: 30_000 })
     for (const killed of ['b', 'd']) await sim.kill(killed)
     await sim.close('c', LEAVE)
     await write('e')
@@ -125,8 +125,8 @@ describe('a leave that keeps the majority', () => {
     transport.start = (local) =>
       start(Object.create(local, { accept: { value: (hello: Uint8Array) => local.accept(asOlder(hello)) } }))
     const send = vi.spyOn(transport, 'send')
-    await ledByA('abc', (id) => (id === 'c' ? { transport } : {}))
-    await sim.add('d')
+    await ledByA('abc', (id) => ({ aliveMs: 30_000, ...(id === 'c' && { transport }) }))
+    await sim.add('d', { aliveMs: 30_000 })
     await sim.kill('b')
     await sim.close('c', LEAVE)
     await write('d')
