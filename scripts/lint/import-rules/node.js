@@ -34,7 +34,7 @@ export const node = [
     types: ['core', 'node/options', 'node/runtime'],
   }),
   folder('calls', {
-    values: ['core', 'node/platform', 'node/rules', 'node/digests'],
+    values: ['core', 'codec', 'node/platform', 'node/rules', 'node/digests'],
     types: ['interfaces', 'node/options', 'node/runtime'],
   }),
   folder('proposals', {

@@ -147,8 +147,9 @@ export class Members {
       // Wait once more if no leader has answered, because an election may be in progress.
       if (timeoutMs > (count === 0 ? 2 : 1) * LAST_WAIT_MS) return false
       const round = new AbortController()
-      for (const id of spares)
+      for (const id of spares) {
         access?.untilPersisted(id, index, round.signal).then(() => answeringSpares.add(id), ignore)
+      }
       // This fails if the node has stopped or was removed, and closing it then costs no vote.
       count = await node.replicas(index, needed, { timeoutMs }).catch(() => Number.POSITIVE_INFINITY)
       round.abort()

@@ -81,8 +81,9 @@ export class StateHashes {
     // Skipping the largest field, rather than the last, keeps most fields compared.
     if (totalCost > maxCost) this.#skippedKeys.add(largest.key)
     for (const { key, name } of fields) {
-      if (this.#skippedKeys.has(key) && !collectionKeys.has(key))
+      if (this.#skippedKeys.has(key) && !collectionKeys.has(key)) {
         this.#report(name, 'it is too large or too deeply nested')
+      }
     }
     const field = fields.find(({ key }) => key === window?.key && collectionKeys.has(key))
     if (window !== undefined && field !== undefined && totalCost < maxCost) {

@@ -103,8 +103,9 @@ export class WindowComparison {
       if (earlier === undefined) return null
       const end = Math.min(earlier.end, largestSize(key, answers))
       const involved = earlier.divergence.groups.flat().filter((id) => members.includes(id))
-      if (start < end && end <= start + count && involved.every((id) => groups[0]?.includes(id)))
+      if (start < end && end <= start + count && involved.every((id) => groups[0]?.includes(id))) {
         differences.delete(key)
+      }
       return null
     }
 

@@ -85,8 +85,9 @@ export class FileSnapshotStore implements SnapshotStore {
       // Another program may have deleted the directory. List it first, because `ensureDirectory` waits for libuv's pool,
       // which the application may keep busy. If the parent is gone too, so is the log, and a lone snapshot would
       // fail the next start.
-      if ((await this.#names()).length === 0)
+      if ((await this.#names()).length === 0) {
         await this.#guard.guard(() => ensureDirectory(this.#directory, { withParents: false }))
+      }
       if (source !== undefined) await this.#removeAll((other) => RECEIVED.test(other) && other !== name)
       const sink = await FileSink.open({
         directory: this.#directory,
