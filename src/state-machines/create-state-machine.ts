@@ -1,14 +1,18 @@
 // `createStateMachine` builds a state machine from an initial state and an `apply` function, and supplies `snapshot`
-// and `restore`. A snapshot is the MessagePack encoding of `StoredState`.
+// and `restore`. A snapshot is a MessagePack array of `FORMAT`, the top-level fields of `initialState`, and the table.
 import { msgpackCodec } from '../codec/msgpack.js'
 import { RaftError } from '../errors.js'
-import type { ApplyContext, StateMachine } from '../interfaces/state-machine.js'
-import { chunksOf, readAll } from '../node/platform/snapshot-chunks.js'
+import type { ApplyContext, SnapshotContext, StateMachine } from '../interfaces/state-machine.js'
+import { chunksOf } from '../node/platform/snapshot-chunks.js'
 import { ORIGIN, type Origin } from '../node/platform/machine-tree.js'
-import { checkFunction, checkKeys, isOptions, refuse, show } from '../option-checks.js'
+import { finish, finishInTurns, stepHosts, type Steps } from '../node/platform/steps.js'
+import { checkBoolean, checkFunction, checkKeys, isOptions, refuse, show } from '../option-checks.js'
 import { isPlainObject, joined } from '../values.js'
+import { concurrentSnapshot } from './concurrent-snapshot.js'
+import { MsgpackReader } from './msgpack-reader.js'
+import { stateOfRestore } from './restore-parts.js'
 import { captureState } from './state-reset.js'
-import { encodeTable, fromTable, replaceFields, type StateTable } from './state-table.js'
+import { decodeTable, encodeTable, replaceFields } from './state-table.js'
 
 /** Options of `createStateMachine`. */
 export interface PlainStateMachineOptions<State extends object, Command, Result> {
@@ -37,6 +41,17 @@ export interface PlainStateMachineOptions<State extends object, Command, Result>
    * @defaultValue none: the node hashes each top-level field, and only reports a difference
    */
   readonly digest?: ((state: State, context: { readonly version: number }) => string | Promise<string>) | undefined
+  /**
+   * Encodes a snapshot in short steps while commands are applied, and restores one in short steps, so that a large
+   * state doesn't block the event loop. Keep the records in `Map`s, and use their `get`, `set`, `has` and `delete`:
+   * anything else on a large `Map`, such as a loop, first finishes the snapshot in one step.
+   *
+   * `apply` MUST reach records only through the state's own methods. A change through a reference that is kept outside
+   * the state, or through `Map.prototype.get.call`, silently corrupts the snapshot. `testStateMachine` and `simulate`
+   * check that.
+   * @defaultValue false
+   */
+  readonly concurrentSnapshots?: boolean | undefined
 }
 
 /** What `createStateMachine` returns. */
@@ -44,9 +59,6 @@ export interface PlainStateMachine<State extends object, Command, Result> extend
   /** The current state, for `node.read`. Only `apply` may change it. A restore replaces all its fields. */
   readonly state: State
 }
-
-/** The content of a snapshot. `fields` lists the top-level fields of `initialState` in the program that wrote it. */
-type StoredState = readonly [format: typeof FORMAT, fields: readonly string[], table: StateTable]
 
 interface DecodedState {
   /** The top-level fields of `initialState` in the program that wrote the snapshot. */
@@ -59,7 +71,7 @@ const FORMAT = 'helios-raft/state/1'
 
 /**
  * Creates a state machine whose state is plain data in memory. A snapshot encodes the whole state in one step, which
- * blocks the event loop, so implement `StateMachine` yourself for a large state. If `apply` stores anything but plain
+ * blocks the event loop, so set `concurrentSnapshots` for a large state. If `apply` stores anything but plain
  * data, such as a class instance, snapshots fail with an error that names the value's path.
  *
  * Create one for each node. If a node restarts on the same store with this very object, and has no snapshot to restore,
@@ -84,19 +96,32 @@ export function createStateMachine<State extends object, Command, Result>(
   const { initialState, apply, beforePropose, addsData, version, digest } = options
   const fields = Object.keys(initialState)
   const initial = encode(initialState, 'initialState', fields)
+  const isConcurrent = options.concurrentSnapshots === true
 
   // A restore reuses this state object, so that a copy such as `{ ...machine }` sees the restored state.
   const state = (Object.getPrototypeOf(initialState) === null ? Object.create(null) : {}) as State
-  replaceFields(state, decode(initial, state).values)
+  const initialValues = (): DecodedState['values'] => finish(decode([initial], state)).values
+  replaceFields(state, initialValues())
 
   const machine: PlainStateMachine<State, Command, Result> = {
     state,
     apply: (command, context) => apply(state, command, context),
-    snapshot: () => chunksOf(encode(state, 'state', fields)),
-    async restore(chunks) {
-      const stored = decode(await readAll(chunks), state)
+    snapshot: (context?: SnapshotContext) =>
+      isConcurrent
+        ? concurrentSnapshot(state, startOf(fields), context?.signal)
+        : chunksOf(encode(state, 'state', fields)),
+    async restore(chunks, meta) {
+      const host = isConcurrent ? (stepHosts.get(meta) ?? stepHosts.get(chunks)) : undefined
+      const pieces: Uint8Array[] = []
+      for await (const chunk of chunks) {
+        host?.check()
+        // The chunk's source may reuse its buffer.
+        pieces.push(new Uint8Array(chunk))
+      }
+      const stored = host ? await finishInTurns(decode(pieces, state), host) : finish(decode(pieces, state))
+      host?.check()
       const isCurrent = stored.fields.length === fields.length && fields.every((key, at) => key === stored.fields[at])
-      replaceFields(state, isCurrent ? stored.values : upgrade(stored, decode(initial, state).values))
+      replaceFields(state, isCurrent ? stored.values : upgrade(stored, initialValues()))
     },
     ...(beforePropose !== undefined && { beforePropose }),
     ...(addsData !== undefined && { addsData }),
@@ -105,6 +130,7 @@ export function createStateMachine<State extends object, Command, Result>(
   }
   // Not `initial`, because the application may have filled the state before the start.
   const origin: Origin = { machine, state, initialFields: fields, capture: () => captureState(state) }
+  if (isConcurrent) stateOfRestore.set(machine.restore, state)
   return Object.assign(machine, { [ORIGIN]: origin })
 }
 
@@ -113,10 +139,10 @@ function checkOptions<State extends object, Command, Result>(
 ): void {
   checkKeys(
     options,
-    ['initialState', 'apply', 'beforePropose', 'addsData', 'version', 'digest'],
+    ['initialState', 'apply', 'beforePropose', 'addsData', 'version', 'digest', 'concurrentSnapshots'],
     'option of createStateMachine',
   )
-  const { initialState, apply, beforePropose, addsData, digest } = options
+  const { initialState, apply, beforePropose, addsData, digest, concurrentSnapshots } = options
   if (!isOptions(initialState) || !isPlainObject(initialState)) {
     refuse(`initialState is ${show(initialState)}: use an object literal, such as { count: 0 } or { users: new Map() }`)
   }
@@ -124,6 +150,7 @@ function checkOptions<State extends object, Command, Result>(
   if (beforePropose !== undefined) checkFunction('beforePropose', beforePropose, 'a function, (command) => command')
   if (addsData !== undefined) checkFunction('addsData', addsData, 'a function, (command) => boolean')
   if (digest !== undefined) checkFunction('digest', digest, 'a function, (state) => string')
+  if (concurrentSnapshots !== undefined) checkBoolean('concurrentSnapshots', concurrentSnapshots)
 }
 
 /**
@@ -136,16 +163,27 @@ function upgrade({ fields, values }: DecodedState, initial: DecodedState['values
 }
 
 function encode(state: object, name: string, fields: readonly string[]): Uint8Array {
-  const table = encodeTable(state, name)
-  // The last byte is the empty table.
-  const start = msgpackCodec.encode([FORMAT, fields, []] satisfies StoredState).subarray(0, -1)
-  return joined([start, ...table])
+  return joined([startOf(fields), ...finish(encodeTable(state, name))])
 }
 
-function decode(bytes: Uint8Array, state: object): DecodedState {
+/** Returns the bytes of a snapshot that precede its table. */
+function startOf(fields: readonly string[]): Uint8Array {
+  // The last byte is the empty table.
+  return msgpackCodec.encode([FORMAT, fields, []]).subarray(0, -1)
+}
+
+/** Empties `pieces`, so that each can be collected as soon as it is copied. */
+function* decode(pieces: Uint8Array[], state: object): Steps<DecodedState> {
+  let end = pieces.reduce((sum, { length }) => sum + length, 0)
+  const reader = new MsgpackReader(new Uint8Array(end))
+  for (let piece = pieces.pop(); piece !== undefined; piece = pieces.pop()) {
+    end -= piece.length
+    reader.bytes.set(piece, end)
+    yield
+  }
   try {
-    const [format, fields, table] = msgpackCodec.decode(bytes) as StoredState
-    if (format === FORMAT) return { fields, values: fromTable(table, state) }
+    const [format, fields] = reader.array() === 3 ? reader.values(2) : []
+    if (format === FORMAT) return { fields: fields as string[], values: yield* decodeTable(reader, state) }
   } catch {
     // An undecodable snapshot is reported below as RAFT_VERSION, not RAFT_CORRUPTION, because its checksum was valid.
   }

@@ -27,6 +27,7 @@ const ARRAY_16 = 0xdc
 export class MsgpackWriter {
   readonly #full: Uint8Array[] = []
   #piece = new ByteWriter(new Uint8Array(MAX_ITEM_BYTES), 0)
+  #hasFilledPiece = false
 
   /** Starts an array. Its `length` items must follow. */
   array(length: number): void {
@@ -63,6 +64,13 @@ export class MsgpackWriter {
     this.#reserve(bytes.length).raw(bytes)
   }
 
+  /** Whether a piece has been filled since the last call. */
+  hasFilledPiece(): boolean {
+    const hasFilled = this.#hasFilledPiece
+    this.#hasFilledPiece = false
+    return hasFilled
+  }
+
   /** Returns everything that was written, in pieces. */
   pieces(): readonly Uint8Array[] {
     return [...this.#full, writtenOf(this.#piece)]
@@ -72,6 +80,7 @@ export class MsgpackWriter {
   #reserve(sizeBytes = MAX_ITEM_BYTES): ByteWriter {
     if (this.#piece.offset + sizeBytes > this.#piece.bytes.length) {
       this.#full.push(writtenOf(this.#piece))
+      this.#hasFilledPiece = true
       this.#piece = new ByteWriter(new Uint8Array(Math.max(sizeBytes, PIECE_BYTES)), 0)
     }
     return this.#piece

@@ -4,8 +4,11 @@
 import { RaftError, textOf } from '../errors.js'
 import type { SnapshotMeta } from '../interfaces/state-machine.js'
 import { ChunkBuffer } from '../node/platform/chunk-buffer.js'
+import { ignore } from '../node/platform/promises.js'
+import { type StepHost, stepHosts } from '../node/platform/steps.js'
 import type { Part } from './part.js'
 import { readTable, type Section, SectionReader } from './sections.js'
+import { replaceFields } from './state-table.js'
 import { beginSnapshot, releaseSnapshots } from './take-snapshot.js'
 
 /**
@@ -16,17 +19,27 @@ import { beginSnapshot, releaseSnapshots } from './take-snapshot.js'
  */
 const MAX_KEPT_BYTES: number = 64 * 1024 * 1024
 
+/**
+ * The state behind each `restore` of a state machine with `concurrentSnapshots`. That function only replaces the
+ * top-level fields, so keeping those is enough for a rollback. A wrapper's own `restore` may change more.
+ */
+export const stateOfRestore: WeakMap<object, object> = new WeakMap()
+
 interface Restore {
   readonly parts: ReadonlyMap<string, Part>
   readonly meta: SnapshotMeta
   /** Snapshot metadata of the current state, used to roll back if the restore fails. */
   readonly before: SnapshotMeta
+  readonly host: StepHost | undefined
 }
 
-/** A part that has been restored, and its previous state; null if that was too large to keep. */
+/** The previous state of a part: its snapshot, or a function that brings it back. Null if it was too large to keep. */
+type Kept = readonly Uint8Array[] | (() => void) | null
+
+/** A part that has been restored, and its previous state. */
 interface Replaced {
   readonly part: Part
-  readonly before: readonly Uint8Array[] | null
+  readonly before: Kept
 }
 
 /**
@@ -36,7 +49,7 @@ interface Replaced {
  * a part, prefixed with the part's name
  */
 export async function restoreParts(restore: Restore, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-  const { parts } = restore
+  const { parts, host } = restore
   const pieces = new ChunkBuffer(chunks, 'the snapshot')
   const replaced: Replaced[] = []
   try {
@@ -49,8 +62,10 @@ export async function restoreParts(restore: Restore, chunks: AsyncIterable<Uint8
       // Skip a sub-state machine on disk that has never been used. Restoring its initial state would mark it as used,
       // and older programs that lack it could no longer start.
       if (part !== undefined && (section.version > 0 || !part.isNew || part.diskStates.size === 0)) {
-        const before = isLast ? null : await keep(part, restore.before, MAX_KEPT_BYTES - keptBytesOf(replaced))
-        await part.restore(reader.chunks(), metaFor(restore.meta, section.version))
+        const before = isLast ? null : await keep(part, restore, MAX_KEPT_BYTES - keptBytesOf(replaced))
+        const own = reader.chunks()
+        if (host) stepHosts.set(own, host)
+        await part.restore(own, metaFor(restore.meta, section.version, host))
         // Nothing can fail after the last part is restored, so it never needs to be rolled back.
         if (isLast) break
         replaced.push({ part, before })
@@ -59,7 +74,7 @@ export async function restoreParts(restore: Restore, chunks: AsyncIterable<Uint8
     }
     for (const { name, version } of sections) parts.get(name)?.restored(version)
   } catch (error) {
-    for (const each of replaced) await putBack(each, restore.before, textOf(error))
+    for (const each of replaced) await putBack(each, restore, textOf(error))
     throw error
   } finally {
     await pieces.close()
@@ -91,17 +106,26 @@ function unknownPart(name: string, parts: ReadonlyMap<string, Part>): RaftError 
 }
 
 /** Returns the snapshot metadata for one part, with that part's own version. */
-function metaFor(meta: SnapshotMeta, version: number): SnapshotMeta {
-  return { ...meta, configuration: { ...meta.configuration, stateVersion: Math.max(1, version) } }
+function metaFor(meta: SnapshotMeta, version: number, host: StepHost | undefined): SnapshotMeta {
+  const own = { ...meta, configuration: { ...meta.configuration, stateVersion: Math.max(1, version) } }
+  if (host) stepHosts.set(own, host)
+  return own
 }
 
 function keptBytesOf(replaced: readonly Replaced[]): number {
-  return replaced.flatMap(({ before }) => before ?? []).reduce((sum, chunk) => sum + chunk.byteLength, 0)
+  const chunks = replaced.flatMap(({ before }) => (typeof before === 'function' ? [] : (before ?? [])))
+  return chunks.reduce((sum, chunk) => sum + chunk.byteLength, 0)
 }
 
 /** Captures a sub-state machine's current state for rollback; null if it is larger than `maxBytes`. */
-async function keep(part: Part, meta: SnapshotMeta, maxBytes: number): Promise<Uint8Array[] | null> {
+async function keep(part: Part, { before: meta, host }: Restore, maxBytes: number): Promise<Kept> {
+  const state = stateOfRestore.get(part.machine.restore)
+  if (state !== undefined) {
+    const fields = new Map(Object.entries(state))
+    return () => replaceFields(state, fields)
+  }
   const controller = new AbortController()
+  if (host) stepHosts.set(controller.signal, host)
   const context = { index: meta.lastIncludedIndex, term: meta.lastIncludedTerm, signal: controller.signal }
   const snapshot = await beginSnapshot(part, context)
   const kept: Uint8Array[] = []
@@ -123,10 +147,12 @@ async function keep(part: Part, meta: SnapshotMeta, maxBytes: number): Promise<U
 }
 
 /** Rolls a part back. Never rejects: a part that can't be rolled back refuses all further calls. */
-async function putBack({ part, before }: Replaced, meta: SnapshotMeta, reason: string): Promise<void> {
+async function putBack({ part, before }: Replaced, { before: meta, host }: Restore, reason: string): Promise<void> {
   try {
+    if (typeof before === 'function') return before()
     if (before === null) throw new Error(`the states of the parts had more than ${MAX_KEPT_BYTES} bytes together`)
-    await part.machine.restore(streamOf(before), metaFor(meta, part.version))
+    // Even a node that has stopped rolls back a state that is small enough to need no pause.
+    await part.machine.restore(streamOf(before), metaFor(meta, part.version, host && { ...host, check: ignore }))
   } catch (error) {
     part.damage = `a restore failed (${reason}), and the previous state could not be rolled back: ${textOf(error)}`
   }

@@ -1,19 +1,19 @@
 // Brings the state of `createStateMachine` back to an earlier moment. Unlike a restore, it refills the same objects, so
 // references that the application took before its first start stay valid. Only a large state is held encoded,
 // and gets new objects.
-import { msgpackCodec } from '../codec/msgpack.js'
 import type { Reset } from '../node/platform/machine-tree.js'
+import { finish } from '../node/platform/steps.js'
 import { isBytes, isDate, isMap, isSet, joined } from '../values.js'
+import { MsgpackReader } from './msgpack-reader.js'
 import {
   contentsOf,
+  decodeTable,
   encodeTable,
   fill,
   findLostProperty,
-  fromTable,
   type Kind,
   kindOfObject,
   replaceFields,
-  type StateTable,
 } from './state-table.js'
 
 /**
@@ -59,11 +59,10 @@ export function captureState(state: object): Reset | null {
 function captureEncoded(state: object): Reset | null {
   if (!Object.isExtensible(state)) return null
   try {
-    const pieces = encodeTable(state, 'state')
+    const pieces = finish(encodeTable(state, 'state'))
     return (onReplaced) => {
       if (!Object.isExtensible(state)) return false
-      const table = msgpackCodec.decode(joined(pieces)) as StateTable
-      replaceFields(state, fromTable(table, state))
+      replaceFields(state, finish(decodeTable(new MsgpackReader(joined(pieces)), state)))
       onReplaced?.()
       return true
     }

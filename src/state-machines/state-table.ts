@@ -2,13 +2,19 @@
 // objects refer to each other by row number. This preserves shared references; otherwise a restored node would diverge
 // at the next change to a shared object.
 import { isWellFormed } from '../codec/plain-value.js'
+import { isRaftError } from '../errors.js'
+import type { Steps } from '../node/platform/steps.js'
 import { refuse } from '../option-checks.js'
 import { isBytes, isDate, isMap, isPlainObject, isSet, withArticle } from '../values.js'
+import { isGuard } from './map-guard.js'
+import type { MsgpackReader } from './msgpack-reader.js'
 import { MsgpackWriter } from './msgpack-writer.js'
 
-/** A flattened state, with one row per object: its kind, followed by its contents. Row 0 is the state itself. */
-export type StateTable = readonly Row[]
-type Row = readonly [kind: number, ...cells: unknown[]]
+/** One object of a state. Its row in the table is an array of its kind and its contents. Row 0 is the state itself. */
+export interface Row {
+  readonly kind: Kind
+  readonly contents: readonly unknown[]
+}
 
 /**
  * A row's kind is an index into this list. Snapshots store it, so never reorder the list. A `KeyedArray` has holes or
@@ -24,11 +30,16 @@ const TAGS = { object: 0, undefined: 1, bigint: 2, illFormedString: 3 } as const
 
 const SUPPORTED = 'primitives, plain objects, arrays, Map, Set, Date, Uint8Array and Buffer'
 
-/** Where a value is in the state: at this position among the contents of `holder`. */
+/** A step of decoding ends after this many bytes. */
+const STEP_BYTES = 64 * 1024
+/** A longer row is decoded this many cells at a time. The number is even, so that a key stays with its value. */
+const BATCH_CELLS = 2_048
+
+/** Where a value is in the state. */
 interface Position {
-  readonly holder: object
-  readonly at: number
-  /** Where the traversal first reached `holder`; undefined for the state itself. */
+  /** The last segment of its path. */
+  readonly segment: string
+  /** Where the traversal first reached the value's holder; undefined if that is the state itself. */
   readonly outer: Position | undefined
 }
 
@@ -36,27 +47,42 @@ interface Position {
  * Encodes a state's table as MessagePack, without building the table. Returns the bytes in pieces, which share nothing
  * with the state.
  * @param name - what error messages call the state
- * @param positions - only for the second traversal, which finds the path of a problem
+ * @param saved - the earlier rows of the objects that may change between steps
  * @throws RaftError RAFT_INVALID_OPTION with the path of a value that a snapshot would lose
  */
-export function encodeTable(state: object, name: string, positions?: Map<object, Position>): readonly Uint8Array[] {
+export function* encodeTable(
+  state: object,
+  name: string,
+  saved?: ReadonlyMap<object, Row>,
+): Steps<readonly Uint8Array[]> {
+  try {
+    return yield* encodeRows(state, name, saved)
+  } catch (error) {
+    if (!isRaftError(error)) throw error
+    // Recording positions is slow, so it waits until there is a problem. The second traversal throws with the path.
+    return yield* encodeRows(state, name, saved, new Map())
+  }
+}
+
+function* encodeRows(
+  state: object,
+  name: string,
+  saved: ReadonlyMap<object, Row> | undefined,
+  positions?: Map<object, Position>,
+): Steps<readonly Uint8Array[]> {
   const rows = new MsgpackWriter()
   const rowNumbers = new Map<object, number>([[state, 0]])
-  const positionIn = (holder: object, at: number): Position => ({ holder, at, outer: positions?.get(holder) })
-  const fail = (position: Position | undefined, problem: string): never => {
-    // Recording positions is slow, so it waits until there is a problem. The second traversal throws.
-    if (positions === undefined) encodeTable(state, name, new Map())
-    return refuse(`${name}${pathOf(position)} ${problem}, which a snapshot would lose: use only ${SUPPORTED}`)
-  }
+  const fail = (position: Position | undefined, problem: string): never =>
+    refuse(`${name}${pathOf(position)} ${problem}, which a snapshot would lose: use only ${SUPPORTED}`)
 
-  const writeCell = (value: unknown, holder: object, at: number): void => {
+  const writeCell = (value: unknown, position: Position | undefined): void => {
     if (rows.tryValue(value)) return
-    if (typeof value === 'function' || typeof value === 'symbol') fail(positionIn(holder, at), `is a ${typeof value}`)
+    if (typeof value === 'function' || typeof value === 'symbol') fail(position, `is a ${typeof value}`)
     if (typeof value !== 'object' || value === null) return rows.value(primitiveCell(value))
     const rowNumber = rowNumbers.get(value) ?? rowNumbers.size
     if (rowNumber === rowNumbers.size) {
       rowNumbers.set(value, rowNumber)
-      positions?.set(value, positionIn(holder, at))
+      positions?.set(value, position as Position)
     }
     rows.array(2)
     rows.int(TAGS.object)
@@ -65,28 +91,47 @@ export function encodeTable(state: object, name: string, positions?: Map<object,
 
   // The map grows during the loop. Unlike recursion, this can't overflow the stack on a long chain of objects.
   for (const value of rowNumbers.keys()) {
-    const kind = kindOfObject(value) ?? fail(positions?.get(value), `is ${withArticle(classOf(value))}`)
-    const problem = findLostProperty(value, kind)
-    if (problem !== null) fail(positions?.get(value), problem)
-    const contents = isBinary(kind) ? [value] : contentsOf(value, kind)
+    const outer = positions?.get(value)
+    const row = saved?.get(value) ?? rowOf(value)
+    if (typeof row === 'string') return fail(outer, row)
+    const { kind, contents } = row
     rows.array(1 + contents.length)
     rows.int(KINDS.indexOf(kind))
-    if (isBinary(kind)) rows.value(value)
-    else for (let at = 0; at < contents.length; at++) writeCell(contents[at], value, at)
+    for (let at = 0; at < contents.length; at++) {
+      if (isBinary(kind)) rows.value(contents[at])
+      else writeCell(contents[at], positions && { segment: segmentOf(row, at), outer })
+      if (rows.hasFilledPiece()) yield
+    }
+    if (rows.hasFilledPiece()) yield
   }
   const header = new MsgpackWriter()
   header.array(rowNumbers.size)
   return [...header.pieces(), ...rows.pieces()]
 }
 
+/** Returns an object's row, which shares only bytes with it; or else a description of what a snapshot would lose. */
+export function rowOf(value: object): Row | string {
+  const kind = kindOfObject(value)
+  if (kind === null) return `is ${withArticle(classOf(value))}`
+  return findLostProperty(value, kind) ?? { kind, contents: isBinary(kind) ? [value] : contentsOf(value, kind) }
+}
+
 /**
- * Rebuilds the top-level fields of a state from its table, for `replaceFields`.
+ * Rebuilds the top-level fields of a state from its encoded table, for `replaceFields`.
+ * @param reader - positioned at the table, which must end its bytes
  * @param state - the target for any reference from the state to its own root; it isn't changed
- * @throws if `table` is malformed
+ * @throws if the table is malformed
  */
-export function fromTable(table: StateTable, state: object): Map<string, unknown> {
-  const objects = table.map((row, at) => (at === 0 ? state : createObject(row)))
+export function* decodeTable(reader: MsgpackReader, state: object): Steps<Map<string, unknown>> {
   const fields = new Map<string, unknown>()
+  const start = reader.offset
+  // A row may refer to a later one, so all objects are created before any is filled.
+  const objects: object[] = [state]
+  yield* readRows(reader, (at, kind, cellCount) => {
+    const isValue = kind === 'Date' || isBinary(kind)
+    if (!isValue) reader.skip(cellCount)
+    if (at === objects.length) objects.push(createObject(kind, isValue ? reader.values(cellCount)[0] : null))
+  })
   const valueOf = (cell: unknown): unknown => {
     if (!Array.isArray(cell)) return cell
     const [tag, payload] = cell as [number, unknown]
@@ -94,11 +139,31 @@ export function fromTable(table: StateTable, state: object): Map<string, unknown
     if (tag === TAGS.bigint) return BigInt(payload as string)
     return tag === TAGS.illFormedString ? (JSON.parse(payload as string) as string) : undefined
   }
-  table.forEach(([kind, ...cells], at) => {
-    if (at === 0) fill(fields, 'Map', cells.map(valueOf))
-    else fill(objects[at] as object, KINDS[kind] as Kind, cells.map(valueOf))
+  reader.offset = start
+  yield* readRows(reader, (at, kind, cellCount) => {
+    if (isBinary(kind)) reader.skip(cellCount)
+    else if (at === 0) fill(fields, 'Map', reader.values(cellCount).map(valueOf))
+    else fill(objects[at] as object, kind, reader.values(cellCount).map(valueOf))
   })
   return fields
+}
+
+/** @param onCells - must move the reader past that many cells. Called at least once for each row */
+function* readRows(reader: MsgpackReader, onCells: (at: number, kind: Kind, cellCount: number) => void): Steps<void> {
+  const rowCount = reader.array()
+  let stepStart = reader.offset
+  for (let at = 0; at < rowCount; at++) {
+    let left = reader.array() - 1
+    const kind = KINDS[reader.uint(1)] as Kind
+    do {
+      onCells(at, kind, Math.min(left, BATCH_CELLS))
+      left -= BATCH_CELLS
+      if (reader.offset - stepStart < STEP_BYTES) continue
+      stepStart = reader.offset
+      yield
+    } while (left > 0)
+  }
+  if (reader.offset !== reader.bytes.length) throw new TypeError('the table ends early or late')
 }
 
 /** Replaces all fields of `state` with `fields`, keeping their order. */
@@ -146,7 +211,7 @@ export function findLostProperty(value: object, kind: Kind): string | null {
   // Don't inspect byte arrays, because listing their keys would create a string per byte.
   if (isBinary(kind) || kind === 'Array') return null
   if (!hasFields(kind)) {
-    const [key] = Reflect.ownKeys(value)
+    const key = Reflect.ownKeys(value).find((each) => !isGuard(value, each))
     return key === undefined ? null : `has the property '${String(key)}'`
   }
   // V8 caches the names of an object's shape, but not the result of `Reflect.ownKeys`.
@@ -174,28 +239,27 @@ export function contentsOf(value: object, kind: Kind): readonly unknown[] {
   if (kind === 'Date') return [(value as Date).getTime()]
   if (kind === 'Array' || kind === 'Set') return [...(value as Iterable<unknown>)]
   const contents: unknown[] = []
-  if (kind === 'Map') (value as Map<unknown, unknown>).forEach((field, key) => contents.push(key, field))
+  // The Map's own `forEach` may be a guard.
+  if (kind === 'Map') Map.prototype.forEach.call(value, (field, key) => contents.push(key, field))
   else for (const key of Object.keys(value)) contents.push(key, (value as Record<string, unknown>)[key])
   if (kind === 'KeyedArray') contents.push((value as unknown[]).length)
   return contents
 }
 
-/**
- * Returns a value's path in the state, for an error message. Map keys are omitted, because they are user data (H110).
- */
+/** Returns how a path names the cell at this position. Map keys are omitted, because they are user data (H110). */
+function segmentOf({ kind, contents }: Row, at: number): string {
+  return hasFields(kind) ? `.${contents[at - (at % 2)] as string}` : `[${kind === 'Array' ? at : '…'}]`
+}
+
+/** Returns a value's path in the state, for an error message. */
 function pathOf(last: Position | undefined): string {
   let path = ''
-  for (let position = last; position !== undefined; position = position.outer) {
-    const { holder, at } = position
-    const kind = kindOfObject(holder)
-    if (hasFields(kind)) path = `.${Object.keys(holder)[Math.floor(at / 2)]}${path}`
-    else path = `[${kind === 'Array' ? at : '…'}]${path}`
-  }
+  for (let position = last; position !== undefined; position = position.outer) path = position.segment + path
   return path
 }
 
-function createObject([kind, first]: Row): object {
-  switch (KINDS[kind]) {
+function createObject(kind: Kind, first: unknown): object {
+  switch (kind) {
     case 'Object':
       return {}
     case 'NullPrototype':
@@ -224,7 +288,8 @@ export function fill(target: object, kind: Kind, contents: readonly unknown[]): 
   else if (isMap(target)) for (let at = 0; at < contents.length; at += 2) target.set(contents[at], contents[at + 1])
   else if (hasFields(kind)) {
     for (let at = 0; at + 1 < contents.length; at += 2) setField(target, contents[at] as string, contents[at + 1])
-    if (Array.isArray(target)) target.length = contents.at(-1) as number
+    // Only the last batch of a `KeyedArray` has a cell without a partner.
+    if (contents.length % 2 === 1 && Array.isArray(target)) target.length = contents.at(-1) as number
   }
 }
 

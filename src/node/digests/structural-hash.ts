@@ -104,7 +104,8 @@ export class StructuralHash {
   #ofInstance(value: object): number {
     let hash = 0
     if (isMap(value)) {
-      value.forEach((item, key) => {
+      // The Map's own `forEach` may be the guard of a concurrent snapshot, which would then finish in one step.
+      Map.prototype.forEach.call(value, (item, key) => {
         hash = (hash + mix(this.of(key), this.of(item))) | 0
       })
       return mix(SEEDS.map, hash)

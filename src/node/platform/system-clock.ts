@@ -69,6 +69,16 @@ export function turnScheduler(clock: Clock): (turn: () => void) => void {
   return immediately ?? messageChannelScheduler()
 }
 
+/**
+ * Waits for a turn during a restore. Either clock ends the wait: a test may not advance its own until `start` resolves,
+ * or may skip to the next timer whenever none is due.
+ */
+export function nextTurnOfEitherClock(clock: Clock): Promise<void> {
+  return new Promise((resolve) => {
+    for (const each of [systemClock, clock]) turnScheduler(each)(resolve)
+  })
+}
+
 /** Browsers have no setImmediate and delay nested timeouts: a message to oneself is their shortest macrotask. */
 function messageChannelScheduler(): (turn: () => void) => void {
   const { port1, port2 } = new MessageChannel()

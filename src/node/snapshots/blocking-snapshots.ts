@@ -3,6 +3,7 @@
 // in flight would fail. Every wait here is bounded: a snapshot is delayed, never prevented.
 import { heardAt, isResponsive } from '../../core/progress.js'
 import type { Transfers } from '../calls/transfers.js'
+import { reportProblem } from '../platform/fallback-logger.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 /**
@@ -12,6 +13,9 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 const BLOCKING_TIMEOUTS = 0.75
 /** A longer gap counts as this long, in ms. Otherwise a suspended machine could postpone its next snapshot by days. */
 const MAX_BLOCKED_MS = 16_000
+
+const BLOCKED_TEXT =
+  'Event loop blocked during a snapshot: give createStateMachine the option concurrentSnapshots, or have snapshot() yield small chunks'
 
 /** How long voters allow for another's blocking snapshot: the default call timeout, or five election timeouts. */
 export function blockAllowanceMs({ electionTimeoutMs }: NodeRuntime['settings']): number {
@@ -94,7 +98,7 @@ export class BlockingSnapshots {
     const hasBlocked = this.#longestGapMs >= BLOCKING_TIMEOUTS * this.#runtime.settings.electionTimeoutMs
     if (hasBlocked && (this.blockedMs ?? 0) === 0) {
       const { id: node, logger } = this.#runtime.options
-      logger.warn({ node, blockedMs: Math.round(this.#longestGapMs) }, 'Event loop blocked during a snapshot')
+      reportProblem(logger, 'warn', { node, blockedMs: Math.round(this.#longestGapMs) }, BLOCKED_TEXT)
     }
     if (hasBlocked || isComplete) this.blockedMs = hasBlocked ? Math.min(this.#longestGapMs, MAX_BLOCKED_MS) : 0
   }

@@ -18,6 +18,7 @@ import {
 import { isAlike, isNothing, ownStateOf, partsOf, textOfState } from './own-state.js'
 import { ContractViolation, type LoggedCommand, Replica, UntestableError } from './replica.js'
 import { adviceOnBytes, hasSameBytes, snapshotDifferenceOf } from './snapshot-difference.js'
+import { expectIntactSnapshots } from './torn-snapshots.js'
 
 /**
  * Maximum number of commands to reapply. Cutting a longer log short is safe, because any prefix of a log is also a
@@ -234,8 +235,11 @@ class Trial {
     const lagging = await this.#create()
     await original.applyAll(log.slice(0, middle))
     await lagging.applyAll(log.slice(0, quarter))
+    const restartFault = await this.#restore(restarted, original, 'after `restore`')
+    // This comes first, because a reference outside the state also goes stale in a restore, and explains that fault.
+    if (original.concurrentStates.size > 0) await this.#expectConcurrentSnapshots()
     const fault =
-      (await this.#restore(restarted, original, 'after `restore`')) ??
+      restartFault ??
       (await this.#restore(lagging, original, 'after `restore` over an older state, in smaller chunks,', MERGED)) ??
       (await this.#continueAndCompare(original, log.slice(middle), [
         { replica: restarted, when: 'after `restore`' },
@@ -249,6 +253,13 @@ class Trial {
       // command.
       (await this.#continueAndCompare(original, continued(log), [{ replica: restarted, when: 'after `restore`' }]))
     )
+  }
+
+  /** @throws ContractViolation if the state machine breaks the rule of `concurrentSnapshots` */
+  async #expectConcurrentSnapshots(): Promise<void> {
+    const replicas = [await this.#create(), await this.#create()] as const
+    await expectIntactSnapshots(replicas, this.#tried.log)
+    await this.#release(...replicas)
   }
 
   async #create(): Promise<Replica> {

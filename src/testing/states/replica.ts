@@ -4,7 +4,9 @@ import type { ApplyContext, SnapshotData, SnapshotMeta } from '../../interfaces/
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { textOf } from '../../errors.js'
 import { isBytes, kindOf } from '../../values.js'
+import { ignore } from '../../node/platform/promises.js'
 import { snapshotChunks } from '../../node/platform/snapshot-chunks.js'
+import { stepHosts } from '../../node/platform/steps.js'
 import { ownStateOf, textOfState } from './own-state.js'
 
 /** A command from the log, with the context in which it is applied. */
@@ -22,6 +24,8 @@ export class ContractViolation extends Error {}
 
 export class Replica {
   readonly stateMachine: AnyStateMachine
+  /** The states with `concurrentSnapshots` that its snapshots have included, even behind a wrapper. */
+  readonly concurrentStates: Set<object> = new Set()
   readonly #atFirst: ReadonlyMap<string, string | null>
   #last: ApplyContext = { index: 0, term: 0, timestamp: 0, version: 1 }
 
@@ -78,6 +82,8 @@ export class Replica {
   async snapshot(): Promise<Uint8Array> {
     const { index, term, version = 1 } = this.#last
     const { signal } = new AbortController()
+    const onSnapshot = (state: object): void => void this.concurrentStates.add(state)
+    stepHosts.set(signal, { pause: async () => {}, check: ignore, onOneStep: ignore, onSnapshot })
     const chunks: Uint8Array[] = []
     try {
       const given = (await this.stateMachine.snapshot({ index, term, version, signal })) as SnapshotData

@@ -157,8 +157,8 @@ export class Replica {
   }
 
   /** Takes a snapshot and returns all of its chunks. */
-  async snapshot(): Promise<Uint8Array[]> {
-    const { iterator, first } = await this.beginSnapshot()
+  async snapshot(signal?: AbortSignal): Promise<Uint8Array[]> {
+    const { iterator, first } = await this.beginSnapshot(signal)
     const chunks: Uint8Array[] = []
     for (let pulled = await first; pulled.done !== true; pulled = await iterator.next()) {
       expectChunk(pulled.value)
@@ -279,7 +279,7 @@ export class Replica {
         return this.#applyIn(context, command)
       },
       digest: () => this.digest() as Promise<string>,
-      snapshot: async () => streamOf(await this.snapshot()),
+      snapshot: async ({ signal }) => streamOf(await this.snapshot(signal)),
       restore: (chunks, meta) => this.restore(chunks, at(meta.lastIncludedIndex, meta.configuration.stateVersion)),
     }
   }

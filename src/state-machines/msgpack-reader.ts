@@ -1,0 +1,73 @@
+// Walks through MessagePack without decoding it, so that `msgpackCodec` can decode a large array a few items at a time.
+import { msgpackCodec } from '../codec/msgpack.js'
+import { joined, viewOf } from '../values.js'
+
+/** Type bytes of the MessagePack specification. Those that start with FIX also hold a length. */
+const FIXMAP = 0x80
+const FIXARRAY = 0x90
+const FIXSTR = 0xa0
+const NIL = 0xc0
+const BIN_8 = 0xc4
+const BIN_32 = 0xc6
+const FLOAT_64 = 0xcb
+const UINT_8 = 0xcc
+const INT_64 = 0xd3
+const STR_8 = 0xd9
+const ARRAY_16 = 0xdc
+const NEGATIVE_FIXINT = 0xe0
+
+/** Reads the types that `MsgpackWriter` writes. Every method throws if it finds another, or the bytes end early. */
+export class MsgpackReader {
+  offset = 0
+  readonly bytes: Uint8Array
+  readonly #view: DataView
+
+  constructor(bytes: Uint8Array) {
+    this.bytes = bytes
+    this.#view = viewOf(bytes)
+  }
+
+  /** Enters an array, and returns its length. */
+  array(): number {
+    return this.#arrayLength(this.uint(1))
+  }
+
+  /** Reads 1, 2 or 4 raw bytes as a number. */
+  uint(sizeBytes: number): number {
+    const at = this.offset
+    this.offset += sizeBytes
+    if (sizeBytes === 1) return this.#view.getUint8(at)
+    return sizeBytes === 2 ? this.#view.getUint16(at) : this.#view.getUint32(at)
+  }
+
+  /** Moves past the next `count` items. */
+  skip(count: number): void {
+    for (let left = count; left > 0; left--) {
+      const type = this.uint(1)
+      // Within each family of types, the size doubles from one type byte to the next.
+      let sizeBytes = 0
+      if (type < FIXMAP || type >= NEGATIVE_FIXINT || (type >= NIL && type < BIN_8)) continue
+      if (type >= FIXSTR && type < NIL) sizeBytes = type - FIXSTR
+      else if (type >= UINT_8 && type <= INT_64) sizeBytes = 1 << (type % 4)
+      else if (type === FLOAT_64) sizeBytes = 8
+      else if (type >= BIN_8 && type <= BIN_32) sizeBytes = this.uint(1 << (type - BIN_8))
+      else if (type >= STR_8 && type < ARRAY_16) sizeBytes = this.uint(1 << (type - STR_8))
+      else left += this.#arrayLength(type)
+      this.offset += sizeBytes
+    }
+  }
+
+  /** Decodes the next `count` items, at most 65,535. */
+  values(count: number): unknown[] {
+    const start = this.offset
+    this.skip(count)
+    const header = Uint8Array.of(ARRAY_16, count >>> 8, count)
+    return msgpackCodec.decode(joined([header, this.bytes.subarray(start, this.offset)])) as unknown[]
+  }
+
+  #arrayLength(type: number): number {
+    if (type >= FIXARRAY && type < FIXSTR) return type - FIXARRAY
+    if (type === ARRAY_16 || type === ARRAY_16 + 1) return this.uint(2 << (type - ARRAY_16))
+    throw new TypeError('not an array')
+  }
+}
