@@ -9,10 +9,11 @@ import { finish, finishInTurns, stepHosts, type Steps } from '../node/platform/s
 import { checkBoolean, checkFunction, checkKeys, isOptions, refuse, show } from '../option-checks.js'
 import { isPlainObject, joined } from '../values.js'
 import { concurrentSnapshot } from './concurrent-snapshot.js'
+import { decodeTable } from './decode-table.js'
 import { MsgpackReader } from './msgpack-reader.js'
 import { stateOfRestore } from './restore-parts.js'
 import { captureState } from './state-reset.js'
-import { decodeTable, encodeTable, replaceFields } from './state-table.js'
+import { encodeTable, replaceFields } from './state-table.js'
 
 /** Options of `createStateMachine`. */
 export interface PlainStateMachineOptions<State extends object, Command, Result> {

@@ -4,10 +4,10 @@
 import type { Reset } from '../node/platform/machine-tree.js'
 import { finish } from '../node/platform/steps.js'
 import { isBytes, isDate, isMap, isSet, joined } from '../values.js'
+import { decodeTable } from './decode-table.js'
 import { MsgpackReader } from './msgpack-reader.js'
 import {
   contentsOf,
-  decodeTable,
   encodeTable,
   fill,
   findLostProperty,

@@ -1,4 +1,4 @@
-// Converts the state of `createStateMachine` to a table and back, without loss. The table has one row per object, and
+// Converts the state of `createStateMachine` to a table, without loss. The table has one row per object, and
 // objects refer to each other by row number. This preserves shared references; otherwise a restored node would diverge
 // at the next change to a shared object.
 import { isWellFormed } from '../codec/plain-value.js'
@@ -7,8 +7,8 @@ import type { Steps } from '../node/platform/steps.js'
 import { refuse } from '../option-checks.js'
 import { isBytes, isDate, isMap, isPlainObject, isSet, withArticle } from '../values.js'
 import { isGuard } from './map-guard.js'
-import type { MsgpackReader } from './msgpack-reader.js'
 import { MsgpackWriter } from './msgpack-writer.js'
+import { RowNumbers } from './row-numbers.js'
 
 /** One object of a state. Its row in the table is an array of its kind and its contents. Row 0 is the state itself. */
 export interface Row {
@@ -20,20 +20,15 @@ export interface Row {
  * A row's kind is an index into this list. Snapshots store it, so never reorder the list. A `KeyedArray` has holes or
  * named properties.
  */
-const KINDS = ['Object', 'NullPrototype', 'Array', 'Map', 'Set', 'Date', 'Uint8Array', 'Buffer', 'KeyedArray'] as const
+export const KINDS = ['Object', 'NullPrototype', 'Array', 'Map', 'Set', 'Date', 'Uint8Array', 'Buffer', 'KeyedArray'] as const
 export type Kind = (typeof KINDS)[number]
 
 /**
  * Tags for values that MessagePack can't represent directly. Such a value is stored as an array of a tag and a payload.
  */
-const TAGS = { object: 0, undefined: 1, bigint: 2, illFormedString: 3 } as const
+export const TAGS = { object: 0, undefined: 1, bigint: 2, illFormedString: 3 } as const
 
 const SUPPORTED = 'primitives, plain objects, arrays, Map, Set, Date, Uint8Array and Buffer'
-
-/** A step of decoding ends after this many bytes. */
-const STEP_BYTES = 64 * 1024
-/** A longer row is decoded this many cells at a time. The number is even, so that a key stays with its value. */
-const BATCH_CELLS = 2_048
 
 /** Where a value is in the state. */
 interface Position {
@@ -60,18 +55,20 @@ export function* encodeTable(
   } catch (error) {
     if (!isRaftError(error)) throw error
     // Recording positions is slow, so it waits until there is a problem. The second traversal throws with the path.
-    return yield* encodeRows(state, name, saved, new Map())
+    return yield* encodeRows(state, name, saved, [undefined])
   }
 }
 
+/** @param positions - where the traversal first reached each object, by row number; only for the second traversal */
 function* encodeRows(
   state: object,
   name: string,
   saved: ReadonlyMap<object, Row> | undefined,
-  positions?: Map<object, Position>,
+  positions?: (Position | undefined)[],
 ): Steps<readonly Uint8Array[]> {
   const rows = new MsgpackWriter()
-  const rowNumbers = new Map<object, number>([[state, 0]])
+  const rowNumbers = new RowNumbers()
+  rowNumbers.of(state)
   const fail = (position: Position | undefined, problem: string): never =>
     refuse(`${name}${pathOf(position)} ${problem}, which a snapshot would lose: use only ${SUPPORTED}`)
 
@@ -79,19 +76,17 @@ function* encodeRows(
     if (rows.tryValue(value)) return
     if (typeof value === 'function' || typeof value === 'symbol') fail(position, `is a ${typeof value}`)
     if (typeof value !== 'object' || value === null) return rows.value(primitiveCell(value))
-    const rowNumber = rowNumbers.get(value) ?? rowNumbers.size
-    if (rowNumber === rowNumbers.size) {
-      rowNumbers.set(value, rowNumber)
-      positions?.set(value, position as Position)
-    }
+    const rowNumber = rowNumbers.of(value)
+    if (rowNumber === positions?.length) positions.push(position)
     rows.array(2)
     rows.int(TAGS.object)
     rows.int(rowNumber)
   }
 
-  // The map grows during the loop. Unlike recursion, this can't overflow the stack on a long chain of objects.
-  for (const value of rowNumbers.keys()) {
-    const outer = positions?.get(value)
+  // The list grows during the loop. Unlike recursion, this can't overflow the stack on a long chain of objects.
+  for (let rowNumber = 0; rowNumber < rowNumbers.objects.length; rowNumber++) {
+    const value = rowNumbers.objects[rowNumber] as object
+    const outer = positions?.[rowNumber]
     const row = saved?.get(value) ?? rowOf(value)
     if (typeof row === 'string') return fail(outer, row)
     const { kind, contents } = row
@@ -105,7 +100,7 @@ function* encodeRows(
     if (rows.hasFilledPiece()) yield
   }
   const header = new MsgpackWriter()
-  header.array(rowNumbers.size)
+  header.array(rowNumbers.objects.length)
   return [...header.pieces(), ...rows.pieces()]
 }
 
@@ -114,56 +109,6 @@ export function rowOf(value: object): Row | string {
   const kind = kindOfObject(value)
   if (kind === null) return `is ${withArticle(classOf(value))}`
   return findLostProperty(value, kind) ?? { kind, contents: isBinary(kind) ? [value] : contentsOf(value, kind) }
-}
-
-/**
- * Rebuilds the top-level fields of a state from its encoded table, for `replaceFields`.
- * @param reader - positioned at the table, which must end its bytes
- * @param state - the target for any reference from the state to its own root; it isn't changed
- * @throws if the table is malformed
- */
-export function* decodeTable(reader: MsgpackReader, state: object): Steps<Map<string, unknown>> {
-  const fields = new Map<string, unknown>()
-  const start = reader.offset
-  // A row may refer to a later one, so all objects are created before any is filled.
-  const objects: object[] = [state]
-  yield* readRows(reader, (at, kind, cellCount) => {
-    const isValue = kind === 'Date' || isBinary(kind)
-    if (!isValue) reader.skip(cellCount)
-    if (at === objects.length) objects.push(createObject(kind, isValue ? reader.values(cellCount)[0] : null))
-  })
-  const valueOf = (cell: unknown): unknown => {
-    if (!Array.isArray(cell)) return cell
-    const [tag, payload] = cell as [number, unknown]
-    if (tag === TAGS.object) return objects[payload as number]
-    if (tag === TAGS.bigint) return BigInt(payload as string)
-    return tag === TAGS.illFormedString ? (JSON.parse(payload as string) as string) : undefined
-  }
-  reader.offset = start
-  yield* readRows(reader, (at, kind, cellCount) => {
-    if (isBinary(kind)) reader.skip(cellCount)
-    else if (at === 0) fill(fields, 'Map', reader.values(cellCount).map(valueOf))
-    else fill(objects[at] as object, kind, reader.values(cellCount).map(valueOf))
-  })
-  return fields
-}
-
-/** @param onCells - must move the reader past that many cells. Called at least once for each row */
-function* readRows(reader: MsgpackReader, onCells: (at: number, kind: Kind, cellCount: number) => void): Steps<void> {
-  const rowCount = reader.array()
-  let stepStart = reader.offset
-  for (let at = 0; at < rowCount; at++) {
-    let left = reader.array() - 1
-    const kind = KINDS[reader.uint(1)] as Kind
-    do {
-      onCells(at, kind, Math.min(left, BATCH_CELLS))
-      left -= BATCH_CELLS
-      if (reader.offset - stepStart < STEP_BYTES) continue
-      stepStart = reader.offset
-      yield
-    } while (left > 0)
-  }
-  if (reader.offset !== reader.bytes.length) throw new TypeError('the table ends early or late')
 }
 
 /** Replaces all fields of `state` with `fields`, keeping their order. */
@@ -227,7 +172,7 @@ function hasFields(kind: Kind | null): boolean {
   return kind === 'Object' || kind === 'NullPrototype' || kind === 'KeyedArray'
 }
 
-function isBinary(kind: Kind): boolean {
+export function isBinary(kind: Kind): boolean {
   return kind === 'Uint8Array' || kind === 'Buffer'
 }
 
@@ -238,11 +183,22 @@ function isBinary(kind: Kind): boolean {
 export function contentsOf(value: object, kind: Kind): readonly unknown[] {
   if (kind === 'Date') return [(value as Date).getTime()]
   if (kind === 'Array' || kind === 'Set') return [...(value as Iterable<unknown>)]
+  if (kind === 'Map') return entriesOf(value as Map<unknown, unknown>)
   const contents: unknown[] = []
-  // The Map's own `forEach` may be a guard.
-  if (kind === 'Map') Map.prototype.forEach.call(value, (field, key) => contents.push(key, field))
-  else for (const key of Object.keys(value)) contents.push(key, (value as Record<string, unknown>)[key])
+  for (const key of Object.keys(value)) contents.push(key, (value as Record<string, unknown>)[key])
   if (kind === 'KeyedArray') contents.push((value as unknown[]).length)
+  return contents
+}
+
+/** A concurrent snapshot copies a large Map in one go, and an array that grows would take several times as long. */
+function entriesOf(map: Map<unknown, unknown>): readonly unknown[] {
+  const contents = new Array<unknown>(2 * map.size)
+  let at = 0
+  // The Map's own `forEach` may be a guard.
+  Map.prototype.forEach.call(map, (field, key) => {
+    contents[at++] = key
+    contents[at++] = field
+  })
   return contents
 }
 
@@ -256,30 +212,6 @@ function pathOf(last: Position | undefined): string {
   let path = ''
   for (let position = last; position !== undefined; position = position.outer) path = position.segment + path
   return path
-}
-
-function createObject(kind: Kind, first: unknown): object {
-  switch (kind) {
-    case 'Object':
-      return {}
-    case 'NullPrototype':
-      return Object.create(null) as object
-    case 'Array':
-    case 'KeyedArray':
-      return []
-    case 'Map':
-      return new Map()
-    case 'Set':
-      return new Set()
-    case 'Date':
-      return new Date(first as number)
-    case 'Uint8Array':
-      return first as Uint8Array
-    case 'Buffer':
-      return globalThis.Buffer.from(first as Uint8Array)
-    default:
-      throw new TypeError('unknown kind of row')
-  }
 }
 
 export function fill(target: object, kind: Kind, contents: readonly unknown[]): void {

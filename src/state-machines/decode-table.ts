@@ -1,0 +1,111 @@
+// Rebuilds the state of `createStateMachine` from its encoded table, in steps. The table is never decoded as a whole,
+// which would block the event loop, and take more memory than the state.
+import type { Steps } from '../node/platform/steps.js'
+import type { MsgpackReader } from './msgpack-reader.js'
+import { fill, isBinary, type Kind, KINDS, TAGS } from './state-table.js'
+
+/** A batch of whole rows ends after this many bytes. A row has at least two, so their number fits in 16 bits. */
+const BATCH_BYTES = 64 * 1024
+/** A longer row is split into batches of this many cells. The number is even, so that a key stays with its value. */
+const BATCH_CELLS = 4_096
+
+/** What one step decodes: consecutive rows, or cells of one long row. */
+interface Batch {
+  /** Where its bytes begin. */
+  readonly offset: number
+  /** The number of its first row. */
+  readonly rowNumber: number
+  /** The kind of the long row; null for whole rows. */
+  readonly kind: Kind | null
+  itemCount: number
+}
+
+/**
+ * Returns the top-level fields of the state, for `replaceFields`.
+ * @param reader - positioned at the table, which must end its bytes
+ * @param state - the target for any reference from the state to its own root; it isn't changed
+ * @throws if the table is malformed
+ */
+export function* decodeTable(reader: MsgpackReader, state: object): Steps<Map<string, unknown>> {
+  // A row may refer to a later one, so all objects are created before any is filled.
+  const objects: object[] = []
+  const batches = yield* scanRows(reader, objects)
+  objects[0] = state
+  const fields = new Map<string, unknown>()
+  const valueOf = (cell: unknown): unknown => {
+    if (!Array.isArray(cell)) return cell
+    const [tag, payload] = cell as [number, unknown]
+    if (tag === TAGS.object) return objects[payload as number]
+    if (tag === TAGS.bigint) return BigInt(payload as string)
+    return tag === TAGS.illFormedString ? (JSON.parse(payload as string) as string) : undefined
+  }
+  const fillRow = (rowNumber: number, kind: Kind, cells: readonly unknown[]): void => {
+    if (rowNumber === 0) fill(fields, 'Map', cells.map(valueOf))
+    else fill(objects[rowNumber] as object, kind, cells.map(valueOf))
+  }
+  for (const { offset, rowNumber, kind, itemCount } of batches) {
+    reader.offset = offset
+    const items = reader.values(itemCount)
+    if (kind !== null) fillRow(rowNumber, kind, items)
+    else (items as number[][]).forEach((row, at) => fillRow(rowNumber + at, KINDS[row.shift() as number] as Kind, row))
+    yield
+  }
+  return fields
+}
+
+/** Appends an unfilled object for each row to `objects`, and divides the table into batches. */
+function* scanRows(reader: MsgpackReader, objects: object[]): Steps<readonly Batch[]> {
+  const batches: Batch[] = []
+  let open: Batch | null = null
+  const rowCount = reader.array()
+  for (let rowNumber = 0; rowNumber < rowCount; rowNumber++) {
+    const { offset } = reader
+    const cellCount = reader.array() - 1
+    const kind = KINDS[reader.uint(1)] as Kind
+    const isValue = kind === 'Date' || isBinary(kind)
+    objects.push(createObject(kind, isValue ? reader.values(1)[0] : null))
+    if (cellCount > BATCH_CELLS) {
+      open = null
+      for (let left = cellCount; left > 0; left -= BATCH_CELLS) {
+        const itemCount = Math.min(left, BATCH_CELLS)
+        batches.push({ offset: reader.offset, rowNumber, kind, itemCount })
+        reader.skip(itemCount)
+        yield
+      }
+      continue
+    }
+    if (!isValue) reader.skip(cellCount)
+    if (open === null || offset - open.offset >= BATCH_BYTES) {
+      open = { offset, rowNumber, kind: null, itemCount: 0 }
+      batches.push(open)
+      yield
+    }
+    open.itemCount += 1
+  }
+  if (reader.offset !== reader.bytes.length) throw new TypeError('the table ends early or late')
+  return batches
+}
+
+function createObject(kind: Kind, first: unknown): object {
+  switch (kind) {
+    case 'Object':
+      return {}
+    case 'NullPrototype':
+      return Object.create(null) as object
+    case 'Array':
+    case 'KeyedArray':
+      return []
+    case 'Map':
+      return new Map()
+    case 'Set':
+      return new Set()
+    case 'Date':
+      return new Date(first as number)
+    case 'Uint8Array':
+      return first as Uint8Array
+    case 'Buffer':
+      return globalThis.Buffer.from(first as Uint8Array)
+    default:
+      throw new TypeError('unknown kind of row')
+  }
+}
