@@ -1,0 +1,335 @@
+// With `concurrentSnapshots`, a snapshot must have the bytes and errors of one that is encoded in one step, whatever
+// commands are applied between its steps (H52).
+import { createHash } from 'node:crypto'
+import { getEventListeners } from 'node:events'
+import { isDeepStrictEqual } from 'node:util'
+import { runInNewContext } from 'node:vm'
+import { combine, createStateMachine, type SnapshotMeta, type StateMachine } from 'helios-raft'
+import { expect, it, onTestFinished } from 'vitest'
+import { chunksOf, readAll } from '../../../src/node/platform/snapshot-chunks.js'
+import { stepHosts } from '../../../src/node/platform/steps.js'
+import { LARGE_MAP_SIZE, MAX_SAVE_COST, OBJECT_COST } from '../../../src/state-machines/concurrent-encoding.js'
+import { RowNumbers } from '../../../src/state-machines/row-numbers.js'
+import { randomState } from '../../support/random-state.js'
+import {
+  applyRecordCommand,
+  FILL,
+  initialState,
+  randomCommand,
+  type RecordCommand,
+  recordMachine,
+} from '../../support/record-state.js'
+import { SEED } from '../../support/seed.js'
+import { SeededRandom } from '../../support/seeded-random.js'
+
+type Machine = StateMachine<any>
+
+const META: SnapshotMeta = {
+  lastIncludedIndex: 1,
+  lastIncludedTerm: 1,
+  lastIncludedTimestamp: 0,
+  configuration: { members: [], votersOutgoing: [] },
+  configurationIndex: 0,
+}
+const CONTEXT = { index: 1, term: 1, timestamp: 0 }
+
+/** Begins a snapshot, and collects the reasons for which it finishes in one step. */
+function begin(machine: Pick<Machine, 'snapshot'>) {
+  const controller = new AbortController()
+  const reasons: string[] = []
+  stepHosts.set(controller.signal, { async pause() {}, check() {}, onOneStep: (reason) => void reasons.push(reason) })
+  const chunks = machine.snapshot({ ...CONTEXT, signal: controller.signal }) as AsyncGenerator<Uint8Array>
+  return { controller, reasons, chunks }
+}
+
+const hashOf = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex')
+
+async function outcomeOf(take: () => AsyncIterable<Uint8Array>): Promise<string> {
+  try {
+    return hashOf(await readAll(take()))
+  } catch (error) {
+    return `${(error as { code?: string }).code} ${(error as Error).message}`
+  }
+}
+
+function holding<Value>(value: Value, concurrentSnapshots = true) {
+  const machine = createStateMachine({ initialState: { value: null as Value }, apply() {}, concurrentSnapshots })
+  machine.state.value = value
+  return machine
+}
+
+const inOneStep = (value: unknown): Promise<string> => outcomeOf(() => begin(holding(value, false)).chunks)
+const mapOf = (size = LARGE_MAP_SIZE) => new Map(Array.from({ length: size }, (_, at) => [at, { count: at }]))
+
+const SHAPES: Record<string, (concurrentSnapshots: boolean) => { machine: Machine; users: () => object }> = {
+  alone(concurrentSnapshots) {
+    const machine = recordMachine({ concurrentSnapshots })
+    return { machine, users: () => machine.state.tables.users }
+  },
+  'in combine'(concurrentSnapshots) {
+    const parts = { first: recordMachine({ concurrentSnapshots }), second: recordMachine({ concurrentSnapshots }) }
+    const combined: Machine = combine(parts)
+    const machine: Machine = {
+      apply: (command, context) => Object.keys(parts).map((part) => combined.apply({ part, command }, context)),
+      snapshot: (context) => combined.snapshot(context),
+      restore: (chunks, meta) => combined.restore(chunks, meta),
+    }
+    return { machine, users: () => parts.second.state.tables.users }
+  },
+  'with a replaced apply'(concurrentSnapshots) {
+    const inner = createStateMachine({ initialState, apply() {}, concurrentSnapshots })
+    const machine = { ...inner, apply: (command: RecordCommand) => applyRecordCommand(inner.state, command) }
+    return { machine, users: () => inner.state.tables.users }
+  },
+  'with an asynchronous apply'(concurrentSnapshots) {
+    const machine = createStateMachine({
+      initialState,
+      async apply(state, command: RecordCommand) {
+        // The snapshot advances while this record is held.
+        const user = state.tables.users.get(command[2])
+        for (let count = 0; count < 5; count++) await null
+        if (user !== undefined) user.visits += 1
+        return applyRecordCommand(state, command)
+      },
+      concurrentSnapshots,
+    })
+    return { machine, users: () => machine.state.tables.users }
+  },
+}
+
+it.each(Object.keys(SHAPES))(
+  'overlapping snapshots keep their moment through changes in place, loops, restores and aborts (%s)',
+  { timeout: 60_000 },
+  async (shape) => {
+    let commandsBeside = 0
+    for (let seed = 100 * SEED; seed < 100 * SEED + 3; seed++) {
+      const random = new SeededRandom(seed)
+      const { machine, users } = SHAPES[shape]!(true)
+      const { machine: twin } = SHAPES[shape]!(false)
+      const apply = async (command: RecordCommand) =>
+        expect(await machine.apply(command, CONTEXT), `seed ${seed}`).toEqual(await twin.apply(command, CONTEXT))
+      await apply(FILL)
+      const filled = await readAll(begin(twin).chunks)
+      const running = new Set<ReturnType<typeof begin> & { expected: string; hash: ReturnType<typeof createHash> }>()
+      for (let round = 0; round < 150 || running.size > 0; round++) {
+        if (round < 150 && (running.size === 0 || (running.size < 3 && random.oneIn(15)))) {
+          const expected = await outcomeOf(() => begin(twin).chunks)
+          running.add({ ...begin(machine), expected, hash: createHash('sha256') })
+        }
+        const pulls = [...running].map(async (snapshot) => {
+          const { done, value } = await snapshot.chunks.next()
+          if (done === true) expect(snapshot.hash.digest('hex'), `seed ${seed}`).toBe(snapshot.expected)
+          else snapshot.hash.update(value)
+          if (done === true) running.delete(snapshot)
+        })
+        for (let count = 0; count < 10; count++) await apply(randomCommand(random))
+        if (Object.hasOwn(users(), 'get')) commandsBeside += 10
+        await Promise.all(pulls)
+        if (random.oneIn(80)) await apply(['scan', 0, 0])
+        if (random.oneIn(80)) for (const each of [machine, twin]) await each.restore(chunksOf(filled), META)
+        const [oldest] = running
+        if (oldest !== undefined && random.oneIn(80)) {
+          oldest.controller.abort()
+          running.delete(oldest)
+        }
+      }
+      expect(Reflect.ownKeys(users()), `seed ${seed}`).toEqual([])
+    }
+    expect(commandsBeside).toBeGreaterThan(500)
+  },
+)
+
+it('concurrentSnapshots changes neither the bytes nor the errors of 200 random states', async () => {
+  for (let seed = 1_000 * SEED; seed < 1_000 * SEED + 200; seed++) {
+    const value = new Map<number, unknown>(mapOf()).set(7, randomState(seed, true))
+    expect(await outcomeOf(() => begin(holding(value)).chunks), `seed ${seed}`).toBe(await inOneStep(value))
+  }
+})
+
+it('a concurrent snapshot reports a lost value by the path that it had when the snapshot began', async () => {
+  const record: Record<string, unknown> = { first: 1, second: [() => {}] }
+  const map = new Map<number, object>(mapOf()).set(7, record)
+  const expected = await inOneStep(map)
+  const { chunks } = begin(holding(map))
+  Reflect.deleteProperty(map.get(7)!, 'first')
+  Reflect.deleteProperty(map.get(7)!, 'second')
+  expect(expected).toMatch(/^RAFT_INVALID_OPTION state\.value\[…\]\.second\[0\] is a function/)
+  expect(await outcomeOf(() => chunks)).toBe(expected)
+})
+
+it.each<[string, () => object]>([
+  ['a class instance', () => new (class Account {})()],
+  [
+    'a revoked proxy',
+    () => {
+      const { proxy, revoke } = Proxy.revocable({}, {})
+      revoke()
+      return proxy
+    },
+  ],
+])('%s that is stored after a snapshot has begun fails neither `get` nor that snapshot', async (_, create) => {
+  const map = new Map<number, object>(mapOf())
+  const expected = await inOneStep(map)
+  const { chunks, reasons } = begin(holding(map))
+  map.set(7, create()).get(7)
+  expect(await outcomeOf(() => chunks)).toBe(expected)
+  expect(reasons).toEqual(["a record holds a value that isn't plain data"])
+})
+
+it.each<[string, (map: ReturnType<typeof mapOf>) => { count: number }]>([
+  ['values', (map) => [...map.values()][9]!],
+  ['entries', (map) => [...map.entries()][9]![1]],
+  ['Symbol(Symbol.iterator)', (map) => new Map(map).get(9)!],
+  [
+    'forEach',
+    (map) => {
+      const records: { count: number }[] = []
+      map.forEach((record) => records.push(record))
+      return records[9]!
+    },
+  ],
+  ['futureMethod', (map) => Reflect.get(map, 'futureMethod').call(map, 9)],
+])('%s on a large Map first finishes the snapshot, and is given as the reason', async (method, reach) => {
+  Object.defineProperty(Map.prototype, 'futureMethod', { value: Map.prototype.get, configurable: true })
+  onTestFinished(() => void Reflect.deleteProperty(Map.prototype, 'futureMethod'))
+  const map = mapOf()
+  const { chunks, reasons } = begin(holding(map))
+  reach(map).count = -1
+  expect(Reflect.ownKeys(map)).toEqual([])
+  expect(reasons).toEqual([`${method} was called on a large Map`])
+  expect(await outcomeOf(() => chunks)).toBe(await inOneStep(mapOf()))
+})
+
+it('a key that is an object stays as it was when `keys` hands it out during a snapshot', async () => {
+  const create = () => new Map([...mapOf().values()].map((key) => [key, 0]))
+  const map = create()
+  const { chunks } = begin(holding(map))
+  for (const key of map.keys()) key.count = -1
+  expect(await outcomeOf(() => chunks)).toBe(await inOneStep(create()))
+})
+
+it('get, has, set, delete, clear and size on a large Map of another realm let a snapshot continue in steps', async () => {
+  const map = runInNewContext('new Map(entries)', { entries: mapOf() }) as ReturnType<typeof mapOf>
+  const { chunks, reasons } = begin(holding(map))
+  map.get(1)!.count = map.size
+  map.set(2, { count: Number(map.has(3)) }).delete(4)
+  map.clear()
+  expect(await outcomeOf(() => chunks)).toBe(await inOneStep(mapOf()))
+  expect(reasons).toEqual([])
+})
+
+it.each([
+  [LARGE_MAP_SIZE - 1, 0],
+  [LARGE_MAP_SIZE, 1],
+  [LARGE_MAP_SIZE + 1, 1],
+])('a loop over a Map of %i records finishes %i snapshots in one step, and tears none', async (size, count) => {
+  const map = mapOf(size)
+  const { chunks, reasons } = begin(holding(map))
+  for (const record of map.values()) record.count = -1
+  expect(await outcomeOf(() => chunks)).toBe(await inOneStep(mapOf(size)))
+  expect(reasons).toHaveLength(count)
+})
+
+it.each([
+  [-1, []],
+  [0, []],
+  [1, ['the state has too much data outside large Maps']],
+])(
+  'a state %i past the limit outside large Maps gives the reasons %j, and an intact snapshot',
+  async (excess, expected) => {
+    // The state and the array are objects, and the state has a key and a value.
+    const array = new Array<number>(MAX_SAVE_COST - 2 * OBJECT_COST - 2 + excess).fill(0)
+    const before = await inOneStep(array)
+    const { chunks, reasons } = begin(holding(array))
+    array.fill(1)
+    expect(await outcomeOf(() => chunks)).toBe(before)
+    expect(reasons).toEqual(expected)
+  },
+)
+
+it('a guarded Map equals an unguarded one for isDeepStrictEqual and structuredClone', () => {
+  const map = mapOf()
+  begin(holding(map))
+  expect(structuredClone(map)).toEqual(mapOf())
+  expect(Reflect.ownKeys(map)).toContain('get')
+  expect(isDeepStrictEqual(map, mapOf())).toBe(true)
+})
+
+it.each<[string, (snapshot: ReturnType<typeof begin>) => unknown]>([
+  ['is read to its end', ({ chunks }) => readAll(chunks)],
+  ['is aborted', ({ controller }) => controller.abort()],
+  ['is closed before its first chunk', ({ chunks }) => chunks.return(undefined)],
+  ['is closed after its first chunk', ({ chunks }) => chunks.next().then(() => chunks.return(undefined))],
+  ['is destroyed with an error', ({ chunks }) => chunks.throw(new Error('closed')).catch(() => {})],
+])('a snapshot that %s leaves no guard and no listener', async (_, end) => {
+  const map = mapOf()
+  const snapshot = begin(holding(map))
+  await end(snapshot)
+  expect(Reflect.ownKeys(map)).toEqual([])
+  expect(getEventListeners(snapshot.controller.signal, 'abort')).toEqual([])
+})
+
+it('a snapshot that fails, or whose signal was aborted before, rejects and leaves no guard', async () => {
+  const map = new Map<number, unknown>(mapOf()).set(7, Symbol('lost'))
+  await expect(readAll(begin(holding(map)).chunks)).rejects.toThrow('is a symbol')
+  const aborted = await holding(map).snapshot({ ...CONTEXT, signal: AbortSignal.abort(new Error('too late')) })
+  expect(Reflect.ownKeys(map)).toEqual([])
+  await expect(readAll(aborted)).rejects.toThrow('too late')
+})
+
+it('a Map that is frozen during one snapshot is intact in that snapshot and the next', async () => {
+  const map = mapOf()
+  const machine = holding(map)
+  const first = begin(machine)
+  Object.freeze(map)
+  expect(await outcomeOf(() => first.chunks)).toBe(await inOneStep(mapOf()))
+  const second = begin(machine)
+  map.get(1)!.count = -1
+  expect(await outcomeOf(() => second.chunks)).toBe(await inOneStep(mapOf()))
+})
+
+it('combine passes on an empty chunk for each step of a part, so that the snapshot counts as making progress', async () => {
+  const records = recordMachine()
+  records.apply(FILL, CONTEXT)
+  let emptyCount = 0
+  for await (const chunk of begin(combine({ records })).chunks) if (chunk.length === 0) emptyCount += 1
+  expect(emptyCount).toBeGreaterThan(20)
+})
+
+it.each([4_095, 4_096, 4_097, 9_000])(
+  'rows of about %i cells are restored whole, whatever their kind',
+  async (count) => {
+    const numbers = Array.from({ length: count }, (_, at) => at)
+    const half = numbers.slice(0, count / 2)
+    const value = [
+      numbers,
+      new Set(numbers),
+      new Map(half.map((at) => [at, { at }])),
+      Object.fromEntries(half.map((at) => [`k${at}`, at])),
+      Object.assign(new Array<number>(count + 5), half),
+    ]
+    const restored = holding<unknown>(null)
+    await restored.restore(begin(holding(value)).chunks, META)
+    expect(isDeepStrictEqual(restored.state.value, value)).toBe(true)
+  },
+)
+
+it('a restore of a truncated or extended snapshot rejects with RAFT_VERSION, and leaves the old state', async () => {
+  const bytes = await readAll(begin(holding([mapOf(3), 'text', Uint8Array.of(1), new Date(5), 0.5])).chunks)
+  const machine = holding('old')
+  const damaged = [...Array.from(bytes, (_, length) => bytes.subarray(0, length)), Uint8Array.of(...bytes, 0)]
+  for (const each of damaged) {
+    await expect(machine.restore(chunksOf(each), META)).rejects.toMatchObject({ code: 'RAFT_VERSION' })
+  }
+  expect(machine.state).toEqual({ value: 'old' })
+})
+
+it('objects keep their row numbers when those spread over several Maps', () => {
+  const numbers = new RowNumbers()
+  const objects = Array.from({ length: 2 ** 20 + 2 }, () => ({}))
+  for (let pass = 0; pass < 2; pass++) expect(objects.findIndex((each, at) => numbers.of(each) !== at)).toBe(-1)
+})
+
+it('createStateMachine refuses a concurrentSnapshots that is not a boolean', () => {
+  expect(() => holding(0, 'yes' as never)).toThrow(/concurrentSnapshots is 'yes'/)
+})
