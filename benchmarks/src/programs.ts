@@ -17,6 +17,8 @@ import { mapWritesBenchmark } from './scenarios/map-writes.js'
 import { memoryBenchmark } from './scenarios/memory.js'
 import { nodesBenchmark } from './scenarios/nodes.js'
 import type { BenchmarkName, OptionsOf } from './scenarios/options.js'
+import { plainPausesBenchmark } from './scenarios/plain-pauses.js'
+import { plainServiceBenchmark } from './scenarios/plain-service.js'
 import { plainStateBenchmark } from './scenarios/plain-state.js'
 import { proposeBenchmark } from './scenarios/propose.js'
 import { protectionBenchmark } from './scenarios/protection.js'
@@ -68,6 +70,8 @@ const PROGRAMS: Programs = {
   web: webBenchmark,
   comparison: comparisonBenchmark,
   'plain-state': plainStateBenchmark,
+  'plain-pauses': plainPausesBenchmark,
+  'plain-service': plainServiceBenchmark,
   'map-reads': mapReadsBenchmark,
   'map-writes': mapWritesBenchmark,
   'request-contexts': requestContextsBenchmark,

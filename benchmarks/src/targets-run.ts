@@ -41,6 +41,9 @@ const SHORT: readonly Part[] = [
   part('nodes', {}),
   part('restart', { stores: DURABLE_STORES, entries: [1_000_000] }, ['restart-with-1M-entries-wal-s']),
   part('snapshot', {}, ['snapshot-of-1M-keys-longest-stall-ms']),
+  part('plain-pauses', { records: [1_000_000], snapshotModes: ['concurrent'] }, [
+    'snapshot-of-1M-keys-createStateMachine-longest-stall-ms',
+  ]),
   part('failover', { faults: ['kill', 'stop'] }, ['failover-after-SIGKILL-worst-ms']),
   part('memory', { sizes: [256] }),
 ]

@@ -20,7 +20,17 @@ export interface Row {
  * A row's kind is an index into this list. Snapshots store it, so never reorder the list. A `KeyedArray` has holes or
  * named properties.
  */
-export const KINDS = ['Object', 'NullPrototype', 'Array', 'Map', 'Set', 'Date', 'Uint8Array', 'Buffer', 'KeyedArray'] as const
+export const KINDS = [
+  'Object',
+  'NullPrototype',
+  'Array',
+  'Map',
+  'Set',
+  'Date',
+  'Uint8Array',
+  'Buffer',
+  'KeyedArray',
+] as const
 export type Kind = (typeof KINDS)[number]
 
 /**

@@ -14,6 +14,7 @@ const BOUNDS = {
   'longest-turn-with-15-MiB-commands-ms': lower(80, 30),
   'restart-with-1M-entries-wal-s': lower(1, 0.5),
   'snapshot-of-1M-keys-longest-stall-ms': lower(20, 10),
+  'snapshot-of-1M-keys-createStateMachine-longest-stall-ms': lower(200, 50),
   'failover-after-SIGKILL-worst-ms': lower(2_000, 1_000),
 } satisfies Readonly<Record<string, Omit<Target, 'name'>>>
 

@@ -22,6 +22,8 @@ const WEB_SYSTEMS = ['helios', 'everysec', 'redis'] as const
 const WEB_ROWS = ['sessions', 'limits', 'broadcasts'] as const
 const LAYERS = ['alone', 'map', 'node'] as const
 const INSTRUMENTS = ['metrics', 'traces', 'recorder'] as const
+const SNAPSHOT_MODES = ['concurrent', 'one-step'] as const
+const SERVICE_ROWS = ['idle', 'busy', 'install'] as const
 const TUNINGS = ['failovers', 'batches', 'starts'] as const
 
 /** Widens the type of an option's default list of words, so that the option also accepts any subset of those words. */
@@ -205,6 +207,27 @@ export const BENCHMARKS = {
     description: 'pause for a snapshot of createStateMachine, and for a first start with a filled state',
     defaults: { ...COMMON, ...CHECKOUTS, rounds: 7, records: [100_000] },
   },
+  'plain-pauses': {
+    description: 'pauses and memory of createStateMachine by size, with and without concurrentSnapshots',
+    defaults: {
+      ...COMMON,
+      ...CHECKOUTS,
+      rounds: 5,
+      records: [10_000, 100_000, 1_000_000],
+      snapshotModes: someOf(SNAPSHOT_MODES),
+    },
+  },
+  'plain-service': {
+    description: 'writes on three processes with concurrentSnapshots, through snapshots and a new member',
+    defaults: {
+      ...COMMON,
+      rounds: 3,
+      seconds: 60,
+      keys: 1_000_000,
+      writesPerSecond: 4_500,
+      serviceRows: someOf(SERVICE_ROWS),
+    },
+  },
   'map-reads': {
     description: 'read time and memory of a replicated map, compared with a plain Map',
     defaults: { ...COMMON, rounds: 15, keys: 100_000 },
@@ -305,6 +328,9 @@ const FLAGS: { readonly [field: string]: Flag } = {
     help: 'writes while a follower joins, MiB/s',
     range: { least: 0.1, most: 1_000, isWhole: false },
   },
+  writesPerSecond: { flag: 'rate', help: 'writes per second, over all members', range: count(1, 1e6) },
+  snapshotModes: { flag: 'rows', help: 'this checkout with the option, or without it', words: SNAPSHOT_MODES },
+  serviceRows: { flag: 'rows', help: 'beside an idle or a busy application, or only an install', words: SERVICE_ROWS },
   queueSystems: { flag: 'systems', help: 'job backends', words: QUEUE_SYSTEMS },
   queueRows: { flag: 'rows', help: 'rows to report', words: QUEUE_ROWS },
   loneCalls: { flag: 'lone', help: 'calls of a single caller that warm up each system', range: count(1, 1e6) },

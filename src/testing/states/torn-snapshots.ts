@@ -13,7 +13,7 @@ import { ContractViolation, type LoggedCommand, type Replica } from './replica.j
 const BYTES_PER_COMMAND = 16 * 1024
 
 const RULE =
-  'with `concurrentSnapshots`, `apply` must reach records only through the state\'s own methods: keep no reference to a record outside the state, such as in an index, and don\'t use `Map.prototype.get.call`'
+  "with `concurrentSnapshots`, `apply` must reach records only through the state's own methods: keep no reference to a record outside the state, such as in an index, and don't use `Map.prototype.get.call`"
 
 /**
  * Applies the log to two new replicas, of which only the first has snapshots in progress.
