@@ -56,8 +56,9 @@ async function inProcess(setup: PausesSetup, run: (child: Child<PausesCalls>) =>
   try {
     const rows = await run(child)
     const { recordCount } = await child.request('inspect', null)
-    if (recordCount !== setup.recordCount)
+    if (recordCount !== setup.recordCount) {
       throw new Error(`the state has ${recordCount} of ${setup.recordCount} records`)
+    }
     return rows
   } finally {
     await child.kill()

@@ -87,7 +87,7 @@ const SHAPES: Record<string, (concurrentSnapshots: boolean) => { machine: Machin
       async apply(state, command: RecordCommand) {
         // The snapshot advances while this record is held.
         const user = state.tables.users.get(command[2])
-        for (let count = 0; count < 5; count++) await null
+        for (let count = 0; count < 5; count++) await Promise.resolve()
         if (user !== undefined) user.visits += 1
         return applyRecordCommand(state, command)
       },
@@ -290,7 +290,7 @@ it('a Map that is frozen during one snapshot is intact in that snapshot and the 
 
 it('combine passes on an empty chunk for each step of a part, so that the snapshot counts as making progress', async () => {
   const records = recordMachine()
-  records.apply(FILL, CONTEXT)
+  void records.apply(FILL, CONTEXT)
   let emptyCount = 0
   for await (const chunk of begin(combine({ records })).chunks) if (chunk.length === 0) emptyCount += 1
   expect(emptyCount).toBeGreaterThan(20)

@@ -105,7 +105,7 @@ async function turnsOf(work: Promise<unknown>, onTurn: (count: number) => void =
 }
 
 function filled(machine = recordMachine()): RecordMachine {
-  machine.apply(FILL, CONTEXT)
+  void machine.apply(FILL, CONTEXT)
   return machine
 }
 
@@ -230,7 +230,7 @@ it('a restore in steps ends under fake timers, and takes no time of a ManualCloc
 })
 
 it.each(PLACEMENTS)(
-  'a running follower installs a snapshot in steps while it answers heartbeats, and a stop abandons that (%s)',
+  'a running follower installs a snapshot in steps, and a stop abandons that (%s)',
   async (placement) => {
     const machines = new Map<string, RecordMachine>(IDS.map((id) => [id, recordMachine()]))
     const cluster = new ComparedCluster(placement, { snapshot: { trailingEntries: 0 } })
@@ -256,7 +256,9 @@ it.each(PLACEMENTS)(
 
     await leaveBehind()
     let stopped: Promise<void> | undefined
-    await turnsOf(cluster.clock.run(5_000), () => isDecoding() && (stopped ??= cluster.node('c').stop()))
+    await turnsOf(cluster.clock.run(5_000), () => {
+      if (isDecoding()) stopped ??= cluster.node('c').stop()
+    })
     expect(stopped).toBeDefined()
     expect(follower.state.count).toBe(1)
     expect(cluster.alarms).toEqual([])
@@ -285,8 +287,9 @@ it('the steps of a snapshot count as progress, so that a slow one is not abandon
 it('a node warns once, with the reason, of snapshots that finish in one step', async () => {
   const { settled, startFilled, lines } = setUp()
   const node = await startFilled(wrapped(recordMachine()))
-  for (let count = 0; count < 2; count++)
+  for (let count = 0; count < 2; count++) {
     await settled(Promise.all([node.takeSnapshot(), node.propose(['scan', 0, 0])]))
+  }
   expect(lines).toEqual([
     'Snapshot finished in one step despite concurrentSnapshots, because values was called on a large Map',
   ])

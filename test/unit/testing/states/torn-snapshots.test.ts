@@ -55,7 +55,7 @@ const asPart = (command: string) => ({ part: 'users', command })
 async function runSuite(create: () => Machine, commandOf: (name: string) => unknown = String): Promise<void> {
   const cases: (() => unknown)[] = []
   const options = { command: fc.constantFrom(...NAMES).map(commandOf), seed: SEED, numRuns: 5 }
-  testStateMachine(create, options, (_: string, body: () => unknown) => void cases.push(body))
+  void testStateMachine(create, options, (_: string, body: () => unknown) => void cases.push(body))
   for (const body of cases) await body()
 }
 
