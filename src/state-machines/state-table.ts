@@ -40,6 +40,9 @@ export const TAGS = { object: 0, undefined: 1, bigint: 2, illFormedString: 3 } a
 
 const SUPPORTED = 'primitives, plain objects, arrays, Map, Set, Date, Uint8Array and Buffer'
 
+/** Cells are written in groups by an ordinary function, whose loop V8 optimizes better than a generator's. */
+const CELLS_PER_CALL = 16
+
 /** Where a value is in the state. */
 interface Position {
   /** The last segment of its path. */
@@ -93,21 +96,26 @@ function* encodeRows(
     rows.int(rowNumber)
   }
 
+  const writeCells = (row: Row, first: number, outer: Position | undefined): void => {
+    const { kind, contents } = row
+    if (isBinary(kind)) return rows.value(contents[0])
+    const last = Math.min(first + CELLS_PER_CALL, contents.length) - 1
+    for (let at = first; at <= last; at++) writeCell(contents[at], positions && { segment: segmentOf(row, at), outer })
+  }
+
   // The list grows during the loop. Unlike recursion, this can't overflow the stack on a long chain of objects.
   for (let rowNumber = 0; rowNumber < rowNumbers.objects.length; rowNumber++) {
     const value = rowNumbers.objects[rowNumber] as object
     const outer = positions?.[rowNumber]
     const row = saved?.get(value) ?? rowOf(value)
     if (typeof row === 'string') return fail(outer, row)
-    const { kind, contents } = row
-    rows.array(1 + contents.length)
-    rows.int(KINDS.indexOf(kind))
-    for (let at = 0; at < contents.length; at++) {
-      if (isBinary(kind)) rows.value(contents[at])
-      else writeCell(contents[at], positions && { segment: segmentOf(row, at), outer })
+    rows.array(1 + row.contents.length)
+    rows.int(KINDS.indexOf(row.kind))
+    // Even an empty row may end a step.
+    for (let first = 0; first <= row.contents.length; first += CELLS_PER_CALL) {
+      writeCells(row, first, outer)
       if (rows.hasFilledPiece()) yield
     }
-    if (rows.hasFilledPiece()) yield
   }
   const header = new MsgpackWriter()
   header.array(rowNumbers.objects.length)

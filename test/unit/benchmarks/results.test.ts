@@ -112,12 +112,12 @@ describe('benchmark statistics', () => {
     expect(all).toEqual({ 'heap-after-soak-in-that-after-1M': 1.1, 'cost-at-3M-entries-in-that-at-0.1M': 1.1 })
   })
 
-  it('the page of measurements has a verdict for each of the eleven targets, with its floor and goal, and no other', () => {
+  it('the page of measurements has a verdict for each of the twelve targets, with its floor and goal, and no other', () => {
     const own = chosen({ long: true, only: [] }).flatMap(({ targets }) => targets.map(libraryTarget))
     const targets = [...own, ...COMPARISONS.flatMap((each) => targetOf(each) ?? [])]
     const page = readFileSync(new URL('../../../benchmarks/measurements.md', import.meta.url), 'utf8')
     const rows = [...page.matchAll(/^\| (?:GOAL|FLOOR|MISS) +\| (\S+) +\| \S+ +\| (\S+) +\| (\S+)/gm)]
-    expect(targets).toHaveLength(11)
+    expect(targets).toHaveLength(12)
     expect(rows.map((row) => row.slice(1)).sort()).toEqual(
       targets.map(({ name, floor, goal }) => [name, floor, goal].map(cellText)).sort(),
     )

@@ -286,10 +286,12 @@ it('the steps of a snapshot count as progress, so that a slow one is not abandon
 
 it('a node warns once, with the reason, of snapshots that finish in one step', async () => {
   const { settled, startFilled, lines } = setUp()
-  const node = await startFilled(wrapped(recordMachine()))
-  for (let count = 0; count < 2; count++) {
-    await settled(Promise.all([node.takeSnapshot(), node.propose(['scan', 0, 0])]))
-  }
+  const machine = recordMachine()
+  const node = await startFilled(wrapped(machine))
+  await settled(Promise.all([node.takeSnapshot(), node.propose(['scan', 0, 0])]))
+  await settled(node.propose(['visit', 1, 0]))
+  const queried = node.propose(['visit', 1, 0]).then(() => [...machine.state.tables.users.keys()])
+  await settled(Promise.all([node.takeSnapshot(), queried]))
   expect(lines).toEqual([
     'Snapshot finished in one step despite concurrentSnapshots, because values was called on a large Map',
   ])
