@@ -222,7 +222,7 @@ export const BENCHMARKS = {
     defaults: {
       ...COMMON,
       rounds: 3,
-      seconds: 60,
+      seconds: 30,
       keys: 1_000_000,
       writesPerSecond: 4_500,
       serviceRows: someOf(SERVICE_ROWS),

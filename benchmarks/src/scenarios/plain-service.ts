@@ -16,7 +16,6 @@ type Options = OptionsOf<'plain-service'>
 const PROGRAM = new URL('../cluster/service-process.js', import.meta.url)
 const INITIAL_IDS = ['a', 'b', 'c']
 const NEW_ID = 'd'
-const SNAPSHOTS_PER_MEMBER = 2
 /** The share of a core that the application takes in the leader's process, in the row `busy`. */
 const BUSY_PERCENT = 60
 const NO_LOAD = { writesPerSecond: 0, busyPercent: 0 }
@@ -82,15 +81,15 @@ async function measureLoad(members: readonly Member[], options: Options, busyPer
   for (const member of initial) {
     await member.request('watch', { writesPerSecond, busyPercent: member === leader ? busyPercent : 0 })
   }
-  const endsAtMs = performance.now() + options.seconds * 1_000
-  for (let count = 0; count < SNAPSHOTS_PER_MEMBER; count++) {
+  const takeSnapshots = async (): Promise<void> => {
     for (const member of initial) await member.request('snapshot', null)
   }
+  await Promise.all([takeSnapshots(), wait(options.seconds * 1_000)])
+  await takeSnapshots()
   await joining.request('start', null)
   await joining.request('watch', NO_LOAD)
   await leader.request('addMember', NEW_ID)
   await joining.request('catchUp', null)
-  await wait(Math.max(0, endsAtMs - performance.now()))
   const observed = await Promise.all(members.map((member) => member.request('observe', null)))
   const latenciesMs = Float64Array.from(observed.flatMap((each) => each.latenciesMs)).sort()
   return {
@@ -122,7 +121,7 @@ function rowsOf(observed: readonly Observed[]): Rows {
   const valuesOf = (key: Exclude<keyof Observed, 'latenciesMs'>): number[] => observed.map((each) => Number(each[key]))
   const sumOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0)
   const installedCount = sumOf(valuesOf('installedSnapshots'))
-  if (installedCount === 0) throw new Error('the member caught up from the log: use more --keys or a higher --rate')
+  if (installedCount === 0) throw new Error('the member caught up from the log: use more --seconds or a higher --rate')
   return {
     'duration, s': Math.max(...valuesOf('ms')) / 1_000,
     'snapshots taken': sumOf(valuesOf('takenSnapshots')),
