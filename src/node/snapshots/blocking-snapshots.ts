@@ -14,8 +14,7 @@ const BLOCKING_TIMEOUTS = 0.75
 /** A longer gap counts as this long, in ms. Otherwise a suspended machine could postpone its next snapshot by days. */
 const MAX_BLOCKED_MS = 16_000
 
-const BLOCKED_TEXT =
-  'Event loop blocked during a snapshot: give createStateMachine the option concurrentSnapshots, or have snapshot() yield small chunks'
+const BLOCKED_ADVICE = 'Give createStateMachine the option concurrentSnapshots, or have snapshot() yield small chunks'
 
 /** How long voters allow for another's blocking snapshot: the default call timeout, or five election timeouts. */
 export function blockAllowanceMs({ electionTimeoutMs }: NodeRuntime['settings']): number {
@@ -98,7 +97,8 @@ export class BlockingSnapshots {
     const hasBlocked = this.#longestGapMs >= BLOCKING_TIMEOUTS * this.#runtime.settings.electionTimeoutMs
     if (hasBlocked && (this.blockedMs ?? 0) === 0) {
       const { id: node, logger } = this.#runtime.options
-      reportProblem(logger, 'warn', { node, blockedMs: Math.round(this.#longestGapMs) }, BLOCKED_TEXT)
+      const fields = { node, blockedMs: Math.round(this.#longestGapMs), advice: BLOCKED_ADVICE }
+      reportProblem(logger, 'warn', fields, 'Event loop blocked during a snapshot')
     }
     if (hasBlocked || isComplete) this.blockedMs = hasBlocked ? Math.min(this.#longestGapMs, MAX_BLOCKED_MS) : 0
   }
