@@ -44,6 +44,14 @@ export function isMap(value: unknown): value is Map<unknown, unknown> {
   return value instanceof Map || isTagged(value, 'Map')
 }
 
+/**
+ * Returns where to take a Map's methods from, in order to read it unnoticed by the guard of a concurrent snapshot. Any
+ * other Map keeps its own, because those of the prototype fail on a proxy.
+ */
+export function unguardedMethodsOf(map: Map<unknown, unknown>): Map<unknown, unknown> {
+  return Object.hasOwn(map, 'forEach') ? Map.prototype : map
+}
+
 export function isSet(value: unknown): value is Set<unknown> {
   return value instanceof Set || isTagged(value, 'Set')
 }

@@ -73,7 +73,7 @@ export class ConcurrentEncoding {
       cost += OBJECT_COST + (kind === 'Map' || kind === 'Set' ? 0 : contents.length)
       if (cost > MAX_SAVE_COST) return this.#finishNow(`${subject} has too much data outside large Maps`)
       this.#saved.set(value, isBytes(value) ? { kind, contents: [new Uint8Array(value)] } : row)
-      if (kind === 'Map' && contents.length >= 2 * this.#minGuardedSize && Object.isExtensible(value)) {
+      if (kind === 'Map' && contents.length >= 2 * this.#minGuardedSize && canBeGuarded(value)) {
         this.#guard(value, contents)
       } else {
         for (const each of contents) if (typeof each === 'object') pending.push(each)
@@ -104,5 +104,15 @@ function tryRowOf(value: object): Row | null {
     return typeof row === 'string' ? null : row
   } catch {
     return null
+  }
+}
+
+/** A proxy can't, because it may hand out records without calling the methods that are defined on it. */
+function canBeGuarded(map: object): boolean {
+  try {
+    Map.prototype.has.call(map, null)
+    return Object.isExtensible(map)
+  } catch {
+    return false
   }
 }

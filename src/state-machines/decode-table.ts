@@ -4,9 +4,9 @@ import type { Steps } from '../node/platform/steps.js'
 import type { MsgpackReader } from './msgpack-reader.js'
 import { fill, isBinary, type Kind, KINDS, TAGS } from './state-table.js'
 
-/** A batch of whole rows ends after this many bytes. A row has at least two, so their number fits in 16 bits. */
+/** A batch ends after this many bytes. A row has at least two, so their number fits in 16 bits. */
 const BATCH_BYTES = 64 * 1024
-/** A longer row is split into batches of this many cells. The number is even, so that a key stays with its value. */
+/** A batch of one row's cells also ends after this many. */
 const BATCH_CELLS = 4_096
 
 /** What one step decodes: consecutive rows, or cells of one long row. */
@@ -64,17 +64,20 @@ function* scanRows(reader: MsgpackReader, objects: object[]): Steps<readonly Bat
     const kind = KINDS[reader.uint(1)] as Kind
     const isValue = kind === 'Date' || isBinary(kind)
     objects.push(createObject(kind, isValue ? reader.values(1)[0] : null))
-    if (cellCount > BATCH_CELLS) {
+    let left = isValue ? 0 : cellCount
+    let cellsOffset = reader.offset
+    let itemCount = skipCells(reader, left)
+    if (itemCount < left) {
       open = null
-      for (let left = cellCount; left > 0; left -= BATCH_CELLS) {
-        const itemCount = Math.min(left, BATCH_CELLS)
-        batches.push({ offset: reader.offset, rowNumber, kind, itemCount })
-        reader.skip(itemCount)
+      while (left > 0) {
+        batches.push({ offset: cellsOffset, rowNumber, kind, itemCount })
         yield
+        left -= itemCount
+        cellsOffset = reader.offset
+        itemCount = skipCells(reader, left)
       }
       continue
     }
-    if (!isValue) reader.skip(cellCount)
     if (open === null || offset - open.offset >= BATCH_BYTES) {
       open = { offset, rowNumber, kind: null, itemCount: 0 }
       batches.push(open)
@@ -84,6 +87,15 @@ function* scanRows(reader: MsgpackReader, objects: object[]): Steps<readonly Bat
   }
   if (reader.offset !== reader.bytes.length) throw new TypeError('the table ends early or late')
   return batches
+}
+
+/** Moves past one batch of a row's remaining cells, and returns their number. A key stays with its value. */
+function skipCells(reader: MsgpackReader, left: number): number {
+  const endOffset = reader.offset + BATCH_BYTES
+  const most = Math.min(left, BATCH_CELLS)
+  let count = 0
+  for (; count < most && reader.offset < endOffset; count += 2) reader.skip(Math.min(2, most - count))
+  return Math.min(count, most)
 }
 
 function createObject(kind: Kind, first: unknown): object {

@@ -5,7 +5,7 @@ import { isWellFormed } from '../codec/plain-value.js'
 import { isRaftError } from '../errors.js'
 import type { Steps } from '../node/platform/steps.js'
 import { refuse } from '../option-checks.js'
-import { isBytes, isDate, isMap, isPlainObject, isSet, withArticle } from '../values.js'
+import { isBytes, isDate, isMap, isPlainObject, isSet, withArticle, unguardedMethodsOf } from '../values.js'
 import { isGuard } from './map-guard.js'
 import { MsgpackWriter } from './msgpack-writer.js'
 import { RowNumbers } from './row-numbers.js'
@@ -212,8 +212,7 @@ export function contentsOf(value: object, kind: Kind): readonly unknown[] {
 function entriesOf(map: Map<unknown, unknown>): readonly unknown[] {
   const contents = new Array<unknown>(2 * map.size)
   let at = 0
-  // The Map's own `forEach` may be a guard.
-  Map.prototype.forEach.call(map, (field, key) => {
+  unguardedMethodsOf(map).forEach.call(map, (field, key) => {
     contents[at++] = key
     contents[at++] = field
   })

@@ -4,7 +4,7 @@
 //
 // It ignores what may differ between correct replicas: the order of keys, whether bytes are a `Buffer`, and whether
 // equal objects are one object, as a constant is until a restore copies it.
-import { isBytes, isDate, isMap, isPlainObject, isSet } from '../../values.js'
+import { isBytes, isDate, isMap, isPlainObject, isSet, unguardedMethodsOf } from '../../values.js'
 
 /** Each key and each value costs 1, and an object this much more. */
 const OBJECT_COST = 2
@@ -104,8 +104,7 @@ export class StructuralHash {
   #ofInstance(value: object): number {
     let hash = 0
     if (isMap(value)) {
-      // The Map's own `forEach` may be the guard of a concurrent snapshot, which would then finish in one step.
-      Map.prototype.forEach.call(value, (item, key) => {
+      unguardedMethodsOf(value).forEach.call(value, (item, key) => {
         hash = (hash + mix(this.of(key), this.of(item))) | 0
       })
       return mix(SEEDS.map, hash)

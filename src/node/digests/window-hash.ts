@@ -2,7 +2,7 @@
 // different orders, and so have other records in one window. The keys get a hash of their own, which tells that apart
 // from a wrong value.
 import type { DigestRequest } from '../../core/digest-messages.js'
-import { isMap, isSet } from '../../values.js'
+import { isMap, isSet, unguardedMethodsOf } from '../../values.js'
 import { mix, StructuralHash } from './structural-hash.js'
 
 export type HashWindow = NonNullable<DigestRequest['window']>
@@ -81,14 +81,13 @@ function* recordsOf(collection: Collection, { start, count }: HashWindow): Gener
     for (let at = start; at < Math.min(start + count, collection.length); at++) yield [at, collection[at]]
     return
   }
-  // A Map's own methods would end the steps of a concurrent snapshot.
-  const map = isMap(collection) ? collection : null
-  const keys = map === null ? collection.keys() : Map.prototype.keys.call(map)
+  const methods = isMap(collection) ? unguardedMethodsOf(collection) : null
+  const keys = methods === null ? collection.keys() : methods.keys.call(collection)
   skip(keys, start)
   let left = count
   for (const key of keys) {
     if (left-- === 0) return
-    yield [key, map && Map.prototype.get.call(map, key)]
+    yield [key, methods && methods.get.call(collection, key)]
   }
 }
 

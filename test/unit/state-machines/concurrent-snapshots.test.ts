@@ -5,11 +5,14 @@ import { getEventListeners } from 'node:events'
 import { isDeepStrictEqual } from 'node:util'
 import { runInNewContext } from 'node:vm'
 import { combine, createStateMachine, type SnapshotMeta, type StateMachine } from 'helios-raft'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { chunksOf, readAll } from '../../../src/node/platform/snapshot-chunks.js'
-import { stepHosts } from '../../../src/node/platform/steps.js'
+import { finish, stepHosts } from '../../../src/node/platform/steps.js'
 import { LARGE_MAP_SIZE, MAX_SAVE_COST, OBJECT_COST } from '../../../src/state-machines/concurrent-encoding.js'
+import { decodeTable } from '../../../src/state-machines/decode-table.js'
+import { MsgpackReader } from '../../../src/state-machines/msgpack-reader.js'
 import { RowNumbers } from '../../../src/state-machines/row-numbers.js'
+import { behindProxy } from '../../support/map-proxy.js'
 import { randomState } from '../../support/random-state.js'
 import {
   applyRecordCommand,
@@ -332,4 +335,26 @@ it('objects keep their row numbers when those spread over several Maps', () => {
 
 it('createStateMachine refuses a concurrentSnapshots that is not a boolean', () => {
   expect(() => holding(0, 'yes' as never)).toThrow(/concurrentSnapshots is 'yes'/)
+})
+
+it.each([false, true])(
+  'a large Map behind a proxy is snapshotted as it was at the start (concurrentSnapshots: %s)',
+  async (isConcurrent) => {
+    const map = behindProxy(mapOf())
+    const { chunks } = begin(holding(map, isConcurrent))
+    map.get(7)!.count += 1
+    expect(await outcomeOf(() => chunks)).toBe(await inOneStep(mapOf()))
+  },
+)
+
+it('a restore decodes a Map of few long strings in many steps', async () => {
+  const value = new Map(Array.from({ length: 500 }, (_, at) => [at, String(at).padEnd(10_000)]))
+  const bytes = await readAll(begin(holding(value, false)).chunks)
+  const reader = new MsgpackReader(bytes)
+  reader.array()
+  reader.skip(2)
+  const values = vi.spyOn(reader, 'values')
+  expect(finish(decodeTable(reader, {})).get('value')).toEqual(value)
+  // Seven such strings are the first to exceed a step's 64 KiB.
+  expect(Math.max(...values.mock.calls.map(([count]) => count))).toBe(2 * 7)
 })

@@ -7,6 +7,7 @@ import { summarizeHashes } from '../../../../src/node/digests/divergence.js'
 import { DIGEST_SCOPE, MAX_COST, StateHashes, WINDOW } from '../../../../src/node/digests/state-hashes.js'
 import { hashOfText, StructuralHash } from '../../../../src/node/digests/structural-hash.js'
 import { WindowHasher } from '../../../../src/node/digests/window-hash.js'
+import { behindProxy } from '../../../support/map-proxy.js'
 
 const hashOf = (value: unknown) => new StructuralHash({}, MAX_COST).of(value)
 const machineOf = (fields: object = {}) => {
@@ -332,4 +333,13 @@ it.each([false, true])('the order of the keys in a window matters only if its re
     (each) => new WindowHasher().hash({ state: {}, value: new Map(each) }, { key: 0, start: 0, count: 2 }, 100).hashes,
   )
   expect([one?.keys === other?.keys, one?.records === other?.records]).toEqual([!isCycle, !isCycle])
+})
+
+it('a Map behind a proxy has the hashes of the Map itself, whole and in a window', () => {
+  const map = new Map([['a', { count: 1 }]])
+  const [proxied, plain] = [behindProxy(map), map].map((value) => [
+    hashOf(value),
+    new WindowHasher().hash({ state: {}, value }, { key: 0, start: 0, count: 1 }, 100),
+  ])
+  expect(proxied).toEqual(plain)
 })
