@@ -24,12 +24,14 @@ export function concurrentSnapshot(
 ): AsyncIterable<Uint8Array> {
   const host = stepHosts.get(signal)
   host?.onSnapshot?.(state)
+  const abandon = (reason: unknown): void => encoding.abandon(reason)
+  // First, because it throws for anything but an AbortSignal, and no guard may be left then.
+  watchAbort(signal, abandon)
   const encoding = new ConcurrentEncoding(state, (reason) => host?.onOneStep(reason))
 
   async function* stream(): AsyncGenerator<Uint8Array, void> {
     try {
       if (signal.aborted) encoding.abandon(signal.reason)
-      watchAbort(signal, encoding.abandon)
       yield new Uint8Array(0)
       yield start
       for (let count = 1; !encoding.step(); count++) {
@@ -38,7 +40,7 @@ export function concurrentSnapshot(
       }
       for (const piece of encoding.finish()) yield* chunksOf(piece)
     } finally {
-      unwatchAbort(signal, encoding.abandon)
+      unwatchAbort(signal, abandon)
       encoding.abandon()
     }
   }

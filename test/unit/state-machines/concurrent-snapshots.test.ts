@@ -358,3 +358,9 @@ it('a restore decodes a Map of few long strings in many steps', async () => {
   // Seven such strings are the first to exceed a step's 64 KiB.
   expect(Math.max(...values.mock.calls.map(([count]) => count))).toBe(2 * 7)
 })
+
+it('a concurrent snapshot whose signal is no AbortSignal throws, instead of giving an empty stream', () => {
+  const map = mapOf()
+  expect(() => holding(map).snapshot({ ...CONTEXT, signal: {} as AbortSignal })).toThrow(TypeError)
+  expect(Reflect.ownKeys(map)).toEqual([])
+})
