@@ -201,7 +201,7 @@ export const BENCHMARKS = {
   },
   comparison: {
     description: 'CPU time and pause of comparing plain states between members',
-    defaults: { ...COMMON, rounds: 7, records: [1_000, 30_000, 300_000] },
+    defaults: { ...COMMON, rounds: 7, records: [1_000, 30_000, 1_000_000] },
   },
   'plain-state': {
     description: 'pause for a snapshot of createStateMachine, and for a first start with a filled state',
