@@ -82,12 +82,7 @@ export class FileSnapshotStore implements SnapshotStore {
     let position: SnapshotPosition = { index: meta.lastIncludedIndex, sequence: 0 }
     const name = source === undefined ? `local-${randomUUID()}.tmp` : `received-${hex(source.digest)}.partial`
     try {
-      // Another program may have deleted the directory. List it first, because `ensureDirectory` waits for libuv's pool,
-      // which the application may keep busy. If the parent is gone too, so is the log, and a lone snapshot would
-      // fail the next start.
-      if ((await this.#names()).length === 0) {
-        await this.#guard.guard(() => ensureDirectory(this.#directory, { withParents: false }))
-      }
+      await this.#recreateIfDeleted()
       if (source !== undefined) await this.#removeAll((other) => RECEIVED.test(other) && other !== name)
       const sink = await FileSink.open({
         directory: this.#directory,
@@ -163,6 +158,16 @@ export class FileSnapshotStore implements SnapshotStore {
     }
     if (!isReadOnly) await this.#removeObsoletePartials(names, newestOf(openState)?.position.index ?? 0)
     return openState
+  }
+
+  /** Creates the directory again, but not its parent: then the log is gone too, and a lone snapshot would fail the next start. */
+  async #recreateIfDeleted(): Promise<void> {
+    // List it first, because `ensureDirectory` waits for libuv's pool, which the application may keep busy.
+    const isMissing = await namesIn(this.#directory).then(
+      () => false,
+      (error: unknown) => hasCode(error, 'ENOENT'),
+    )
+    if (isMissing) await this.#guard.guard(() => ensureDirectory(this.#directory, { withParents: false }))
   }
 
   /** Lists the snapshot directory; returns no names if it doesn't exist. */
