@@ -352,7 +352,7 @@ it('a restore decodes a Map of few long strings in many steps', async () => {
   const bytes = await readAll(begin(holding(value, false)).chunks)
   const reader = new MsgpackReader(bytes)
   reader.array()
-  reader.skip(2)
+  reader.values(2)
   const values = vi.spyOn(reader, 'values')
   expect(finish(decodeTable(reader, {})).get('value')).toEqual(value)
   // Seven such strings are the first to exceed a step's 64 KiB.

@@ -29,8 +29,8 @@ const NOBODY = 65_534
 const HARD_STATE = { currentTerm: 3, votedFor: 'b' }
 const SEGMENT_BYTES = 8_192
 
-async function openLog(kind: 'level' | 'wal') {
-  const directory = tempDirectory('helios-lost-')
+async function openLog(kind: 'level' | 'wal', where?: typeof PUBLIC) {
+  const directory = tempDirectory('helios-lost-', where)
   const store: LogStore = (
     kind === 'level' ? levelStorage({ directory }) : walStorage({ directory, segmentBytes: SEGMENT_BYTES })
   ).logStore
@@ -55,6 +55,9 @@ async function openLog(kind: 'level' | 'wal') {
   return { directory, store, onFileLost, append, reopen }
 }
 
+/** A folder that every user can enter, which TMPDIR need not be. */
+const PUBLIC = { parent: '/tmp' }
+
 /** Runs `work` as a user who owns `directory`, and for whom file modes count, which they don't for root. */
 async function withoutRoot(directory: string, work: () => Promise<unknown>): Promise<void> {
   if (process.geteuid!() !== 0) return void (await work())
@@ -62,7 +65,11 @@ async function withoutRoot(directory: string, work: () => Promise<unknown>): Pro
     chownSync(join(directory, name), NOBODY, NOBODY)
   }
   process.seteuid!(NOBODY)
-  await work().finally(() => process.seteuid!(0))
+  try {
+    await work()
+  } finally {
+    process.seteuid!(0)
+  }
 }
 
 describe.runIf(has('openFileChanges'))('a lost log file', () => {
@@ -131,7 +138,7 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
   test.runIf(has('unixModes'))(
     'levelStorage reports an idle journal that was rotated and replaced by an unreadable file, and keeps every entry',
     async () => {
-      const { directory, onFileLost, append, reopen } = await openLog('level')
+      const { directory, onFileLost, append, reopen } = await openLog('level', PUBLIC)
       await append(4)
       const path = logFilesIn(directory)[0]!
       await withoutRoot(directory, () => {
@@ -147,7 +154,7 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
   test.runIf(has('unixModes'))(
     'an unreadable journal is reported and replaced even if a compaction has started it since the last write',
     async () => {
-      const folder = tempDirectory('helios-lost-')
+      const folder = tempDirectory('helios-lost-', PUBLIC)
       const level = new Level(folder)
       await level.open()
       const onFileLost = vi.fn()
