@@ -135,7 +135,7 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
     expect(onFileLost.mock.calls).toEqual([[path]])
   })
 
-  test.runIf(has('unixModes'))(
+  test.runIf(has('linux') && has('unixModes'))(
     'levelStorage reports an idle journal that was rotated and replaced by an unreadable file, and keeps every entry',
     async () => {
       const { directory, onFileLost, append, reopen } = await openLog('level', PUBLIC)
@@ -151,7 +151,7 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
     },
   )
 
-  test.runIf(has('unixModes'))(
+  test.runIf(has('linux') && has('unixModes'))(
     'an unreadable journal is reported and replaced even if a compaction has started it since the last write',
     async () => {
       const folder = tempDirectory('helios-lost-', PUBLIC)
