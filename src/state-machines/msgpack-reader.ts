@@ -1,20 +1,20 @@
 // Walks through MessagePack without decoding it, so that `msgpackCodec` can decode a large array a few items at a time.
 import { msgpackCodec } from '../codec/msgpack.js'
 import { joined, viewOf } from '../values.js'
-
-/** Type bytes of the MessagePack specification. Those that start with FIX also hold a length. */
-const FIXMAP = 0x80
-const FIXARRAY = 0x90
-const FIXSTR = 0xa0
-const NIL = 0xc0
-const BIN_8 = 0xc4
-const BIN_32 = 0xc6
-const FLOAT_64 = 0xcb
-const UINT_8 = 0xcc
-const INT_64 = 0xd3
-const STR_8 = 0xd9
-const ARRAY_16 = 0xdc
-const NEGATIVE_FIXINT = 0xe0
+import {
+  ARRAY_16,
+  BIN_32,
+  BIN_8,
+  FIXARRAY,
+  FIXMAP,
+  FIXSTR,
+  FLOAT_64,
+  INT_64,
+  NEGATIVE_FIXINT,
+  NIL,
+  STR_8,
+  UINT_8,
+} from './msgpack-types.js'
 
 /** Reads the types that `MsgpackWriter` writes. Every method throws if it finds another, or the bytes end early. */
 export class MsgpackReader {

@@ -3,26 +3,26 @@
 // here, and the codec encodes the others.
 import { ByteWriter } from '../codec/binary.js'
 import { encodeTemporarily } from '../codec/msgpack.js'
+import {
+  ARRAY_16,
+  FALSE,
+  FIXARRAY,
+  FIXSTR,
+  FLOAT_64,
+  INT_16,
+  INT_8,
+  NIL,
+  STR_8,
+  TRUE,
+  UINT_16,
+  UINT_8,
+} from './msgpack-types.js'
 
 const PIECE_BYTES = 64 * 1024
 /** The codec's native UTF-8 encoder is faster for longer strings. */
 const MAX_STRING_LENGTH = 62
 /** Enough for any item but those of the codec. */
 const MAX_ITEM_BYTES = 2 + 3 * MAX_STRING_LENGTH
-
-/** Type bytes of the MessagePack specification. Those that start with FIX also hold a length. */
-const FIXARRAY = 0x90
-const FIXSTR = 0xa0
-const NIL = 0xc0
-const FALSE = 0xc2
-const TRUE = 0xc3
-const FLOAT_64 = 0xcb
-const UINT_8 = 0xcc
-const UINT_16 = 0xcd
-const INT_8 = 0xd0
-const INT_16 = 0xd1
-const STR_8 = 0xd9
-const ARRAY_16 = 0xdc
 
 export class MsgpackWriter {
   readonly #full: Uint8Array[] = []
