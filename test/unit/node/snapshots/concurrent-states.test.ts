@@ -55,7 +55,7 @@ const SHAPES: Record<string, (machine: RecordMachine) => Machine> = {
   'wrapped in combine': (machine) => combined(wrapped(machine)),
 }
 
-/** A single voter on a clock that stands still during a snapshot or a restore, so that no time slice ever ends. */
+/** A single voter on a clock that is paused during a snapshot or a restore, so that no time slice ever ends. */
 function setUp() {
   const clock = new TestClock()
   const storage = memoryStorage()
