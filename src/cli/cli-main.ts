@@ -19,6 +19,13 @@ const OVERVIEW = `Usage: helios-raft COMMAND [ARGUMENT...]
   vote                      run a third voter for two servers
   certs                     create or renew the certificates of a cluster
 
+For running nodes that serve adminHandler:
+  status                    show the members, and what is wrong
+  members ACTION            list, add, update, remove, promote, demote, exclude or readmit
+  transfer-leader [ID]      move leadership to another voter
+  snapshot                  make a member take a snapshot
+  backup FILE               save a backup
+
 For a stopped node or a backup:
   inspect DIRECTORY         show what a node has stored
   verify DIRECTORY|BACKUP   look for damage

@@ -2,7 +2,8 @@
 import { isCommand } from './run-command.js'
 
 /** A flag whose value is the next argument. The exceptions are the boolean flags of all commands. */
-const TAKES_VALUE = /^--(?!(allow-stale|exact|help|insecure|json|new-keys|values|version|yes)$)[^=]+$/
+const TAKES_VALUE =
+  /^--(?!(allow-http|allow-stale|compact|exact|force|help|insecure|json|learner|new-keys|values|version|yes)$)[^=]+$/
 
 /** Moves the command to the front. A flag's value may be a command's name too, as in `--id vote` or `--out certs`. */
 export function commandFirst(args: readonly string[]): readonly string[] {

@@ -29,16 +29,25 @@ export class UsageError extends CommandError {
   }
 }
 
-type FlagTypes = Readonly<Record<string, 'string' | 'boolean'>>
+interface FlagValues {
+  readonly string: string
+  readonly boolean: boolean
+  /** The values of a flag that may be repeated. */
+  readonly list: readonly string[]
+}
+
+type FlagTypes = Readonly<Record<string, keyof FlagValues>>
+
+const REPEATED = { type: 'string', multiple: true } as const
 
 export interface Arguments<Flags extends FlagTypes, Operand extends string> {
-  readonly flags: { readonly [Name in keyof Flags]?: Flags[Name] extends 'string' ? string : boolean }
+  readonly flags: { readonly [Name in keyof Flags]?: FlagValues[Flags[Name]] }
   readonly operands: Readonly<Record<Operand, string>>
 }
 
 /**
  * Parses a command's arguments.
- * @param names - the names of the required operands, in order, as in the help text
+ * @param names - the names of the operands, in order, as in the help text. One in brackets is optional, and empty if absent
  * @throws UsageError
  */
 export function parseArguments<const Flags extends FlagTypes, const Operand extends string>(
@@ -47,12 +56,14 @@ export function parseArguments<const Flags extends FlagTypes, const Operand exte
   names: readonly Operand[],
 ): Arguments<Flags, Operand> {
   try {
-    const options = Object.fromEntries(Object.entries(types).map(([name, type]) => [name, { type }]))
+    const options = Object.fromEntries(
+      Object.entries(types).map(([name, type]) => [name, type === 'list' ? REPEATED : { type }]),
+    )
     const { values, positionals } = parseArgs({ args: [...args], options, allowPositionals: true })
-    const missing = names.find((_, at) => !positionals[at])
+    const missing = names.find((name, at) => !positionals[at] && !name.startsWith('['))
     if (missing !== undefined) throw new Error(`${missing} is missing`)
     if (positionals.length > names.length) throw new Error(`unexpected argument '${positionals[names.length]}'`)
-    const operands = Object.fromEntries(names.map((name, at) => [name, positionals[at]]))
+    const operands = Object.fromEntries(names.map((name, at) => [name, positionals[at] ?? '']))
     return { flags: values, operands } as Arguments<Flags, Operand>
   } catch (error) {
     // Node's further sentences explain operands that begin with a dash, which is rarely the mistake.

@@ -6,9 +6,26 @@ import { causesOf, hasCode } from '../values.js'
 import { type Command, CommandError, EXIT } from './command.js'
 import { type Streams, Terminal } from './terminal.js'
 
-export type CommandName = 'inspect' | 'verify' | 'dump' | 'restore' | 'recover' | 'export' | 'certs'
+export type CommandName =
+  | 'status'
+  | 'members'
+  | 'transfer-leader'
+  | 'snapshot'
+  | 'backup'
+  | 'inspect'
+  | 'verify'
+  | 'dump'
+  | 'restore'
+  | 'recover'
+  | 'export'
+  | 'certs'
 
 const COMMANDS: Readonly<Record<CommandName, () => Promise<Command>>> = {
+  status: () => import('./online/status.js'),
+  members: () => import('./online/members.js'),
+  'transfer-leader': () => import('./online/transfer-leader.js'),
+  snapshot: () => import('./online/snapshot.js'),
+  backup: () => import('./online/backup.js'),
   inspect: () => import('./offline/inspect.js'),
   verify: () => import('./offline/verify.js'),
   dump: () => import('./offline/dump.js'),

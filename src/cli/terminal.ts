@@ -53,6 +53,11 @@ export class Terminal {
     for (const stream of [streams.stdout, streams.stderr]) stream.on('error', ignore)
   }
 
+  /** Aborted when the command is interrupted. */
+  get signal(): AbortSignal | undefined {
+    return this.#streams.signal
+  }
+
   /** Whether a person reads stdout directly. */
   get isInteractive(): boolean {
     return this.#streams.stdout.isTTY === true

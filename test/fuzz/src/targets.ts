@@ -1,6 +1,7 @@
 // The library's fuzz targets, one per parser.
 import { withCorpus } from './harness/corpus.js'
 import type { FuzzTarget } from './harness/target.js'
+import { ADMIN_TARGETS } from './library/admin.js'
 import { CERTIFICATE_TARGETS } from './library/certificates.js'
 import { HISTORY_TARGETS } from './library/histories.js'
 import { LEVEL_TARGETS } from './library/level-files.js'
@@ -21,4 +22,5 @@ export const TARGETS: readonly FuzzTarget[] = withCorpus(new URL('../corpus/', i
   ...LEVEL_TARGETS,
   ...RECORDING_TARGETS,
   ...HISTORY_TARGETS,
+  ...ADMIN_TARGETS,
 ])

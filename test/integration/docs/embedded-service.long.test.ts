@@ -1,50 +1,17 @@
 // Type-checks and runs the typed service of the embedding guide with the guide's own command lines, unmodified except
 // for the ports.
-import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
-import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { read } from '../../unit/docs/references.js'
-import { cleanUp, freePorts, killOnCleanUp, root, run } from './samples.js'
-import { typedSamplesIn } from './typed-samples.js'
+import { embeddedService } from './embedded-service.js'
+import { cleanUp, root, run } from './samples.js'
 
 afterEach(cleanUp)
 
-async function service() {
-  const ports = await freePorts(8)
-  const page = read('docs/how-to/embed.md').replace(/\b(711|800)([1-4])\b/g, (_, kind: string, number: string) =>
-    String(ports[(kind === '711' ? 0 : 4) + Number(number) - 1]),
-  )
-  const cwd = typedSamplesIn(page)
-  const argsOf = (id: string): string[] =>
-    new RegExp(`^node server.mts (${id}) (\\S+) (\\d+)`, 'm').exec(page)!.slice(1)
-  const children = new Map<string, ChildProcess>()
-  const printed: string[] = []
-
-  const call = async (id: string, method: string, path: string): Promise<unknown> =>
-    (await fetch(`http://127.0.0.1:${argsOf(id)[2]}${path}`, { method })).json()
-  async function start(...ids: string[]): Promise<void> {
-    for (const id of ids) {
-      const child = spawn(process.execPath, ['server.mjs', ...argsOf(id)], { cwd })
-      for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => printed.push(String(chunk)))
-      killOnCleanUp(child)
-      children.set(id, child)
-    }
-    for (const id of ids) await poll(async () => 'balance' in ((await call(id, 'GET', '/ann')) as object))
-  }
-  async function stop(signal: NodeJS.Signals, ...ids: string[]): Promise<unknown[]> {
-    const exits = ids.map(async (id) => ((await once(children.get(id)!, 'exit')) as unknown[])[0])
-    for (const id of ids) children.get(id)!.kill(signal)
-    return Promise.all(exits)
-  }
-  return { call, start, stop, printed }
-}
-
 it('the TypeScript service of the embedding guide replicates writes, admits a fourth process, recovers from disk, and reports a lost quorum', async () => {
-  const { call, start, stop, printed } = await service()
+  const { call, start, stop, printed } = await embeddedService()
   await start('a', 'b', 'c')
   expect(await call('a', 'POST', '/ann/5')).toEqual({ ok: true, balance: 5 })
   for (const refused of ['/ann/-7', '/ann/five', '/ann']) {

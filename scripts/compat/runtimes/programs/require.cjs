@@ -2,7 +2,7 @@
 const isOneCopy = process.features.require_module || 'Bun' in globalThis || 'Deno' in globalThis
 const names = ['', '/core', '/level', '/wal', '/files', '/tcp', '/cluster', '/status-page', '/prometheus']
 async function main() {
-  for (const name of [...names, '/abstract-level', '/bullmq', '/opentelemetry', '/testing']) {
+  for (const name of [...names, '/abstract-level', '/admin', '/bullmq', '/opentelemetry', '/testing']) {
     const required = require(`helios-raft${name}`)
     const imported = await import(`helios-raft${name}`)
     for (const key of Object.keys(imported)) {

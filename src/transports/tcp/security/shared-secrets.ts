@@ -12,7 +12,7 @@ export interface SharedKey {
   readonly key: Buffer
 }
 
-const MIN_SECRET_LENGTH = 16
+export const MIN_SECRET_LENGTH = 16
 const KEY_BYTES = 32
 const ID_BYTES = 16
 /** A fixed salt, so that all nodes derive the same key and other uses of the same secret derive a different one. */

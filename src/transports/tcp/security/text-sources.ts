@@ -12,7 +12,7 @@ export interface CredentialTexts {
 }
 
 /** Maximum size of a credential file, far more than any certificate list needs. */
-const MAX_FILE_BYTES = 1024 * 1024
+export const MAX_FILE_BYTES: number = 1024 * 1024
 
 /**
  * Reads the credentials one file at a time, so that a stalled disk blocks only one thread of the process's small I/O
@@ -61,7 +61,7 @@ async function read(option: string, source: TcpTextSource | undefined): Promise<
 }
 
 /** Decodes UTF-8, or UTF-16 with a byte order mark, which `>` writes in Windows PowerShell. */
-function textIn(option: string, bytes: Uint8Array): string {
+export function textIn(option: string, bytes: Uint8Array): string {
   const asUtf8 = new TextDecoder().decode(bytes)
   const copy = Buffer.from(bytes.subarray(0, bytes.length - (bytes.length % 2)))
   if (copy[0] === 0xfe && copy[1] === 0xff) copy.swap16()

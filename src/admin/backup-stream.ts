@@ -1,0 +1,38 @@
+// Streams a backup as a response, at the reader's pace.
+import { once } from 'node:events'
+import type { ServerResponse } from 'node:http'
+import { RaftError } from '../errors.js'
+import type { Call } from './routes.js'
+
+/** Interval between two checks of the snapshot's progress. */
+const POLL_MS = 250
+
+/** Allows one backup at a time, because each keeps a snapshot on the node's disk. */
+export class BackupStream {
+  #isRunning = false
+
+  /** Resolves when the last chunk is written. The caller ends the response. @throws RaftError */
+  async send({ node, options: { signal }, onProgress }: Call, response: ServerResponse): Promise<void> {
+    if (this.#isRunning) {
+      throw new RaftError('RAFT_OVERLOADED', 'a backup of this node is in progress: wait, or back up another member')
+    }
+    this.#isRunning = true
+    let snapshotBytes: number | undefined
+    // Writing the snapshot is progress, although nothing is sent until it is complete.
+    const poll = setInterval(() => {
+      const doneBytes = node.status().snapshotProgress?.doneBytes
+      if (doneBytes !== snapshotBytes && !response.headersSent) onProgress()
+      snapshotBytes = doneBytes
+    }, POLL_MS)
+    try {
+      response.setHeader('Content-Type', 'application/octet-stream')
+      for await (const chunk of node.backup({ signal })) {
+        if (!response.write(chunk)) await once(response, 'drain', { signal })
+        onProgress()
+      }
+    } finally {
+      clearInterval(poll)
+      this.#isRunning = false
+    }
+  }
+}

@@ -1,0 +1,115 @@
+// The calls that change something and answer with JSON: each route's fields, and what it asks of the node.
+import { RaftError } from '../errors.js'
+import type { LayerAccess } from '../node/layer-access.js'
+import type { CallOptions } from '../node/options/call-options.js'
+import type { AnyRaftNode } from '../node/raft-node.js'
+import { refuse } from '../option-checks.js'
+import { RequestError } from './http-errors.js'
+import { MAX_TIMEOUT_MS } from './protocol.js'
+import type { Fields } from './request-body.js'
+
+/** The object that `openCluster` returns. */
+export interface AdminCluster {
+  /** The node of this process. */
+  readonly node: AnyRaftNode
+  /** Lists the excluded processes. */
+  health(): { readonly excluded?: readonly string[] }
+  /** Removes a process, and keeps it out. */
+  exclude(id: string, options?: CallOptions): Promise<void>
+  /** Undoes `exclude`. */
+  readmit(id: string, options?: CallOptions): Promise<void>
+}
+
+/** What a handler serves. */
+export interface Target {
+  readonly node: AnyRaftNode
+  readonly access: LayerAccess
+  readonly cluster: AdminCluster | null
+}
+
+export interface Call extends Target {
+  readonly fields: Fields
+  readonly options: { readonly signal: AbortSignal; readonly timeoutMs: number }
+  /** Restarts the handler's deadline, for a call that may take as long as it makes progress. */
+  readonly onProgress: () => void
+}
+
+export interface Route {
+  readonly fields: readonly string[]
+  run(call: Call): Promise<object>
+}
+
+export const ROUTES: Readonly<Record<string, Route>> = {
+  'members/add': {
+    fields: ['id', 'address', 'suffrage', 'metadata'],
+    run: ({ fields, options, onProgress, ...target }) =>
+      plainNode(target, null).addMember(fields, { ...options, timeoutMs: MAX_TIMEOUT_MS, onProgress }),
+  },
+  'members/update': {
+    fields: ['id', 'address', 'metadata'],
+    run: ({ fields: { id, ...changes }, options, ...target }) =>
+      plainNode(target, id).updateMember(id, changes, options),
+  },
+  'members/remove': {
+    fields: ['id', 'force'],
+    run: ({ fields: { id, force }, options, ...target }) =>
+      plainNode(target, id).removeMember(id, { ...options, force }),
+  },
+  'members/promote': {
+    fields: ['id'],
+    run: ({ fields: { id }, options, ...target }) => plainNode(target, id).promote(id, options),
+  },
+  'members/demote': {
+    fields: ['id', 'force'],
+    run: ({ fields: { id, force }, options, ...target }) => plainNode(target, id).demote(id, { ...options, force }),
+  },
+  'members/exclude': { fields: ['id'], run: (call) => changeExclusion(call, 'exclude') },
+  'members/readmit': { fields: ['id'], run: (call) => changeExclusion(call, 'readmit') },
+  'transfer-leader': {
+    fields: ['to'],
+    async run({ node, fields, options }) {
+      await node.transferLeadership(fields.to, options)
+      return { leader: node.leader }
+    },
+  },
+  snapshot: {
+    fields: ['compact'],
+    async run({ node, access, fields, options }) {
+      const { lastIncludedIndex: index, lastIncludedTerm: term } = await node.takeSnapshot(options)
+      if (fields.compact) await access.compactLog(index, options)
+      return { id: node.id, index, term, firstIndex: node.status().firstIndex }
+    },
+  },
+}
+
+/** Returns the node, unless `openCluster` manages its members, or `id` names none of them. A new member's is null. */
+function plainNode({ node, cluster }: Target, id: string | null): AnyRaftNode {
+  if (cluster !== null) {
+    throw new RaftError(
+      'RAFT_INVALID_CONFIGURATION',
+      'openCluster decides who votes, and would undo this change: start a process to add it, or exclude one to remove it',
+    )
+  }
+  if (id !== null) requireKnown(node, id, [])
+  return node
+}
+
+async function changeExclusion(call: Call, method: 'exclude' | 'readmit'): Promise<object> {
+  const { node, cluster, fields, options } = call
+  if (cluster === null) {
+    throw new RaftError(
+      'RAFT_INVALID_CONFIGURATION',
+      `only openCluster can ${method} a process: give its object to adminHandler, or else remove or add the member`,
+    )
+  }
+  requireKnown(node, fields.id, cluster.health().excluded ?? [])
+  await cluster[method](fields.id, options)
+  return node.status().configuration
+}
+
+/** The library accepts an unknown id as a repeated call, but from an operator it is more often a typo. */
+function requireKnown(node: AnyRaftNode, id: string, excluded: readonly string[]): void {
+  if (!id) refuse('the field id is missing')
+  const ids = [...node.status().configuration.members.map((member) => member.id), ...excluded]
+  if (!ids.includes(id)) throw new RequestError(404, `there is no member '${id}': the ids are ${ids.join(', ')}`)
+}

@@ -1,0 +1,86 @@
+// The flags that all commands for running nodes share: which endpoints to dial, with which credentials, and for how long.
+import { X509Certificate } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { DEFAULT_TIMEOUT_MS, MAX_TIMEOUT_MS } from '../../admin/protocol.js'
+import { tokensOf } from '../../admin/tokens.js'
+import { isLoopbackHost } from '../../transports/tcp/options.js'
+import { textIn } from '../../transports/tcp/security/text-sources.js'
+import { type Arguments, attempt, UsageError } from '../command.js'
+
+export const CONNECTION_FLAGS = {
+  endpoints: 'list',
+  'token-file': 'string',
+  'tls-ca': 'string',
+  'allow-http': 'boolean',
+  timeout: 'string',
+  json: 'boolean',
+} as const
+
+export const CONNECTION_HELP = `  --endpoints URLS    where the members serve adminHandler, separated by commas (default: $HELIOS_RAFT_ENDPOINTS)
+  --token-file FILE   its first line is the admin token (default: $HELIOS_RAFT_TOKEN_FILE)
+  --tls-ca FILE       trust only this certificate authority; endpoints without a scheme then use HTTPS
+  --allow-http        send the token unencrypted, even beyond this machine
+  --timeout DURATION  such as 500ms, 10s or 5m (default: 30s; 5s for a member's status)
+  --json              print the result as JSON`
+
+const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 }
+
+export interface Connection {
+  /** Base URLs, without a trailing slash. */
+  readonly endpoints: readonly string[]
+  readonly token: string
+  readonly ca: string | undefined
+  readonly timeoutMs: number
+}
+
+type Flags = Arguments<typeof CONNECTION_FLAGS, never>['flags']
+
+/** @throws UsageError; RaftError RAFT_INVALID_OPTION */
+export async function connectionOf(flags: Flags): Promise<Connection> {
+  const list = flags.endpoints?.join() ?? process.env['HELIOS_RAFT_ENDPOINTS'] ?? ''
+  // Quotes are left over from an environment file, from cmd.exe or from a JSON array.
+  const texts = list.replace(/^\[\s*(".*")\s*\]$/s, '$1').match(/[^\s,;'"]+/g)
+  const endpoints = texts?.map((text, at) => endpointOf(text, at, flags))
+  if (endpoints === undefined) {
+    throw new UsageError('give --endpoints, or set HELIOS_RAFT_ENDPOINTS, to where the members serve adminHandler')
+  }
+  const tokenFile = flags['token-file'] ?? process.env['HELIOS_RAFT_TOKEN_FILE']
+  if (!tokenFile)
+    throw new UsageError('give --token-file, or set HELIOS_RAFT_TOKEN_FILE, to a file with the admin token')
+  const [token = ''] = tokensOf(await read(tokenFile, 'the token file'), 'the token file')
+  const ca = flags['tls-ca'] === undefined ? undefined : textIn('', await read(flags['tls-ca'], 'the file of --tls-ca'))
+  if (ca !== undefined && attempt(() => new X509Certificate(ca)) === undefined) {
+    throw new UsageError("the file of --tls-ca holds no certificate: give the authority's certificate, as PEM")
+  }
+  return { endpoints: [...new Set(endpoints)], token, ca, timeoutMs: millisecondsOf(flags.timeout) }
+}
+
+/** No error quotes `text`, which may hold credentials. */
+function endpointOf(text: string, at: number, flags: Flags): string {
+  const scheme = flags['tls-ca'] === undefined ? 'http' : 'https'
+  const url = attempt(() => new URL(text.includes('://') ? text : `${scheme}://${text}`))
+  if (url === undefined || !/^https?:$/.test(url.protocol) || /[@?#=]/.test(text)) {
+    throw new UsageError(`endpoint ${at + 1} is invalid: use HOST:PORT or a URL, without a user or a query`)
+  }
+  if (url.protocol === 'http:' && !flags['allow-http'] && !isLoopbackHost(url.hostname.replace(/[[\]]/g, ''))) {
+    throw new UsageError(
+      `endpoint ${at + 1} would get the token unencrypted: use https://, or add --allow-http on a network that you trust`,
+    )
+  }
+  return url.href.replace(/\/+$/, '')
+}
+
+/** A number without a unit means seconds, as for curl. */
+function millisecondsOf(duration = `${DEFAULT_TIMEOUT_MS}ms`): number {
+  const [, amount, unit = 's'] = /^([\d.]+) ?(ms|s|m|h)?$/.exec(duration) ?? []
+  const ms = Math.round(Number(amount) * Number(UNIT_MS[unit]))
+  if (ms >= 1 && ms <= MAX_TIMEOUT_MS) return ms
+  throw new UsageError(`--timeout is '${duration}': use a duration such as 500ms, 10s or 5m, of at most 24h`)
+}
+
+/** Also reads a pipe. The error omits the path, because a token may have been given in its place. */
+function read(path: string, name: string): Promise<Uint8Array> {
+  return readFile(path).catch(({ code }: NodeJS.ErrnoException) => {
+    throw new UsageError(`${name} can't be read (${code}): check its path and owner`)
+  })
+}

@@ -1,0 +1,65 @@
+// `helios-raft status`: a row for each member, and the findings of `diagnose`.
+import type { Member } from '../../core/types.js'
+import { findingsOf } from '../../node/diagnosis/diagnose.js'
+import { EXIT, parseArguments } from '../command.js'
+import type { Terminal } from '../terminal.js'
+import { CONNECTION_FLAGS, CONNECTION_HELP, connectionOf } from './connection.js'
+import { type Answer, STATUS_TIMEOUT_MS, type Survey, survey } from './survey.js'
+import { tableLines } from './table.js'
+
+export const HELP: string = `Usage: helios-raft status [FLAG...]
+
+Asks all endpoints for their status, and shows the members and what is wrong. It needs no leader, and changes nothing.
+It exits with 1 if an endpoint fails, or if there is an error or a warning.
+
+${CONNECTION_HELP}`
+
+const HEADING = ['ID', 'ADDRESS', 'SUFFRAGE', 'STATE', 'TERM', 'COMMIT', 'APPLIED', 'ENDPOINT']
+
+export async function run(args: readonly string[], terminal: Terminal): Promise<number> {
+  const { flags } = parseArguments(args, CONNECTION_FLAGS, [])
+  const connection = await connectionOf({ timeout: `${STATUS_TIMEOUT_MS}ms`, ...flags })
+  terminal.begin('asking the endpoints')
+  const result = await survey(connection, terminal.signal)
+  terminal.endStep()
+  const { answers, failures, evidence } = result
+  const findings = findingsOf(answers.map(({ status }) => status))
+  const isHealthy = failures.length === 0 && findings.every(({ severity }) => severity === 'advice')
+  if (evidence?.leader === null && evidence.reference.quorumOk) {
+    terminal.warn(`only the leader knows which members are down, behind or diverged: add its endpoint`)
+  }
+  if (flags.json) await terminal.printJson([{ isHealthy, endpoints: [...answers, ...failures], findings }])
+  else {
+    await terminal.print([
+      ...(evidence === null ? [] : [...tableLines([HEADING, ...rowsOf(result)]), '']),
+      ...failures.map(({ error }) => `error: ${error}`),
+      ...findings.flatMap(({ severity, cause, fix }) => [`${severity}: ${cause}`, `  ${fix}`]),
+      ...(isHealthy ? ['No problem found.'] : []),
+    ])
+  }
+  return isHealthy ? EXIT.ok : EXIT.failed
+}
+
+/** Returns a row for each member, and for each other node that has answered. */
+function rowsOf({ answers, evidence }: Survey): readonly (readonly (string | number | undefined)[])[] {
+  const members = evidence?.members ?? []
+  const answerOf = ({ id }: Member): Answer | undefined =>
+    answers.find(({ status }) => status === evidence?.nodes.get(id))
+  const others = answers.filter((answer) => !members.map(answerOf).includes(answer))
+  const columnsOf = ({ endpoint, status }: Answer): readonly (string | number)[] => {
+    const { role, currentTerm, commitIndex, lastApplied } = status
+    const isEmpty = role === 'follower' && status.configuration.members.length === 0
+    return [isEmpty ? 'empty' : role, currentTerm, commitIndex, lastApplied, endpoint]
+  }
+  return [
+    ...members.map((member) => {
+      const { id, address, suffrage } = member
+      const answer = answerOf(member)
+      const peer = evidence?.leader?.peers.find((each) => each.id === id)
+      // Without its own status, a member is what the leader sees of it.
+      const state = peer === undefined ? 'unknown' : peer.silent ? 'silent' : 'responsive'
+      return [id, address, suffrage, ...(answer ? columnsOf(answer) : [state])]
+    }),
+    ...others.map((answer) => [answer.status.id, answer.status.address ?? undefined, undefined, ...columnsOf(answer)]),
+  ]
+}

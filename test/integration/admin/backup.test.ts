@@ -1,0 +1,123 @@
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { adminHandler } from 'helios-raft/admin'
+import { expect, it } from 'vitest'
+import { runCommand } from '../../../src/cli/run-command.js'
+import { poll } from '../../support/poll.mjs'
+import { tempDirectory } from '../../support/temp-directory.js'
+import { Collector, helios } from '../../unit/cli/helios.js'
+import { answerOf, command, fileWith, post, ServedNodes, serve, TOKEN } from './served-nodes.js'
+
+const MIB = 1024 * 1024
+const newFile = () => join(tempDirectory('admin-'), 'state.backup')
+
+/** A node whose snapshot has `count` chunks of 1 MiB. */
+const nodeWith = (count: number, beforeChunk = async () => {}) =>
+  ServedNodes.of('a', () => ({
+    stateMachine: {
+      apply() {},
+      async *snapshot() {
+        for (let at = 0; at < count; at++) yield beforeChunk().then(() => new Uint8Array(MIB).fill(at))
+      },
+      async restore() {},
+    },
+  }))
+
+it("backup saves a follower's state with every acknowledged write, and replaces a file only with --force", async () => {
+  const served = await ServedNodes.of('abc')
+  const { index } = await served.nodes['a']!.propose(1)
+  const file = newFile()
+  const { stdout } = await served.run('backup', file, '--json')
+  expect(JSON.parse(stdout)).toMatchObject({ file, index, member: expect.stringMatching(/[bc]/) })
+  if (process.platform !== 'win32') expect(statSync(file).mode & 0o777).toBe(0o600)
+
+  writeFileSync(file, 'earlier')
+  expect(await served.run('backup', file)).toMatchObject({ code: 1, stderr: expect.stringContaining('add --force') })
+  expect(readFileSync(file, 'utf8')).toBe('earlier')
+  expect(await served.run('backup', dirname(file), '--force')).toMatchObject({ code: 2 })
+  expect(await served.run('backup', file, '--force')).toMatchObject({ code: 0 })
+  expect(await helios('verify', file)).toMatchObject({ code: 0 })
+  expect(readdirSync(dirname(file))).toEqual(['state.backup'])
+})
+
+it('backup keeps a file that appears under its name during the download', async () => {
+  const file = newFile()
+  const served = await nodeWith(1, async () => writeFileSync(file, 'meanwhile'))
+  expect(await served.run('backup', file)).toMatchObject({ code: 1 })
+  expect(readFileSync(file, 'utf8')).toBe('meanwhile')
+})
+
+it.each<[string, number, (bytes: Buffer, response: import('node:http').ServerResponse) => unknown]>([
+  ['has a flipped bit', 3, (bytes, response) => response.end(bytes.fill(1, MIB / 2, MIB / 2 + 1))],
+  ['is cut short', 3, (bytes, response) => response.end(bytes.subarray(0, -1))],
+  ['breaks off', 1, (bytes, response) => response.write(bytes.subarray(0, 999), () => response.destroy())],
+  ['stalls', 1, (bytes, response) => response.write(bytes.subarray(0, 999))],
+])('a download that %s leaves the earlier backup, and no other file', async (_, exitCode, send) => {
+  const node = (await nodeWith(1)).nodes['a']!
+  const bytes = await buffer(node.backup())
+  const admin = adminHandler(node, { token: TOKEN })
+  const endpoint = await serve((request, response) =>
+    request.method === 'GET' ? admin(request, response) : send(bytes, response.setHeader('Helios-Node', 'a')),
+  )
+  const file = fileWith('earlier')
+  const { code, stderr } = await command([endpoint], 'backup', file, '--force', '--timeout', '2s')
+  expect([code, stderr]).toEqual([exitCode, expect.stringContaining('no backup was saved')])
+  expect([readdirSync(dirname(file)), readFileSync(file, 'utf8')]).toEqual([['file'], 'earlier'])
+})
+
+it('backup outlasts --timeout while the member is writing its snapshot, and shows that progress', async () => {
+  // Longer in all than the timeout and the grace periods of both sides.
+  const served = await nodeWith(50, () => sleep(100))
+  const outcome = await served.run('backup', newFile(), '--timeout', '2s')
+  expect(outcome).toMatchObject({ code: 0, stderr: expect.stringContaining('writing a snapshot') })
+})
+
+it('a member without a leader answers a backup with the reason', async () => {
+  const served = await ServedNodes.of('ab')
+  await served.nodes['a']!.stop({ transferMs: 0 })
+  await served.nodes['b']!.waitFor(({ leader }) => leader === null)
+  const { error } = await answerOf(post(served.endpoints['b']!, 'backup', { timeoutMs: 1 }))
+  expect(error).toMatchObject({ code: 'RAFT_TIMEOUT', message: expect.stringContaining('No leader is known') })
+})
+
+it('the handler reads a backup only as fast as its client, runs one at a time, and ends it when the client leaves', async () => {
+  const served = await nodeWith(64)
+  const node = served.nodes['a']!
+  const endpoint = served.endpoints['a']!
+  const backup = node.backup.bind(node)
+  let readBytes = 0
+  node.backup = async function* (options) {
+    for await (const chunk of backup(options)) {
+      readBytes += chunk.length
+      yield chunk
+    }
+  }
+  const unread = await post(endpoint, 'backup')
+  expect(await answerOf(post(endpoint, 'backup'))).toMatchObject({ http: 429, error: { code: 'RAFT_OVERLOADED' } })
+  await node.propose(1)
+  await unread.body!.cancel()
+  await poll(() => served.warnings.some(({ reason }) => reason === 'the caller has left'))
+  expect(readBytes).toBeLessThan(32 * MIB)
+  expect(await served.run('backup', newFile())).toMatchObject({ code: 0 })
+})
+
+it('a client that stops reading loses its backup at the deadline, and sees that it is incomplete', async () => {
+  const served = await nodeWith(64)
+  await served.nodes['a']!.takeSnapshot()
+  const unread = await post(served.endpoints['a']!, 'backup', { timeoutMs: 1_000 })
+  await poll(() => served.warnings.some(({ reason }) => String(reason).includes('made no progress')))
+  await expect(unread.arrayBuffer()).rejects.toThrow()
+  expect(await served.run('backup', newFile())).toMatchObject({ code: 0 })
+})
+
+it('an interrupted backup leaves no file', async () => {
+  const abort = new AbortController()
+  const served = await nodeWith(2, async () => abort.abort())
+  const file = newFile()
+  const args = [file, '--endpoints', served.endpoints['a']!, '--token-file', fileWith(TOKEN)]
+  const streams = { stdout: new Collector(), stderr: new Collector(), signal: abort.signal }
+  expect(await runCommand('backup', args, streams)).toBe(130)
+  expect([existsSync(file), readdirSync(dirname(file))]).toEqual([false, []])
+})
