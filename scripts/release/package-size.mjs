@@ -23,7 +23,7 @@ const RECORDED = {
   './abstract-level': 333_988,
   './bullmq': 561_276,
   './status-page': 112_097,
-  './admin': 60_000,
+  './admin': 38_000,
   './opentelemetry': 10_590,
   './testing': 2_312_839,
 }

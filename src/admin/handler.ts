@@ -1,9 +1,9 @@
 // Answers one request: checks its token, finds its route, and runs the call until it ends, its deadline passes or its
 // caller leaves.
-import { once } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { finished } from 'node:stream'
 import { RaftError, textOf } from '../errors.js'
+import { unlessAborted } from '../node/platform/abort-watch.js'
 import { LogThrottle } from '../node/platform/logger.js'
 import { systemClock } from '../node/platform/system-clock.js'
 import { BackupStream } from './backup-stream.js'
@@ -105,9 +105,8 @@ export class AdminHandler {
     const call: Call = { ...this.#target, fields, options: { signal, timeoutMs }, onProgress: () => deadline.refresh() }
     access.warn({ caller, route, body: JSON.stringify(fields) }, 'Admin call')
     try {
-      const running = ROUTES[route]?.run(call) ?? this.#backup.send(call, response)
-      // The race also ends a call that waits for a hung disk.
-      return await Promise.race([running, once(signal, 'abort').then(() => signal.throwIfAborted())])
+      // Also ends a call that waits for a hung disk, which no signal interrupts.
+      return await unlessAborted<unknown>(ROUTES[route]?.run(call) ?? this.#backup.send(call, response), signal)
     } catch (thrown) {
       const error: unknown = signal.reason ?? thrown
       access.warn({ caller, route, reason: textOf(error) }, 'Admin call failed')

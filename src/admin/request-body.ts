@@ -6,8 +6,8 @@ import { isBytes, kindOf } from '../values.js'
 import { RequestError } from './http-errors.js'
 import { DEFAULT_TIMEOUT_MS, MAX_TIMEOUT_MS } from './protocol.js'
 
-export const MAX_BODY_BYTES: number = 64 * 1024
-export const BODY_TIMEOUT_MS = 5_000
+const MAX_BODY_BYTES = 64 * 1024
+const BODY_TIMEOUT_MS = 5_000
 
 /** The fields of all routes. The node refuses a call that lacks its `id` or `address`. */
 export interface Fields {

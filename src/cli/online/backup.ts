@@ -55,8 +55,9 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
 
 async function checkName(file: string, mayReplace = false): Promise<void> {
   const found = await lstat(file).catch(() => null)
-  if (file === '-' || found?.isFile() === false)
+  if (file === '-' || found?.isFile() === false) {
     throw new UsageError(`'${file}' is not a regular file: name a new file`)
+  }
   if (found !== null && !mayReplace) throw new CommandError(`'${file}' exists: choose another name, or add --force`)
 }
 

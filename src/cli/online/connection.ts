@@ -45,8 +45,9 @@ export async function connectionOf(flags: Flags): Promise<Connection> {
     throw new UsageError('give --endpoints, or set HELIOS_RAFT_ENDPOINTS, to where the members serve adminHandler')
   }
   const tokenFile = flags['token-file'] ?? process.env['HELIOS_RAFT_TOKEN_FILE']
-  if (!tokenFile)
+  if (!tokenFile) {
     throw new UsageError('give --token-file, or set HELIOS_RAFT_TOKEN_FILE, to a file with the admin token')
+  }
   const [token = ''] = tokensOf(await read(tokenFile, 'the token file'), 'the token file')
   const ca = flags['tls-ca'] === undefined ? undefined : textIn('', await read(flags['tls-ca'], 'the file of --tls-ca'))
   if (ca !== undefined && attempt(() => new X509Certificate(ca)) === undefined) {

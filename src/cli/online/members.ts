@@ -40,8 +40,9 @@ const ACTIONS: Readonly<Record<string, readonly string[]>> = {
 export async function run(args: readonly string[], terminal: Terminal): Promise<number> {
   const { flags, operands } = parseArguments(args, FLAGS, ['ACTION', '[ID]', '[ADDRESS]'])
   const action = operands.ACTION
-  if (!Object.hasOwn(ACTIONS, action))
+  if (!Object.hasOwn(ACTIONS, action)) {
     throw new UsageError(`unknown action '${action}': use ${oneOf(Object.keys(ACTIONS))}`)
+  }
   const [id, address] = splitOnce(`${operands['[ID]']} ${operands['[ADDRESS]']}`.trim(), /[=: ]/)
   const { learner, metadata, force } = flags
   const given = { 'an address': address, '--learner': learner, '--metadata': metadata, '--force': force }

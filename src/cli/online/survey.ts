@@ -88,7 +88,7 @@ export function bestMember({ answers, reference, members }: ClusterSurvey): Answ
 }
 
 /** @throws CommandError */
-export function memberNamed({ answers }: ClusterSurvey, id: string): Answer {
+function memberNamed({ answers }: ClusterSurvey, id: string): Answer {
   const [found, ...others] = answers.filter(({ status }) => status.id === id)
   if (found !== undefined && others.every(({ status }) => status.address === found.status.address)) return found
   const ids = answers.map(({ status }) => status.id).join(', ')

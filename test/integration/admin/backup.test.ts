@@ -4,10 +4,9 @@ import { buffer } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { adminHandler } from 'helios-raft/admin'
 import { expect, it } from 'vitest'
-import { runCommand } from '../../../src/cli/run-command.js'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
-import { Collector, helios } from '../../unit/cli/helios.js'
+import { helios, heliosUntil } from '../../unit/cli/helios.js'
 import { answerOf, command, fileWith, post, ServedNodes, serve, TOKEN } from './served-nodes.js'
 
 const MIB = 1024 * 1024
@@ -117,7 +116,6 @@ it('an interrupted backup leaves no file', async () => {
   const served = await nodeWith(2, async () => abort.abort())
   const file = newFile()
   const args = [file, '--endpoints', served.endpoints['a']!, '--token-file', fileWith(TOKEN)]
-  const streams = { stdout: new Collector(), stderr: new Collector(), signal: abort.signal }
-  expect(await runCommand('backup', args, streams)).toBe(130)
+  expect(await heliosUntil(abort.signal, 'backup', ...args)).toMatchObject({ code: 130 })
   expect([existsSync(file), readdirSync(dirname(file))]).toEqual([false, []])
 })

@@ -4,7 +4,6 @@ import { memoryStorage } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
 import { expect, it } from 'vitest'
-import { commandFirst } from '../../../src/cli/command-first.js'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { command, createCounter, ServedNodes } from './served-nodes.js'
@@ -190,10 +189,4 @@ it('snapshot and backup need --member while a divergence is reported', async () 
   expect(JSON.parse((await served.run('backup', file, '--member', 'c', '--json')).stdout)).toMatchObject({
     member: 'c',
   })
-})
-
-it('the flags of the commands for running nodes may come before the command', () => {
-  for (const flag of ['--allow-http', '--compact', '--force', '--learner']) {
-    expect(commandFirst([flag, 'backup', 'status'])).toEqual(['backup', flag, 'status'])
-  }
 })

@@ -1,53 +1,16 @@
 import { createServer } from 'node:https'
 import { adminHandler } from 'helios-raft/admin'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { connectionOf } from '../../../src/cli/online/connection.js'
 import { issueCertificate, makeAuthority } from '../../support/certificates.js'
 import { freeAddresses } from '../../support/free-addresses.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { helios } from '../../unit/cli/helios.js'
 import { command, fileWith, ServedNodes, serve, TOKEN } from './served-nodes.js'
 
-/** Parses the flags, and dials nothing. */
-const parse = (flags: Parameters<typeof connectionOf>[0]) =>
-  connectionOf({ endpoints: ['localhost:1'], 'token-file': fileWith(TOKEN), ...flags })
-
 function setEnvironment(name: string, value: string): void {
   vi.stubEnv(name, value)
   onTestFinished(() => void vi.unstubAllEnvs())
 }
-
-it.each([
-  [['127.0.0.1:1,localhost:2']],
-  [['127.0.0.1:1, localhost:2,']],
-  [['127.0.0.1:1 localhost:2']],
-  [['127.0.0.1:1\r\nlocalhost:2\r\n']],
-  [['"127.0.0.1:1;LOCALHOST:2"']],
-  [['["http://127.0.0.1:1/", "HTTP://localhost:2"]']],
-  [['127.0.0.1:1', 'localhost:2', 'http://127.0.0.1:1']],
-])('the endpoints %j are understood', async (endpoints) => {
-  expect((await parse({ endpoints })).endpoints).toEqual(['http://127.0.0.1:1', 'http://localhost:2'])
-})
-
-it('plain HTTP beyond loopback needs --allow-http', async () => {
-  for (const endpoint of ['10.0.0.1:1', 'http://node-1.test', '127.0.0.1.test:1', 'localhost.test:1', '[fd00::1]:1']) {
-    await expect(parse({ endpoints: ['localhost:1', endpoint] })).rejects.toThrow(/endpoint 2 .* --allow-http/)
-    expect((await parse({ endpoints: [endpoint], 'allow-http': true })).endpoints).toHaveLength(1)
-  }
-  const safe = ['https://node-1.test/admin', 'http://[::1]:1', 'http://127.0.0.2:1']
-  expect((await parse({ endpoints: safe })).endpoints).toEqual(safe)
-})
-
-it('a wrong endpoint, duration or authority is refused with what to give instead', async () => {
-  for (const endpoint of ['ftp://localhost', 'localhost:port', 'a=127.0.0.1:1', '::1:9001']) {
-    await expect(parse({ endpoints: [endpoint], 'allow-http': true }), endpoint).rejects.toThrow('use HOST:PORT')
-  }
-  await expect(parse({ endpoints: [' , '] })).rejects.toThrow('give --endpoints')
-  await expect(parse({ 'tls-ca': fileWith(TOKEN) })).rejects.toThrow('holds no certificate')
-  for (const timeout of ['0', '', 'soon', '1.2.3s', '25h']) await expect(parse({ timeout })).rejects.toThrow('such as')
-  const durations = await Promise.all(['250ms', '3', '1.5s', '2m'].map((timeout) => parse({ timeout })))
-  expect(durations.map(({ timeoutMs }) => timeoutMs)).toEqual([250, 3_000, 1_500, 120_000])
-})
 
 it('the endpoints and the token file come from the environment, unless flags give them', async () => {
   const { endpoints } = await ServedNodes.of('ab')
@@ -62,7 +25,10 @@ it('over TLS the certificate is always checked, against --tls-ca, before the tok
   const [authority, other] = await Promise.all([makeAuthority(), makeAuthority()])
   const admin = adminHandler(nodes['a']!, { token: TOKEN })
   let requestCount = 0
-  const server = createServer(await issueCertificate(authority, 'a'), admin).on('request', () => requestCount++)
+  const server = createServer(await issueCertificate(authority, 'a'), (request, response) => {
+    requestCount += 1
+    void admin(request, response)
+  })
   const address = await serve(server)
   setEnvironment('NODE_TLS_REJECT_UNAUTHORIZED', '0')
   const warnings = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})

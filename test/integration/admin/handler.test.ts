@@ -7,10 +7,11 @@ import Fastify from 'fastify'
 import { memoryStorage } from 'helios-raft'
 import { adminHandler } from 'helios-raft/admin'
 import { expect, it, onTestFinished } from 'vitest'
-import { MAX_BODY_BYTES } from '../../../src/admin/request-body.js'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { answerOf, command, post, ServedNodes, serve, TOKEN } from './served-nodes.js'
+
+const MAX_BODY_BYTES = 64 * 1024
 
 type Admin = ReturnType<typeof adminHandler>
 

@@ -2,10 +2,10 @@ import { createStateMachine, MemoryNetwork, memoryStorage } from 'helios-raft'
 import { adminHandler } from 'helios-raft/admin'
 import { type Cluster, openCluster } from 'helios-raft/cluster'
 import { expect, it, onTestFinished } from 'vitest'
-import type { CommandName } from '../../../src/cli/run-command.js'
 import { freeAddresses } from '../../support/free-addresses.js'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
+import type { CommandName } from '../../unit/cli/helios.js'
 import { command, serve, TOKEN } from './served-nodes.js'
 
 const logger = { debug() {}, info() {}, warn() {}, error() {} }
@@ -92,8 +92,9 @@ it("the manual's repair of a divergence keeps the acknowledged state, also in a 
   await processes.clusters['a']!.state('shop').propose(1_000)
   expect(await totals()).toEqual([1_000, 1_000, 900, 1_000])
 
-  for (const id of 'abd')
+  for (const id of 'abd') {
     expect(await processes.run('snapshot', '--compact', '--member', id)).toMatchObject({ code: 0 })
+  }
   await processes.clusters['c']!.close()
   directories[2] = tempDirectory('admin-')
   await open('c', 90)

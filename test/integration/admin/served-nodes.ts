@@ -7,19 +7,18 @@ import { join } from 'node:path'
 import { createStateMachine, MemoryNetwork, memoryStorage, RaftNode, type RaftNodeOptions } from 'helios-raft'
 import { adminHandler } from 'helios-raft/admin'
 import { onTestFinished } from 'vitest'
-import type { CommandName } from '../../../src/cli/run-command.js'
 import { tempDirectory } from '../../support/temp-directory.js'
-import { helios } from '../../unit/cli/helios.js'
+import { type CommandName, helios } from '../../unit/cli/helios.js'
 
 export const TOKEN = '4f9c2a7be1d04c55a3e86b7f0d12c9aa'
 /** Long enough that a busy machine causes no election. */
-export const TIMINGS = { electionTimeoutMs: 2_000, heartbeatIntervalMs: 50 }
+const TIMINGS = { electionTimeoutMs: 2_000, heartbeatIntervalMs: 50 }
 
 export const createCounter = () =>
   createStateMachine({ initialState: { count: 0 }, apply: (state, by: number) => (state.count += by) })
 
 /** Returns the address of a server that is closed after the test. */
-export async function serve(listener: RequestListener | Server): Promise<string> {
+export async function serve(listener: ((...args: Parameters<RequestListener>) => unknown) | Server): Promise<string> {
   const server = typeof listener === 'function' ? createServer(listener) : listener
   await once(server.listen(0, '127.0.0.1'), 'listening')
   onTestFinished(() => void server.close().closeAllConnections())

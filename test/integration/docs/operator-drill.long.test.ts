@@ -102,8 +102,9 @@ it('an operator diagnoses and recovers a lost majority, and restores a backup th
   let acknowledged = 0
   let isWriting = true
   const writing = (async () => {
-    while (isWriting)
+    while (isWriting) {
       acknowledged = ((await call('a', 'POST', '/ann/1')) as { balance?: number }).balance ?? acknowledged
+    }
   })()
   const beforeBackup = await poll(() => acknowledged >= 50 && acknowledged)
   await online('abc', 'backup state.backup')

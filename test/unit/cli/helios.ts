@@ -5,16 +5,27 @@ import { join } from 'node:path'
 import { Writable } from 'node:stream'
 import { type CommandName, runCommand } from '../../../src/cli/run-command.js'
 
-interface Outcome {
+export interface Outcome {
   readonly code: number
   readonly stdout: string
   readonly stderr: string
 }
 
-export async function helios(name: CommandName, ...args: readonly string[]): Promise<Outcome> {
+export type { CommandName }
+
+export function helios(name: CommandName, ...args: readonly string[]): Promise<Outcome> {
+  return heliosUntil(undefined, name, ...args)
+}
+
+/** Like `helios`, but `signal` interrupts the command, as Ctrl+C does. */
+export async function heliosUntil(
+  signal: AbortSignal | undefined,
+  name: CommandName,
+  ...args: readonly string[]
+): Promise<Outcome> {
   const stdout = new Collector()
   const stderr = new Collector()
-  const code = await runCommand(name, args, { stdout, stderr })
+  const code = await runCommand(name, args, { stdout, stderr, signal })
   return { code, stdout: stdout.text, stderr: stderr.text }
 }
 

@@ -1,0 +1,54 @@
+// The flags of the commands for running nodes. Nothing here dials.
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { commandFirst } from '../../../src/cli/command-first.js'
+import { connectionOf } from '../../../src/cli/online/connection.js'
+import { tempDirectory } from '../../support/temp-directory.js'
+
+function tokenFile(): string {
+  const file = join(tempDirectory('connection-'), 'token')
+  writeFileSync(file, '4f9c2a7be1d04c55a3e86b7f0d12c9aa')
+  return file
+}
+
+const parse = (flags: Parameters<typeof connectionOf>[0]) =>
+  connectionOf({ endpoints: ['localhost:1'], 'token-file': tokenFile(), ...flags })
+
+it.each([
+  [['127.0.0.1:1,localhost:2']],
+  [['127.0.0.1:1, localhost:2,']],
+  [['127.0.0.1:1 localhost:2']],
+  [['127.0.0.1:1\r\nlocalhost:2\r\n']],
+  [['"127.0.0.1:1;LOCALHOST:2"']],
+  [['["http://127.0.0.1:1/", "HTTP://localhost:2"]']],
+  [['127.0.0.1:1', 'localhost:2', 'http://127.0.0.1:1']],
+])('the endpoints %j are understood', async (endpoints) => {
+  expect((await parse({ endpoints })).endpoints).toEqual(['http://127.0.0.1:1', 'http://localhost:2'])
+})
+
+it('plain HTTP beyond loopback needs --allow-http', async () => {
+  for (const endpoint of ['10.0.0.1:1', 'http://node-1.test', '127.0.0.1.test:1', 'localhost.test:1', '[fd00::1]:1']) {
+    await expect(parse({ endpoints: ['localhost:1', endpoint] })).rejects.toThrow(/endpoint 2 .* --allow-http/)
+    expect((await parse({ endpoints: [endpoint], 'allow-http': true })).endpoints).toHaveLength(1)
+  }
+  const safe = ['https://node-1.test/admin', 'http://[::1]:1', 'http://127.0.0.2:1']
+  expect((await parse({ endpoints: safe })).endpoints).toEqual(safe)
+})
+
+it('a wrong endpoint, duration or authority is refused with what to give instead', async () => {
+  for (const endpoint of ['ftp://localhost', 'localhost:port', 'a=127.0.0.1:1', '::1:9001']) {
+    await expect(parse({ endpoints: [endpoint], 'allow-http': true }), endpoint).rejects.toThrow('use HOST:PORT')
+  }
+  await expect(parse({ endpoints: [' , '] })).rejects.toThrow('give --endpoints')
+  await expect(parse({ 'tls-ca': tokenFile() })).rejects.toThrow('holds no certificate')
+  for (const timeout of ['0', '', 'soon', '1.2.3s', '25h']) await expect(parse({ timeout })).rejects.toThrow('such as')
+  const durations = await Promise.all(['250ms', '3', '1.5s', '2m'].map((timeout) => parse({ timeout })))
+  expect(durations.map(({ timeoutMs }) => timeoutMs)).toEqual([250, 3_000, 1_500, 120_000])
+})
+
+it('the flags of the commands for running nodes may come before the command', () => {
+  for (const flag of ['--allow-http', '--compact', '--force', '--learner']) {
+    expect(commandFirst([flag, 'backup', 'status'])).toEqual(['backup', flag, 'status'])
+  }
+})
