@@ -9,6 +9,9 @@ const REDIRECTS_SINCE = 3
 export const NO_ADDRESS_TEXT =
   "the leader can't dial this node, which doesn't know its own address: implement Transport.address, or list this node in the option addresses"
 
+export const LEARNER_JOINS_AS_VOTER_TEXT =
+  'This node asks to join as a voter, although bootstrap lists it as a learner, because it may have been promoted since: set joinAs.suffrage to choose, and demote it if it should not vote'
+
 /** Explains the leader's refusal of the node at the address `own`. */
 export function explainRefusal(leader: NodeId, own: string, { outcome, problem, member }: MembershipResponse): string {
   switch (outcome) {

@@ -21,7 +21,7 @@ import { identityError, storeCreatedAt } from '../identity/store-identity.js'
 import { ownAddressOf, peerAddresses, relocationOf } from '../platform/relocation.js'
 import { sendOrLog } from '../platform/transport-errors.js'
 import { reportMistakeOnce } from '../platform/fallback-logger.js'
-import { explainLost, explainRefusal, NO_ADDRESS_TEXT } from './join-text.js'
+import { explainLost, explainRefusal, LEARNER_JOINS_AS_VOTER_TEXT, NO_ADDRESS_TEXT } from './join-text.js'
 
 const FIRST_PAUSE_MS = 250
 const LONGEST_PAUSE_MS = 5_000
@@ -172,7 +172,7 @@ export class Joining {
     const { options, state } = this.#runtime
     const parts = state.log.configurations.map(({ configuration }) => findMember(configuration, options.id)?.suffrage)
     return (
-      options.joinAs.suffrage === 'voter' &&
+      options.joinAs.suffrage !== 'learner' &&
       parts.at(-1) === 'learner' &&
       parts.includes(undefined) &&
       !parts.includes('voter')
@@ -400,11 +400,7 @@ export class Joining {
     const boot = this.#boot
     this.#lastNumber = this.#numberAsMember?.() ?? this.#lastNumber + 1
     const number = this.#lastNumber
-    const { suffrage, metadata: given } = options.joinAs
-    // The request replaces a member's metadata, so merge in any keys that were set after it joined.
-    const metadata = given && { ...findMember(this.#runtime.configuration, options.id)?.metadata, ...given }
-    const member: Member = { id: options.id, address: own, suffrage, ...(metadata && { metadata }) }
-    const change: MembershipChange = { type: 'add', members: [member] }
+    const change: MembershipChange = { type: 'add', members: [this.#wantedMember(own)] }
     const request: MembershipRequest = { type: 'membershipRequest', term, boot, number, change, force: false }
     const sentAt = clock.now()
     let answeredAt: number | null = null
@@ -433,6 +429,20 @@ export class Joining {
       }
       void repeat()
     })
+  }
+
+  /** Returns the membership that this node asks for. */
+  #wantedMember(address: string): Member {
+    const { id, joinAs, bootstrap, logger } = this.#runtime.options
+    const initial = findMember(bootstrap, id)
+    const current = findMember(this.#runtime.configuration, id)
+    // The request replaces a member's metadata, so keep whatever was set after it joined.
+    const inherited = initial?.metadata && (current ?? initial).metadata
+    const metadata = joinAs.metadata ? { ...current?.metadata, ...joinAs.metadata } : inherited
+    if (initial?.suffrage === 'learner' && joinAs.suffrage === undefined) {
+      reportMistakeOnce(logger, { node: id }, LEARNER_JOINS_AS_VOTER_TEXT)
+    }
+    return { id, address, suffrage: joinAs.suffrage ?? 'voter', ...(metadata && { metadata }) }
   }
 
   /** The leader's id and address, if it has contacted this node within an election timeout; otherwise null. */

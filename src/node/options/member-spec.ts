@@ -39,11 +39,11 @@ export function resolveMembers(list: readonly MemberSpec[], where: string): read
 /** The suffrage and metadata that a node requests with `join`. */
 export type JoinAs = Pick<MemberSpec, 'suffrage' | 'metadata'>
 
-/** Validates the `joinAs` option and fills in the defaults. @throws RaftError RAFT_INVALID_OPTION */
-export function resolveJoinAs(id: NodeId, given: JoinAs = {}): Pick<Member, 'suffrage' | 'metadata'> {
+/** Validates and copies the `joinAs` option. The join request fills in the defaults. @throws RaftError RAFT_INVALID_OPTION */
+export function resolveJoinAs(id: NodeId, given: JoinAs = {}): JoinAs {
   checkKeys(given, ['suffrage', 'metadata'], 'field of joinAs')
-  const { suffrage, metadata } = resolveMember({ ...given, id, address: id }, 'joinAs')
-  return Object.freeze({ suffrage, metadata })
+  const { metadata } = resolveMember({ ...given, id, address: id }, 'joinAs')
+  return Object.freeze({ suffrage: given.suffrage, metadata })
 }
 
 /** Returns a placeholder member for changes that need only the id. @throws RaftError RAFT_INVALID_OPTION */
