@@ -24,6 +24,10 @@ const COUNTERS: readonly Kind[] = [
     label: 'code',
     values: ['RAFT_NO_LEADER', 'RAFT_LEADERSHIP_LOST', 'RAFT_TIMEOUT', 'RAFT_OVERLOADED'],
   },
+  {
+    name: 'raft_unplanned_elections_total',
+    help: 'Elections that this node began after a timeout, or caused by giving up its leadership because of a fault',
+  },
   { name: 'raft_batched_commands_total', help: 'Applied commands that shared a log entry with an earlier one' },
   {
     name: 'raft_reads_total',

@@ -94,6 +94,11 @@ export const NODE_READINGS: readonly Reading<[RaftStatus, NodeParts]>[] = [
     read: (status) => status.uncommittedBytes,
   },
   {
+    name: 'raft_session_table_used_ratio',
+    help: 'Share of the session table that unexpired sessions use; at 1, writes through sessions are refused',
+    read: ({ sessionTable }) => (sessionTable ? sessionTable.usedBytes / sessionTable.limitBytes : null),
+  },
+  {
     name: 'raft_voters',
     help: 'Voters of the newest configuration that this node knows',
     read: ({ configuration }) => configuration.members.filter(({ suffrage }) => suffrage === 'voter').length,

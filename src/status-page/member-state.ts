@@ -1,5 +1,6 @@
 // The state of a member as a label and a shape, from its own status and the leader's view of it. Pure.
 import type { Member, NodeId } from '../core/types.js'
+import { isEmpty } from '../node/diagnosis/evidence.js'
 import { isUnderRepair } from '../node/diagnosis/rollback-findings.js'
 import { startupRestoreOf, transferOf } from '../node/diagnosis/snapshot-findings.js'
 import type { PeerStatus } from '../node/reporting/peer-status.js'
@@ -57,6 +58,7 @@ export function memberStateOf(facts: MemberStateFacts): MemberState {
   if (own?.role === 'stopped') return facts.mayStayAway ? memberState('away', 'Away') : memberState('down', 'Stopped')
   if (typeof peer?.refusal === 'string') return memberState('refused', 'Refused')
   if (!isMember) return memberState('outside', 'Not a member')
+  if (own !== null && isEmpty(own)) return memberState('refused', 'Empty')
   if (id === leaderId) return memberState('leader', 'Leader', true)
   if (peer !== null) return byLeader(facts, peer)
   return byItself(facts)

@@ -76,6 +76,7 @@ const isWhole = having({
   ),
   uncomparedFields: maybe(listOf(having({ field: isText, reason: isText }), MAX_PARTS)),
   snapshotFailure: maybe(having({ reason: isText })),
+  sessionTable: maybe(having({ usedBytes: isNumber, limitBytes: isNumber })),
   ...Object.fromEntries(
     ['currentTerm', 'commitIndex', 'lastApplied', 'firstIndex', 'lastIndex', 'snapshotIndex', 'snapshotBytes'].map(
       (name) => [name, isNumber],

@@ -15,6 +15,12 @@ const UNIONS_STEP =
 
 const insert = (text, { file, after }) => ({ file, from: after, to: `${after} ${text}` })
 
+const SESSION_LIMIT_FINDING = {
+  name: 'Finding',
+  step: 'In exhaustive switches and records, add the finding `sessionLimit`.',
+  edits: [insert("'sessionLimit' |", { file: 'node/diagnosis/finding.d.ts', after: "'diverged' |" })],
+}
+
 /** By release. */
 export const ACCEPTED_DIFFERENCES = {
   '9c1063a6': [
@@ -80,6 +86,7 @@ export const ACCEPTED_DIFFERENCES = {
       step: UNIONS_STEP,
       edits: [insert("'lowDisk' |", { file: 'node/diagnosis/finding.d.ts', after: "'fullDisk' |" })],
     },
+    SESSION_LIMIT_FINDING,
     {
       name: 'FaultKind',
       step: UNIONS_STEP,
@@ -102,8 +109,8 @@ export const ACCEPTED_DIFFERENCES = {
       ],
     },
   ],
-  '4c4e4d7e': [],
-  '692621eb': [],
-  '761343a4': [],
-  ca33881c: [],
+  '4c4e4d7e': [SESSION_LIMIT_FINDING],
+  '692621eb': [SESSION_LIMIT_FINDING],
+  '761343a4': [SESSION_LIMIT_FINDING],
+  ca33881c: [SESSION_LIMIT_FINDING],
 }

@@ -382,8 +382,9 @@ function mayBeDialled(transport: Transport): boolean {
 /** Returns advice for a node that has no data but may still be a member. */
 export function rejoinAdvice({ id, joinAs }: Pick<FixedOptions, 'id' | 'joinAs'>): string {
   const votes = tagsOf(joinAs)?.votes
+  // An empty node can't tell whether the cluster has lost its majority, so it must not suggest a recovery.
   const condition =
-    'That takes a majority of voters that still have their disks: without one, use helios-raft recover on a survivor'
+    'Check first that its volume is mounted and its directory is right. If the members have no leader, diagnose the cluster'
   if (votes === 'may') {
     return `If '${id}' was a member with another disk, the leader replaces the old member automatically. ${condition}`
   }

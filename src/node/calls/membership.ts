@@ -31,6 +31,8 @@ interface CallParts {
   /** Index of the newest configuration that this node knew when the call was made. */
   readonly madeAt: LogIndex
   readonly release: (call: ChangeCall) => void
+  /** Returns why no leader answers; empty while one does. */
+  readonly whyUnanswered: () => string
 }
 
 class ChangeCall extends PendingCall<Configuration> {
@@ -48,7 +50,12 @@ class ChangeCall extends PendingCall<Configuration> {
 
   override endError(reason: EndReason, cause: unknown): RaftError {
     const { code, how } = earlyEnd(reason)
-    const fate = 'while the membership was being changed: it may still change, see status().configuration, or ask again'
+    const why = this.parts.whyUnanswered()
+    // The outcome is unknown without a leader too, because an earlier one may have appended the change.
+    const fate =
+      why === ''
+        ? 'while the membership was being changed: it may still change, see status().configuration, or ask again'
+        : `while no leader was found, which a membership change needs; if an earlier leader began it, it may still take effect${why}`
     return new RaftError(code, endText(`${how} ${fate}`, reason, cause), { outcome: 'unknown', cause })
   }
 
@@ -87,9 +94,15 @@ export class Membership {
     const { spans } = this.#runtime.options
     const madeAt = this.#runtime.state.log.configurations.at(-1)?.index ?? 0
     const release = (call: ChangeCall) => this.#release(call)
+    const whyUnanswered = () => this.#calls.whyUnanswered(this.#runtime.state.leaderId === null)
     const members = change.members.map(({ id }) => id).join(',')
     const span = spans?.begin('raft.membership', { 'raft.change': change.type, 'raft.members': members }) ?? null
-    const call = new ChangeCall(this.#calls, options, { change, onProgress, force, madeAt, release }, span)
+    const call = new ChangeCall(
+      this.#calls,
+      options,
+      { change, onProgress, force, madeAt, release, whyUnanswered },
+      span,
+    )
     this.#submit(call)
     return call.promise
   }
@@ -227,7 +240,7 @@ export class Membership {
     if (refusal === null) {
       return new RaftError(
         'RAFT_TIMEOUT',
-        `${problem}; start it, check its address, look for errors and 'Peer refused' in its log, then ask again`,
+        `${problem}; start it, check its address, look for errors and 'Peer refused' in its log, then ask again; if the address is wrong, correct it with updateMember first`,
       )
     }
     const { message } = refusal.error

@@ -3,6 +3,7 @@
 // timer, because each call has its own deadline. Unless the caller names a voter, leadership is offered to one voter
 // after another, because the leader can't tell which of them have applied their logs.
 import type { Output, TransferOutcome, TransferRefusal } from '../../core/output.js'
+import { isVoter } from '../../core/quorum.js'
 import { mostUpToDate } from '../../core/transfer.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
@@ -146,7 +147,7 @@ export class Transfers {
   }
 
   #onOutcome(outcome: TransferOutcome): void {
-    const { id: node, logger } = this.#runtime.options
+    const { id: node, logger, meter } = this.#runtime.options
     const call = this.#open.get(outcome.id)
     if (outcome.type === 'refused') {
       // Release any proposals that were held back during an earlier offer of leadership, even if its call has ended.
@@ -177,6 +178,10 @@ export class Transfers {
     const { reason } = outcome
     if (reason === 'steppedDown') {
       if (call !== undefined) call.hasSteppedDown = true
+      // The core hands over by itself (id 0) after a fault, such as a stalled disk, or when this node has lost its vote.
+      if (outcome.id === 0 && outcome.wasTold && isVoter(this.#runtime.state.quorum, node)) {
+        meter?.count('raft_unplanned_elections_total', 1)
+      }
       return
     }
     // An unreachable target is normal when nodes stop together, so log it as info. The shutdown warns if no successor

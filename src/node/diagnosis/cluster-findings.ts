@@ -1,13 +1,14 @@
 // Findings that require comparing several statuses: members that are down, dialled at the wrong address, unreachable or
 // lagging.
 import type { Member, NodeId } from '../../core/types.js'
+import { KEEP_COPIES_ADVICE } from '../reporting/divergence-text.js'
 import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../reporting/large-message-text.js'
 import type { PeerStatus } from '../reporting/peer-status.js'
 import type { RaftStatus } from '../reporting/status.js'
 import { failureTolerance, weakerHalf } from '../reporting/failure-tolerance.js'
 import { tagsOf } from '../options/member-tags.js'
 import { faultToleranceOf } from '../reporting/deprecated.js'
-import { type Evidence, isRunning } from './evidence.js'
+import { type Evidence, isEmpty, isRunning } from './evidence.js'
 import { duration, type CurrentFinding, finding, hasOtherAddress, formatIds, wrongAddress } from './finding.js'
 import { isUnderRepair, findStandstill } from './rollback-findings.js'
 import { ownSnapshotFinding, startupRestoreOf, transferFinding } from './snapshot-findings.js'
@@ -22,6 +23,9 @@ const SILENT_MS = 5_000
 const BEHIND_MS = 30_000
 /** Upper bound on a round trip within one region, in ms. */
 const DISTANT_MS = 10
+
+const RECOVER_ADVICE =
+  'If a majority is permanently lost, use helios-raft recover on one survivor. That loses every write that only the lost nodes had, even acknowledged ones: see docs/how-to/back-up-and-restore.md#recover-from-a-lost-quorum.'
 
 export function evenVoters(evidence: Evidence): readonly CurrentFinding[] {
   const { configuration } = evidence
@@ -140,7 +144,8 @@ function down(evidence: Evidence, silent: SeenPeer): CurrentFinding {
       : `Start '${id}'${condition}: if it stopped by itself, its log says why. ${reach} If it is permanently lost, remove it and add another one.`
   return finding('down', 'warning', {
     cause: `'${id}' ${state}: '${leader.id}' leads and has not heard from it ${since}.${doubt}`,
-    fix: fix + marginText(silent),
+    // Starting or replacing a member is a step of the repair of a divergence, and comes late in it.
+    fix: (leader.divergence ? `${KEEP_COPIES_ADVICE}.` : fix) + marginText(silent),
     members: [id],
   })
 }
@@ -188,17 +193,18 @@ function lag({ leader, peer, member: { suffrage }, own }: SeenPeer): CurrentFind
 /** Reports the cause when none of the statuses shows a leader with a quorum. */
 export function leaderless(evidence: Evidence): readonly CurrentFinding[] {
   const { leader, nodes, members, configuration } = evidence
-  const running = [...nodes.values()].filter(isRunning)
+  const running = [...nodes.values()].filter((status) => !isEmpty(status) && isRunning(status))
   // A node may be following a healthy leader whose status we weren't given.
   if (leader !== null || members.length === 0 || running.some(({ quorumOk }) => quorumOk)) return []
-  const isThere = (id: NodeId): boolean => running.some((status) => status.id === id || status.connected?.includes(id))
+  const isThere = (id: NodeId): boolean =>
+    !isEmpty(nodes.get(id)) && running.some((status) => status.id === id || status.connected?.includes(id))
   const outgoing = configuration.votersOutgoing.map(({ id }) => id)
   const voters = weakerHalf({ incoming: membersWithVote(members), outgoing }, isThere)
-  const up = voters.filter((id) => isRunning(nodes.get(id)))
+  const up = voters.filter((id) => running.some((status) => status.id === id))
   const needed = Math.floor(voters.length / 2) + 1
   if (failureTolerance(voters, isThere) < 0) {
-    const unheard = voters.filter((id) => !isThere(id))
-    return missingMajority(evidence, unheard, `${needed} of ${voters.length} voters are needed`)
+    const missing = voters.filter((id) => !isThere(id))
+    return missingMajority(evidence, voters, missing)
   }
   const standstill = findStandstill(running)
   if (standstill?.isCertain === true) return [standstill.found]
@@ -224,31 +230,51 @@ export function leaderless(evidence: Evidence): readonly CurrentFinding[] {
   ]
 }
 
-function missingMajority(evidence: Evidence, unheard: readonly NodeId[], needed: string): readonly CurrentFinding[] {
-  const starting = unheard.filter((id) => startupRestoreOf(evidence.nodes.get(id)) !== null)
-  const absent = unheard.filter((id) => !starting.includes(id))
+/** @param missing - the voters that can't vote now: they are empty, still starting or absent */
+function missingMajority(
+  evidence: Evidence,
+  voters: readonly NodeId[],
+  missing: readonly NodeId[],
+): readonly CurrentFinding[] {
+  const empty = missing.filter((id) => isEmpty(evidence.nodes.get(id)))
+  const starting = missing.filter((id) => startupRestoreOf(evidence.nodes.get(id)) !== null)
+  const absent = missing.filter((id) => !starting.includes(id) && !empty.includes(id))
   const restores = starting.flatMap((id) => {
     const own = evidence.nodes.get(id)
     return (own && ownSnapshotFinding(own)) ?? []
   })
+  const needed = Math.floor(voters.length / 2) + 1
   const { state, doubt, condition } = absenceOf(absent, evidence)
-  const areStarting = `${formatIds(starting)} ${starting.length === 1 ? 'is' : 'are'} still starting`
-  const causes = [
-    ...(absent.length > 0 ? [`${formatIds(absent)} ${state}`] : []),
-    ...(starting.length > 0 ? [areStarting] : []),
-  ]
-  const noSpare = hasAutopilot(evidence)
-    ? " Other processes can't take over: votes move only while there is a majority."
-    : ''
+  const causes: string[] = []
+  const fixes: string[] = []
+  if (empty.length > 0) {
+    causes.push(`${subjectOf(empty)} running without data`)
+    fixes.push(
+      `First check the volume and the directory of ${formatIds(empty)}: an unmounted volume or a wrong path looks the same as a lost disk.`,
+    )
+  }
+  if (absent.length > 0) {
+    const noSpare = hasAutopilot(evidence)
+      ? " Other processes can't take over: votes move only while there is a majority."
+      : ''
+    causes.push(`${formatIds(absent)} ${state}`)
+    fixes.push(`Start ${formatIds(absent)}${condition}.${noSpare}`)
+  }
+  if (starting.length > 0) causes.push(`${subjectOf(starting)} still starting`)
+  const isWaitEnough = absent.length === 0 && voters.length - empty.length >= needed
+  fixes.push(
+    isWaitEnough ? 'Wait: a leader is elected once enough voters have restored their snapshots.' : RECOVER_ADVICE,
+  )
   const found = finding(absent.length > 0 ? 'down' : 'noLeader', 'error', {
-    cause: `There is no leader, because ${causes.join(', and ')}: ${needed}.${doubt}`,
-    fix:
-      absent.length > 0
-        ? `Start ${formatIds(absent)}${condition}.${noSpare} If a majority is permanently lost, recover the cluster from one survivor.`
-        : 'Wait: a leader is elected once enough voters have restored their snapshots.',
-    members: absent.length > 0 ? absent : starting,
+    cause: `There is no leader, because ${causes.join(', and ')}: ${needed} of ${voters.length} voters are needed.${doubt}`,
+    fix: fixes.join(' '),
+    members: [...empty, ...(absent.length > 0 ? absent : starting)],
   })
   return [found, ...restores]
+}
+
+function subjectOf(ids: readonly NodeId[]): string {
+  return `${formatIds(ids)} ${ids.length === 1 ? 'is' : 'are'}`
 }
 
 function linksOf({ id, connected = [] }: RaftStatus): string {

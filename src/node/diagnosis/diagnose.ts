@@ -11,6 +11,7 @@ import {
   divergenceFindings,
   failedNodeFindings,
   lowDiskFindings,
+  sessionLimitFindings,
   slowDiskFindings,
   snapshotFailureFindings,
   otherClusterFindings,
@@ -57,6 +58,7 @@ export function findingsOf(
     ...found,
     ...divergenceFindings(evidence),
     ...snapshotFailureFindings(evidence),
+    ...sessionLimitFindings(evidence),
     ...waitingFindings(evidence, isExplained),
     ...[lostEntriesFindings, clockFindings, evenVoters, distantVoters, uncomparedFindings].flatMap((find) =>
       find(evidence),

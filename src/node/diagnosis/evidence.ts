@@ -46,6 +46,19 @@ export function isRunning(status: RaftStatus | undefined): status is RaftStatus 
   return status !== undefined && status.role !== 'stopped' && status.role !== 'failed'
 }
 
+/** Whether a running node knows no members: it is new, or its data is gone. */
+export function hasNoMembers(status: RaftStatus): boolean {
+  return isRunning(status) && status.configuration.members.length === 0
+}
+
+/**
+ * Whether a node runs without data, so that it can't vote even if the members list it as a voter. A node that has heard
+ * a leader is only waiting for its first entries.
+ */
+export function isEmpty(status: RaftStatus | undefined): boolean {
+  return status?.leaderContactMs === null && hasNoMembers(status)
+}
+
 /**
  * Ranks a status by trustworthiness: prefers the cluster that most nodes belong to and, within it, a leader with a
  * quorum.

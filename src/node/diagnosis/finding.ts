@@ -25,6 +25,7 @@ export interface Finding {
     | 'standstill'
     | 'lostEntries'
     | 'diverged'
+    | 'sessionLimit'
     | 'waiting'
   /**
    * `error`: the cluster, or a node, can't do its work. `warning`: it works, but tolerates fewer failures than it should. `advice`: nothing

@@ -1,9 +1,10 @@
 // Problems of a single node, regardless of who leads: it has failed, its disk is slow or nearly full, its clock is off,
-// its snapshots fail, it has found states that differ, or it belongs to another cluster.
+// its snapshots fail, its session table fills, it has found states that differ, or it belongs to another cluster.
 import { bootstrapIdOf } from '../reporting/deprecated.js'
 import { divergenceText, KEEP_COPIES_ADVICE } from '../reporting/divergence-text.js'
+import { SESSION_LIMIT_ADVICE } from '../reporting/session-limit-text.js'
 import { RETRY_ADVICE, spaceText } from '../space/space-status.js'
-import type { Evidence } from './evidence.js'
+import { type Evidence, hasNoMembers } from './evidence.js'
 import { duration, type CurrentFinding, finding, hasOtherAddress, formatIds, wrongAddress } from './finding.js'
 import { ownSnapshotFinding } from './snapshot-findings.js'
 import { hasAutopilot, isAbsenceHarmless } from './votes.js'
@@ -12,6 +13,8 @@ import { hasAutopilot, isAbsenceHarmless } from './votes.js'
 const SLOW_WRITE_MS = 500
 /** Clock skew threshold. It is generous because the statuses may have been fetched sequentially. */
 const CLOCK_MS = 5_000
+/** Use of the session table from which it is reported, in percent. */
+const SESSION_TABLE_PERCENT = 80
 
 export function otherClusterFindings(evidence: Evidence): readonly CurrentFinding[] {
   const { foreignNodes, reference, members } = evidence
@@ -63,7 +66,7 @@ export function failedNodeFindings({ nodes }: Evidence): readonly CurrentFinding
     }
     return finding('failed', 'error', {
       cause: `'${id}' has stopped by itself. ${explanation ?? ''}`,
-      fix: `Do what the error says, then start '${id}' again.`,
+      fix: `Do what the error says before you start '${id}' again.`,
       members: [id],
     })
   })
@@ -126,10 +129,9 @@ export function clockFindings({ nodes }: Evidence): readonly CurrentFinding[] {
   })
 }
 
-export function divergenceFindings(evidence: Evidence): readonly CurrentFinding[] {
-  const [out, back] = hasAutopilot(evidence) ? ['stop', 'start'] : ['remove', 'add']
-  const fix = `${KEEP_COPIES_ADVICE}. Run the same program on every node, and compact the leader's log as that page describes. Then ${out} the members whose state is wrong, empty their directories, and ${back} them again.`
-  return [...evidence.nodes.values()].flatMap(({ divergence }) => {
+export function divergenceFindings({ nodes }: Evidence): readonly CurrentFinding[] {
+  const fix = `${KEEP_COPIES_ADVICE}.`
+  return [...nodes.values()].flatMap(({ divergence }) => {
     if (!divergence) return []
     return finding('diverged', 'error', { cause: divergenceText(divergence), fix, members: divergence.groups.flat() })
   })
@@ -160,6 +162,16 @@ export function snapshotFailureFindings({ nodes }: Evidence): readonly CurrentFi
   })
 }
 
+/** The session table is replicated, so one status is enough. Older releases don't report it. */
+export function sessionLimitFindings({ reference, nodes }: Evidence): readonly CurrentFinding[] {
+  const table = [reference, ...nodes.values()].find(({ sessionTable }) => sessionTable)?.sessionTable
+  const percent = table ? Math.round((100 * table.usedBytes) / table.limitBytes) : 0
+  if (!(percent >= SESSION_TABLE_PERCENT)) return []
+  const cause = `The session table is ${percent}% full: at 100%, openSession and writes through sessions are refused.`
+  const fix = `To free space, ${SESSION_LIMIT_ADVICE}.`
+  return [finding('sessionLimit', percent < 100 ? 'warning' : 'error', { cause, fix, members: [] })]
+}
+
 /** Reports a node's own `explanation` when no other finding covers that node. */
 export function waitingFindings(evidence: Evidence, isExplained: (id: string) => boolean): readonly CurrentFinding[] {
   const isManaged = hasAutopilot(evidence)
@@ -177,8 +189,9 @@ export function waitingFindings(evidence: Evidence, isExplained: (id: string) =>
       configuration.members.length === 0 && !isManaged
         ? `If it is creating a cluster, start the nodes that it waits for, with the same list. If '${id}' belongs to a running cluster, any member of it can add it.`
         : `Ask again in a few seconds: an election or a start takes no longer, unless it needs a large snapshot. If this persists, the log of '${id}' says more.`
+    const state = status.ready ? 'waiting' : 'not ready'
     return finding('waiting', 'warning', {
-      cause: `'${id}' is ${status.ready ? 'waiting' : 'not ready'}. ${explanation}`,
+      cause: `'${id}' is ${hasNoMembers(status) ? 'not in a cluster' : state}. ${explanation}`,
       fix,
       members,
     })

@@ -3,6 +3,7 @@ import { HistoryConflict, InvariantViolation } from '../../core/assert.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { causesOf } from '../../values.js'
+import { KEEP_COPIES_ADVICE } from '../reporting/divergence-text.js'
 
 /** Advice for a node whose directory can't be trusted. Worded to follow a colon. */
 export const CORRUPTION_ADVICE: string =
@@ -57,7 +58,7 @@ export function divergedError(id: NodeId, index: LogIndex): RaftError {
   return new RaftError(
     'RAFT_STATE_MACHINE',
     `at index ${index} a majority of the voters had a different state from '${id}' after the same entries: apply is not deterministic, or ` +
-      `another program ran here; this node stops as the option onDivergence asks: remove '${id}', keep its directory for comparison, and add it again with an empty one`,
+      `another program ran here; this node stops as the option onDivergence asks. ${KEEP_COPIES_ADVICE}`,
   )
 }
 

@@ -293,7 +293,7 @@ export class Identity {
       throw new HelloRefusal(
         'lostStore',
         `member '${peer.nodeId}' was added with store '${storeId}' but connected with the empty store '${peer.storeId}': its disk was wiped ` +
-          `or replaced, and its votes are lost with it; ${advice}, unless a majority of the disks is lost, which takes helios-raft recover`,
+          `or replaced, and its votes are lost with it; ${advice}, unless its volume is only unmounted; if there is no leader, diagnose the cluster`,
       )
     }
     const seemsOlder = isOther && heard?.storeId === storeId && storeCreatedAt(peer) < storeCreatedAt(heard)

@@ -71,6 +71,11 @@ export class SessionRing {
     return first.session
   }
 
+  /** Calls `visit` for each session, in no particular order. */
+  forEach(visit: (session: SessionRecord) => void): void {
+    for (const { session } of this.#links.values()) visit(session)
+  }
+
   /** Returns all sessions in ring order, unaffected by later changes. */
   capture(): readonly SessionRecord[] {
     const sessions: SessionRecord[] = []

@@ -57,6 +57,8 @@ export class SessionTable {
   readonly #rules: SessionTableRules
   #sessions = new SessionRing()
   #bytes = 0
+  /** The size of the expired sessions, and the second of log time in which it was measured. Not replicated. */
+  #expired = { second: Number.NaN, bytes: 0 }
 
   constructor(rules: SessionTableRules) {
     this.#rules = rules
@@ -68,6 +70,22 @@ export class SessionTable {
 
   get bytes(): number {
     return this.#bytes
+  }
+
+  /**
+   * Returns the size of the sessions that are alive at `logTime`, for the status. Expired ones are deleted only by later
+   * session entries, so an idle table would look full forever. They are counted at most once a second, because that
+   * visits every session.
+   */
+  liveBytes(logTime: number): number {
+    const second = Math.floor(logTime / 1_000)
+    if (second !== this.#expired.second) {
+      this.#expired = { second, bytes: 0 }
+      this.#sessions.forEach((session) => {
+        if (this.#isExpired(session, logTime)) this.#expired.bytes += recordBytes(session)
+      })
+    }
+    return Math.max(0, this.#bytes - this.#expired.bytes)
   }
 
   open(

@@ -107,6 +107,10 @@ export class EventDispatcher {
   #onRole(change: RoleChange, connected: readonly NodeId[]): void {
     this.#nodeLogger.onRole(change, this.#runtime.state, connected)
     this.#roleSpans?.onRole(change)
+    // A handover skips the pre-vote.
+    if (change.role === 'candidate' && change.previous === 'preCandidate') {
+      this.#runtime.options.meter?.count('raft_unplanned_elections_total', 1)
+    }
     this.#add(() => this.#emit('role', { ...change }))
   }
 

@@ -147,6 +147,11 @@ export interface RaftStatus {
   readonly diskSpace?: DiskSpaceStatus | undefined
   /** The state machine version in force, and who holds an upgrade back. Absent if the node isn't running. */
   readonly stateVersion?: StateVersionStatus | undefined
+  /**
+   * The size of the cluster's unexpired sessions with their results, and the limit at which `openSession` and writes
+   * through sessions fail with RAFT_OVERLOADED. Absent if the node isn't running.
+   */
+  readonly sessionTable?: { readonly usedBytes: number; readonly limitBytes: number } | undefined
   /** Why the node stopped, if its `role` is `failed`. */
   readonly failure?: StatusFailure | undefined
 }
@@ -176,6 +181,7 @@ interface StatusFacts extends PeerStatusFacts {
   readonly uncommittedBytes: number
   readonly diskSpace?: DiskSpaceStatus | undefined
   readonly stateVersion?: StateVersionStatus | undefined
+  readonly sessionTable?: RaftStatus['sessionTable']
   /** Omitted if nothing tracks how long there has been no leader. */
   readonly standstill?: Standstill | null
   readonly leaderlessSince?: number | null
@@ -230,6 +236,7 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
     ...(facts.statesOnDisk && { statesOnDisk: facts.statesOnDisk }),
     ...(facts.diskSpace && { diskSpace: facts.diskSpace }),
     ...(facts.stateVersion && { stateVersion: facts.stateVersion }),
+    ...(facts.sessionTable && { sessionTable: facts.sessionTable }),
   })
 }
 

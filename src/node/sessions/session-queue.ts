@@ -1,7 +1,7 @@
 // Sends the steps (calls) of one session in order. One proposal is in flight at a time, with as many steps as fit.
 // Failed steps are resent before all later ones, so that a later sequence never overtakes one that is still being
 // retried. A step may reach the log twice; the session table detects the duplicate.
-import { RaftError, isRaftError } from '../../errors.js'
+import { RaftError, type RaftErrorCode, isRaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { Proposed, ResolvedProposeOptions } from '../options/call-options.js'
 import type { Span, Spans } from '../options/spans.js'
@@ -77,6 +77,10 @@ export class SessionQueue implements SessionStepOwner {
   logRefusal(reason: string): void {
     const { id, logger } = this.#runtime.options
     if (this.#throttle.allows(reason)) logger.warn({ node: id, reason }, 'Writes through sessions are refused')
+  }
+
+  countRefusal(code: RaftErrorCode, callCount: number): void {
+    this.#runtime.options.meter?.count('raft_proposals_failed_total', callCount, { code })
   }
 
   /** Maximum size of a log entry that several calls share, in bytes. */

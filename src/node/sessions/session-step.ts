@@ -8,6 +8,7 @@ import type { EndReason } from '../rules/node-rules.js'
 import { CHECK_ADVICE, earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pending-call.js'
 import type { ProposalCall } from '../proposals/proposal-call.js'
 import type { SessionRefusal, SessionReply } from '../replicated/session-table.js'
+import { SESSION_LIMIT_ADVICE } from '../reporting/session-limit-text.js'
 
 const PLAIN_ADVICE = new RegExp(`[;:] ${CHECK_ADVICE}`)
 
@@ -21,6 +22,8 @@ export interface SessionStepOwner {
   released(step: SessionStep): void
   /** Logs a refusal that affects every session of the cluster. */
   logRefusal(reason: string): void
+  /** Counts calls that the session table refused. Their proposal succeeded, so nothing else counts them. */
+  countRefusal(code: RaftErrorCode, callCount: number): void
 }
 
 /** Describes one call on a session: the entries that it appends to the log, and how their replies become its result. */
@@ -149,6 +152,7 @@ export class SessionStep extends PendingCall<unknown> {
     if (reason === 'tableFull') this.#owner.logRefusal(REFUSALS[reason])
     const isInDoubt = reason === 'overtaken' ? isPartlyDone : isPartlyDone || this.#mayHaveRun
     const code = reason === 'answersFull' || reason === 'tableFull' ? 'RAFT_OVERLOADED' : 'RAFT_SESSION_EXPIRED'
+    this.#owner.countRefusal(code, this.plan.callCount ?? 1)
     this.#end(code, `${this.plan.what} was refused: ${REFUSALS[reason]}`, { isInDoubt, cause: undefined })
     return false
   }
@@ -228,5 +232,5 @@ const REFUSALS: Readonly<Record<SessionRefusal, string>> = {
   acknowledged: 'its sequence was acknowledged, so its answer is not kept any more; nothing ran now',
   overtaken: 'a later sequence of the session ran first, so this one never will; propose it with a new sequence',
   answersFull: 'the session keeps too many answers: acknowledge those that you no longer need',
-  tableFull: 'the cluster has reached its session limit: close some, or wait until some expire',
+  tableFull: `the cluster has reached its session limit: ${SESSION_LIMIT_ADVICE}`,
 }

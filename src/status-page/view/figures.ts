@@ -17,7 +17,7 @@ export function figures({ self, leader, isWorking }: Overview, recorder: Recorde
   const losses = leader === null ? null : faultToleranceOf(leader)
   const latencies = recorder.commitMs.last(now)
   const slowest = Math.max(commitMs ?? 0, ...latencies.map((each) => each ?? 0))
-  const unknown = isWorking ? 'only the leader knows' : 'there is no leader'
+  const unknown = isWorking ? 'only the leader knows' : 'no leader is known'
   const most = Math.max(0, ...entries.map((each) => each ?? 0))
   return html`<dl class="figures">
 <div><dt>Entries per second</dt><dd><b>${rate > 0 && rate < 1 ? '< 1' : count(rate)}</b>

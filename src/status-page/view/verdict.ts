@@ -1,4 +1,5 @@
 // The top of the page: whether the cluster works, and what is wrong with it.
+import { hasNoMembers } from '../../node/diagnosis/evidence.js'
 import type { Overview } from '../overview.js'
 import type { PageFinding } from '../write-refusals.js'
 import { html, type Markup } from './markup.js'
@@ -15,7 +16,9 @@ interface Verdict {
   readonly title: string
 }
 
-export function verdictOf({ isWorking, findings, leader }: Overview): Verdict {
+export function verdictOf({ self, isWorking, findings, leader }: Overview): Verdict {
+  // Such a node hears no leader, however well the cluster works.
+  if (hasNoMembers(self)) return { tone: 'bad', title: 'This node is not in a cluster' }
   if (!isWorking) return { tone: 'bad', title: 'No leader: writes have to wait' }
   const wrong = findings.filter(({ severity }) => severity !== 'advice')
   // Say "healthy" only if the leader's status is available, because only the leader knows whether a member is down.

@@ -112,7 +112,9 @@ describe('wantedMembers', () => {
     const [held] = membersOf('a')
     const current = simple('a b')
     const moved = { type: 'add', members: [{ ...held!, address: 'z:9' }] } as const
-    expect(wantedMembers(current, moved)).toEqual({ problem: "'a' is already a member at a:1: update or remove it" })
+    expect(wantedMembers(current, moved)).toEqual({
+      problem: "'a' is already a member at a:1: change its address with updateMember, or remove it",
+    })
     const known = { members: [{ ...held!, metadata: { zone: 'x' }, storeId: 's', addedAt: 4 }], votersOutgoing: [] }
     const update = { type: 'update', members: [{ ...held!, address: 'z:9' }] } as const
     expect(wantedMembers(known, update)).toEqual({

@@ -109,7 +109,7 @@ describe('Bootstrap.explanation', () => {
     up('c')
     expect(created).toEqual([])
     expect(bootstrap.explanation).toMatch(
-      /^Waiting to be added: .* later belongs to it\. If 'a' is a member already, its disk was lost: remove 'a' .* first, then add it again\. That takes a majority .* use helios-raft recover on a survivor$/,
+      /^Waiting to be added: .* later belongs to it\. If 'a' is a member already, its disk was lost: remove 'a' .* first, then add it again\. Check first that its volume is mounted .* diagnose the cluster$/,
     )
   })
 
