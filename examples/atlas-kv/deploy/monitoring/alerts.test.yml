@@ -19,10 +19,90 @@ tests:
           - exp_labels: { job: atlas, severity: critical }
             exp_annotations:
               summary: "atlas has no leader: writes fail, and only local reads are served."
-              fix: "Start members until a majority of the voters is up, and check that they can reach each other. Run 'diagnose' (Atlas KV: 'atlasctl doctor') before you restart a running one."
+              fix: "Run 'helios-raft status' (Atlas KV: 'atlasctl doctor') before you restart a running member: it shows whether voters are down, cut off, or running without their data."
               page: docs/how-to/find-what-is-wrong.md#by-symptom
       - eval_time: 5m
         alertname: RaftNoLeader
+        exp_alerts: []
+  # RaftAllNodesDown: one process stops at 1m, the last at 3m, and one is back at 8m. The job 'web' never had a node.
+  - interval: 1m
+    input_series:
+      - { series: 'raft_state{job="shop",node="a"}', values: "2 stale" }
+      - { series: 'raft_state{job="shop",node="b"}', values: "0 2 2 stale _x4 2x3" }
+      - { series: 'up{job="web",instance="w"}', values: "0x11" }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: RaftAllNodesDown
+        exp_alerts: []
+      - eval_time: 4m
+        alertname: RaftAllNodesDown
+        exp_alerts:
+          - exp_labels: { job: shop, severity: critical }
+            exp_annotations:
+              summary: "No node of shop reports its state: all processes are down, or Prometheus cannot scrape them."
+              fix: "Start them with their directories; if they stopped by themselves, their logs say why. If 'helios-raft status' (Atlas KV: 'atlasctl doctor') finds them running, see the Targets page of Prometheus."
+              page: docs/how-to/find-what-is-wrong.md#no-leader
+      - eval_time: 9m
+        alertname: RaftAllNodesDown
+        exp_alerts: []
+  # RaftAllNodesDown: after a day, it keeps firing for a job that still has a target, and ends for a retired one.
+  - interval: 4m
+    input_series:
+      - { series: 'raft_state{job="shop",node="a"}', values: "2 stale" }
+      - { series: 'up{job="shop",instance="a"}', values: "1 0x400" }
+      - { series: 'raft_state{job="retired",node="a"}', values: "2 stale" }
+    alert_rule_test:
+      - eval_time: 25h
+        alertname: RaftAllNodesDown
+        exp_alerts:
+          - exp_labels: { job: shop, severity: critical }
+            exp_annotations:
+              summary: "No node of shop reports its state: all processes are down, or Prometheus cannot scrape them."
+              fix: "Start them with their directories; if they stopped by themselves, their logs say why. If 'helios-raft status' (Atlas KV: 'atlasctl doctor') finds them running, see the Targets page of Prometheus."
+              page: docs/how-to/find-what-is-wrong.md#no-leader
+  # RaftPeerRefused: a node with an old directory, and so an old term, is refused until 6m; the leader changes meanwhile.
+  - interval: 1m
+    input_series:
+      - { series: 'raft_peer_refused{job="shop",node="a",peer="c"}', values: "1 1 stale" }
+      - { series: 'raft_peer_refused{job="shop",node="b",peer="c"}', values: "_ _ 1x3 0x4" }
+      - { series: 'raft_term_current{job="shop",node="b"}', values: "5x10" }
+      - { series: 'raft_term_current{job="shop",node="c"}', values: "2x5 5x4" }
+      - { series: 'raft_state{job="shop",node="b"}', values: "0 0 2x8" }
+      - { series: 'raft_state{job="shop",node="c"}', values: "0x10" }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: RaftPeerRefused
+        exp_alerts:
+          - exp_labels: { job: shop, peer: c, severity: warning }
+            exp_annotations:
+              summary: "The leader of shop refuses c, which has lost its data, belongs to another cluster, or runs on an old copy of its directory."
+              fix: "'helios-raft status' (Atlas KV: 'atlasctl doctor') gives the reason. If the node is empty, check its volume and its directory before you replace it."
+              page: docs/how-to/change-the-members.md#a-member-whose-disk-is-lost
+      - eval_time: 4m
+        alertname: RaftSeveralTerms
+        exp_alerts: []
+      - eval_time: 7m
+        alertname: RaftPeerRefused
+        exp_alerts: []
+  # RaftSessionTableNearlyFull: the table fills, and its sessions expire.
+  - interval: 1m
+    input_series:
+      - { series: 'raft_session_table_used_ratio{job="shop",node="a"}', values: "0.5 0.79 0.85 1 0.4" }
+      - { series: 'raft_session_table_used_ratio{job="shop",node="b"}', values: "0.5 0.79 0.84 1 0.4" }
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: RaftSessionTableNearlyFull
+        exp_alerts: []
+      - eval_time: 2m
+        alertname: RaftSessionTableNearlyFull
+        exp_alerts:
+          - exp_labels: { job: shop, severity: warning }
+            exp_annotations:
+              summary: "The session table of shop is 85% full: at 100 % new sessions and writes through sessions are refused."
+              fix: "Give new sessions a shorter ttlMs or smaller results. Close a session only if it isn't an idempotency key, which a retry would then run again."
+              page: docs/how-to/exactly-once-clients.md#limits-and-costs
+      - eval_time: 4m
+        alertname: RaftSessionTableNearlyFull
         exp_alerts: []
   # RaftTwoLeaders: two clusters of one name; later one of them is stopped.
   - interval: 1m
@@ -38,7 +118,7 @@ tests:
           - exp_labels: { job: atlas, severity: critical, term: "3" }
             exp_annotations:
               summary: "2 nodes of atlas lead in term 3: they belong to clusters that were created separately, or a node runs on an old copy of its directory."
-              fix: "Stop writing. 'diagnose' (Atlas KV: 'atlasctl doctor') reports which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
+              fix: "Stop writing. 'helios-raft status' (Atlas KV: 'atlasctl doctor') reports which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 6m
         alertname: RaftTwoLeaders
@@ -60,7 +140,7 @@ tests:
       - eval_time: 6m
         alertname: RaftOtherCluster
         exp_alerts: []
-  # RaftRepeatedElections: an election a minute for ten minutes, and then none.
+  # RaftRepeatedElections: a node of an older release has an election a minute for ten minutes, and then none.
   - interval: 1m
     input_series:
       - { series: 'raft_candidacies_total{job="atlas",node="node-1"}', values: "0+1x10 10x20" }
@@ -71,8 +151,8 @@ tests:
         exp_alerts:
           - exp_labels: { job: atlas, severity: warning }
             exp_annotations:
-              summary: "atlas has had 10 elections in 10 minutes: leadership is lost repeatedly, because of a slow disk, a busy machine or a bad network."
-              fix: "Check the slowest write and the event loop delay of each node. If they can't be improved, increase --election-timeout."
+              summary: "atlas has had 10 unplanned elections in 10 minutes: leadership is lost repeatedly, because of a slow disk, a busy machine or a bad network."
+              fix: "Check the slowest write and the event loop delay of each node. If they can't be improved, increase electionTimeoutMs (Atlas KV: --election-timeout)."
               page: docs/how-to/find-what-is-wrong.md#by-symptom
       - eval_time: 25m
         alertname: RaftRepeatedElections
@@ -91,7 +171,7 @@ tests:
           - exp_labels: { job: atlas, node: "node-1", severity: warning }
             exp_annotations:
               summary: "An election of atlas took more than 2 s, up to 5 s, until node-1 won it: too few voters responded in time."
-              fix: "Check that a majority was up throughout, and check round trips and slowest writes: --election-timeout should be ten times a round trip."
+              fix: "Check that a majority was up throughout, and check round trips and slowest writes: electionTimeoutMs (Atlas KV: --election-timeout) should be ten times a round trip."
               page: docs/how-to/find-what-is-wrong.md#by-symptom
       - eval_time: 20m
         alertname: RaftSlowElection
@@ -112,7 +192,7 @@ tests:
           - exp_labels: { job: atlas, severity: warning }
             exp_annotations:
               summary: "Nodes of atlas are in different terms, up to 4: some receive no heartbeats from the leader."
-              fix: "Check firewalls and routes between the Raft ports, in both directions, and whether the leader refuses a node."
+              fix: "Check firewalls and routes between the Raft ports, in both directions. 'helios-raft status' (Atlas KV: 'atlasctl doctor') names the nodes that are cut off."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 8m
         alertname: RaftSeveralTerms
@@ -136,7 +216,7 @@ tests:
           - exp_labels: { job: atlas, severity: warning }
             exp_annotations:
               summary: "The leader of atlas has lost contact with some voters: 1 more may fail without losing the quorum."
-              fix: "'diagnose' (Atlas KV: 'atlasctl doctor') and the status page name those that are missing. Start them, or replace those that are lost."
+              fix: "'helios-raft status' (Atlas KV: 'atlasctl doctor') and the status page name those that are missing. Start them, or replace those that are lost."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 11m
         alertname: RaftVoterMissing
@@ -211,7 +291,7 @@ tests:
             exp_annotations:
               summary: "Writing the log of node-1 of atlas takes up to 0.7 s: each client write waits for the disks of a majority."
               fix: "Stop the node and move its log to a local SSD that nothing else uses."
-              page: examples/atlas-kv/docs/run-in-production.md#disks
+              page: docs/how-to/run-in-production.md#disks
       - eval_time: 8m
         alertname: RaftSlowDisk
         exp_alerts: []
@@ -228,7 +308,7 @@ tests:
             exp_annotations:
               summary: "The disk of node-1 of atlas has no space for a full snapshot, which a backup or a lagging member needs."
               fix: "Enlarge the volume, or free up space on it. The node's log shows how much it needs, and whether deleting data or a lower reserve helps."
-              page: examples/atlas-kv/docs/run-in-production.md#disks
+              page: docs/how-to/find-what-is-wrong.md#the-disk-fills
       - eval_time: 6m
         alertname: RaftDiskReserveInUse
         exp_alerts: []
@@ -239,7 +319,7 @@ tests:
             exp_annotations:
               summary: "The disk of node-1 of atlas has reached its reserve: once a majority has, writes that add data are refused."
               fix: "Enlarge the volume, or free up space on it. The node's log shows how much it needs, and whether deleting data or a lower reserve helps."
-              page: examples/atlas-kv/docs/run-in-production.md#disks
+              page: docs/how-to/find-what-is-wrong.md#the-disk-fills
       - eval_time: 13m
         alertname: RaftSnapshotWouldNotFit
         exp_alerts: []
@@ -282,8 +362,8 @@ tests:
           - exp_labels: { job: atlas, severity: info }
             exp_annotations:
               summary: "atlas has an even number of voters, which tolerates no more failures than one voter fewer."
-              fix: "Add a voter, or make one a learner with 'atlasctl members demote'. With openCluster, start one more process with a directory."
-              page: examples/atlas-kv/docs/run-in-production.md#how-many-nodes
+              fix: "Add a voter, or make one a learner with 'helios-raft members demote' (Atlas KV: 'atlasctl members demote'). With openCluster, start one more process with a directory."
+              page: docs/how-to/run-in-production.md#machines-and-sites
       - eval_time: 20m
         alertname: RaftEvenVoters
         exp_alerts: []
@@ -299,7 +379,7 @@ tests:
           - exp_labels: { job: atlas, node: "node-1", severity: critical }
             exp_annotations:
               summary: "Members of atlas have different states after the same entries: clients read different answers."
-              fix: "'diagnose' (Atlas KV: 'atlasctl doctor') names them. Keep a copy of each member's data, then follow the page to replace the members that differ."
+              fix: "Keep a copy of each member's data, and restart nothing: a restart can destroy the right state. 'helios-raft status' (Atlas KV: 'atlasctl doctor') names the members, and the page has the steps."
               page: docs/reference/state-machine.md#detect-divergence
       - eval_time: 7m
         alertname: RaftDiverged
@@ -316,7 +396,7 @@ tests:
           - exp_labels: { job: atlas, node: "node-1", severity: warning }
             exp_annotations:
               summary: "The last snapshot of node-1 failed: its log keeps growing until one succeeds."
-              fix: "'diagnose' (Atlas KV: 'atlasctl doctor') and the log line 'Snapshot failed' give the reason. Fix it, then take a snapshot or a backup on that node."
+              fix: "'helios-raft status' (Atlas KV: 'atlasctl doctor') and the log line 'Snapshot failed' give the reason. Fix it, then take a snapshot or a backup on that node."
               page: docs/how-to/find-what-is-wrong.md#snapshots-fail
       - eval_time: 10m
         alertname: RaftSnapshotsFail

@@ -1,5 +1,5 @@
 # Alerts for Prometheus: `rule_files: [alerts.yml]`. One cluster is one `job`. `promtool test rules alerts.test.yml` tests each of them.
-# `summary` is the problem, `fix` is the fix, and `page` is the project page with details. `diagnose` finds the cause; Atlas KV runs it as `atlasctl doctor`.
+# `summary` is the problem, `fix` is the fix, and `page` is the project page with details. `npx helios-raft status` finds the cause; for Atlas KV, `atlasctl doctor` does.
 groups:
   - name: raft
     rules:
@@ -9,15 +9,28 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }} has no leader: writes fail, and only local reads are served."
-          fix: "Start members until a majority of the voters is up, and check that they can reach each other. Run 'diagnose' (Atlas KV: 'atlasctl doctor') before you restart a running one."
+          fix: "Run 'helios-raft status' (Atlas KV: 'atlasctl doctor') before you restart a running member: it shows whether voters are down, cut off, or running without their data."
           page: docs/how-to/find-what-is-wrong.md#by-symptom
+
+      - alert: RaftAllNodesDown
+        # The other rules fall silent without samples. This one remembers a job for a day, and keeps firing after that
+        # while the job has targets. Silence it when you retire a cluster.
+        expr: >-
+          group by (job) (last_over_time(raft_state[1d]) or (up and on (job) ALERTS{alertname="RaftAllNodesDown"}))
+          unless on (job) raft_state
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "No node of {{ $labels.job }} reports its state: all processes are down, or Prometheus cannot scrape them."
+          fix: "Start them with their directories; if they stopped by themselves, their logs say why. If 'helios-raft status' (Atlas KV: 'atlasctl doctor') finds them running, see the Targets page of Prometheus."
+          page: docs/how-to/find-what-is-wrong.md#no-leader
 
       - alert: RaftTwoLeaders
         expr: count_values by (job) ("term", raft_term_current and raft_state == 2) > 1
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} nodes of {{ $labels.job }} lead in term {{ $labels.term }}: they belong to clusters that were created separately, or a node runs on an old copy of its directory."
-          fix: "Stop writing. 'diagnose' (Atlas KV: 'atlasctl doctor') reports which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
+          fix: "Stop writing. 'helios-raft status' (Atlas KV: 'atlasctl doctor') reports which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
       - alert: RaftOtherCluster
@@ -29,11 +42,12 @@ groups:
           page: docs/how-to/find-what-is-wrong.md#split-brain-two-nodes-claim-to-lead
 
       - alert: RaftRepeatedElections
-        expr: sum by (job) (increase(raft_candidacies_total[10m])) > 4
+        # Planned handovers, as in a rolling restart, don't count. A node of an older release has only the second metric.
+        expr: sum by (job) (increase(raft_unplanned_elections_total[10m]) or increase(raft_candidacies_total[10m])) > 4
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.job }} has had {{ printf "%.0f" $value }} elections in 10 minutes: leadership is lost repeatedly, because of a slow disk, a busy machine or a bad network.'
-          fix: "Check the slowest write and the event loop delay of each node. If they can't be improved, increase --election-timeout."
+          summary: '{{ $labels.job }} has had {{ printf "%.0f" $value }} unplanned elections in 10 minutes: leadership is lost repeatedly, because of a slow disk, a busy machine or a bad network.'
+          fix: "Check the slowest write and the event loop delay of each node. If they can't be improved, increase electionTimeoutMs (Atlas KV: --election-timeout)."
           page: docs/how-to/find-what-is-wrong.md#by-symptom
 
       - alert: RaftSlowElection
@@ -42,19 +56,31 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "An election of {{ $labels.job }} took more than 2 s, up to {{ $value }} s, until {{ $labels.node }} won it: too few voters responded in time."
-          fix: "Check that a majority was up throughout, and check round trips and slowest writes: --election-timeout should be ten times a round trip."
+          fix: "Check that a majority was up throughout, and check round trips and slowest writes: electionTimeoutMs (Atlas KV: --election-timeout) should be ten times a round trip."
           page: docs/how-to/find-what-is-wrong.md#by-symptom
 
       - alert: RaftSeveralTerms
+        # A node in term 0 has no data, and a refused one has the next alert.
         expr: >-
           max by (job) (raft_term_current and raft_state >= 0)
-          > min by (job) (raft_term_current and raft_state >= 0)
+          > min by (job) (raft_term_current > 0 and raft_state >= 0)
+          unless on (job) raft_peer_refused == 1
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: "Nodes of {{ $labels.job }} are in different terms, up to {{ $value }}: some receive no heartbeats from the leader."
-          fix: "Check firewalls and routes between the Raft ports, in both directions, and whether the leader refuses a node."
+          fix: "Check firewalls and routes between the Raft ports, in both directions. 'helios-raft status' (Atlas KV: 'atlasctl doctor') names the nodes that are cut off."
           page: docs/how-to/find-what-is-wrong.md#by-cause
+
+      - alert: RaftPeerRefused
+        # Not by node, so that a leader change doesn't restart the minute.
+        expr: max by (job, peer) (raft_peer_refused) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The leader of {{ $labels.job }} refuses {{ $labels.peer }}, which has lost its data, belongs to another cluster, or runs on an old copy of its directory."
+          fix: "'helios-raft status' (Atlas KV: 'atlasctl doctor') gives the reason. If the node is empty, check its volume and its directory before you replace it."
+          page: docs/how-to/change-the-members.md#a-member-whose-disk-is-lost
 
       - alert: RaftVoterMissing
         # By job, so that a leader change doesn't restart the two minutes. A restart takes less time, and so does promoting a spare.
@@ -63,7 +89,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The leader of {{ $labels.job }} has lost contact with some voters: {{ $value }} more may fail without losing the quorum."
-          fix: "'diagnose' (Atlas KV: 'atlasctl doctor') and the status page name those that are missing. Start them, or replace those that are lost."
+          fix: "'helios-raft status' (Atlas KV: 'atlasctl doctor') and the status page name those that are missing. Start them, or replace those that are lost."
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
       - alert: RaftMemberBehind
@@ -95,7 +121,7 @@ groups:
         annotations:
           summary: 'Writing the log of {{ $labels.node }} of {{ $labels.job }} takes up to {{ printf "%.1f" $value }} s: each client write waits for the disks of a majority.'
           fix: "Stop the node and move its log to a local SSD that nothing else uses."
-          page: examples/atlas-kv/docs/run-in-production.md#disks
+          page: docs/how-to/run-in-production.md#disks
 
       - alert: RaftSnapshotWouldNotFit
         expr: raft_disk_spare_after_snapshot_bytes < 0 and raft_disk_spare_bytes > 0
@@ -104,7 +130,7 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.node }} of {{ $labels.job }} has no space for a full snapshot, which a backup or a lagging member needs."
           fix: "Enlarge the volume, or free up space on it. The node's log shows how much it needs, and whether deleting data or a lower reserve helps."
-          page: examples/atlas-kv/docs/run-in-production.md#disks
+          page: docs/how-to/find-what-is-wrong.md#the-disk-fills
 
       - alert: RaftDiskReserveInUse
         expr: raft_disk_spare_bytes <= 0
@@ -113,7 +139,7 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.node }} of {{ $labels.job }} has reached its reserve: once a majority has, writes that add data are refused."
           fix: "Enlarge the volume, or free up space on it. The node's log shows how much it needs, and whether deleting data or a lower reserve helps."
-          page: examples/atlas-kv/docs/run-in-production.md#disks
+          page: docs/how-to/find-what-is-wrong.md#the-disk-fills
 
       - alert: RaftStateCommitHangs
         # The gauge keeps the duration of the last commit, and rises only while a longer one is in progress.
@@ -130,15 +156,15 @@ groups:
         labels: { severity: info }
         annotations:
           summary: "{{ $labels.job }} has an even number of voters, which tolerates no more failures than one voter fewer."
-          fix: "Add a voter, or make one a learner with 'atlasctl members demote'. With openCluster, start one more process with a directory."
-          page: examples/atlas-kv/docs/run-in-production.md#how-many-nodes
+          fix: "Add a voter, or make one a learner with 'helios-raft members demote' (Atlas KV: 'atlasctl members demote'). With openCluster, start one more process with a directory."
+          page: docs/how-to/run-in-production.md#machines-and-sites
 
       - alert: RaftDiverged
         expr: raft_diverged == 1
         labels: { severity: critical }
         annotations:
           summary: "Members of {{ $labels.job }} have different states after the same entries: clients read different answers."
-          fix: "'diagnose' (Atlas KV: 'atlasctl doctor') names them. Keep a copy of each member's data, then follow the page to replace the members that differ."
+          fix: "Keep a copy of each member's data, and restart nothing: a restart can destroy the right state. 'helios-raft status' (Atlas KV: 'atlasctl doctor') names the members, and the page has the steps."
           page: docs/reference/state-machine.md#detect-divergence
 
       - alert: RaftSnapshotsFail
@@ -147,8 +173,16 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The last snapshot of {{ $labels.node }} failed: its log keeps growing until one succeeds."
-          fix: "'diagnose' (Atlas KV: 'atlasctl doctor') and the log line 'Snapshot failed' give the reason. Fix it, then take a snapshot or a backup on that node."
+          fix: "'helios-raft status' (Atlas KV: 'atlasctl doctor') and the log line 'Snapshot failed' give the reason. Fix it, then take a snapshot or a backup on that node."
           page: docs/how-to/find-what-is-wrong.md#snapshots-fail
+
+      - alert: RaftSessionTableNearlyFull
+        expr: max by (job) (raft_session_table_used_ratio) >= 0.8
+        labels: { severity: warning }
+        annotations:
+          summary: "The session table of {{ $labels.job }} is {{ humanizePercentage $value }} full: at 100 % new sessions and writes through sessions are refused."
+          fix: "Give new sessions a shorter ttlMs or smaller results. Close a session only if it isn't an idempotency key, which a retry would then run again."
+          page: docs/how-to/exactly-once-clients.md#limits-and-costs
 
       - alert: RaftBudgetNearlyFull
         # Caches and done jobs are meant to be full.
