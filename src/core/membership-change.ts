@@ -62,8 +62,9 @@ function applied(
 
 function added(held: Member, asked: Member): Member | string {
   const { id, suffrage } = held
-  if (asked.address !== held.address)
+  if (asked.address !== held.address) {
     return `'${id}' is already a member at ${held.address}: change its address with updateMember, or remove it`
+  }
   if (suffrage === 'voter' && asked.suffrage === 'learner') return `'${id}' is already a voter: demote it`
   return merged(held, asked)
 }

@@ -58,7 +58,15 @@ export const node = [
     types: ['core', 'interfaces', 'node/runtime', 'node/peers'],
   }),
   folder('sessions', {
-    values: ['option-checks.ts', 'node/platform', 'node/rules', 'node/options', 'node/replicated', 'node/calls'],
+    values: [
+      'option-checks.ts',
+      'node/platform',
+      'node/rules',
+      'node/failures',
+      'node/options',
+      'node/replicated',
+      'node/calls',
+    ],
     types: ['core', 'interfaces', 'node/runtime', 'node/proposals'],
   }),
   folder('snapshots', {
@@ -138,7 +146,7 @@ export const node = [
     types: ['interfaces', 'node/recovery', 'node/digests'],
   }),
   folder('diagnosis', {
-    values: [...STATUS_FORMATTING, 'node/space/space-status.ts'],
+    values: [...STATUS_FORMATTING, 'node/failures/advice.ts', 'node/space/space-status.ts'],
     types: ['core', 'node/reporting'],
   }),
   folder('api', {

@@ -1,7 +1,7 @@
 // Findings that require comparing several statuses: members that are down, dialled at the wrong address, unreachable or
 // lagging.
 import type { Member, NodeId } from '../../core/types.js'
-import { KEEP_COPIES_ADVICE } from '../reporting/divergence-text.js'
+import { KEEP_COPIES_ADVICE } from '../failures/advice.js'
 import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../reporting/large-message-text.js'
 import type { PeerStatus } from '../reporting/peer-status.js'
 import type { RaftStatus } from '../reporting/status.js'

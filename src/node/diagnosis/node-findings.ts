@@ -1,8 +1,8 @@
 // Problems of a single node, regardless of who leads: it has failed, its disk is slow or nearly full, its clock is off,
 // its snapshots fail, its session table fills, it has found states that differ, or it belongs to another cluster.
 import { bootstrapIdOf } from '../reporting/deprecated.js'
-import { divergenceText, KEEP_COPIES_ADVICE } from '../reporting/divergence-text.js'
-import { SESSION_LIMIT_ADVICE } from '../reporting/session-limit-text.js'
+import { divergenceText } from '../reporting/divergence-text.js'
+import { KEEP_COPIES_ADVICE, SESSION_LIMIT_ADVICE } from '../failures/advice.js'
 import { RETRY_ADVICE, spaceText } from '../space/space-status.js'
 import { type Evidence, hasNoMembers } from './evidence.js'
 import { duration, type CurrentFinding, finding, hasOtherAddress, formatIds, wrongAddress } from './finding.js'

@@ -3,7 +3,7 @@ import { HistoryConflict, InvariantViolation } from '../../core/assert.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { causesOf } from '../../values.js'
-import { KEEP_COPIES_ADVICE } from '../reporting/divergence-text.js'
+import { KEEP_COPIES_ADVICE } from './advice.js'
 
 /** Advice for a node whose directory can't be trusted. Worded to follow a colon. */
 export const CORRUPTION_ADVICE: string =

@@ -1,10 +1,6 @@
 // The wording for members whose states differ, shared by the log, the status and `diagnose`.
 import type { Divergence } from '../digests/divergence.js'
 
-/** Gives no repair steps: in another order than the manual's, they destroy the right state. */
-export const KEEP_COPIES_ADVICE =
-  "Keep a copy of each member's data, and restart nothing: the majority may be wrong, and a restart can destroy the right state. Follow docs/reference/state-machine.md#detect-divergence"
-
 export function divergenceText({ index, agreedIndex, groups, fields }: Divergence): string {
   const where = fields ? ` in '${fields.join("', '")}'` : ''
   const agreed = agreedIndex === 0 ? '' : `, and agreed at index ${agreedIndex}`

@@ -8,7 +8,7 @@ import type { EndReason } from '../rules/node-rules.js'
 import { CHECK_ADVICE, earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pending-call.js'
 import type { ProposalCall } from '../proposals/proposal-call.js'
 import type { SessionRefusal, SessionReply } from '../replicated/session-table.js'
-import { SESSION_LIMIT_ADVICE } from '../reporting/session-limit-text.js'
+import { SESSION_LIMIT_ADVICE } from '../failures/advice.js'
 
 const PLAIN_ADVICE = new RegExp(`[;:] ${CHECK_ADVICE}`)
 
