@@ -1,6 +1,7 @@
 // `helios-raft status`: a row for each member, and the findings of `diagnose`.
 import type { Member } from '../../core/types.js'
 import { findingsOf } from '../../node/diagnosis/diagnose.js'
+import { isEmpty } from '../../node/diagnosis/evidence.js'
 import { EXIT, parseArguments } from '../command.js'
 import type { Terminal } from '../terminal.js'
 import { CONNECTION_FLAGS, CONNECTION_HELP, connectionOf } from './connection.js'
@@ -48,8 +49,7 @@ function rowsOf({ answers, evidence }: Survey): readonly (readonly (string | num
   const others = answers.filter((answer) => !members.map(answerOf).includes(answer))
   const columnsOf = ({ endpoint, status }: Answer): readonly (string | number)[] => {
     const { role, currentTerm, commitIndex, lastApplied } = status
-    const isEmpty = role === 'follower' && status.configuration.members.length === 0
-    return [isEmpty ? 'empty' : role, currentTerm, commitIndex, lastApplied, endpoint]
+    return [isEmpty(status) ? 'empty' : role, currentTerm, commitIndex, lastApplied, endpoint]
   }
   return [
     ...members.map((member) => {
