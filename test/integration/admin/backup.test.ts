@@ -4,6 +4,7 @@ import { buffer } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { adminHandler } from 'helios-raft/admin'
 import { expect, it } from 'vitest'
+import { has } from '../../support/facilities.js'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { helios, heliosUntil } from '../../unit/cli/helios.js'
@@ -30,7 +31,7 @@ it("backup saves a follower's state with every acknowledged write, and replaces 
   const file = newFile()
   const { stdout } = await served.run('backup', file, '--json')
   expect(JSON.parse(stdout)).toMatchObject({ file, index, member: expect.stringMatching(/[bc]/) })
-  if (process.platform !== 'win32') expect(statSync(file).mode & 0o777).toBe(0o600)
+  if (has('unixModes')) expect(statSync(file).mode & 0o777).toBe(0o600)
 
   writeFileSync(file, 'earlier')
   expect(await served.run('backup', file)).toMatchObject({ code: 1, stderr: expect.stringContaining('add --force') })
