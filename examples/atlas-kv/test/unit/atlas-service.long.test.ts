@@ -48,6 +48,10 @@ it('a server that left standalone mode to join a cluster becomes standalone agai
   })
   try {
     await service.start()
+    // `start` resolves before the first entry is in the log, and an empty log isn't moved aside. A read waits for that
+    // entry, and leaves the server unused.
+    const reader = await RespClient.connect(resp)
+    expect(await reader.call('GET', 'k').finally(() => reader.close())).toBe(null)
     const added = other.addMember({ id: 'node-2', address: `127.0.0.1:${raft}` }).catch(() => {})
     await again
     await other.stop({ transferMs: 0 })
