@@ -1,13 +1,12 @@
-// GET /kv: lists the keys in byte order, with pagination. The data is unordered, so each page scans all keys. The scan
-// runs in chunks over frozen maps, so the node keeps serving in between.
+// GET /kv: lists the keys in byte order, with pagination. Each page is a read of its own, so it shows every write that
+// was acknowledged before it. It is searched in chunks over frozen maps, so the node keeps serving in between.
 import type { Context } from 'hono'
 import { badRequest } from '../admin/http-error.js'
 import type { ByteString } from '../state-machine/byte-string.js'
-import type { KeyPart } from '../state-machine/key-table.js'
-import type { KvEntry } from '../state-machine/stored-value.js'
 import type { HttpAppOptions } from './app-options.js'
 import { keyJson, valueJson } from './kv-json.js'
 import { readOptionsOf } from './kv-request.js'
+import type { CapturedKeys, Item, KeyRange, OrderedKeys } from './ordered-keys.js'
 
 export const LIST_PARAMETERS: readonly string[] = ['prefix', 'after', 'limit']
 
@@ -15,37 +14,20 @@ const DEFAULT_KEYS = 100
 const MAX_KEYS = 1_000
 /** Soft limit on the keys and values in a page. The last item may exceed it. */
 const PAGE_BYTES = 1024 * 1024
-/** Number of keys scanned before offering to yield to other work. */
-const CHUNK_KEYS = 1_000
 
-type Item = readonly [key: ByteString, entry: KvEntry]
-
-interface Wanted {
-  readonly prefix: ByteString
-  /** Only keys after this one; null for all. */
-  readonly after: ByteString | null
-  readonly limit: number
-}
-
-interface Keys {
-  readonly parts: readonly KeyPart[]
-  /** Log time, ms. */
-  readonly now: number
-}
-
-export async function listKeys(c: Context, options: HttpAppOptions): Promise<Response> {
+export async function listKeys(c: Context, options: HttpAppOptions, orderedKeys: OrderedKeys): Promise<Response> {
   const { node, machine, readConsistency, makeRoom } = options
   const { search, searchParams } = new URL(c.req.url)
-  const wanted = listQueryOf(search)
+  const range = listQueryOf(search)
   const read = await node.read(
-    (): Keys => {
+    (): CapturedKeys => {
       const { state } = machine
       return { parts: state.database(0).capture(), now: state.logTime }
     },
     readOptionsOf(searchParams, readConsistency),
   )
-  const found = await firstKeys(read.value, wanted, async () => makeRoom?.(0))
-  const page = pageOf(found, wanted.limit)
+  const found = await orderedKeys.first(read.value, range, async () => makeRoom?.(0))
+  const page = pageOf(found, range.limit)
   const last = page.items.at(-1)
   await makeRoom?.(page.bytes)
   c.header('X-Raft-Index', String(read.index))
@@ -53,38 +35,6 @@ export async function listKeys(c: Context, options: HttpAppOptions): Promise<Res
     keys: page.items.map(([key, entry]) => ({ ...keyJson(key), ...valueJson(entry) })),
     next: last === undefined || page.items.length === found.length ? null : nextPagePath(last[0], search),
   })
-}
-
-/**
- * Returns the first matching keys in order, with more than `limit` if further keys exist.
- * @param pause - awaited between chunks of work
- */
-async function firstKeys({ parts, now }: Keys, wanted: Wanted, pause: () => Promise<void>): Promise<readonly Item[]> {
-  const { prefix, after, limit } = wanted
-  let found: Item[] = []
-  /** Keys after this one are on a later page. */
-  let end: ByteString | null = null
-  let scanned = 0
-  for (const part of parts) {
-    for (const item of part) {
-      const [key, { expireAt }] = item
-      if (expireAt <= now || !key.startsWith(prefix)) continue
-      if ((after === null || key > after) && (end === null || key < end)) found.push(item)
-    }
-    if (found.length > 2 * limit) {
-      found = sorted(found).slice(0, limit + 1)
-      end = found.at(-1)?.[0] ?? null
-    }
-    scanned += part.size
-    if (scanned < CHUNK_KEYS) continue
-    scanned = 0
-    await pause()
-  }
-  return sorted(found)
-}
-
-function sorted(items: readonly Item[]): Item[] {
-  return [...items].sort(([one], [other]) => (one < other ? -1 : 1))
 }
 
 function pageOf(found: readonly Item[], limit: number): { readonly items: readonly Item[]; readonly bytes: number } {
@@ -98,7 +48,7 @@ function pageOf(found: readonly Item[], limit: number): { readonly items: readon
   return { items: found.slice(0, count), bytes }
 }
 
-function listQueryOf(search: string): Wanted {
+function listQueryOf(search: string): KeyRange {
   const given = new Map(rawParameters(search).map(({ name, value }) => [name, value]))
   const limit = given.get('limit') ?? String(DEFAULT_KEYS)
   if (!/^\d{1,4}$/.test(limit) || Number(limit) < 1 || Number(limit) > MAX_KEYS) {

@@ -23,6 +23,7 @@ import {
   valueOf,
   type WriteCondition,
 } from './kv-request.js'
+import { OrderedKeys } from './ordered-keys.js'
 import { BodyBudget, bodyOf } from './request-body.js'
 
 /** A key is the whole rest of the path. Unlike a dot, `[^]` also matches a line break. */
@@ -40,7 +41,8 @@ export function addKvRoutes(app: Hono, options: HttpAppOptions): void {
   const ofPut = allowOnly({ parameters: ['ttl'], conditions: ['If-Match', 'If-None-Match', 'Idempotency-Key'] })
   const ofDelete = allowOnly({ conditions: ['If-Match', 'Idempotency-Key'] })
   const bodies = new BodyBudget()
-  app.get('/kv', ofList, (c) => listKeys(c, options))
+  const orderedKeys = new OrderedKeys()
+  app.get('/kv', ofList, (c) => listKeys(c, options, orderedKeys))
   app.get(KEY_PATH, ofGet, (c) => getKey(c, options))
   app.put(KEY_PATH, ofPut, (c) => bodies.during((take) => putKey(c, options, take)))
   app.delete(KEY_PATH, ofDelete, (c) => deleteKey(c, options))
