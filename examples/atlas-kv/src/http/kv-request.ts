@@ -3,7 +3,7 @@ import type { LogIndex, ReadConsistency, ReadOptions } from 'helios-raft'
 import { copyBytes } from '../state-machine/bytes.js'
 import type { ExpiryTime, SetCommand } from '../state-machine/command.js'
 import type { ByteString } from '../state-machine/byte-string.js'
-import { MAX_EXPIRY_MS } from '../state-machine/command.js'
+import { MAX_EXPIRY_AMOUNT_MS } from '../state-machine/command.js'
 import { isReadConsistency, READ_CONSISTENCY_NAMES } from '../config/read-consistency.js'
 import { parseDuration } from '../config/values.js'
 import { badRequest } from '../admin/http-error.js'
@@ -65,7 +65,7 @@ export function valueOf(
 
 function expiryOf(ttl: unknown): ExpiryTime {
   const inMs = typeof ttl === 'string' ? parseDuration(ttl) : null
-  if (inMs !== null && inMs >= 1 && inMs <= MAX_EXPIRY_MS / 2) return { inMs }
+  if (inMs !== null && inMs >= 1) return { inMs: Math.min(inMs, MAX_EXPIRY_AMOUNT_MS) }
   throw badRequest(`"ttl" is ${JSON.stringify(ttl)}, but a duration like "500ms" or "5m" is needed`)
 }
 

@@ -21,7 +21,8 @@ function specOf(command: DataCommand): CommandSpec {
 function stepOf({ name, parse }: DataCommand, args: Arguments, session: Session): Step {
   const { database, host } = session
   const { settings, dataVersion } = host
-  const parsed = parse(args, { database, version: dataVersion.inForce, maxValueBytes: settings.commandBytes })
+  const context = { database, version: dataVersion.inForce, maxValueBytes: settings.commandBytes, isInScript: false }
+  const parsed = parse(args, context)
   if (parsed.type !== 'answered') {
     if (isQuery(parsed)) return readStep(parsed, session, writeValue)
     return writeStep(parsed, session, (writer, result) => writeResult(writer, result, name))

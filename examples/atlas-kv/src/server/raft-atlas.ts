@@ -11,7 +11,7 @@ import { raftState } from '../node/raft-state.js'
 import { listenError, nodeError } from '../node/start-error.js'
 import { type NodeStorage, serverStorage } from '../node/storage.js'
 import { Writer } from '../node/writer.js'
-import type { KvCommand, KvResult } from '../state-machine/command.js'
+import { type KvCommand, type KvResult, MAX_EXPIRY_AMOUNT_MS } from '../state-machine/command.js'
 import { commandSize, kvCommandCodec } from '../state-machine/command-codec.js'
 import { KvStateMachine } from '../state-machine/kv-state-machine.js'
 import { kvResultCodec } from '../state-machine/result-codec.js'
@@ -237,7 +237,7 @@ export class RaftAtlas {
 
   /**
    * Sets a key, on any node. Resolves when the write is durable on a majority.
-   * @param ttlMs - time to live; if omitted, the key never expires
+   * @param ttlMs - time to live, cut to about 71,000 years; if omitted, the key never expires
    * @throws RaftError, whose `outcome` indicates whether the value may have been set anyway
    */
   async set(key: string, value: string | Uint8Array, { ttlMs }: { readonly ttlMs?: number } = {}): Promise<void> {
@@ -245,7 +245,7 @@ export class RaftAtlas {
       throw new RangeError(`ttlMs is ${String(ttlMs)}: use whole milliseconds above 0`)
     }
     const bytes = typeof value === 'string' ? Buffer.from(value) : value
-    const expiry = ttlMs === undefined ? null : { inMs: ttlMs }
+    const expiry = ttlMs === undefined ? null : { inMs: Math.min(ttlMs, MAX_EXPIRY_AMOUNT_MS) }
     await this.#write({
       type: 'set',
       key: keyOf(key),

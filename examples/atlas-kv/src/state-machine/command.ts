@@ -273,6 +273,8 @@ export interface OnceResult {
 
 /** Upper bound on expiry times, about 142,000 years. It keeps the sum of two of them a safe integer. */
 export const MAX_EXPIRY_MS = 2 ** 52
+/** The most distant time that a command may give, so that adding log time can't exceed MAX_EXPIRY_MS. */
+export const MAX_EXPIRY_AMOUNT_MS: number = MAX_EXPIRY_MS / 2
 
 export interface KvFailed {
   readonly failure: KvFailure

@@ -115,7 +115,7 @@ class ScriptCommands {
   #run({ name, parse }: DataCommand, args: Arguments): ScriptReply {
     const { maxValueBytes } = this.#command
     const { state, number } = this.#context
-    const parsed = parse(args, { database: number, version: VERSION, maxValueBytes })
+    const parsed = parse(args, { database: number, version: VERSION, maxValueBytes, isInScript: true })
     // Look up the database again, because FLUSHDB replaces the object.
     const context = { ...this.#context, database: state.database(number) }
     const result = this.#finish(this.#execute(parsed.type === 'answered' ? parsed.command : parsed, context))

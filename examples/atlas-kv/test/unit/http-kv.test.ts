@@ -113,6 +113,11 @@ describe('PUT with ?ttl=', () => {
     ])
   })
 
+  it('a ttl of Number.MAX_SAFE_INTEGER ms is cut to the most distant expiry that the log takes', async () => {
+    expect(await statusOf('PUT', `/kv/a?ttl=${Number.MAX_SAFE_INTEGER}ms`, {}, '{"value":"1"}')).toBe(201)
+    expect((await send('GET', '/kv/a')).json.expiresAt).toBe(new Date(1_000_000 + 2 ** 51).toISOString())
+  })
+
   it.each(['ttl=', 'ttl=soon', 'ttl=0s', 'ttl=1m&ttl=5m', 'TTL=5m'])('PUT with ?%s returns 400', async (query) => {
     expect(await statusOf('PUT', `/kv/a?${query}`, {}, '{"value":"1"}')).toBe(400)
     expect(node.calls).toEqual([])

@@ -41,6 +41,12 @@ describe('RaftAtlas', () => {
     expect(await second.get('größe')).toBeNull()
   })
 
+  it('RaftAtlas.set accepts a ttlMs of Number.MAX_SAFE_INTEGER', { tags: 'slow' }, async () => {
+    const atlas = await createStandalone()
+    await atlas.set('k', 'v', { ttlMs: Number.MAX_SAFE_INTEGER })
+    expect(await atlas.get('k')).toBe('v')
+  })
+
   it('each of three RaftAtlas nodes can write and read, including one that first ran standalone', {
     tags: 'slow',
   }, async () => {

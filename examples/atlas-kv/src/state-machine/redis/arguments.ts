@@ -1,9 +1,7 @@
 // Parses command arguments: keys, options, and integers with Redis's strictness. Errors are thrown as CommandError with
 // Redis's exact text. Nothing here accesses the data.
 import { byteString } from '../bytes.js'
-import type { ExpiryTime } from '../command.js'
 import type { ByteString } from '../byte-string.js'
-import { MAX_EXPIRY_MS } from '../command.js'
 import { parseInteger } from '../integer.js'
 import { DATABASES } from '../kv-state.js'
 
@@ -75,15 +73,4 @@ export function wrongArity(name: string): CommandError {
 
 export function invalidExpiry(name: string): CommandError {
   return new CommandError(`ERR invalid expire time in '${name}' command`)
-}
-
-/**
- * Converts the amount of an EX, PX, EXAT or PXAT option to an expiry time.
- * @param unitMs - 1000 for seconds, 1 for milliseconds
- */
-export function expiryTime(amount: bigint, unitMs: 1 | 1000, absolute: boolean, name: string): ExpiryTime {
-  const ms = amount * BigInt(unitMs)
-  // Allow only half of the limit, so that adding log time can't exceed it.
-  if (ms > BigInt(MAX_EXPIRY_MS / 2) || ms < -BigInt(MAX_EXPIRY_MS / 2)) throw invalidExpiry(name)
-  return absolute ? { atMs: Number(ms) } : { inMs: Number(ms) }
 }

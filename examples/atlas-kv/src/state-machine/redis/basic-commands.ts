@@ -4,7 +4,6 @@ import type { SetCommand, SetCondition, SetExpiry, PlainCommand } from '../comma
 import type { Arguments } from './arguments.js'
 import {
   CommandError,
-  expiryTime,
   integerAt,
   invalidExpiry,
   keyAt,
@@ -14,7 +13,8 @@ import {
   valueAt,
   wordAt,
 } from './arguments.js'
-import { type DataCommand, read, write } from './data-command.js'
+import { type DataCommand, type ParseContext, read, write } from './data-command.js'
+import { expiryTime, syntaxOfOption } from './expiry-time.js'
 
 const INT64_MIN = -(2n ** 63n)
 
@@ -54,7 +54,7 @@ function increment(args: Arguments, by: bigint): PlainCommand {
  * Parses SET. As in Redis, an option may be repeated and the last occurrence wins, but different options of the same
  * kind are mutually exclusive.
  */
-function parseSet(args: Arguments): SetCommand {
+function parseSet(args: Arguments, context: ParseContext): SetCommand {
   let condition: SetCondition = 'always'
   let returnPrevious = false
   let expiryWord = ''
@@ -76,7 +76,7 @@ function parseSet(args: Arguments): SetCommand {
       throw new CommandError(SYNTAX_ERROR)
     }
   }
-  const expiry = expiryWord === 'KEEPTTL' ? 'keep' : expiryWord === '' ? null : setExpiry(args, timeAt)
+  const expiry = expiryWord === 'KEEPTTL' ? 'keep' : expiryWord === '' ? null : setExpiry(args, timeAt, context)
   return { type: 'set', key: keyAt(args, 1), value: valueAt(args, 2), condition, expiry, returnPrevious }
 }
 
@@ -86,11 +86,11 @@ const EXPIRY_WORDS = new Set(['EX', 'PX', 'EXAT', 'PXAT'])
  * Parses the expiry option of SET.
  * @param at - position of the amount; the option that gives its unit precedes it
  */
-function setExpiry(args: Arguments, at: number): SetExpiry {
+function setExpiry(args: Arguments, at: number, context: ParseContext): SetExpiry {
   const word = wordAt(args, at - 1)
   const amount = integerAt(args, at)
   if (amount <= 0n) throw invalidExpiry('set')
-  return expiryTime(amount, word.startsWith('P') ? 1 : 1000, word.endsWith('AT'), 'set')
+  return expiryTime(amount, syntaxOfOption(word, { name: 'set' }), context)
 }
 
 function parseFlush(args: Arguments): PlainCommand {

@@ -25,6 +25,8 @@ export interface ParseContext {
   readonly version: number
   /** Maximum length of a value produced by APPEND. */
   readonly maxValueBytes: number
+  /** Whether a script calls the command. Parsing is then a replicated rule, because it runs in `apply`. */
+  readonly isInScript: boolean
 }
 
 /** A command with a function that maps its raw result to Redis's reply, for commands where the two differ. */

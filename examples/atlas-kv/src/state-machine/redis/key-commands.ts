@@ -2,18 +2,9 @@
 import type { ExpireCondition, PlainCommand } from '../command.js'
 import type { ExpiryForm, KvQuery } from '../queries.js'
 import type { Arguments } from './arguments.js'
-import {
-  argument,
-  CommandError,
-  databaseAt,
-  expiryTime,
-  integerAt,
-  keyAt,
-  keysFrom,
-  SYNTAX_ERROR,
-  wordAt,
-} from './arguments.js'
+import { argument, CommandError, databaseAt, integerAt, keyAt, keysFrom, SYNTAX_ERROR, wordAt } from './arguments.js'
 import { type DataCommand, type ParseContext, read, write } from './data-command.js'
+import { type ExpirySyntax, expiryTime } from './expiry-time.js'
 
 /** Maximum keys in one SCAN reply, to keep the turn short; COUNT is only a hint. */
 const MAX_SCAN = 10_000
@@ -22,10 +13,10 @@ const HASHES = 2 ** 32
 const NO_KEY = '[]'
 
 export const KEY_COMMANDS: readonly DataCommand[] = [
-  write('expire', -3, [1, 1, 1], ['fast'], (args) => parseExpire(args, 'expire', 1000, false)),
-  write('pexpire', -3, [1, 1, 1], ['fast'], (args) => parseExpire(args, 'pexpire', 1, false)),
-  write('expireat', -3, [1, 1, 1], ['fast'], (args) => parseExpire(args, 'expireat', 1000, true)),
-  write('pexpireat', -3, [1, 1, 1], ['fast'], (args) => parseExpire(args, 'pexpireat', 1, true)),
+  expire({ name: 'expire', unitMs: 1000, isAbsolute: false }),
+  expire({ name: 'pexpire', unitMs: 1, isAbsolute: false }),
+  expire({ name: 'expireat', unitMs: 1000, isAbsolute: true }),
+  expire({ name: 'pexpireat', unitMs: 1, isAbsolute: true }),
   write('persist', 2, [1, 1, 1], ['fast'], (args) => ({ type: 'persist', key: keyAt(args, 1) })),
   time('ttl', 'secondsLeft'),
   time('pttl', 'msLeft'),
@@ -45,6 +36,10 @@ export const KEY_COMMANDS: readonly DataCommand[] = [
   write('copy', -3, [1, 2, 1], ['denyoom'], parseCopy),
 ]
 
+function expire(syntax: ExpirySyntax): DataCommand {
+  return write(syntax.name, -3, [1, 1, 1], ['fast'], (args, context) => parseExpire(args, syntax, context))
+}
+
 function time(name: string, as: ExpiryForm): DataCommand {
   return read(name, 2, [1, 1, 1], ['fast'], (args) => ({ type: 'expiry', key: keyAt(args, 1), as }))
 }
@@ -53,7 +48,7 @@ function rename(args: Arguments, replace: boolean): PlainCommand {
   return { type: 'rename', key: keyAt(args, 1), to: keyAt(args, 2), replace }
 }
 
-function parseExpire(args: Arguments, name: string, unitMs: 1 | 1000, absolute: boolean): PlainCommand {
+function parseExpire(args: Arguments, syntax: ExpirySyntax, context: ParseContext): PlainCommand {
   const words = new Set<string>()
   for (let at = 3; at < args.length; at++) {
     const word = wordAt(args, at)
@@ -68,7 +63,7 @@ function parseExpire(args: Arguments, name: string, unitMs: 1 | 1000, absolute: 
   if (words.has('GT') && words.has('LT')) {
     throw new CommandError('ERR GT and LT options at the same time are not compatible')
   }
-  const time = expiryTime(integerAt(args, 2), unitMs, absolute, name)
+  const time = expiryTime(integerAt(args, 2), syntax, context)
   return { type: 'expire', key: keyAt(args, 1), time, condition: expireCondition(words) }
 }
 

@@ -1,19 +1,10 @@
 // String commands other than GET, SET, MGET, MSET and the integer counters.
 import { isDecimal } from '../decimal.js'
-import type { SetCommand, PlainCommand } from '../command.js'
+import type { ExpiryTime, SetCommand, PlainCommand } from '../command.js'
 import type { Arguments } from './arguments.js'
-import {
-  CommandError,
-  expiryTime,
-  integerAt,
-  invalidExpiry,
-  keyAt,
-  pairsFrom,
-  SYNTAX_ERROR,
-  valueAt,
-  wordAt,
-} from './arguments.js'
-import { type MappedCommand, type DataCommand, read, write } from './data-command.js'
+import { CommandError, integerAt, invalidExpiry, keyAt, pairsFrom, SYNTAX_ERROR, valueAt, wordAt } from './arguments.js'
+import { type MappedCommand, type DataCommand, type ParseContext, read, write } from './data-command.js'
+import { expiryTime, syntaxOfOption } from './expiry-time.js'
 
 export const STRING_COMMANDS: readonly DataCommand[] = [
   write('setnx', 3, [1, 1, 1], ['denyoom', 'fast'], (args) => ({
@@ -21,8 +12,8 @@ export const STRING_COMMANDS: readonly DataCommand[] = [
     command: plainSet(args, 2, { condition: 'absent' }),
     answer: (result) => (result === null ? 0 : 1),
   })),
-  write('setex', 4, [1, 1, 1], ['denyoom'], (args) => timedSet(args, 'setex', 1000)),
-  write('psetex', 4, [1, 1, 1], ['denyoom'], (args) => timedSet(args, 'psetex', 1)),
+  timedSet('setex', 1000),
+  timedSet('psetex', 1),
   write('getset', 3, [1, 1, 1], ['denyoom', 'fast'], (args) => plainSet(args, 2, { returnPrevious: true })),
   write('getdel', 2, [1, 1, 1], ['fast'], (args) => ({ type: 'take', key: keyAt(args, 1) })),
   write('getex', -2, [1, 1, 1], ['fast'], getex),
@@ -54,17 +45,19 @@ function plainSet(args: Arguments, at: number, changes: Partial<SetCommand>): Se
   }
 }
 
-function timedSet(args: Arguments, name: string, unitMs: 1 | 1000): PlainCommand {
-  const amount = integerAt(args, 2)
-  if (amount <= 0n) throw invalidExpiry(name)
-  return plainSet(args, 3, { expiry: expiryTime(amount, unitMs, false, name) })
+function timedSet(name: string, unitMs: 1 | 1000): DataCommand {
+  return write(name, 4, [1, 1, 1], ['denyoom'], (args, context) => {
+    const amount = integerAt(args, 2)
+    if (amount <= 0n) throw invalidExpiry(name)
+    return plainSet(args, 3, { expiry: expiryTime(amount, { name, unitMs, isAbsolute: false }, context) })
+  })
 }
 
 /**
  * Parses GETEX, which is a plain read without an option. As in Redis, an option may be repeated and the last occurrence
  * wins, and an invalid expiry is not an error if the key doesn't exist.
  */
-function getex(args: Arguments): PlainCommand | MappedCommand {
+function getex(args: Arguments, context: ParseContext): PlainCommand | MappedCommand {
   const key = keyAt(args, 1)
   const option = wordAt(args, 2)
   const isTime = ['EX', 'PX', 'EXAT', 'PXAT'].includes(option)
@@ -76,7 +69,7 @@ function getex(args: Arguments): PlainCommand | MappedCommand {
     }
   }
   try {
-    return { type: 'renew', key, expiry: isTime ? timeOf(args, option) : null }
+    return { type: 'renew', key, expiry: isTime ? timeOf(args, option, context) : null }
   } catch (error) {
     if (!(error instanceof InvalidExpiryError)) throw error
     const answer: MappedCommand['answer'] = (value) => (value === null ? null : { error: error.message })
@@ -87,11 +80,11 @@ function getex(args: Arguments): PlainCommand | MappedCommand {
 /** An invalid expiry, which is only reported if the key exists. */
 class InvalidExpiryError extends CommandError {}
 
-function timeOf(args: Arguments, option: string): ReturnType<typeof expiryTime> {
+function timeOf(args: Arguments, option: string, context: ParseContext): ExpiryTime {
   try {
     const amount = integerAt(args, args.length - 1)
     if (amount <= 0n) throw invalidExpiry('getex')
-    return expiryTime(amount, option.startsWith('P') ? 1 : 1000, option.endsWith('AT'), 'getex')
+    return expiryTime(amount, syntaxOfOption(option, { name: 'getex' }), context)
   } catch (error) {
     throw error instanceof CommandError ? new InvalidExpiryError(error.message) : error
   }
