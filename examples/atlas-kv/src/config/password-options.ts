@@ -29,7 +29,7 @@ export const PASSWORD_SETTINGS: readonly Setting[] = [
   setting(USERS_FILE, 'FILE', 'lines "name right password", right: read, write or admin; reloaded when it changes'),
 ].map(inSecurity)
 
-/** A longer password would not fit in an inline AUTH command. */
+/** Short enough for an HTTP header, and for an argument of a client that hasn't logged in. */
 const MAX_PASSWORD_BYTES = 2_048
 
 /** Validates and returns the password sources. Throws UsageError. */

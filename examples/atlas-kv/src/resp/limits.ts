@@ -6,8 +6,8 @@
  * the connection stays open. This is the default for components that are given no limit; a server uses --max-value.
  */
 export const COMMAND_BYTES: number = 1024 * 1024
-/** Maximum size of an inline command, in bytes. A larger one is a protocol error. */
-export const INLINE_BYTES: number = 4 * 1024
+/** Maximum size of an inline command, without its line ending, in bytes. As in Redis, a larger one is a protocol error. */
+export const INLINE_BYTES: number = 64 * 1024
 /** The overhead counted for each argument, because even a short one takes memory and time. */
 export const ARGUMENT_COST = 32
 /**

@@ -330,10 +330,11 @@ export class RespParser {
   #inline(): Buffer[] | RefusedCommand | 'more' | 'again' {
     if (this.#input[this.#at] === HANDSHAKE_RECORD) throw new ProtocolError('this port takes no TLS', 'tlsToResp')
     const end = this.#input.indexOf(LF, this.#at)
-    const length = (end < 0 ? this.#input.length : end) - this.#at
-    if (length > this.#limits.inlineBytes) throw new ProtocolError('too big inline request')
+    const received = end < 0 ? this.#input.length : end
+    const lineEnd = received > this.#at && this.#input[received - 1] === CR ? received - 1 : received
+    if (lineEnd - this.#at > this.#limits.inlineBytes) throw new ProtocolError('too big inline request')
     if (end < 0) return 'more'
-    const line = this.#input.subarray(this.#at, this.#input[end - 1] === CR && end > this.#at ? end - 1 : end)
+    const line = this.#input.subarray(this.#at, lineEnd)
     this.#at = end + 1
     const refusal = this.#limits.refusalOf?.(firstWord(line)) ?? null
     if (refusal !== null) return new RefusedCommand(refusal)

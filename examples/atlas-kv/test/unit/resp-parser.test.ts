@@ -95,7 +95,7 @@ describe('RespParser', () => {
       ),
     )
     expect(passedOver).toBeGreaterThan(0)
-    expect(() => read(`SET a\r\nSET ${'b'.repeat(5_000)}\r\n`, 0, 9_000)).toThrow('too big inline request')
+    expect(() => read(`SET a\r\nSET ${'b'.repeat(70_000)}\r\n`, 0, 90_000)).toThrow('too big inline request')
   })
 
   it('RespParser skips empty commands', () => {
@@ -154,6 +154,17 @@ describe('RespParser', () => {
     expect(() => parse('*1\r\n$536870913\r\n')).toThrow(new ProtocolError('invalid bulk length'))
     expect(parse('aaaaaaaa\n', { inlineBytes: 8 })).toHaveLength(1)
     expect(() => parse('aaaaaaaaa', { inlineBytes: 8 })).toThrow('too big inline request')
+  })
+
+  it.each(['\n', '\r\n'])('RespParser accepts inline commands of up to 64 KiB that end with %j', (ending) => {
+    const valueOf = (lineBytes: number): string => 'x'.repeat(lineBytes - 'SET k '.length)
+    for (const lineBytes of [65_535, 65_536]) {
+      const stream = Buffer.from(`SET k ${valueOf(lineBytes)}${ending}`)
+      const expected = [['SET', 'k', valueOf(lineBytes)]]
+      expect(parseAll([stream])).toEqual(expected)
+      expect(parseAll([stream.subarray(0, -1), stream.subarray(-1)])).toEqual(expected)
+    }
+    expect(() => parse(`SET k ${valueOf(65_537)}${ending}`)).toThrow('too big inline request')
   })
 
   it('RespParser re-reads its limits at the start of each command', () => {
