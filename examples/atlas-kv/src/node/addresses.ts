@@ -2,6 +2,9 @@
 // addresses to its member metadata, so any node can report the leader's address without having it configured.
 import type { Member } from 'helios-raft'
 
+/** `host:port`, without the characters that end a line or a field of CLUSTER NODES, or that control a terminal. */
+const ENDPOINT = /^[^\s\p{C},@]*:\d{1,5}$/u
+
 /** Each address is `host:port`, or empty if that server is disabled or its address is not known yet. */
 export interface NodeAddresses {
   readonly resp: string
@@ -20,10 +23,13 @@ export interface Endpoint {
   readonly port: number
 }
 
-/** Returns a member's RESP endpoint, or null if it is not known yet. */
+/**
+ * Returns a member's RESP endpoint, or null if it is not known yet. Metadata may hold any text, and replies carry an
+ * endpoint unescaped, so anything but `host:port` counts as unknown.
+ */
 export function endpointOf(member: Pick<Member, 'metadata'> | null | undefined): Endpoint | null {
   const { resp } = addressesOf(member)
-  return resp.includes(':') ? parseEndpoint(resp) : null
+  return ENDPOINT.test(resp) ? parseEndpoint(resp) : null
 }
 
 /** Parses `host:port` or `[IPv6]:port`. */

@@ -6,6 +6,7 @@ import { isRaftError } from 'helios-raft'
 import { oneField } from '../log/one-line.js'
 import { HttpError } from '../admin/http-error.js'
 import { type DataLimits, limitsOf, NO_LIMITS } from '../node/data-capacity.js'
+import { utf8ByteString } from '../state-machine/bytes.js'
 import type { Arguments } from './arguments.js'
 import { argument, CommandError, SYNTAX_ERROR, unknownSubcommand, wordAt, wrongArity } from './arguments.js'
 import type { CommandSpec, Needs } from './command-spec.js'
@@ -205,7 +206,8 @@ function consistency(args: Arguments, host: RespHost, session: Session): Step {
   }
   const level = textAt(args, 2).toLowerCase()
   if (!isReadConsistency(level)) {
-    throw new CommandError(`ERR unknown consistency '${level.slice(0, 128)}': use ${READ_CONSISTENCY_NAMES}`)
+    const shown = utf8ByteString(level.slice(0, 128))
+    throw new CommandError(`ERR unknown consistency '${shown}': use ${READ_CONSISTENCY_NAMES}`)
   }
   return changeStep((writer) => {
     session.readConsistency = level
@@ -265,7 +267,7 @@ function call<T>(
  */
 function errorLine(error: unknown): string {
   if (error instanceof HttpError) {
-    return error.outcome === 'unknown' ? `UNKNOWN ${error.message}` : `ERR ${error.message}`
+    return `${error.outcome === 'unknown' ? 'UNKNOWN' : 'ERR'} ${utf8ByteString(error.message)}`
   }
   if (!isRaftError(error)) return raftErrorLine(error)
   if (error.outcome === 'unknown') return raftErrorLine(error)
@@ -280,7 +282,7 @@ function errorLine(error: unknown): string {
     case 'RAFT_OVERLOADED':
       return raftErrorLine(error)
     default:
-      return `ERR ${error.message}`
+      return `ERR ${utf8ByteString(error.message)}`
   }
 }
 

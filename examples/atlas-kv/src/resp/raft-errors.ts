@@ -4,6 +4,7 @@
 import type { RaftError } from 'helios-raft'
 import { isRaftError } from 'helios-raft'
 import { toAtlasDiskAdvice } from '../log/disk-advice.js'
+import { utf8ByteString } from '../state-machine/bytes.js'
 
 /** Same error text as Redis. */
 export const NO_MEMORY = "OOM command not allowed when used memory > 'maxmemory'."
@@ -37,7 +38,7 @@ function rejectedLine(error: RaftError): string {
     case 'RAFT_OVERLOADED':
       return BUSY
     case 'RAFT_NO_SPACE':
-      return `OOM the disks are nearly full; not applied: ${toAtlasDiskAdvice(error.message)}`
+      return `OOM the disks are nearly full; not applied: ${utf8ByteString(toAtlasDiskAdvice(error.message))}`
     case 'RAFT_STOPPED':
       return 'CLUSTERDOWN this node is shutting down; not applied'
     case 'RAFT_TOO_LARGE':

@@ -1,8 +1,9 @@
 // Encodes replies in RESP2 or RESP3, whichever the connection has negotiated. Replies are buffered, so that a pipeline
 // is answered with one socket write. The buffer is a byte string: most replies are short, and concatenating a few
 // strings is cheaper than allocating a buffer for each.
+import { isUtf8 } from 'node:buffer'
 import { oneLine } from '../log/one-line.js'
-import { byteString } from '../state-machine/bytes.js'
+import { byteString, utf8ByteString } from '../state-machine/bytes.js'
 import type { ByteString } from '../state-machine/byte-string.js'
 
 export class ReplyWriter {
@@ -32,7 +33,7 @@ export class ReplyWriter {
     this.#add('+OK\r\n')
   }
 
-  simple(text: string): void {
+  simple(text: ByteString): void {
     this.#add(`+${framed(text)}\r\n`)
   }
 
@@ -40,7 +41,7 @@ export class ReplyWriter {
    * Writes an error reply.
    * @param count - number of consecutive commands that get this error
    */
-  error(text: string, count = 1): void {
+  error(text: ByteString, count = 1): void {
     this.#onError?.(text, count)
     this.#add(`-${framed(text)}\r\n`.repeat(count))
   }
@@ -60,7 +61,7 @@ export class ReplyWriter {
 
   /** Writes human-readable text, as a verbatim string in RESP3. */
   verbatim(text: string): void {
-    this.formatted({ format: 'txt', text: byteString(Buffer.from(text)) })
+    this.formatted({ format: 'txt', text: utf8ByteString(text) })
   }
 
   /** Writes a verbatim string with the given format. Only the first three letters of the format are used. */
@@ -116,6 +117,10 @@ export class ReplyWriter {
  * Replaces characters that would break the framing: CR and LF, as Redis does, and characters above latin1, whose low
  * byte may equal CR or LF. Other control characters are escaped.
  */
-function framed(text: string): ByteString {
-  return oneLine(text.replace(/[\r\n\u0100-\uffff]/g, ' '))
+function framed(text: ByteString): ByteString {
+  if (!/[^ -~]/.test(text)) return text
+  const line = text.replace(/[\r\n\u0100-\uffff]/g, ' ')
+  const bytes = Buffer.from(line, 'latin1')
+  // In UTF-8, the bytes 0x80 to 0x9F are parts of ordinary characters, not controls.
+  return isUtf8(bytes) ? utf8ByteString(oneLine(bytes.toString())) : oneLine(line)
 }

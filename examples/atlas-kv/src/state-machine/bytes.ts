@@ -17,6 +17,11 @@ export function byteString(bytes: Uint8Array, start = 0, end: number = bytes.len
   return latin1Slice.call(bytes, start, end)
 }
 
+/** Encodes text as UTF-8, with one character per byte. */
+export function utf8ByteString(text: string): string {
+  return byteString(Buffer.from(text))
+}
+
 /** Converts a byte string to a newly allocated array. */
 export function bytesOf(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length)

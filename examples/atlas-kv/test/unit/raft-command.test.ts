@@ -1,6 +1,8 @@
 // RAFT and its subcommands, BGSAVE and LASTSAVE, and INFO while the membership changes.
 import { RaftError } from 'helios-raft'
 import { beforeEach, describe, expect, it } from 'vitest'
+import { HttpError } from '../../src/admin/http-error.js'
+import { utf8ByteString } from '../../src/state-machine/bytes.js'
 import { CommandRunner, STATUS } from './resp-commands.js'
 import { SingleNode } from './single-node.js'
 
@@ -11,6 +13,17 @@ describe('RAFT', () => {
   beforeEach(() => {
     node = new SingleNode()
     runner = new CommandRunner(STATUS, node.admin)
+  })
+
+  it('the errors of RAFT commands quote non-ASCII text as UTF-8', async () => {
+    const text = 'größe-节点'
+    const bytes = utf8ByteString(text)
+    const errors = [new RaftError('RAFT_INVALID_CONFIGURATION', text), new HttpError(400, 'BAD_REQUEST', text)]
+    for (const error of errors) {
+      node.adminErrors.push(error)
+      expect(await runner.ask('RAFT', 'SNAPSHOT')).toBe(`-ERR ${bytes}\r\n`)
+    }
+    expect(await runner.ask('RAFT', 'CONSISTENCY', bytes)).toContain(`unknown consistency '${bytes}'`)
   })
 
   it('RAFT ADD, PROMOTE, DEMOTE, REMOVE, UPDATE, TRANSFER and SNAPSHOT call the matching admin operation', async () => {

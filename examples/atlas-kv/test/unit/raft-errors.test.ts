@@ -13,4 +13,9 @@ describe('raftErrorLine', () => {
   ] as const)("the Raft error %s is sent to Redis clients as '%s'", (code, line) => {
     expect(raftErrorLine(new RaftError(code, 'why'))).toBe(line)
   })
+
+  it('a path in the error about full disks is sent as UTF-8', () => {
+    const line = raftErrorLine(new RaftError('RAFT_NO_SPACE', '/srv/数据'))
+    expect(Buffer.from(line, 'latin1').toString()).toMatch(/: \/srv\/数据$/)
+  })
 })

@@ -1,5 +1,6 @@
 // Compares script replies with a real redis-server, byte for byte. If none is installed, the test is skipped and says so.
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import { utf8ByteString } from '../../src/state-machine/bytes.js'
 import { type RedisConnection, RedisServer } from '../clients/src/differences/redis-server.js'
 import { SCRIPTS, SCRIPTS_OF_X86 } from '../clients/src/differences/scripts.js'
 import { has } from '../../../../test/support/facilities.js'
@@ -42,6 +43,9 @@ describe.runIf(has('redisServer'))('scripts against redis-server', () => {
     ['numbers lose their fractions', 'return {3.99, -3.99, 1e30, 0/0, 2^53}'],
     ['a status', "return {ok = 'fine'}"],
     ['an error', "return {err = 'ERR not today'}"],
+    ['a status in UTF-8', utf8ByteString("return redis.status_reply('Größe über 5 € 🙂')")],
+    ['an error in UTF-8', utf8ByteString("return redis.error_reply('ERR it’s locked: 库存不足')")],
+    ['a raised error in UTF-8', utf8ByteString("error('нет на складе')")],
     ['an error without a code', "return redis.error_reply('single')"],
     ['nothing', 'return'],
     ['a function', 'return function() end'],

@@ -6,6 +6,7 @@ import { encodeConfiguration } from 'helios-raft/core'
 import { afterEach, describe, expect, it } from 'vitest'
 import { resolveAtlasctlOptions } from '../../src/config/atlasctl-options.js'
 import type { OperatorCommand } from '../../src/config/operator-options.js'
+import { utf8ByteString } from '../../src/state-machine/bytes.js'
 import { entryLine } from '../../src/tools/entry-line.js'
 import { runOperatorCommand } from '../../src/tools/operator.js'
 import { CommandRunner, STATUS } from './resp-commands.js'
@@ -43,6 +44,31 @@ describe('untrusted text', () => {
   it('control characters from a client are escaped in RESP errors', () => {
     expect(new CommandRunner().send('nonsense', '\u001b[2J\u009b')).toContain('\\u001b[2J\\u009b')
   })
+
+  it('UTF-8 in error and status replies stays as it is, except for its control characters', () => {
+    const text = utf8ByteString('Größe 库存 it’s \u001b\u009b\u202e\n.')
+    const shown = utf8ByteString('Größe 库存 it’s \\u001b\\u009b\\u202e .')
+    const runner = new CommandRunner()
+    expect(runner.send('EVAL', 'return {ok = ARGV[1]}', '0', text)).toBe(`+${shown}\r\n`)
+    expect(runner.send('EVAL', 'return {err = ARGV[1]}', '0', text)).toBe(`-${shown}\r\n`)
+    expect(runner.send('nonsense', text)).toContain(shown)
+  })
+
+  it.each(['h\nforged:1', 'h\r:1', 'h:1\n', 'h forged:1', 'h,forged:1', 'h\u001b:1', 'h\u2028:1', 'h:port'])(
+    'a member whose metadata has the client address %j counts as having none in CLUSTER replies and ROLE',
+    async (resp) => {
+      const repliesWith = (address: string): Promise<string[]> => {
+        const [self, other] = STATUS.configuration.members
+        const leader = { ...other, metadata: { resp: address } }
+        const members = [{ ...self, metadata: { resp: '127.0.0.1:6379' } }, leader]
+        const status = { ...STATUS, role: 'follower', leader, configuration: { members, votersOutgoing: [] } }
+        const commands = ['CLUSTER NODES', 'CLUSTER SLOTS', 'CLUSTER SHARDS', 'ROLE', 'INFO replication']
+        return Promise.all(commands.map((command) => new CommandRunner(status).ask(...command.split(' '))))
+      }
+      expect(await repliesWith(resp)).toEqual(await repliesWith(''))
+      expect((await repliesWith('[fe80::1%eth0]:1'))[0]).toContain(' fe80::1%eth0:1@7001 master ')
+    },
+  )
 
   it("untrusted text stays on one line in atlasctl's tables", async () => {
     const row = { ...member, change: null, isLeader: true, http: null, resp: FORGED, replication: null, lag: 0 }
