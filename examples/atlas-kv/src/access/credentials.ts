@@ -48,12 +48,11 @@ export async function readCredentials(
   }
   const users = usersFile === null ? null : await readSecretFile(usersFile, USERS_FILE_FLAG)
   const files = [passwords, users].filter((file) => file !== null)
-  const fileEntries = [
-    ...(passwords?.lines ?? []).map(defaultUser),
-    ...(users?.lines ?? []).filter(({ text }) => !text.startsWith('#')).map(userOf),
-  ]
-  const entries =
-    password === null ? fileEntries : [defaultUser({ text: password, where: '--requirepass' }), ...fileEntries]
+  const givenLines = password === null ? [] : [{ text: password, where: '--requirepass' }]
+  const passwordLines = passwords?.lines ?? []
+  const userLines = (users?.lines ?? []).filter(({ text }) => !text.startsWith('#'))
+  const fileEntries = [...passwordLines.map(defaultUser), ...userLines.map(userOf)]
+  const entries = [...givenLines.map(defaultUser), ...fileEntries]
   if (password !== null || files.length > 0) validateEntries(entries, files)
   const list = entries.map((entry) => new Credential(entry))
   const comment = passwords?.signingComment ?? null
@@ -65,6 +64,7 @@ export async function readCredentials(
     warnings: [
       ...files.filter(({ isPublic }) => isPublic).map(publicWarning),
       ...(passwords?.warnings ?? []),
+      ...trailingCommentWarnings([...givenLines, ...passwordLines, ...userLines]),
       ...unexpandedWarnings(fileEntries.map(({ password: text, where }) => ({ text, where }))),
     ],
     hasOnlyComments: passwords?.hasOnlyComments ?? false,
@@ -115,6 +115,16 @@ function validateEntries(entries: readonly Entry[], files: readonly SecretFile[]
   }
   if (entries.some(({ right }) => right === 'admin')) return
   throw new StartError(`${where} has no user with the admin right, which the nodes need to call each other: add one`)
+}
+
+/** Only warns, because such a password works, and clients may be using it. */
+function trailingCommentWarnings(lines: readonly SecretLine[]): readonly string[] {
+  return lines
+    .filter(({ text }) => /\s#/.test(text))
+    .map(
+      ({ where }) =>
+        `${where} has a # after a space, which starts no comment but is part of the password: if it is meant as a comment, delete it`,
+    )
 }
 
 function publicWarning({ where }: SecretFile): string {

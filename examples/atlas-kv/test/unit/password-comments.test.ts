@@ -1,9 +1,11 @@
-// Lines of a password file that start with #: which of them log in, sign requests and get a warning.
+// Lines of a password file that have a #: which of them log in, sign requests and get a warning.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { signingKeyOf } from '../../src/access/signing-key.js'
+import { type AtlasOptions, resolveAtlasOptions } from '../../src/config/options.js'
 import { textLogger } from '../../src/log/text-logger.js'
+import { checkConfig } from '../../src/server/check-config.js'
 import { credentialsOf } from '../../src/tools/credentials.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { accessOf } from './access.js'
@@ -79,6 +81,44 @@ it.each([
   expect(await atlasctlLogin(file)).toMatchObject({ password })
   expect(warnings).toEqual([expect.stringContaining(reason)])
   expect(warnings.join()).not.toContain('hunter2')
+})
+
+it.each([
+  ['--requirepass-file', '', 'hunter2 # rotated in May'],
+  ['--users-file', 'ann admin ', 'hunter2 # rotated in May'],
+  ['--users-file', 'ann admin ', 'hunter2\u00a0#rotated'],
+  ['--users-file', 'ann admin ', '# rotated'],
+])(
+  'in %s, the line %j%j keeps its # in the password, and the server and --check-config warn without quoting it',
+  async (flag, start, password) => {
+    const file = fileWith(`other admin secret\n${start}${password}`)
+    const options = resolveAtlasOptions([`${flag}=${file}`, '--check-config'], {}) as AtlasOptions
+    const warnings: string[] = []
+    const logger = textLogger({ level: 'warn', write: (line) => warnings.push(line) })
+    const access = await accessOf(options.passwords, logger)
+    expect(access.check(null, Buffer.from(password))).not.toBeNull()
+    expect(warnings).toHaveLength(1)
+    for (const text of [warnings.join(), await checkConfig(options)]) {
+      expect(text).toMatch(new RegExp(`line 2 of ${flag} .* has a # after a space, .* part of the password`))
+      expect(text).not.toMatch(/hunter2|rotated/)
+    }
+  },
+)
+
+it('a comment after the password in an environment file gets a warning too', async () => {
+  const environment = { ATLAS_REQUIREPASS: 'hunter2 # rotated' }
+  const options = resolveAtlasOptions(['--check-config'], environment) as AtlasOptions
+  expect(await checkConfig(options)).toContain('--requirepass has a # after a space')
+})
+
+it('a # inside a password, or in a line that is a comment, gets no warning', async () => {
+  const usersFile = fileWith('# users # and rights\nann admin hunter#2')
+  const flags = [
+    `--users-file=${usersFile}`,
+    `--requirepass-file=${fileWith('secret#\n# old # new')}`,
+    '--check-config',
+  ]
+  expect(await checkConfig(resolveAtlasOptions(flags, {}) as AtlasOptions)).toBe('The settings are valid.\n')
 })
 
 it('a # and a no-break space start a comment too', async () => {
