@@ -1,5 +1,6 @@
 // Compares every reply with that of a real redis-server, for the commands that both have. If none is installed, the
 // test is skipped and says so.
+import { readFileSync } from 'node:fs'
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ARGUMENTS, arbCommand, arbInTransactions, NOT_COMPARED } from '../clients/src/differences/arguments.js'
@@ -25,6 +26,18 @@ describe.runIf(has('redisServer'))('comparison with redis-server', () => {
     const theirs = new Set(names(await redis.send(command)))
     const shared = names(new CommandRunner().run(command)).filter((name) => theirs.has(name))
     expect(shared.sort()).toEqual([...Object.keys(ARGUMENTS), ...Object.keys(NOT_COMPARED)].sort())
+  })
+
+  it.runIf(has('redis70'))('the manual lists each subcommand of CLIENT as supported or as missing', async () => {
+    const command = ['COMMAND', 'LIST'].map((word) => Buffer.from(word))
+    const theirs = (await redis.send(command)).toUpperCase().match(/(?<=^CLIENT\|)[A-Z-]+/gm) ?? []
+    const isMissing = (name: string): boolean => new CommandRunner().send('CLIENT', name).includes('unknown subcommand')
+    const page = readFileSync(new URL('../../docs/commands.md', import.meta.url), 'utf8')
+    const supported = /CLIENT \((.*?)\)/.exec(page)?.[1]?.split(' ') ?? []
+    const missing = /^\| CLIENT (.*?); /m.exec(page)?.[1]?.split(', ') ?? []
+    expect(missing.sort()).toEqual(theirs.filter(isMissing).sort())
+    expect([...supported, 'HELP']).toEqual(expect.arrayContaining(theirs.filter((name) => !isMissing(name))))
+    expect(supported.filter(isMissing)).toEqual([])
   })
 
   it.each([
