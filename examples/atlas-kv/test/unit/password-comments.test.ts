@@ -89,7 +89,7 @@ it.each([
   ['--users-file', 'ann admin ', 'hunter2\u00a0#rotated'],
   ['--users-file', 'ann admin ', '# rotated'],
 ])(
-  'in %s, the line %j%j keeps its # in the password, and the server and --check-config warn without quoting it',
+  'in %s, a line that starts with %j and ends with %j keeps its # in the password, and the server and --check-config warn without quoting it',
   async (flag, start, password) => {
     const file = fileWith(`other admin secret\n${start}${password}`)
     const options = resolveAtlasOptions([`${flag}=${file}`, '--check-config'], {}) as AtlasOptions
