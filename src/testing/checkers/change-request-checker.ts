@@ -18,7 +18,7 @@ export class ChangeRequestChecker {
     }
     const { boot, number } = event.message
     const key = `${currentTerm} ${change.origin} ${boot} ${number}`
-    if (this.#acted.has(key)) return `it acts a second time on change ${number} that ${change.origin} asked for (H37)`
+    if (this.#acted.has(key)) return `it acts a second time on change ${number} that ${change.origin} asked for` // H37
     this.#acted.add(key)
     return null
   }

@@ -20,7 +20,7 @@ export class CommitBroadcastChecker {
     if (output.deadline <= now + MAX_DELAY_MS) return null
     for (const [peer, { matchIndex }] of progress) {
       if (matchIndex < log.lastIndex || (this.#announced.get(peer) ?? 0) >= commitIndex) continue
-      return `${peer} holds its whole log, and is not told that ${commitIndex} is committed (H30)`
+      return `${peer} holds its whole log, and is not told that ${commitIndex} is committed` // H30
     }
     return null
   }

@@ -48,10 +48,10 @@ export class ConfigurationChecker {
     const problem = stepProblem(before.configuration, held.configuration)
     if (problem !== null) return this.#fail(`${at} ${problem} (§6)`)
     if (committed.configurationAt(before.index)?.index !== before.index) {
-      return this.#fail(`${at} was appended before the one at ${before.index} was committed (H40, H42)`)
+      return this.#fail(`${at} was appended before the one at ${before.index} was committed`) // H40, H42
     }
     if ((committed.at(committed.lastIndex)?.entry.term ?? 0) < term) {
-      this.#fail(`${at} was appended before an entry of its term ${term} was committed (H39)`)
+      this.#fail(`${at} was appended before an entry of its term ${term} was committed`) // H39
     }
   }
 
@@ -76,14 +76,14 @@ export class ConfigurationChecker {
     const held = log.configurations.at(-1)
     if (held?.index !== due?.index) {
       const problem = `it holds the configuration of ${held?.index ?? 'nowhere'} in force, the newest is that of ${due?.index ?? 'nowhere'}`
-      return this.#context.fail('configuration-in-force', `${id}: ${problem} (H43)`)
+      return this.#context.fail('configuration-in-force', `${id}: ${problem}`) // H43
     }
     if (due === null) return
     const [incoming, outgoing] = halvesOf(due.configuration)
     if (isSame(quorum.incoming, incoming) && isSame(quorum.outgoing, outgoing)) return
     const counted = [quorum.incoming, quorum.outgoing].map((half) => half.join(',')).join(' and ')
     const problem = `it counts ${counted}, the configuration of ${due.index} has ${describe(due.configuration)}`
-    this.#context.fail('configuration-in-force', `${id}: ${problem} (H41)`)
+    this.#context.fail('configuration-in-force', `${id}: ${problem}`) // H41
   }
 
   /** Records that the effective configuration of some log has changed. */

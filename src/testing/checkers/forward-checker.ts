@@ -13,7 +13,7 @@ export class ForwardChecker {
     if (message.refusal === null) {
       this.#accepted.add(key)
     } else if (this.#accepted.has(key)) {
-      return `it refused forward ${message.number} of ${to}, which it had accepted (H115)`
+      return `it refused forward ${message.number} of ${to}, which it had accepted` // H115
     }
     return null
   }

@@ -25,6 +25,6 @@ export class ForwardWindowChecker {
     this.#unanswered = [...earlier, { number, term, sizeBytes }]
     const totalBytes = earlier.reduce((sum, forward) => sum + forward.sizeBytes, sizeBytes)
     if (totalBytes <= limitBytes || totalBytes === sizeBytes) return null
-    return `it has forwarded ${totalBytes} unanswered bytes, and limits.inflightBytes is ${limitBytes} (H93)`
+    return `it has forwarded ${totalBytes} unanswered bytes, and limits.inflightBytes is ${limitBytes}` // H93
   }
 }

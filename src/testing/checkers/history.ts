@@ -234,7 +234,7 @@ export class History {
           this.#fail(
             'call-place',
             record,
-            `it resolved at ${index} of term ${record.term}, where the log holds something else (H35)`,
+            `it resolved at ${index} of term ${record.term}, where the log holds something else`, // H35
           )
         }
         if (owners.has(index)) {

@@ -108,7 +108,7 @@ export class Invariants {
     }
     if (other === undefined) this.#leaderChanges += 1
     const key = this.#keyOf(id, term)
-    if (this.#led.has(key)) this.fail('election-safety', `${id} leads term ${term} for the second time (H118)`)
+    if (this.#led.has(key)) this.fail('election-safety', `${id} leads term ${term} for the second time`) // H118
     this.#led.add(key)
     this.#leaders.set(term, id)
     this.#latestTerm = Math.max(this.#latestTerm, term)
@@ -123,7 +123,7 @@ export class Invariants {
       .filter(([voter, disk]) => this.#hasVoted(voter, disk.held, term, id))
       .map(([voter]) => voter)
     const problem = `${id}: it leads term ${term} with the votes of ${voters.join(',')}, no quorum of ${describe(configuration)}`
-    this.fail('elected-by-quorum', `${problem} (H4, H41)`)
+    this.fail('elected-by-quorum', `${problem}`) // H4, H41
   }
 
   /**
@@ -145,7 +145,7 @@ export class Invariants {
     const key = this.#keyOf(id, term)
     const other = this.#votes.get(key)
     if (other !== undefined && other !== candidate) {
-      this.fail('one-vote-a-term', `${id} voted for ${other} and for ${candidate} in term ${term} (H2)`)
+      this.fail('one-vote-a-term', `${id} voted for ${other} and for ${candidate} in term ${term}`) // H2
     }
     this.#votes.set(key, candidate)
   }
@@ -183,7 +183,7 @@ export class Invariants {
     const due = configuration === null ? `${this.#disks.size}` : describe(configuration)
     this.fail(
       'committed-is-durable',
-      `${id}: entry ${index} of term ${term} is committed, but durable on ${holders.size} of ${due} (H27)`,
+      `${id}: entry ${index} of term ${term} is committed, but durable on ${holders.size} of ${due}`, // H27
     )
   }
 
@@ -209,7 +209,7 @@ export class Invariants {
    */
   checkProgressReset(by: NodeId, peer: NodeId, storeId: string | undefined): void {
     if ((this.#disks.get(peer)?.past.storesOf(storeId).length ?? 0) > 1) return
-    this.fail('repaired-is-old', `${by} repairs ${peer} in place, whose store was never put back (H19, H131)`)
+    this.fail('repaired-is-old', `${by} repairs ${peer} in place, whose store was never put back`) // H19, H131
   }
 
   /**
@@ -222,7 +222,7 @@ export class Invariants {
     const durable = stores.map((store) => this.durableTerm(store, index))
     if (stores.length === 0 || durable.includes(term)) return
     const held = durable[0] ?? 'none'
-    const problem = `${by} counts ${peer} for entry ${index} of term ${term}, where one of term ${held} is durable (H24)`
+    const problem = `${by} counts ${peer} for entry ${index} of term ${term}, where one of term ${held} is durable` // H24
     this.fail('counted-is-durable', problem)
   }
 

@@ -26,7 +26,7 @@ export class LeaderClaims {
     if (event?.type !== 'receive' || event.message.term !== currentTerm) return null
     const { from, message } = event
     if (message.type === 'requestVote' && hasVoted && this.knowsLeaderOf(currentTerm)) {
-      return `it voted for ${from} in term ${currentTerm}, whose leader it had heard (H131)`
+      return `it voted for ${from} in term ${currentTerm}, whose leader it had heard` // H131
     }
     if (message.type !== 'heartbeat' && message.type !== 'appendEntries') return null
     this.#leaderTerm = currentTerm

@@ -157,7 +157,7 @@ export class NodeObserver {
     // Skip the check during a snapshot install, because the log on disk is reset before the core's view of it.
     if (installing !== null) return
     const problem = this.#differenceAt(index)
-    if (problem !== null) this.#fail('persisted-is-durable', `it takes for durable ${problem} (H26)`)
+    if (problem !== null) this.#fail('persisted-is-durable', `it takes for durable ${problem}`) // H26
   }
 
   /** Describes how the log entry at `index` differs from the durable one, or returns null if they match. */
@@ -203,7 +203,7 @@ export class NodeObserver {
     if (!isExempt && message.term > hardState.currentTerm) {
       this.#fail(
         'term-is-durable',
-        `it sent ${withArticle(message.type)} of term ${message.term} while term ${hardState.currentTerm} is durable (H1)`,
+        `it sent ${withArticle(message.type)} of term ${message.term} while term ${hardState.currentTerm} is durable`, // H1
       )
     }
     // A node without a configuration must not take part in elections. A brand-new store (one without an identity) is
@@ -211,7 +211,7 @@ export class NodeObserver {
     if (this.#configuration === null && this.#disk.identity !== null && isElectoral(message)) {
       this.#fail(
         'voter-is-member',
-        `it sent ${withArticle(message.type)} while its store knows no configuration (H112)`,
+        `it sent ${withArticle(message.type)} while its store knows no configuration`, // H112
       )
     }
     if (message.type === 'requestVote') this.#checkVote(message.term, this.id, 'a vote request')
@@ -230,7 +230,7 @@ export class NodeObserver {
     if (role === 'leader' && currentTerm === term) return
     this.#fail(
       'sent-as-leader',
-      `it sent entries in the name of term ${term}, as ${role} of term ${currentTerm} (H128)`,
+      `it sent entries in the name of term ${term}, as ${role} of term ${currentTerm}`, // H128
     )
   }
 
@@ -246,7 +246,7 @@ export class NodeObserver {
     if (durable === candidate || (durable === undefined && this.#disk.hardState.currentTerm > term)) return
     this.#fail(
       'vote-is-durable',
-      `it sent ${what} of term ${term} for ${candidate}, but its durable vote there is ${durable ?? 'none'} (H1)`,
+      `it sent ${what} of term ${term} for ${candidate}, but its durable vote there is ${durable ?? 'none'}`, // H1
     )
   }
 
@@ -257,14 +257,14 @@ export class NodeObserver {
     }
     const held = Math.max(lastIndex, this.#disk.snapshots.latestIndex)
     if (message.type === 'installSnapshotResponse' && message.outcome === 'installed' && message.index > held) {
-      const problem = `it said that it holds the snapshot of ${message.index}, but only ${held} is durable (H53)`
+      const problem = `it said that it holds the snapshot of ${message.index}, but only ${held} is durable` // H53
       this.#fail('acknowledged-is-durable', problem)
     }
     if (message.type === 'heartbeatResponse') {
       this.#checkAcknowledged(message.term, message.index, 'it answered a heartbeat with')
       const longestMs = this.#disk.identity?.leasePromiseMs ?? 0
       if (message.leaseMs > longestMs) {
-        this.#fail('promise-is-durable', `it promised ${message.leaseMs} ms, and its store holds ${longestMs} (H69)`)
+        this.#fail('promise-is-durable', `it promised ${message.leaseMs} ms, and its store holds ${longestMs}`) // H69
       }
     }
     // A vote request must not claim entries that aren't durable, unless the winner of the same term has since
@@ -273,7 +273,7 @@ export class NodeObserver {
     if (message.type === 'requestVote' && !isReplaced && message.lastLogIndex > lastIndex) {
       this.#fail(
         'request-is-durable',
-        `it asked for votes with entry ${message.lastLogIndex}, but only ${lastIndex} is durable (H1)`,
+        `it asked for votes with entry ${message.lastLogIndex}, but only ${lastIndex} is durable`, // H1
       )
     }
   }
@@ -282,21 +282,21 @@ export class NodeObserver {
   #checkAcknowledged(term: Term, index: LogIndex, what: string): void {
     const { lastIndex } = this.#disk
     if (index > lastIndex) {
-      return this.#fail('acknowledged-is-durable', `${what} entry ${index}, but only ${lastIndex} is durable (H26)`)
+      return this.#fail('acknowledged-is-durable', `${what} entry ${index}, but only ${lastIndex} is durable`) // H26
     }
     // Compare the entry only if the node is still in the response's term. A later leader may have changed the log while
     // the response was queued.
     const problem = this.#before?.currentTerm === term ? this.#differenceAt(index) : null
-    if (problem !== null) this.#fail('acknowledged-is-durable', `${what} ${problem} (H26)`)
+    if (problem !== null) this.#fail('acknowledged-is-durable', `${what} ${problem}`) // H26
   }
 
   /** Checks that a starting node has restored the term and vote that are on its disk. */
   #restore(state: CoreView): void {
     if (state.currentTerm !== this.#disk.hardState.currentTerm) {
-      this.#fail('restored-as-stored', 'it forgot its durable term (H2)')
+      this.#fail('restored-as-stored', 'it forgot its durable term') // H2
     }
     if (state.votedFor !== this.#disk.hardState.votedFor) {
-      this.#fail('restored-as-stored', 'it forgot its durable vote (H2)')
+      this.#fail('restored-as-stored', 'it forgot its durable vote') // H2
     }
     this.#resetLog(this.#disk.baseIndex)
     for (const entry of this.#disk.entries) this.#append(entry)

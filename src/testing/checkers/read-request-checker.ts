@@ -32,10 +32,10 @@ export class ReadRequestChecker {
     const leader = state.leaderId ?? from
     if (request.byLease || quorums.some((quorum) => isSoleVoter(quorum, leader))) return null
     if (!quorums.some((quorum) => hasQuorum(quorum, new Set([leader, from])))) {
-      return `a readIndexRequest of ${from} confirmed its read, although the two are no quorum (H62)`
+      return `a readIndexRequest of ${from} confirmed its read, although the two are no quorum` // H62
     }
     const expected = findMember(state.log.configurations.at(-1)?.configuration ?? null, from)?.storeId
     if (expected === undefined || expected === state.stores.get(from)) return null
-    return `a readIndexRequest of ${from} counted, although it doesn't have the store '${expected}' (H19)`
+    return `a readIndexRequest of ${from} counted, although it doesn't have the store '${expected}'` // H19
   }
 }

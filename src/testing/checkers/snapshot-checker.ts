@@ -92,7 +92,7 @@ export class SnapshotChecker {
       return this.#fail('kept-for-others', `${id}: the log forgets up to ${index}, and ${due}`)
     }
     const held = snapshotIndex === 0 ? 'no snapshot is durable' : `the durable snapshot ends at ${snapshotIndex}`
-    this.#fail('snapshot-is-durable', `${id}: the log forgets up to ${index}, and ${held} (H53)`)
+    this.#fail('snapshot-is-durable', `${id}: the log forgets up to ${index}, and ${held}`) // H53
   }
 
   /**
@@ -108,7 +108,7 @@ export class SnapshotChecker {
     const bytes = kept.reduce((sum, { entry }) => sum + entry.data.length, 0)
     if (bytes <= trailingBytes) return
     const problem = `${id}: the log keeps ${bytes} bytes that the snapshot of ${snapshotIndex} holds`
-    this.#fail('log-is-bounded', `${problem}, and at most ${trailingBytes} may stay (H86)`)
+    this.#fail('log-is-bounded', `${problem}, and at most ${trailingBytes} may stay`) // H86
   }
 
   /**
@@ -124,7 +124,7 @@ export class SnapshotChecker {
     if (state.snapshotIndex > snapshotIndex) {
       this.#fail(
         'snapshot-is-durable',
-        `${id}: its core has a snapshot of ${state.snapshotIndex}, durable is that of ${snapshotIndex} (H53)`,
+        `${id}: its core has a snapshot of ${state.snapshotIndex}, durable is that of ${snapshotIndex}`, // H53
       )
     }
   }
@@ -155,10 +155,10 @@ export class SnapshotChecker {
     const inForce = committed.configurationAt(meta.lastIncludedIndex)
     const configurationIndex = inForce?.index ?? 0
     if (meta.configurationIndex !== configurationIndex) {
-      return `has the configuration of ${meta.configurationIndex}, in force was that of ${configurationIndex} (H59)`
+      return `has the configuration of ${meta.configurationIndex}, in force was that of ${configurationIndex}` // H59
     }
     if (inForce === undefined || isDeepStrictEqual(meta.configuration, inForce.configuration)) return null
-    return `has another configuration than the entry at ${configurationIndex} (H59)`
+    return `has another configuration than the entry at ${configurationIndex}` // H59
   }
 
   #compare(

@@ -35,25 +35,25 @@ export class TransferChecker {
     this.#state = state
     this.#lastIndex = state.log.lastIndex
     this.#wasTransferring = isTransferring
-    if (isPointless) return 'its disk is slow, and it hands over to a voter that holds no more than itself (H125)'
-    if (isUnfit) return 'it accepted an offer of leadership although it is far from having applied its log (H87)'
+    if (isPointless) return 'its disk is slow, and it hands over to a voter that holds no more than itself' // H125
+    if (isUnfit) return 'it accepted an offer of leadership although it is far from having applied its log' // H87
     // Check the transfer's deadline only on ticks, because the core doesn't check timeouts while it processes messages.
     const sinceMs = event?.type === 'tick' && state.transfer !== null ? state.now - state.transfer.startedAt : 0
-    if (sinceMs >= this.#electionTimeoutMs) return `it still hands over after ${sinceMs} ms (H20)`
-    return hasTaken && isProposal ? 'it took a proposal while it was handing over (H20)' : null
+    if (sinceMs >= this.#electionTimeoutMs) return `it still hands over after ${sinceMs} ms` // H20
+    return hasTaken && isProposal ? 'it took a proposal while it was handing over' : null // H20
   }
 
   /** Called before each message is sent. Returns a description of the violation, or null. */
   onSend(to: NodeId, message: Message): string | null {
     if (message.type === 'requestVote' && message.leadershipTransfer && this.#timeoutNowTerm !== message.term - 1) {
-      return `it asked for votes of term ${message.term} in the name of a leader that had not told it to (H20)`
+      return `it asked for votes of term ${message.term} in the name of a leader that had not told it to` // H20
     }
     if (message.type !== 'timeoutNow' || this.#state === null || this.#state.transfer === null) return null
     const matchIndex = this.#state.progress.get(to)?.matchIndex ?? 0
     // The target must be fully caught up, except in an `escape` transfer, which the leader starts because its entries
     // can't reach its peers (H132).
     if (matchIndex === this.#state.log.lastIndex || this.#state.transfer.kind === 'escape') return null
-    return `it told ${to} to campaign, which has ${matchIndex} of ${this.#state.log.lastIndex} entries (H20)`
+    return `it told ${to} to campaign, which has ${matchIndex} of ${this.#state.log.lastIndex} entries` // H20
   }
 
   /**

@@ -21,7 +21,7 @@ export function checkLeases(elected: NodeId, processes: readonly Process[], inva
     const leaseTerm = id === elected || current === null ? null : leaseTermOf(current)
     if (leaseTerm === null || leaseTerm >= term) continue
     const problem = `${elected} leads term ${term} while ${id} holds a lease of term ${leaseTerm}`
-    invariants.fail('lease-exclusivity', `${problem} (H117)`)
+    invariants.fail('lease-exclusivity', `${problem}`) // H117
   }
 }
 

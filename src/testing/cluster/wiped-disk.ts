@@ -31,7 +31,7 @@ export function checkHelloOutcome(
   if (error === null) {
     // Accepting a wiped node is a violation unless a leader has since re-added it, which this peer's configuration may
     // not show yet.
-    return isLost && !belongsToCluster(other) ? `${by.id} let ${other.id} in, whose disk was wiped (H112)` : null
+    return isLost && !belongsToCluster(other) ? `${by.id} let ${other.id} in, whose disk was wiped` : null // H112
   }
   if (isRaftError(error, 'RAFT_IDENTITY') && (mayBeClone(by, other) || wouldBootstrapAgain(by, other))) return null
   if (!isLost || !isRaftError(error, 'RAFT_IDENTITY')) {

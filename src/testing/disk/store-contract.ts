@@ -48,7 +48,7 @@ export class ContractCheckingStore implements LogStore {
 
   async write(batch: LogWrite): Promise<void> {
     this.#checkOpen('write')
-    if (this.#hasFailed) this.#contract.onMisuse('write was called after a write had failed (H78)')
+    if (this.#hasFailed) this.#contract.onMisuse('write was called after a write had failed') // H78
     try {
       await this.#inner.write(batch)
     } catch (error) {

@@ -98,7 +98,7 @@ export async function expectLiveness<Command, Result, SM extends StateMachine<Co
   // don't block.
   const requested = invariants.transfers.requestersFrom(term + leadersBefore)
   if (changes > pace.maxLeaderChanges + reconfigured + requested) {
-    invariants.fail('leader-changes', `no liveness: ${changes} changes of leader while nothing new went wrong (H14)`)
+    invariants.fail('leader-changes', `no liveness: ${changes} changes of leader while nothing new went wrong`) // H14
   }
   const known = cluster.history.knownIndex
   const catchUp: CallerAction<Command, SM> = { ...read, consistency: 'local', minIndex: known }

@@ -10,7 +10,7 @@ type Case = ConformanceCase<LogFixture>
 
 const truncation: readonly Case[] = [
   {
-    name: 'truncation leaves no stale suffix, in the running store and after a crash (H84)',
+    name: 'truncation leaves no stale suffix, in the running store and after a crash', // H84
     body: async (fixture) => {
       await fixture.open()
       await fixture.store.write({ entries: commands(1, 300, 1) })
@@ -166,7 +166,7 @@ const positions: readonly Case[] = [
   },
   ...EDGES.map(
     (edge): Case => ({
-      name: `indexes and terms around ${edge} keep their order and value (H83, H102)`,
+      name: `indexes and terms around ${edge} keep their order and value`, // H83, H102
       body: async (fixture) => {
         await fixture.open()
         const first = edge - 2

@@ -38,7 +38,7 @@ const opening: readonly Case[] = [
     },
   },
   {
-    name: 'a second open is refused with RAFT_LOCKED, and the first one keeps working (H85)',
+    name: 'a second open is refused with RAFT_LOCKED, and the first one keeps working', // H85
     body: async (fixture) => {
       await fixture.open()
       await expectRejection(fixture.store.open(), 'open() of an open store', 'RAFT_LOCKED')
@@ -70,7 +70,7 @@ const opening: readonly Case[] = [
 
 const durability: readonly Case[] = [
   {
-    name: 'hard state survives a crash as soon as write resolves (H1)',
+    name: 'hard state survives a crash as soon as write resolves', // H1
     body: async (fixture) => {
       await fixture.open()
       await fixture.store.write({ hardState: { currentTerm: 7, votedFor: 'node-1' } })
@@ -92,7 +92,7 @@ const durability: readonly Case[] = [
     },
   },
   {
-    name: 'every part of an acknowledged batch survives a crash together (H80)',
+    name: 'every part of an acknowledged batch survives a crash together', // H80
     body: async (fixture) => {
       await fixture.open()
       await fixture.store.write({ entries: commands(1, 5, 1) })
@@ -128,7 +128,7 @@ const durability: readonly Case[] = [
     },
   },
   {
-    name: 'payloads are copied both ways: the caller may reuse its memory (H96)',
+    name: 'payloads are copied both ways: the caller may reuse its memory', // H96
     body: async (fixture) => {
       await fixture.open()
       const slab = new Uint8Array(64).fill(7)
@@ -178,7 +178,7 @@ const reading: readonly Case[] = [
     },
   },
   {
-    name: 'read stops early past maxBytes of payload, after at least one entry, and for no other reason (H34)',
+    name: 'read stops early past maxBytes of payload, after at least one entry, and for no other reason', // H34
     body: async (fixture) => {
       await fixture.open()
       const entries = commands(1, 400, 1, 100)

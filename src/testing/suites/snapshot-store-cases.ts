@@ -51,7 +51,7 @@ const committing: readonly Case[] = [
     },
   },
   {
-    name: 'meta, content and digest survive a crash as soon as commit resolves (H53)',
+    name: 'meta, content and digest survive a crash as soon as commit resolves', // H53
     body: async (fixture) => {
       await fixture.open()
       const content = contentOf(3 * MIB + 17, 2)
@@ -61,7 +61,7 @@ const committing: readonly Case[] = [
     },
   },
   {
-    name: 'after a crash before commit, the previous snapshot is still the latest (H53)',
+    name: 'after a crash before commit, the previous snapshot is still the latest', // H53
     body: async (fixture) => {
       await fixture.open()
       const content = contentOf(5000, 3)
@@ -93,7 +93,7 @@ const committing: readonly Case[] = [
     },
   },
   {
-    name: 'one local and one received sink may be open at a time, and their bytes never mix (H56)',
+    name: 'one local and one received sink may be open at a time, and their bytes never mix', // H56
     body: async (fixture) => {
       const store = await fixture.open()
       const own = contentOf(90_000, 1)
@@ -114,7 +114,7 @@ const committing: readonly Case[] = [
 
 const choosing: readonly Case[] = [
   {
-    name: 'latest is the highest lastIncludedIndex, whatever the order of the commits (H119)',
+    name: 'latest is the highest lastIncludedIndex, whatever the order of the commits', // H119
     body: async (fixture) => {
       await fixture.open()
       const newer = contentOf(2000, 1)
@@ -152,7 +152,7 @@ const choosing: readonly Case[] = [
     },
   },
   {
-    name: 'indexes are compared as numbers, not as strings (H83)',
+    name: 'indexes are compared as numbers, not as strings', // H83
     body: async (fixture) => {
       await fixture.open()
       for (const index of [9, 10, 99, 100, 2 ** 32 - 1, 2 ** 32, 2 ** 48]) {
@@ -212,7 +212,7 @@ const choosing: readonly Case[] = [
 
 const receiving: readonly Case[] = [
   {
-    name: 'a received snapshot with the wrong digest is rejected with RAFT_CORRUPTION and replaces nothing (H60)',
+    name: 'a received snapshot with the wrong digest is rejected with RAFT_CORRUPTION and replaces nothing', // H60
     body: async (fixture) => {
       await fixture.open()
       const old = contentOf(500, 1)
@@ -235,7 +235,7 @@ const receiving: readonly Case[] = [
     },
   },
   {
-    name: 'a received snapshot with the wrong size is rejected with RAFT_CORRUPTION (H91)',
+    name: 'a received snapshot with the wrong size is rejected with RAFT_CORRUPTION', // H91
     body: async (fixture) => {
       await fixture.open()
       const content = contentOf(1000, 3)
@@ -275,7 +275,7 @@ const receiving: readonly Case[] = [
     },
   },
   {
-    name: 'resuming, if implemented: commit also verifies the bytes from before the restart (H60)',
+    name: 'resuming, if implemented: commit also verifies the bytes from before the restart', // H60
     body: async (fixture) => {
       await fixture.open()
       const content = contentOf(400_000, 4)
@@ -290,7 +290,7 @@ const receiving: readonly Case[] = [
     },
   },
   {
-    name: 'a partial snapshot with a different digest, meta or size is not resumed (H56)',
+    name: 'a partial snapshot with a different digest, meta or size is not resumed', // H56
     body: async (fixture) => {
       await fixture.open()
       const content = contentOf(50_000, 5)

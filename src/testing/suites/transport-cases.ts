@@ -132,7 +132,7 @@ export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportFixture>
     },
   },
   {
-    name: 'gives each receiver its own copy of the bytes (H96)',
+    name: 'gives each receiver its own copy of the bytes', // H96
     async body(fixture) {
       const [a, b] = await fixture.pair()
       const c = await fixture.started('c')
@@ -188,7 +188,7 @@ export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportFixture>
     },
   },
   {
-    name: 'does not block a control message behind all earlier bulk messages (H94)',
+    name: 'does not block a control message behind all earlier bulk messages', // H94
     async body(fixture) {
       const [a, b] = await fixture.pair()
       const count = 60
