@@ -154,7 +154,18 @@ export function kindOfObject(value: object): Kind | null {
   if (name === 'Array' && Array.isArray(value)) return isDense(value) ? name : 'KeyedArray'
   if (name === 'Buffer' && globalThis.Buffer?.isBuffer(value)) return name
   if ((name === 'Map' && isMap(value)) || (name === 'Set' && isSet(value))) return name
-  return (name === 'Date' && isDate(value)) || (name === 'Uint8Array' && isBytes(value)) ? name : null
+  if (name === 'Uint8Array' && isBytes(value)) return name
+  return isDate(value) && (name === 'Date' || isFakeDate(value)) ? 'Date' : null
+}
+
+/**
+ * Returns whether a date's class is one that a test runner puts in place of `Date`: that of the fake timers of Jest and
+ * Vitest, or that of Vitest's `setSystemTime`. The global `Date` can't tell, because the date outlives the fake.
+ */
+function isFakeDate(date: object): boolean {
+  const { constructor } = Object.getPrototypeOf(date) as object
+  // A user's subclass of a fake only inherits these properties.
+  return Object.hasOwn(constructor, classOf(date) === 'MockDate' ? 'now' : 'isFake')
 }
 
 function isDense(array: readonly unknown[]): boolean {
@@ -174,7 +185,9 @@ export function findLostProperty(value: object, kind: Kind): string | null {
   // Don't inspect byte arrays, because listing their keys would create a string per byte.
   if (isBinary(kind) || kind === 'Array') return null
   if (!hasFields(kind)) {
-    const key = Reflect.ownKeys(value).find((each) => !isGuard(value, each))
+    // Fake timers give each date a hidden `constructor`.
+    const ignoredKey = kind === 'Date' && isFakeDate(value) ? 'constructor' : null
+    const key = Reflect.ownKeys(value).find((each) => each !== ignoredKey && !isGuard(value, each))
     return key === undefined ? null : `has the property '${String(key)}'`
   }
   // V8 caches the names of an object's shape, but not the result of `Reflect.ownKeys`.
