@@ -20,6 +20,8 @@ const SETUP_STEPS = 4
 /** Memo size, in 32-bit words, of each search that runs while a failing history is being shrunk. */
 const TRIAL_MEMO_WORDS = 2 * 1024 * 1024
 
+const CUT_SHORT = '\n  (shrinking stopped at its limit, so fewer operations may have no order either)'
+
 /**
  * Builds the failure report for an illegal partition.
  * @param furthest - position in `required` of the earliest-returning operation that no ordering can explain
@@ -32,12 +34,15 @@ export function failureOf<State, Input, Output>(
   isLate: () => boolean,
 ): LinearizabilityFailure<Input, Output> {
   const culprit = partition.required[furthest] as Operation<Input, Output>
-  const window = new WindowSearch(model, partition, culprit, isLate).smallest()
+  const search = new WindowSearch(model, partition, culprit, isLate)
+  const window = search.smallest()
   const text = failureText(model, { key: partition.key, window, culprit, total: partition.required.length })
-  return { key: partition.key, window, text }
+  return { key: partition.key, window, text: search.isCutShort ? text + CUT_SHORT : text }
 }
 
 class WindowSearch<State, Input, Output> {
+  /** Whether the steps or the time ran out before the last attempt. */
+  isCutShort = false
   readonly #model: LinearizabilityModel<State, Input, Output>
   readonly #culprit: Operation<Input, Output>
   /**
@@ -117,7 +122,8 @@ class WindowSearch<State, Input, Output> {
    */
   #isIllegal(kept: readonly Operation<Input, Output>[]): boolean {
     const setupSteps = SETUP_STEPS * (this.#returned.length + this.#optional.length)
-    if (this.#stepsLeft <= setupSteps || this.#isLate()) return false
+    this.isCutShort = this.#stepsLeft <= setupSteps || this.#isLate()
+    if (this.isCutShort) return false
     const required = [...kept, this.#culprit].sort(byInvocation)
     const isKept = new Set(kept)
     const loosened = this.#returned.filter((other) => !isKept.has(other) && !this.#reads.has(other))

@@ -76,8 +76,8 @@ export interface SimulationOptions<SM extends AnyStateMachine, Query = never, An
   /** Maximum number of events before the faults end. @defaultValue 1,000,000 */
   maxEvents?: number | undefined
   /**
-   * Whether to shrink a failure by removing faults and steps while the same check still fails, in at most 100 more runs
-   * (about a second). The result is `SimulationFailure.script`. Turn it off in a fast-check property, which does its
+   * Whether to shrink a failure by removing faults and steps while the same check still fails, in at most 200 more runs
+   * (a second or two). The result is `SimulationFailure.script`. Turn it off in a fast-check property, which does its
    * own shrinking.
    * @defaultValue true
    */

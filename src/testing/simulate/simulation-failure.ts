@@ -19,6 +19,8 @@ const MAX_SHRINK_RUNS = 200
  */
 const MAX_SHRINK_EVENTS = { ofStates: 8_000, ofOthers: 30_000 }
 
+const CUT_SHORT = '\nShrinking stopped at its limit, so a smaller call may fail too.'
+
 /** The lengths of the excerpts of a workload that are tried first, in steps. */
 const EXCERPT_LENGTHS = [2, 8, 32]
 
@@ -55,9 +57,10 @@ export async function explainFailure<SM extends AnyStateMachine, Query, Answer>(
   const { found: second } = await run(options, trace.writer)
   const isDecided =
     second !== null && (isDivergenceCheck(first.check) ? isAlike(first, second) : second.violation === first.violation)
-  const small = isDecided && options.shrink !== false ? await shrink(failed) : { options, found: first }
+  const small =
+    isDecided && options.shrink !== false ? await shrink(failed) : { options, found: first, isCutShort: false }
   const { violation, cause } = first
-  const script = scriptOf(small.found.violation, seed, small.options)
+  const script = scriptOf(small.found.violation + (small.isCutShort ? CUT_SHORT : ''), seed, small.options)
   const failure = new SimulationFailure({ violation, cause, seed, trace: trace.text, script, isDecided })
   // Start the stack trace at the user's call, because Node shows the top frame's source for an uncaught error.
   Error.captureStackTrace(failure, calledBy)
@@ -84,14 +87,20 @@ async function shrink<SM extends AnyStateMachine, Query, Answer>({
   dueSteps,
   options,
   run,
-}: FailedRun<SM, Query, Answer>): Promise<{ options: SimulationOptions<SM, Query, Answer>; found: RunViolation }> {
+}: FailedRun<SM, Query, Answer>): Promise<{
+  options: SimulationOptions<SM, Query, Answer>
+  found: RunViolation
+  isCutShort: boolean
+}> {
   const maxEvents = first.check === 'same-states' ? MAX_SHRINK_EVENTS.ofStates : MAX_SHRINK_EVENTS.ofOthers
   let small = options
   let found = first
   let runs = 0
   let events = 0
+  let isCutShort = false
   const fails = async (like: SimulationOptions<SM, Query, Answer>): Promise<boolean> => {
-    if (runs >= MAX_SHRINK_RUNS || events >= maxEvents) return false
+    isCutShort = runs >= MAX_SHRINK_RUNS || events >= maxEvents
+    if (isCutShort) return false
     runs += 1
     const outcome = await run(like, null)
     events += outcome.events
@@ -103,14 +112,14 @@ async function shrink<SM extends AnyStateMachine, Query, Answer>({
   await fails(onOneNode(options))
   for (const workload of excerptsOf(small.workload ?? [], dueSteps)) if (await fails({ ...small, workload })) break
   const sizeOf = ({ faults, workload }: typeof small): number => (faults?.faults.length ?? 0) + (workload?.length ?? 0)
-  for (let divisor = 1, before = -1; runs < MAX_SHRINK_RUNS && before !== sizeOf(small); divisor *= 2) {
+  for (let divisor = 1, before = -1; !isCutShort && before !== sizeOf(small); divisor *= 2) {
     if (divisor >= sizeOf(small)) before = sizeOf(small)
     const faults = small.faults?.faults ?? []
     await shrinkPass({ items: faults, divisor, failsWith: (kept) => fails({ ...small, faults: { faults: kept } }) })
     const workload = small.workload ?? []
     await shrinkPass({ items: workload, divisor, failsWith: (kept) => fails({ ...small, workload: kept }) })
   }
-  return { options: small, found }
+  return { options: small, found, isCutShort }
 }
 
 /** Returns the same workload for one node without faults, which is enough for most bugs of a state machine. */

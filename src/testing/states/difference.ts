@@ -31,10 +31,13 @@ export function differenceOf(name: string, values: Pair, contrast: Contrast): st
 
 /** Describes the difference between two values that are known to differ, if only in the order of their keys. */
 export function exactDifferenceOf(name: string, values: Pair, contrast: Contrast): string {
-  const isSame = (one: unknown, other: unknown): boolean =>
-    isDeepStrictEqual(one, other) && inspect(one, IN_FULL) === inspect(other, IN_FULL)
-  const part = smallestPart(name, values, isSame, () => false)
+  const part = smallestPart(name, values, isEqualInOrder, () => false)
   return `\`${part.name}\` ${contrast(...printPair(part.values))}`
+}
+
+/** Returns whether two values are deeply equal, and their objects, maps and sets also have the same order. */
+export function isEqualInOrder(one: unknown, other: unknown): boolean {
+  return isDeepStrictEqual(one, other) && inspect(one, IN_FULL) === inspect(other, IN_FULL)
 }
 
 /** Describes how two values of the option `digest` differ, or returns null if the states count as equal. */

@@ -1,6 +1,5 @@
 // Describes how two snapshots differ. The formats of `combine`, `LevelState` and `createStateMachine` are decoded, so
 // that the description names the part, and the key or field. Any other snapshot is compared as bytes.
-import { isDeepStrictEqual } from 'node:util'
 import { splitKey } from '../../abstract-level/keys.js'
 import { valueOf } from '../../abstract-level/state/records.js'
 import { decodeSnapshot } from '../../abstract-level/state/snapshot-format.js'
@@ -10,7 +9,15 @@ import { readAll, snapshotChunks } from '../../node/platform/snapshot-chunks.js'
 import { createStateMachine } from '../../state-machines/create-state-machine.js'
 import { readTable, SectionReader } from '../../state-machines/sections.js'
 import { equalBytes } from '../../values.js'
-import { type Contrast, exactDifferenceOf, type Pair, print, printBytes, printPair } from './difference.js'
+import {
+  type Contrast,
+  exactDifferenceOf,
+  isEqualInOrder,
+  type Pair,
+  print,
+  printBytes,
+  printPair,
+} from './difference.js'
 
 /** Ends a message whose only evidence is a snapshot's bytes. Those of SQLite or `v8.serialize` vary for equal states. */
 export const BYTES_ADVICE =
@@ -46,13 +53,16 @@ export async function snapshotDifferenceOf(
   return `${name} ${contrast(...printPair(snapshots))}`
 }
 
-/** Returns `BYTES_ADVICE` for two different snapshots, or '' if decoding them shows that the states do differ. */
+/**
+ * Returns `BYTES_ADVICE` for two different snapshots, or '' if decoding them shows that the states do differ. Another
+ * order counts, because `apply` can observe it, and a `digest` would hide it.
+ */
 export async function adviceOnBytes(snapshots: Pair<Uint8Array>): Promise<string> {
   const others = await splitSnapshot(snapshots[1])
   for (const [path, { bytes }] of await splitSnapshot(snapshots[0])) {
     const other = others.get(path)?.bytes ?? bytes
     for (const decode of [decodeLevel, decodePlain]) {
-      if (!isDeepStrictEqual(await decode(bytes), await decode(other))) return ''
+      if (!isEqualInOrder(await decode(bytes), await decode(other))) return ''
     }
   }
   return BYTES_ADVICE

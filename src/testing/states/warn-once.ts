@@ -2,11 +2,16 @@
 
 const WARNED = new Set<string>()
 
-/** Emits each distinct message once, as a process warning. */
-export function warnOnce(warnings: Iterable<string>): void {
+/**
+ * Emits one process warning for each cause.
+ * @param cause - what the warnings have in common with their repetitions. By default it is a warning's first line, so
+ *   details that vary between runs go on a second line
+ */
+export function warnOnce(warnings: Iterable<string>, cause?: string): void {
   for (const warning of warnings) {
-    if (WARNED.has(warning)) continue
-    WARNED.add(warning)
+    const key = cause ?? warning.replace(/\n.*/s, '')
+    if (WARNED.has(key)) continue
+    WARNED.add(key)
     process.emitWarning(warning, 'HeliosRaftWarning')
   }
 }

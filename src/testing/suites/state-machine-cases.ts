@@ -151,9 +151,10 @@ async function expectPureApply(fixture: Fixture, log: readonly unknown[]): Promi
     })
   }
   for (const [source, caller] of reads) {
-    warnOnce([
-      `${method} uses ${source}, so nodes may diverge if that affects the state or a result: ${adviceFor([source])}. ${describeCallers([caller])}`,
-    ])
+    const advice = adviceFor([source])
+    const warning = `${method} uses ${source}, so nodes may diverge if that affects the state or a result: ${advice}. ${describeCallers([caller])}`
+    // One function that calls `getMonth` and `getDate`, for example, has one mistake.
+    warnOnce([warning], advice + caller.replace(/:\d+:\d+/, ''))
   }
 }
 

@@ -19,6 +19,7 @@ import {
   History,
   movedTo,
   type Position,
+  type Upgrade,
 } from './state-machine-history.js'
 import {
   findTraits,
@@ -36,6 +37,13 @@ const DEFAULT_RUNS = 100
 
 /** Default of `numRuns` for a state machine that uses files, where each run opens several databases. */
 const DEFAULT_RUNS_WITH_FILES = 20
+
+/**
+ * Limits the shrinking of one failure, as a multiple of the default number of inputs. Without a limit, a mistake that
+ * needs 50 commands takes millions of calls. These are counts and not times, so that a seed gives the same failure on
+ * every machine.
+ */
+const SHRINK_FACTOR = { runCount: 10, commandCount: 200 }
 
 /**
  * The log index before the first command of a replica that keeps its state on disk. It is just below 100, so that the
@@ -63,6 +71,8 @@ const AWAITS_ALL = 'the transaction ends when `execute` returns, or when its pro
 
 const NOT_REPEATABLE =
   "  possible cause: the same input passed when it ran again, so the cause may be a clock or random numbers, even outside JavaScript, such as SQL's CURRENT_TIMESTAMP"
+
+const CUT_SHORT = '  shrinking stopped at its limit, so a smaller input may fail too'
 
 const MUST_BE: Contrast = (actual, expected) => `is ${actual}, it must be ${expected}`
 
@@ -93,6 +103,13 @@ export interface CheckOptions<Input> {
    * log from shrinking. @defaultValue after a few
    */
   readonly upgradeAfter?: (input: Input) => number
+}
+
+/** What fast-check generates for one run of a case. */
+interface Run<Input> {
+  readonly value: Input
+  readonly upgrades: readonly Upgrade[]
+  readonly stepMs: number
 }
 
 /** Options for creating a replica. */
@@ -245,30 +262,32 @@ export class StateMachineFixture {
     const traits = await this.traits()
     const { hasDisk, readsFolder, ignoredDisks } = traits
     const olderVersions = hasUpgrades ? traits.olderVersions : []
-    const wantedRuns = this.#options.numRuns ?? (hasDisk || readsFolder ? DEFAULT_RUNS_WITH_FILES : DEFAULT_RUNS)
+    const defaultRuns = hasDisk || readsFolder ? DEFAULT_RUNS_WITH_FILES : DEFAULT_RUNS
+    const numRuns = Math.min(this.#options.numRuns ?? defaultRuns, maxRuns)
     const runs = fc
       .tuple(input, arbUpgrades(fc, { ...traits, olderVersions }), arbStepMs(fc))
       .map(([value, drawn, stepMs]) => {
         const upgrades = upgradeAfter === undefined ? drawn : movedTo(upgradeAfter(value), drawn)
         return { value, upgrades, stepMs }
       })
-    const property = fc.asyncProperty(runs, ({ value, upgrades, stepMs }) =>
-      this.#run(() => body(value), new History(proposer, upgrades, stepMs)),
-    )
-    const details = await withPatchedSources(() => fc.check(property, { seed, numRuns: Math.min(wantedRuns, maxRuns) }))
+    const run = ({ value, upgrades, stepMs }: Run<Input>): Promise<void> =>
+      this.#run(() => body(value), new History(proposer, upgrades, stepMs))
+    const property = fc.asyncProperty(runs, this.#withShrinkLimit(run, defaultRuns))
+    const details = await withPatchedSources(() => fc.check(property, { seed, numRuns }))
     warnOnce(proposer.takeWarnings())
     if (!details.failed) return
     const { counterexample, errorInstance, numShrinks } = details
     const { value, upgrades = [], stepMs } = counterexample?.[0] ?? {}
     // A clock that can't be patched fails whichever case is running when it ticks.
     const examples = counterexample === null ? [] : [counterexample]
-    const repeated = await fc.check(property, { examples, numRuns: 1, endOnFailure: true })
+    const repeated = await fc.check(fc.asyncProperty(runs, run), { examples, numRuns: 1, endOnFailure: true })
     const lines = [
       textOf(errorInstance),
       ...(repeated.failed ? [] : [NOT_REPEATABLE]),
       ...ignoredDisks.map(({ text }) => `  possible cause: ${text}`),
       `  contract: ${errorInstance instanceof MissingAwait ? AWAITS_ALL : contract}`,
       `  counterexample, shrunk ${numShrinks} times: ${oneLine(fc.stringify(value))}`,
+      ...(details.interrupted ? [CUT_SHORT] : []),
       ...(olderVersions.length > 0 ? [`  members support: ${describeUpgrades(upgrades, traits)}`] : []),
       ...(stepMs === DEFAULT_STEP_MS ? [] : [`  log time between commands: ${stepMs} ms`]),
       `  replay: testStateMachine(factory, { …the same, seed: ${seed} })`,
@@ -321,6 +340,24 @@ export class StateMachineFixture {
 
   expectEqual(what: string, actual: unknown, expected: unknown): void {
     if (!isDeepStrictEqual(actual, expected)) throw new Error(`${what} ${MUST_BE(...printPair([actual, expected]))}`)
+  }
+
+  /** Wraps a predicate, so that it interrupts fast-check once the runs after the first failure have reached a limit. */
+  #withShrinkLimit<Input>(run: (input: Input) => Promise<void>, defaultRuns: number): (input: Input) => Promise<void> {
+    let runsLeft = SHRINK_FACTOR.runCount * defaultRuns
+    let commandsLeft = SHRINK_FACTOR.commandCount * defaultRuns
+    let isShrinking = false
+    return async (input) => {
+      if (runsLeft <= 0 || commandsLeft <= 0) throw new this.fc.PreconditionFailure(true)
+      const [outcome] = await Promise.allSettled([run(input)])
+      if (isShrinking) {
+        runsLeft -= 1
+        commandsLeft -= this.#history.commandCount
+      }
+      if (outcome.status === 'fulfilled') return
+      isShrinking = true
+      throw outcome.reason
+    }
   }
 
   /** Runs a case on one input, and releases its replicas. */

@@ -50,6 +50,8 @@ export interface Start {
 }
 
 export class History {
+  /** The number of commands that the run's replicas have been given, which measures the cost of the run. */
+  commandCount = 0
   readonly #proposer: Proposer
   readonly #upgrades: readonly Upgrade[]
   readonly #stepMs: number
@@ -99,6 +101,7 @@ export class History {
    */
   after(machine: Machine, position: Position, proposal: Proposal): Position {
     const { index, commandCount, wantedVersion } = position
+    this.commandCount += 1
     const next =
       position.next.get(proposal) ??
       positionOf(machine, { ...position, index: index + 1, commandCount: commandCount + 1 })

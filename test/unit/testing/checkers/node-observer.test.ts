@@ -50,9 +50,7 @@ describe('NodeObserver', () => {
     observer.onSend('b', { ...answer, term: 2, index: 1 })
     expect(fixture.invariants.violation).toBeNull()
     observer.onSend('b', { ...answer, term: 2, index: 2 })
-    expect(fixture.invariants.violation).toBe(
-      'a: it acknowledged entry 2 of term 2, where one of term 1 is durable (H26)',
-    )
+    expect(fixture.invariants.violation).toBe('a: it acknowledged entry 2 of term 2, where one of term 1 is durable')
   })
 
   it('NodeObserver flags a leader that overwrites an entry of its own log', async () => {
@@ -104,7 +102,7 @@ describe('NodeObserver', () => {
       return fixture.invariants.violation
     }
     expect(await counted(1, 1)).toBeNull()
-    expect(await counted(1, 2)).toBe('a counts b for entry 2 of term 1, where one of term none is durable (H24)')
+    expect(await counted(1, 2)).toBe('a counts b for entry 2 of term 1, where one of term none is durable')
     expect(await counted(2, 2)).toBeNull()
   })
 

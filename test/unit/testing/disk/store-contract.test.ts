@@ -40,7 +40,7 @@ describe('ContractCheckingStore', () => {
     await expect(store.write({ hardState })).rejects.toThrow('EIO')
     expect(problems).toEqual([])
     await expect(store.write({ hardState })).rejects.toThrow('EIO')
-    expect(problems).toEqual(['write was called after a write had failed (H78)'])
+    expect(problems).toEqual(['write was called after a write had failed'])
   })
 
   it('the log store contract checker reports any call made after close(), and a close() during a write', async () => {

@@ -120,7 +120,7 @@ describe('VirtualDisk', () => {
       code: 'RAFT_STORAGE',
     })
     await fixture.settle(fixture.store.write({ entries: [entry(1, 1)] }))
-    expect(fixture.misuses).toEqual(['write was called after a write had failed (H78)'])
+    expect(fixture.misuses).toEqual(['write was called after a write had failed'])
   })
 
   it('a hung VirtualDisk completes no write, and works again after a crash (H87)', async () => {

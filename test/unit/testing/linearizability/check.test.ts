@@ -45,9 +45,11 @@ describe('checkLinearizability', () => {
     const now = vi.spyOn(performance, 'now').mockReturnValue(0)
     onTestFinished(() => now.mockRestore())
     expect(check().failure?.window.length).toBeLessThan(4)
+    expect(check().failure?.text).not.toContain('shrinking stopped')
     // The clock is read for the deadline, and once more before the search.
     now.mockReturnValue(1).mockReturnValueOnce(0).mockReturnValueOnce(0)
-    expect(check()).toMatchObject({ verdict: 'illegal', failure: { window: { length: 6 } } })
+    const text = expect.stringContaining('shrinking stopped at its limit')
+    expect(check()).toMatchObject({ verdict: 'illegal', failure: { window: { length: 6 }, text } })
   })
 
   it("checkLinearizability returns the verdict 'undecided' if its search times out", () => {

@@ -41,6 +41,17 @@ it.each([DEPENDENCY, 'C:\\Program Files (x86)\\node_modules\\timing\\index.js'])
   },
 )
 
+it('testStateMachine warns once of a function that reads the local time in several ways', async () => {
+  const warnings = recordWarnings()
+  const format = readerIn(
+    '/app/format.js',
+    '[new Date(0).getFullYear(), new Date(0).getMonth(), new Date(0).getDate()]',
+  )
+  const create = applying(() => void format())
+  expect(await caseOutcome(NO_CLOCK, create)).toBe('passed')
+  expect(warnings).toEqual([expect.stringMatching(/the time zone.+format\.js/)])
+})
+
 it("a dependency's reads of the clock don't hide one by the user's code between them", async () => {
   const readers = [DEPENDENCY, '/app/own.js', DEPENDENCY].map((filename) => readerIn(filename))
   expect(

@@ -58,6 +58,19 @@ it('testStateMachine recommends a digest for a stored constant, but not for stat
   expect(failure).not.toContain(ADVICE)
 })
 
+it('simulate recommends no digest for a query that reorders a Map, as an LRU cache does', SLOW, async () => {
+  const create = () =>
+    createStateMachine({
+      initialState: { recent: new Map<number, boolean>() },
+      apply: ({ recent }) => recent.set(recent.size, true).size,
+    })
+  const query = ({ state }: ReturnType<typeof create>) => state.recent.delete(0) && state.recent.set(0, true).size
+  const workload = [...proposals(1), { atMs: 1_000, client: 0, on: 'n1', action: { type: 'read', query: 0 } }]
+  const failure = await simulationOutcome(create, { workload, query })
+  expect(failure).toContain('changes the state')
+  expect(failure).not.toContain(ADVICE)
+})
+
 it.each([
   ['at the end of the run', { faults: { faults: restart } }],
   ['during the run', { faults: { faults: [...restart, ...snapshots] } }],

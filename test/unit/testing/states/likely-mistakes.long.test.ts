@@ -104,3 +104,29 @@ class Deadline {
 it("simulate doesn't warn of the internals of a restored DueQueue", async () => {
   expect(await simulatedWarnings(() => new Deadline(), 1)).toEqual([])
 })
+
+class Document {
+  [field: string]: number
+}
+
+/** Like a library's object, its document has many fields that a restore resets. Which ones depends on the commands. */
+class Editor {
+  document = new Document()
+  apply(field: number): void {
+    this.document[`field${field}`] = 1
+  }
+  snapshot(): Uint8Array {
+    return Buffer.from('null')
+  }
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    await json(chunks)
+    this.document = new Document()
+  }
+}
+
+it('testStateMachine and simulate warn once of an instance, however many of its fields differ in how many runs', async () => {
+  const warnings = recordWarnings()
+  expect(await caseOutcome('all nodes hold the same state', () => new Editor(), { command: fc.nat(20) })).toBe('passed')
+  for (const field of [21, 22]) expect(await simulatedWarnings(() => new Editor(), field)).toHaveLength(1)
+  expect(warnings).toEqual([expect.stringMatching(/instance in `document` differs[^]+`Document\.field\d+`/)])
+})
