@@ -44,7 +44,7 @@ const withoutLevelDb = () => 'const copy = async (value) => value'
  * value that it reads back to the file `read`.
  */
 const use = (kind, copy = throughLevelDb) => `${kind.take('writeFileSync', 'node:fs')}
-${kind.take('consoleLogger, MemoryNetwork', 'helios-raft')}
+${kind.take('consoleLogger, createStateMachine, MemoryNetwork', 'helios-raft')}
 ${kind.take('openCluster', 'helios-raft/cluster')}
 ${copy(kind)}
 async function use(isReady = () => true) {
@@ -85,6 +85,14 @@ void use(() => {
 })
 `
 const testOf = (kind, first = '') => `${use(kind)}it('writes', async () => {\n${first}\nawait use()\n})\n`
+
+/** Returns code that leaves the timers faked, after checking that a state may hold a `Date` from an earlier fake. */
+const withFakeTimers = (runner) => `${runner}.useFakeTimers()
+const dated = createStateMachine({ initialState: { since: new Date(0) }, apply() {} })
+for (const next of ['useRealTimers', 'useFakeTimers']) {
+  ${runner}[next]()
+  await dated.snapshot({})
+}`
 const isEsm = (kind) => kind === ESM
 
 const jest = (name, first) => ({
@@ -158,9 +166,9 @@ const webpack = (name, copy, externals) => ({
  */
 export const LOADERS = [
   jest('Jest', ''),
-  jest('Jest with fake timers', 'jest.useFakeTimers()'),
+  jest('Jest with fake timers', withFakeTimers('jest')),
   vitest('Vitest', ''),
-  vitest('Vitest with fake timers', 'vi.useFakeTimers()'),
+  vitest('Vitest with fake timers', withFakeTimers('vi')),
   {
     name: 'Mocha',
     packages: ['mocha@12.0.3'],
