@@ -1,5 +1,5 @@
 // Follows docs/how-to/recover-when-apply-throws.md on three processes, each with a snapshot at another index.
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, it, onTestFinished } from 'vitest'
@@ -40,9 +40,7 @@ class UsersCluster {
 
   /** Starts the program without the fix. Each member saves one of the earlier users, and then takes its snapshot. */
   async bootstrap(): Promise<void> {
-    const unfixed = this.#source.replace(/^export function isRefused.*/m, '$&\n  return false')
-    expect(unfixed).not.toBe(this.#source)
-    writeFileSync(this.#sample, unfixed)
+    writeFileSync(this.#sample, withoutFix(this.#source))
     await this.start(this.members)
     for (const [at, member] of this.members.entries()) {
       await member.ask('openSession')
@@ -71,6 +69,22 @@ class UsersCluster {
   async expectEmails(emails: readonly string[]): Promise<void> {
     for (const member of this.members) expect(await member.ask('users')).toEqual({ saveCount: emails.length, emails })
   }
+}
+
+function withoutFix(source: string): string {
+  const unfixed = source.replace(/^export function isRefused.*/m, '$&\n  return false')
+  expect(unfixed).not.toBe(source)
+  return unfixed
+}
+
+/** Runs the page's test of the fix, after `edit` has changed the fixed program. */
+function testFix(edit: (source: string) => string): ReturnType<typeof run> {
+  const directory = samplesOf(PAGE)
+  const source = readFileSync(join(directory, 'users.mjs'), 'utf8')
+  mkdirSync(join(directory, 'failed-release'))
+  writeFileSync(join(directory, 'failed-release/users.mjs'), withoutFix(source))
+  writeFileSync(join(directory, 'users.mjs'), edit(source))
+  return run(directory, ['users.test.mjs'])
 }
 
 async function failureOf(member: NodeProcess): Promise<Failure> {
@@ -132,3 +146,24 @@ it('a member whose apply failed for a local cause applies the acknowledged entry
 
   await cluster.expectEmails([...EARLIER_EMAILS, 'new@example.com'])
 }, 180_000)
+
+it.each(['13', INDEX_ON_PAGE])(
+  "the guide's fix passes the guide's test if entry %s failed",
+  async (index) => {
+    const { code, printed } = await testFix((source) => source.replace(INDEX_ON_PAGE, index))
+    expect(code, printed).toBe(0)
+  },
+  180_000,
+)
+
+it.each([
+  ['also refuses earlier entries', 'if (index < failedIndex) return false', '', 'as in the previous release'],
+  ['throws in its stricter check', '.test(command.email)', '.test(command.mail.trim())', '`apply` threw'],
+])(
+  "the guide's test fails a fix that %s",
+  async (_, correct, wrong, message) => {
+    const outcome = await testFix((source) => source.replace(correct, wrong))
+    expect(outcome).toEqual({ code: 1, printed: expect.stringContaining(message) })
+  },
+  180_000,
+)

@@ -68,7 +68,9 @@ function moduleOf(machine: ts.Node): string {
   const textOf = (node: ts.Node): string => node.getText().replace(/^export /, '')
   const imports = needed.filter(ts.isImportDeclaration).map(textOf)
   // The declarations go inside the factory function, so that instances share no variables.
-  const locals = needed.filter((statement) => !ts.isImportDeclaration(statement)).map(textOf)
+  const locals = needed
+    .filter((declaration) => !ts.isImportDeclaration(declaration))
+    .map((declaration) => (ts.isParameter(declaration) ? 'const ' : '') + textOf(declaration))
   const instance = ts.isClassLike(machine) ? `new (${textOf(machine)})()` : textOf(machine)
   const [own = 'machine'] = ts.isVariableDeclaration(machine.parent) ? namesOf(machine.parent) : []
   return [...imports, 'export default function () {', ...locals, `const ${own} = ${instance}`, `return ${own} }`].join(
@@ -76,11 +78,15 @@ function moduleOf(machine: ts.Node): string {
   )
 }
 
-/** Returns the statements in the enclosing scopes that declare a name which the machine uses, directly or not. */
+/**
+ * Returns the statements in the enclosing scopes that declare a name which the machine uses, directly or not. A
+ * factory's parameter with a default counts too.
+ */
 function declarationsUsedBy(machine: ts.Node): Set<ts.Node> {
-  const visible: ts.Statement[] = []
+  const visible: ts.Node[] = []
   for (let inner = machine; !ts.isSourceFile(inner); inner = inner.parent) {
     const { parent } = inner
+    if (ts.isArrowFunction(parent)) visible.push(...parent.parameters.filter(({ initializer }) => initializer))
     if (ts.isBlock(parent) || ts.isSourceFile(parent)) {
       visible.push(...parent.statements.filter((each) => each !== inner))
     }
@@ -111,7 +117,7 @@ function isBinding(node: ts.Node): node is ts.NamedDeclaration {
 /** Returns the names that a statement or declaration adds to its scope. */
 function namesOf(node: ts.Node): string[] {
   if (ts.isVariableStatement(node)) return node.declarationList.declarations.flatMap(namesOf)
-  const isDeclaration = ts.isVariableDeclaration(node) || ts.isFunctionDeclaration(node) || ts.isClassDeclaration(node)
+  const isDeclaration = isBinding(node) || ts.isFunctionDeclaration(node) || ts.isClassDeclaration(node)
   const names = ts.isImportDeclaration(node) ? node.importClause : isDeclaration ? node.name : undefined
   return names === undefined
     ? []

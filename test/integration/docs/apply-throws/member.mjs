@@ -13,7 +13,8 @@ import { listening } from '../../support/node-handlers.mjs'
 const PATIENT = { timeoutMs: 60_000 }
 const JSON_VALUES = { valueEncoding: 'json' }
 const [sample, placement] = process.argv.slice(2)
-const { isRefused, users } = await import(pathToFileURL(sample))
+const { isRefused, createUsers } = await import(pathToFileURL(sample))
+const users = createUsers()
 const { listen, transportOf } = listening(TcpTransport)
 let hasLocalFault = false
 let node
