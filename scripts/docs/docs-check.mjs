@@ -28,6 +28,7 @@ const TESTS = [
     'new-version',
     'programs',
     'readme',
+    'registry',
     'security',
     'shortest-program',
     'simulations',

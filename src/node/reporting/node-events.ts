@@ -16,7 +16,10 @@ export interface RaftNodeEvents {
    * each one that is committed or arrives in a snapshot from the leader.
    */
   configuration: [configuration: Configuration, index: LogIndex]
-  /** Entries were applied. Emitted once per batch, with the batch's last index. */
+  /**
+   * The state has reached `index`. Emitted once per batch of entries, and after a snapshot from the leader is installed.
+   * A listener may find the state further on.
+   */
   applied: [index: LogIndex]
   /** A snapshot is durable, so the log may discard the entries that it covers. `local` means that this node took it. */
   snapshot: [meta: SnapshotMeta, origin: 'local' | 'leader']

@@ -35,7 +35,10 @@ export interface RaftStatus {
   readonly id: NodeId
   /** Id of the cluster; empty until it is known. */
   readonly clusterId: string
-  /** A random id generated when the cluster was created. It distinguishes clusters with the same `clusterId`. Empty until it is known. */
+  /**
+   * A random id generated when the cluster was created, and again by `restoreBackup` and `recoverCluster`. It
+   * distinguishes clusters with the same `clusterId`. Empty until it is known.
+   */
   readonly bootstrapId?: string | undefined
   /** @deprecated Use `bootstrapId`. */
   readonly foundingId: string

@@ -53,6 +53,9 @@ const COMMANDS: Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>> = {
   ],
   'examples/guides/new-version/orders-1.mjs': [order],
   'examples/guides/new-version/orders-2.mjs': [order],
+  'examples/guides/registry/registry.mjs': [
+    record({ type: oneOf('register', 'keepAlive', 'remove', 'tick'), name, address: name, ttlMs: fc.nat(10_000) }),
+  ],
   'examples/guides/scheduler/schedule.mjs': [
     record({
       type: oneOf('add', 'begin', 'end'),
