@@ -49,8 +49,8 @@ export async function findLikelyMistakes({ create, log, digest }: TriedMachine):
     const names: string[] = []
     for (const [name, texts] of instanceFieldsOf(objectsOfState(original))) {
       // A field that `apply` never changed isn't state, but a path or a handle, for example.
-      if (![initialFields, restoredFields].some((fields) => isDeepStrictEqual(fields.get(name), texts)))
-        names.push(name)
+      if ([initialFields, restoredFields].some((fields) => isDeepStrictEqual(fields.get(name), texts))) continue
+      names.push(name)
     }
     if (names.length > 0) warnings.add(restoreWarningOf(original, names))
   } catch {

@@ -84,6 +84,8 @@ function testFix(edit: (source: string) => string): ReturnType<typeof run> {
   mkdirSync(join(directory, 'failed-release'))
   writeFileSync(join(directory, 'failed-release/users.mjs'), withoutFix(source))
   writeFileSync(join(directory, 'users.mjs'), edit(source))
+  const test = join(directory, 'users.test.mjs')
+  writeFileSync(test, readFileSync(test, 'utf8').replaceAll('{ command', '{ seed: 1, command'))
   return run(directory, ['users.test.mjs'])
 }
 
@@ -158,7 +160,7 @@ it.each(['13', INDEX_ON_PAGE])(
 
 it.each([
   ['also refuses earlier entries', 'if (index < failedIndex) return false', '', 'as in the previous release'],
-  ['throws in its stricter check', '.test(command.email)', '.test(command.mail.trim())', '`apply` threw'],
+  ['throws in its stricter check', '.test(command.email)', '.test(command.mail.trim())', 'apply threw'],
 ])(
   "the guide's test fails a fix that %s",
   async (_, correct, wrong, message) => {

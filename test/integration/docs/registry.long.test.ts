@@ -21,10 +21,11 @@ const { follow } = (await importExample('registry/follow.mjs')) as any
 const IDS: readonly string[] = ['a', 'b', 'c']
 const TTL_MS = 4_000
 const HOUR_MS = 3_600_000
-/** Makes the log short, and lets the test see who leads and who installs a snapshot. */
 const FREQUENT_SNAPSHOTS = 'snapshot: { everyEntries: 10, trailingEntries: 0 },'
+/** Lets the test see who leads, who installs a snapshot, and how far each log reaches. */
 const REPORTS = `node.on('role', ({ role }) => console.log(role))
-node.on('snapshot', (_, origin) => origin === 'leader' && console.error('installed'))`
+node.on('snapshot', (_, origin) => origin === 'leader' && console.error('installed'))
+node.on('applied', () => console.error(['log', node.status().firstIndex, node.status().lastIndex, registry.state.revision].join()))`
 
 afterEach(cleanUp)
 
@@ -80,6 +81,22 @@ class Servers {
     return poll(() => [...this.#running].find(([, { stdout }]) => stdout.endsWith('leader\n'))?.[0])
   }
 
+  /** Writes on one node until every running node has compacted its log beyond the entry of this revision. */
+  async compact(id: string, revision: number): Promise<void> {
+    await poll(() => this.#logOf(id).revision === revision)
+    const { lastIndex } = this.#logOf(id)
+    await poll(async () => {
+      await this.post(id, '/tick')
+      return [...this.#running.keys()].every((each) => this.#logOf(each).firstIndex > lastIndex)
+    })
+  }
+
+  #logOf(id: string): { readonly firstIndex: number; readonly lastIndex: number; readonly revision: number } {
+    const [, first, last, revision] =
+      [...this.#running.get(id)!.stderr.matchAll(/log,(\d+),(\d+),(\d+)\n/g)].at(-1) ?? []
+    return { firstIndex: Number(first), lastIndex: Number(last), revision: Number(revision) }
+  }
+
   hasInstalled(id: string): boolean {
     return this.#running.get(id)!.stderr.includes('installed')
   }
@@ -127,11 +144,9 @@ it('watchers of the registry see each change once through a killed leader, an in
 
   const follower = othersOf(await servers.leader())[0]!
   await servers.stop(follower, 'SIGKILL')
-  await write(othersOf(follower)[0]!, 30)
-  // A leader keeps its log for a follower that it has recently heard, but not across a restart.
-  for (const id of othersOf(follower)) await servers.stop(id, 'SIGTERM')
-  await servers.start(...othersOf(follower))
-  await write(othersOf(follower)[0]!, 30)
+  const writer = othersOf(follower)[0]!
+  await write(writer, 30)
+  await servers.compact(writer, expected.length - 1)
   await servers.start(follower)
   await poll(() => servers.hasInstalled(follower), { timeoutMs: 60_000 })
 

@@ -97,8 +97,9 @@ describe("the registry's state machine", () => {
     for (let count = 0; count <= KEPT_CHANGES; count++) at(0, register('web', `host:${count}`))
     expect(eventsAfter(state, 1)).toHaveLength(KEPT_CHANGES)
     expect(eventsAfter(state, state.revision)).toEqual([])
-    for (const revision of [0, state.revision + 1])
+    for (const revision of [0, state.revision + 1]) {
       expect(eventsAfter(state, revision)).toMatchObject([{ type: 'reset' }])
+    }
   })
 
   it('the registry passes simulate through a crashed leader and an outage', { tags: 'slow' }, async () => {
