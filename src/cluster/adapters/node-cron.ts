@@ -2,7 +2,8 @@
 // shows the other processes that it is still alive, and then tries to record the run in the task's shared history
 // (`Runs`). The process that succeeds executes the run through `cluster.once`, so that `cluster.runOf` and processes on
 // older releases can see it.
-import { isRaftError, RaftError, textOf } from '../../errors.js'
+import { isRaftError, RaftError } from '../../errors.js'
+import { causeLinesOf, reasonOf } from '../../node/platform/thrown.js'
 import { isForeignNode, warnOfOtherBuild } from '../../node/other-build.js'
 import { checkFunction, checkKeys } from '../../option-checks.js'
 import { oneLine } from '../../values.js'
@@ -229,7 +230,7 @@ class Coordinator implements RunCoordinator {
     try {
       await Promise.resolve(this.#onLost(lost))
     } catch (error) {
-      warn({ name, dueAt }, `${LOST[reason]}, and onLost failed: ${textOf(error)}`)
+      warn({ name, dueAt }, `${LOST[reason]}, and onLost failed: ${explain(error)}`)
     }
   }
 
@@ -298,10 +299,14 @@ function nextAtOf(run: OwnRun): number | null {
     if (!Number.isNaN(nextAt)) return null
     problem = 'returned an invalid date'
   } catch (error) {
-    problem = `failed: ${textOf(error)}`
+    problem = `failed: ${explain(error)}`
   }
   if (!Number.isNaN(run.dueAt)) warn(run, `has no known successor, because getNextRun ${problem}`)
   return null
+}
+
+function explain(error: unknown): string {
+  return [reasonOf(error), ...causeLinesOf(error)].join(' ')
 }
 
 function warnOfLost({ name, date, reason }: LostRun): void {

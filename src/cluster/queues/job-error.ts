@@ -1,5 +1,6 @@
 // The error class for jobs, and the conversion of a thrown value into a stored failure.
 import { toWellFormed } from '../../codec/plain-value.js'
+import { fieldOf, reasonOf, traceOf } from '../../node/platform/thrown.js'
 import type { RunEnd } from '../state/queues/commands.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
 
@@ -7,7 +8,7 @@ import { QUEUE_LIMITS } from '../state/queues/limits.js'
 export interface JobErrorOptions {
   /** If false, the job fails regardless of its remaining attempts. @defaultValue true */
   readonly retry?: boolean | undefined
-  /** The error that led to this one. */
+  /** The error that led to this one. Its name, code and message are added to the stored `stack`. */
   readonly cause?: unknown
 }
 
@@ -30,18 +31,11 @@ const MESSAGE_CHARACTERS = 1_024
  * another thread or another copy of this package.
  */
 export function failureOf(thrown: unknown): RunEnd & { readonly how: 'failed' } {
-  try {
-    const { stack, retry, message } = Object(thrown) as { stack?: unknown; retry?: unknown; message?: unknown }
-    return {
-      how: 'failed',
-      error: cut(typeof message === 'string' && message !== '' ? message : String(thrown), MESSAGE_CHARACTERS),
-      stack: typeof stack === 'string' ? cut(stack, QUEUE_LIMITS.noteSize - MESSAGE_CHARACTERS) : '',
-      isFinal: retry === false,
-    }
-  } catch {
-    // For example, an object without a prototype can't be stringified. That error would go uncaught, and the job would
-    // stay running forever.
-    return { how: 'failed', error: 'the thrown value has no message', stack: '', isFinal: false }
+  return {
+    how: 'failed',
+    error: cut(reasonOf(thrown), MESSAGE_CHARACTERS),
+    stack: toWellFormed(traceOf(thrown, QUEUE_LIMITS.noteSize - MESSAGE_CHARACTERS)),
+    isFinal: fieldOf(thrown, 'retry') === false,
   }
 }
 

@@ -1,11 +1,13 @@
 // The default logger, used when none is given. It drops everything except problems that would otherwise go unnoticed: a
 // node failure with no listener, an application callback that threw, a call that had no effect, states that differ, or
 // a failed snapshot. These go to stderr, and errors set the process exit code, as they would without this library.
-import { isRaftError, textOf } from '../../errors.js'
+import { isRaftError } from '../../errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
+import { isError } from '../../values.js'
 import { writeLine } from './console-logger.js'
 import { LogThrottle } from './logger.js'
+import { reasonOf, traceOf } from './thrown.js'
 
 export class FallbackLogger implements Logger {
   readonly #throttle: LogThrottle
@@ -23,7 +25,7 @@ export class FallbackLogger implements Logger {
     // Browsers have no `process`. An exit code that the application has set is kept.
     const { process } = globalThis as { readonly process?: { exitCode?: number | string | null | undefined } }
     if (process !== undefined) process.exitCode ??= 1
-    const reason = textOf(error)
+    const reason = reasonOf(error)
     // Throttle, because a listener may fail on every command.
     if (!this.#throttle.allows(`${message} ${reason}`)) return
     writeLine('error', { ...fields, reason, ...stackOf(error) }, message)
@@ -34,17 +36,20 @@ export class FallbackLogger implements Logger {
   }
 }
 
-/** Returns the original error's stack as a log field. It is the only pointer to the failing line in the application. */
+/**
+ * Returns the original error's stack and causes as a log field. The stack is the only pointer to the failing line in the
+ * application.
+ */
 export function stackOf(error: unknown): { readonly stack?: string } {
-  const origin = isRaftError(error) ? error.cause : error
-  const stack = (origin as { readonly stack?: unknown } | null | undefined)?.stack
-  return typeof stack === 'string' ? { stack } : {}
+  const isWrapper = isRaftError(error) && (error.cause === undefined || isError(error.cause))
+  const stack = traceOf(isWrapper ? error.cause : error)
+  return stack === '' ? {} : { stack }
 }
 
 /** Reports an error that no call rejects with: the node failed, or an application callback threw. */
 export function reportError(logger: Logger, fields: object, message: string, error: unknown): void {
   if (logger instanceof FallbackLogger) logger.reportError(fields, message, error)
-  else logger.error({ ...fields, reason: textOf(error), ...stackOf(error) }, message)
+  else logger.error({ ...fields, reason: reasonOf(error), ...stackOf(error) }, message)
 }
 
 /** Warns about a call that had no effect because of its arguments. */
