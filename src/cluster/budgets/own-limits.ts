@@ -5,6 +5,7 @@ import { getHeapStatistics } from 'node:v8'
 import { spaceFlag } from '../../heap.js'
 import { checkCount, checkGivenKeys, checkObject, refuse } from '../../option-checks.js'
 import { DEFAULT_LIMITS, LIMIT_NAMES, type StateLimits } from '../state/budgets.js'
+import { MAX_TICKETS } from '../state/locks.js'
 import type { ClusterLimits } from './types.js'
 
 const MIB = 1024 * 1024
@@ -35,6 +36,9 @@ const SHARES: Partial<StateLimits> = { sessionBytes: 0.15, cacheBytes: 0.06, rat
 const RAISABLE: readonly string[] = ['memoryBytes', 'sessionBytes', 'cacheBytes']
 /** The smallest accepted byte limit. A smaller number was probably meant as MiB, and would evict every session. */
 const MIN_BYTES = 1_024
+/** Measured heap of a waiting lock call, in the process that made it. */
+const LOCK_WAITER_BYTES = 4_500
+const MIN_LOCK_WAITERS = 1_000
 
 export interface OwnLimits {
   readonly limits: StateLimits
@@ -91,6 +95,15 @@ export function usableBytesOf({ heapBytes, totalBytes }: Memory = memoryOfProces
   return Math.min(heapBytes - YOUNG_BYTES, totalBytes - NATIVE_BYTES) - RESERVED_BYTES
 }
 
+/**
+ * Returns how many lock calls may wait in this process: as many as fill half of the usable heap. From a heap of 1 GiB
+ * that exceeds the cluster's own limit, which then applies alone.
+ */
+export function maxLockWaiters(heapBytes: number = heapLimit()): number {
+  const count = Math.floor((heapBytes - YOUNG_BYTES - RESERVED_BYTES) / 2 / LOCK_WAITER_BYTES)
+  return count >= MAX_TICKETS ? Number.POSITIVE_INFINITY : Math.max(count, MIN_LOCK_WAITERS)
+}
+
 function memoryOfProcess(): Memory {
   // Without a container limit, `constrainedMemory` returns 0, undefined or a huge number, depending on the Node
   // release.
@@ -98,6 +111,7 @@ function memoryOfProcess(): Memory {
   return { heapBytes: heapLimit(), totalBytes: Math.min(constrained, totalmem()) }
 }
 
+/** Returns V8's heap limit, including the young generation. */
 function heapLimit(): number {
   // Bun has no heap limit. What it reports is a multiple of the memory that the process has used so far.
   if ('bun' in process.versions) return Number.POSITIVE_INFINITY

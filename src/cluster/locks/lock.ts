@@ -6,8 +6,10 @@
 import { isRaftError, RaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { BoundedMap } from '../../node/platform/bounded-map.js'
+import { rejectThrottled } from '../../node/platform/retry-throttle.js'
 import { checkFunction, checkKeys, refuse, show } from '../../option-checks.js'
 import { oneLine } from '../../values.js'
+import { maxLockWaiters } from '../budgets/own-limits.js'
 import type { Engine } from '../engine/engine.js'
 import { withCallContext } from '../engine/call-errors.js'
 import { type Holding, Tickets } from './tickets.js'
@@ -32,6 +34,10 @@ type Task<T> = (held: Grant) => Promise<T> | T
 export class ClusterLocks {
   readonly engine: Engine
   readonly tickets: Tickets
+  /** The replicated limit counts only a waiter's ticket, which is a tenth of what the call takes in its own process. */
+  readonly maxWaiters: number = maxLockWaiters()
+  waiterCount = 0
+  #refusal: RaftError | null = null
   readonly #warned = new BoundedMap<string, true>(MAX_WARNED)
 
   constructor(engine: Engine) {
@@ -41,6 +47,15 @@ export class ClusterLocks {
 
   lock(name: string): Lock {
     return new ClusterLock(this, name)
+  }
+
+  /** Rejects a call beyond `maxWaiters`. They share one error, or the stack traces of a burst would fill the heap. */
+  refuseWaiter(): Promise<never> {
+    this.#refusal ??= new RaftError(
+      'RAFT_OVERLOADED',
+      `${this.maxWaiters} calls of this process wait for locks already, which is all that its heap allows: await some first, set waitMs, or raise --max-old-space-size`,
+    )
+    return rejectThrottled(this.engine.clock, this.#refusal)
   }
 
   /**
@@ -83,6 +98,7 @@ class ClusterLock implements Lock {
     if (!(typeof waitMs === 'number' && waitMs >= 0)) {
       refuse(`waitMs is ${show(waitMs)}: use a non-negative number of ms`)
     }
+    if (waitMs > 0 && this.#locks.waiterCount >= this.#locks.maxWaiters) return this.#locks.refuseWaiter()
     const held = await this.#take(waitMs, signal)
     try {
       return await this.#engine.run(this.#name, held, task, 'lock')
@@ -117,6 +133,7 @@ class ClusterLock implements Lock {
       timer?.cancel()
       if (waits && !isFree) timer = this.#watchOwnHolder()
     }
+    this.#locks.waiterCount += 1
     try {
       const timeoutMs = waits ? waitMs : undefined
       // The task's end releases the lock. Releasing it sooner would let in the next task while this one is running.
@@ -129,6 +146,7 @@ class ClusterLock implements Lock {
       }
       this.#checkReachable(waitMs)
     } finally {
+      this.#locks.waiterCount -= 1
       timer?.cancel()
     }
     throw this.#busyError(waitMs, clock.now() + (offsetMs ?? 0))

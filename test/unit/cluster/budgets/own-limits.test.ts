@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import { expect, it, onTestFinished } from 'vitest'
-import { resolveLimits } from '../../../../src/cluster/budgets/own-limits.js'
+import { maxLockWaiters, resolveLimits } from '../../../../src/cluster/budgets/own-limits.js'
 import { jobOf } from '../../bullmq/replica.js'
 import { BudgetReplica } from '../state/budget-replica.js'
 
@@ -66,4 +66,13 @@ it.each([
   [{ jobs: 1_000_001 }, 'can only be lowered'],
 ])('the option limits rejects the invalid value %j', (limits, text) => {
   expect(() => resolveLimits(limits as never)).toThrow(text)
+})
+
+it('the limit on waiting lock calls follows the heap, and from 1 GiB only the replicated limit applies', () => {
+  const limits = [32, 256, 512].map((oldSpace) => maxLockWaiters((oldSpace + 48) * MIB))
+  expect(limits).toEqual([1_000, 22_369, 52_195])
+  expect([maxLockWaiters(1_024 * MIB), maxLockWaiters(Number.POSITIVE_INFINITY)]).toEqual([
+    Number.POSITIVE_INFINITY,
+    Number.POSITIVE_INFINITY,
+  ])
 })
