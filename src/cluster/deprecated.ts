@@ -46,6 +46,8 @@ export function withDeprecatedHealth(health: CurrentHealth): Health {
   return { ...health, bears: health.faultTolerance }
 }
 
-export function withDeprecatedSummary(summary: Required<Omit<QueueSummary, 'room' | 'skippedRuns'>>): QueueSummary {
+export function withDeprecatedSummary(
+  summary: Required<Omit<QueueSummary, 'room' | 'skippedRuns' | 'schedules'>>,
+): QueueSummary {
   return { ...summary, room: summary.capacity }
 }

@@ -117,6 +117,27 @@ const typescript = (module) => ({
   'tsconfig.json': JSON.stringify({ compilerOptions: { module, target: 'es2023', strict: true, types: ['node'] } }),
 })
 
+/** A job module that Node.js can't load by itself: it imports a sibling as `.js`, which has an enum. */
+const THREAD_JOB = {
+  'factor.ts': 'export enum Factor { double = 2 }\n',
+  'job.ts': `import { Factor } from './factor.js'
+export default ({ data }: { data: number }) => Factor.double * data
+`,
+  'worker.ts': `import { equal } from 'node:assert'
+import { pathToFileURL } from 'node:url'
+import { MemoryNetwork, memoryStorage } from 'helios-raft'
+import { openCluster } from 'helios-raft/cluster'
+
+void openCluster({ id: 'a', storage: memoryStorage(), transport: new MemoryNetwork().transport('a') }).then(async (cluster) => {
+  const queue = cluster.queue('numbers')
+  queue.work(pathToFileURL('job.ts'))
+  const job = await queue.add(21)
+  equal(await job.result({ timeoutMs: 60_000 }), 42)
+  await cluster.close()
+})
+`,
+}
+
 const next = (name, copy, config) => ({
   name,
   packages: ['next@16.5.3', 'react@19.3.1', 'react-dom@19.3.1'],
@@ -184,8 +205,12 @@ export const LOADERS = [
   {
     name: 'tsx',
     packages: ['tsx@4.23.16'],
-    files: () => typescript('nodenext'),
-    commands: () => [['tsx/dist/cli.mjs', 'main.ts']],
+    files: () => ({ ...typescript('nodenext'), ...THREAD_JOB }),
+    commands: () => [
+      ['tsx/dist/cli.mjs', 'main.ts'],
+      ['tsx/dist/cli.mjs', 'worker.ts'],
+      ['--import=tsx', 'worker.ts'],
+    ],
   },
   {
     name: 'ts-node',

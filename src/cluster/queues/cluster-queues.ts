@@ -9,6 +9,7 @@ import { BlockingDetector } from './blocking-detector.js'
 import { checkWorkOptions } from './checks.js'
 import { JobEvents } from './job-events.js'
 import { logLosses } from './loss-log.js'
+import { logOrphanedSchedules } from './orphaned-schedules.js'
 import { QueueLink } from './queue-link.js'
 import { ScheduleRules } from './schedule-rules.js'
 import { countSkippedRuns } from './skipped-runs.js'
@@ -37,6 +38,7 @@ export class ClusterQueues {
     const { events } = engine.state
     events.on('job', (job) => job.run && this.#workers.get(job.run.worker)?.onAssigned(job, job.run))
     logLosses(engine)
+    logOrphanedSchedules(engine)
     events.on('cancelled', ({ run }) => run && this.#workers.get(run.worker)?.cancelled(run))
     events.on('restored', () => {
       for (const worker of this.#workers.values()) worker.resync()
@@ -46,13 +48,18 @@ export class ClusterQueues {
   }
 
   summaries(): readonly QueueSummary[] {
-    const all = [...this.link.engine.state.parts.queues.tables()].map(({ name, counts, workers, isPaused }) => {
+    const all = [...this.link.engine.state.parts.queues.tables()].map((table) => {
+      const { name, counts, workers, isPaused } = table
       const capacity = [...workers].reduce((sum, { room }) => sum + room, 0)
       const skippedRuns = this.#skipped.get(name)
-      const summary = withDeprecatedSummary({ name, counts: { ...counts }, capacity, isPaused })
-      return skippedRuns === undefined ? summary : { ...summary, skippedRuns }
+      const schedules = [...table.schedules.values()].map((each) => ({ name: each.name, dueAt: each.dueAt || null }))
+      return {
+        ...withDeprecatedSummary({ name, counts: { ...counts }, capacity, isPaused }),
+        ...(skippedRuns !== undefined && { skippedRuns }),
+        ...(schedules.length > 0 && { schedules: schedules.sort(byName) }),
+      }
     })
-    return all.sort((one, other) => (one.name < other.name ? -1 : 1))
+    return all.sort(byName)
   }
 
   addedOf(
@@ -74,7 +81,8 @@ export class ClusterQueues {
     const options = currentOptions('work', given)
     checkWorkOptions(options)
     const { engine } = this.link
-    const threads = isUrl(run) ? new Threads(run, engine.clock) : null
+    const { clock, logger, node } = engine
+    const threads = isUrl(run) ? new Threads(run, { clock, logger, fields: { node: node.id, queue } }) : null
     const { closeMs = CLOSE_MS } = options
     const { concurrency = threads === null ? DEFAULT_CONCURRENCY : Math.max(1, availableParallelism() - 1) } = options
     // A worker created after the close never starts, like a role requested after the close.
@@ -117,6 +125,10 @@ export class ClusterQueues {
     for (const worker of this.#workers.values()) worker.leave()
     this.#workers.clear()
   }
+}
+
+function byName(one: { readonly name: string }, other: { readonly name: string }): number {
+  return one.name < other.name ? -1 : 1
 }
 
 function workerHandleOf(stop: () => Promise<void>): Worker {

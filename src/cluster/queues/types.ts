@@ -76,7 +76,10 @@ export interface Queue<Data, Result> {
     data: Plain<Data, Given>,
     options?: JobOptions,
   ): Promise<void>
-  /** Removes a schedule. Resolves with false if there was no such schedule. */
+  /**
+   * Removes a schedule, with the declarations of all processes. To replace a rule, call `schedule` alone. Resolves with
+   * false if there was no such schedule.
+   */
   unschedule(name: string): Promise<boolean>
   /** Pauses the queue: no job starts in any process until `resume`. Running jobs continue. */
   pause(): Promise<void>
@@ -100,7 +103,8 @@ export interface JobOptions {
    */
   readonly retryMs?: number | undefined
   /**
-   * Time limit for one run of the job, in ms. After it, the job's `signal` aborts and the run fails.
+   * Time limit for one run of the job, in ms. After it, the job's `signal` aborts and the run fails. Starting a
+   * thread doesn't count.
    * @defaultValue none
    */
   readonly timeoutMs?: number | undefined
@@ -263,7 +267,10 @@ export interface JobInfo<Data, Result> {
   readonly progress?: unknown
   /** The job's return value, once it is done. */
   readonly result?: Result
-  /** The error of the last failed run. For a done job, it is set only if the result couldn't be stored. */
+  /**
+   * The error of the last failed run; `stack` ends with its causes. For a done job, it is set only if the result
+   * couldn't be stored.
+   */
   readonly error?: { readonly message: string; readonly stack: string }
 }
 
@@ -281,4 +288,9 @@ export interface QueueSummary {
   readonly isPaused: boolean
   /** How many runs of the queue's schedules were skipped, in the entries that this process applied; absent if none. */
   readonly skippedRuns?: number
+  /**
+   * The queue's schedules, sorted by name; absent if none. `dueAt` is the next run, in ms since the epoch. It is null
+   * until a process that declared the schedule has computed it.
+   */
+  readonly schedules?: readonly { readonly name: string; readonly dueAt: number | null }[]
 }

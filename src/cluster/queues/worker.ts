@@ -2,7 +2,6 @@
 // the cluster, runs the jobs assigned to it, and reports their outcomes. It learns of a job when the local node applies
 // the entry that assigns it.
 import { isRaftError, RaftError } from '../../errors.js'
-import { reportError } from '../../node/platform/fallback-logger.js'
 import { LogThrottle } from '../../node/platform/logger.js'
 import { CALL_TIMEOUT_MS, type Engine } from '../engine/engine.js'
 import type { Incarnation } from '../state/part.js'
@@ -47,6 +46,8 @@ export class QueueWorker {
    */
   readonly #runs = new Map<number, JobRun | null>()
   #busy = 0
+  /** The concurrency to offer. It is less than the configured one while threads can't load their module. */
+  #capacity: number
   #incarnation: Incarnation | null = null
   #lastOffer: Promise<unknown> = Promise.resolve()
   #stopped: Promise<void> | null = null
@@ -54,6 +55,7 @@ export class QueueWorker {
   constructor(link: QueueLink, plan: WorkerPlan) {
     this.#engine = link.engine
     this.#plan = plan
+    this.#capacity = plan.threads === null ? plan.room.room : 0
     this.#throttle = new LogThrottle(link.engine.clock)
     void this.#begin(link)
   }
@@ -107,17 +109,27 @@ export class QueueWorker {
   }
 
   async #begin(link: QueueLink): Promise<void> {
-    const { logger, node } = this.#engine
+    const { threads, room } = this.#plan
     const { signal } = this.#stopping
-    try {
-      await this.#plan.threads?.open()
-    } catch (error) {
-      const fields = { node: node.id, queue: this.#plan.room.queue }
-      const text = 'The module of a worker could not be loaded: this process takes no jobs of its queue'
-      if (!signal.aborted && !this.#engine.liveness.isClosed) reportError(logger, fields, text, error)
-      return this.stop()
+    if (threads !== null) {
+      threads.onChange = () => this.#onThreadsChanged(threads)
+      threads.prepare(1)
+      await this.#until(() => this.#capacity > 0 || signal.aborted)
     }
-    await link.inEachIncarnation((incarnation) => this.#offer(incarnation), signal, this.#plan.room.isOrdered)
+    const register = (incarnation: Incarnation): Promise<void> => {
+      this.#incarnation = incarnation
+      return this.#offer(incarnation)
+    }
+    await link.inEachIncarnation(register, signal, room.isOrdered)
+  }
+
+  /** Keeps the cluster from assigning jobs that no thread can run, so that other processes get them. */
+  #onThreadsChanged(threads: Threads): void {
+    const before = this.#capacity
+    this.#capacity = Math.min(threads.capacity, this.#plan.room.room)
+    // The offer rejects only if the worker stops or the cluster closes.
+    if (this.#capacity !== before && this.#incarnation !== null) this.#offer(this.#incarnation).catch(() => {})
+    this.#engine.liveness.waiters.changed(this)
   }
 
   async #offer(incarnation: Incarnation): Promise<void> {
@@ -129,9 +141,9 @@ export class QueueWorker {
       state.parts.queues.hasCapacityFor(incarnation, room.queue, state.versionInForce) ||
       undefined
     for (let isFirst = true; !signal.aborted; isFirst = false) {
-      this.#incarnation = incarnation
-      const answer = await this.#sendCapacity(incarnation, room.room)
-      if (answer === null || (answer.type === 'room' && answer.room === room.room)) return
+      const capacity = this.#capacity
+      const answer = await this.#sendCapacity(incarnation, capacity)
+      if (answer === null || (answer.type === 'room' && answer.room === capacity)) return
       if (isFirst) this.#warnOfReducedCapacity(answer)
       // Wait until it is worth requesting the full concurrency again. This is rechecked on each heartbeat.
       await own.waiters.until(isWorthAsking, { what: 'room', signal })
@@ -185,7 +197,7 @@ export class QueueWorker {
     this.#busy += 1
     // Yield, so that the job doesn't start inside `apply`.
     await Promise.resolve()
-    const isReady = run.isPending !== true && this.#engine.liveness.lease.isValid
+    const isReady = run.isPending !== true && this.#engine.liveness.lease.isValid && this.#plan.threads === null
     const end = await (isReady ? this.#perform(job, run) : this.#performWhenReady(job, run))
     this.#runs.set(run.token, null)
     this.#busy -= 1
@@ -209,14 +221,21 @@ export class QueueWorker {
 
   async #performWhenReady(job: Job, run: Run): Promise<RunEnd> {
     const { liveness } = this.#engine
+    const { threads } = this.#plan
     const isWanted = (): boolean => this.#isWanted(job, run)
     if (run.isPending && isWanted()) await this.#confirmStart(job, run)
     // Don't start without a valid lease, because the cluster may declare this process dead.
-    while (!liveness.lease.isValid && isWanted()) {
-      const options = { what: 'an answer', signal: this.#stopping.signal }
-      await liveness.waiters.until(() => liveness.lease.isValid || !isWanted() || undefined, options).catch(() => {})
+    const canStart = (): boolean => liveness.lease.isValid && threads?.prepare(this.#busy) !== false
+    const isDecided = (): boolean =>
+      !isWanted() || canStart() || (liveness.lease.isValid && threads?.isFailing === true)
+    while (!isDecided()) {
+      const options = { what: 'an answer', signal: this.#stopping.signal, topic: this }
+      await liveness.waiters.until(() => isDecided() || undefined, options).catch(() => {})
     }
-    return await this.#perform(job, run)
+    if (!isWanted() || canStart()) return await this.#perform(job, run)
+    // Wait until the lower capacity is applied, or the job would come straight back.
+    await liveness.waiters.settled(this.#lastOffer, { signal: this.#stopping.signal })
+    return { how: 'returned' }
   }
 
   /** Runs the job's handler. Call this only while this process's lease is valid. */
