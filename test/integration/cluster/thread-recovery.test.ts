@@ -66,12 +66,13 @@ async function opened(concurrency = 1) {
   return { ...files, cluster, queue, worker, add, run, addUntilReturned, nextError: () => once(errors, 'line') }
 }
 
-/** Runs a program without a logger, which runs one job and closes. */
+/** Runs a program without a logger, which runs some jobs and closes. */
 function runProgram(cwd: string, args: readonly string[], flags: readonly string[] = []) {
   return new Promise<{ code: unknown; output: string }>((resolve) => {
-    execFile(process.execPath, [...flags, PROGRAM, ...args], { cwd }, (error, stdout, stderr) =>
+    const child = execFile(process.execPath, [...flags, PROGRAM, ...args], { cwd }, (error, stdout, stderr) =>
       resolve({ code: error?.code ?? 0, output: stdout + stderr }),
     )
+    onTestFinished(() => void child.kill())
   })
 }
 
@@ -127,7 +128,7 @@ it(
   },
 )
 
-it("an earlier job's uncaught error is logged, and the job that it fails says that it may be so", SLOW, async () => {
+it("an earlier job's uncaught error is logged, and the job that it fails names that possibility", SLOW, async () => {
   const { run, nextError } = await opened()
   await run('arm')
   const logged = nextError()

@@ -391,11 +391,11 @@ describe('lost runs', () => {
     await servers()[0].begin(1)
     await sim.settled(all[0].cluster.close())
     const onLost = (): never => {
-      throw new Error('no mail\n[INFO] forged')
+      throw new Error('no mail\n[INFO] forged', { cause: 'disk full' })
     }
     const coordinator = runCoordinator(all[1].cluster, { onLost })
     expect(await sim.settled(coordinator.shouldRun(keyOf(2), TTL_MS))).toBe(true)
-    expect(warnings).toEqual([expect.stringMatching(/was interrupted.*onLost failed: .*no mail.*forged/)])
+    expect(warnings).toEqual([expect.stringMatching(/was interrupted.*onLost failed: .*no mail.*forged.*disk full/)])
   })
 })
 

@@ -70,10 +70,10 @@ it('an outage of the majority does not count as time without a declaration', { t
 })
 
 it.each([
-  { calls: 'unschedule and schedule', unschedules: true, count: 1 },
-  { calls: 'schedule alone', unschedules: false, count: 0 },
+  { calls: 'unschedule and schedule', unschedules: true, count: 1, result: 'a warning' },
+  { calls: 'schedule alone', unschedules: false, count: 0, result: 'no warning' },
 ])(
-  'closing the newest process that called $calls causes $count warnings, while an earlier declarer is up',
+  'closing the newest process that called $calls causes $result, while an earlier declarer is up',
   { tags: 'slow' },
   async ({ unschedules, count }) => {
     const newest = sim.followers[0]!
