@@ -19,7 +19,7 @@ export const COMMONJS = 'commonjs'
  */
 export const COMMONJS_MARK = at(`dist/${COMMONJS}/.tsbuildinfo`)
 
-const BUILD_ID_FILE = 'dist/process-wide.js'
+const BUILD_ID_FILE = 'dist/base/process-wide.js'
 const BUILD_ID = /^const BUILD_ID = '\w+'/m
 
 /** Returns whether the library has been recompiled since the last CommonJS build. */
@@ -43,13 +43,13 @@ export function removeLeftOvers() {
 
 /**
  * Writes a digest of the sources into the compiled library. Two copies in one process share their internals only if
- * their digests are equal: see `buildWide` in src/process-wide.ts. Call it after each build.
+ * their digests are equal: see `buildWide` in src/base/process-wide.ts. Call it after each build.
  */
 export function writeBuildId() {
   const file = at(BUILD_ID_FILE)
   if (!existsSync(file)) return
   const code = readFileSync(file, 'utf8')
-  if (!BUILD_ID.test(code)) throw new Error(`${file} declares no BUILD_ID: restore it in src/process-wide.ts`)
+  if (!BUILD_ID.test(code)) throw new Error(`${file} declares no BUILD_ID: restore it in src/base/process-wide.ts`)
   const stamped = code.replace(BUILD_ID, `const BUILD_ID = '${digestOfSources()}'`)
   if (stamped !== code) writeFileSync(file, stamped)
 }

@@ -1,9 +1,9 @@
 // Resolves abstract-level's encodings without a database, so that commands and change feeds encode data as a database
 // does, and copies stored bytes for the application.
 import { AbstractIterator, AbstractLevel } from 'abstract-level'
-import { textOf } from '../errors.js'
-import { refuse } from '../option-checks.js'
-import { isBytes, kindOf } from '../values.js'
+import { textOf } from '../base/errors.js'
+import { refuse } from '../base/option-checks.js'
+import { isBytes, kindOf } from '../base/values.js'
 
 export interface Coder<T> {
   readonly name: string

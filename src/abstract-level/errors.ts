@@ -1,10 +1,10 @@
 // The errors of a replicated Level database. They use abstract-level's error codes where a suitable one exists. Like a
 // RaftError, they have an `outcome`, because a write to a cluster can fail without the caller knowing whether it took
 // effect.
-import { fromApplication, ownErrorClasses } from '../caller-stack.js'
-import { isRaftError, type RaftErrorCode, type RaftErrorOptions, textOf } from '../errors.js'
+import { fromApplication, ownErrorClasses } from '../base/caller-stack.js'
+import { isRaftError, type RaftErrorCode, type RaftErrorOptions, textOf } from '../base/errors.js'
 import { lacksFiles } from '../stores/level/failures.js'
-import { hasCode, oneLine } from '../values.js'
+import { hasCode, oneLine } from '../base/values.js'
 
 /** The code of a `LevelError`. abstract-level itself throws further codes, such as LEVEL_INVALID_KEY. */
 export type LevelErrorCode =

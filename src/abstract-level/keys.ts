@@ -1,7 +1,7 @@
 // Keys and ranges. Internally a key is a string with one character per byte (Latin-1), which sorts like its bytes and
 // can index a Map. It begins with its database's name and a zero byte.
 import { isWellFormed } from '../codec/plain-value.js'
-import { refuse, show } from '../option-checks.js'
+import { refuse, show } from '../base/option-checks.js'
 import { asBuffer } from './encodings.js'
 import { LEVEL_LIMITS } from './limits.js'
 

@@ -5,8 +5,8 @@
 //   pair: key length (4), key, value length (4; -1 for none), value
 // In format 2, a value's length may be preceded by -2 (4), expiry (binary64), size (4) and offset (4).
 import { createHash } from 'node:crypto'
-import { RaftError } from '../errors.js'
-import { isBytes } from '../values.js'
+import { RaftError } from '../base/errors.js'
+import { isBytes } from '../base/values.js'
 
 const NONE = -1
 const HAS_DETAILS = -2

@@ -1,7 +1,7 @@
 // Streams a backup as a response, at the reader's pace.
 import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
-import { RaftError } from '../errors.js'
+import { RaftError } from '../base/errors.js'
 import type { Call } from './routes.js'
 
 /** Interval between two checks of the snapshot's progress. */

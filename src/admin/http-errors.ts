@@ -1,5 +1,5 @@
 // Turns a failure into the status and the body of a response.
-import { isRaftError, type RaftErrorCode, textOf } from '../errors.js'
+import { isRaftError, type RaftErrorCode, textOf } from '../base/errors.js'
 
 /** Refuses a request before it reaches the node. */
 export class RequestError extends Error {

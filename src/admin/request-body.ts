@@ -1,8 +1,8 @@
 // Reads and checks the JSON body of a call. The node checks the values; this file checks only their types.
 import type { IncomingMessage } from 'node:http'
-import { checkKeys, refuse } from '../option-checks.js'
-import { after } from '../timers.js'
-import { isBytes, kindOf } from '../values.js'
+import { checkKeys, refuse } from '../base/option-checks.js'
+import { after } from '../base/timers.js'
+import { isBytes, kindOf } from '../base/values.js'
 import { RequestError } from './http-errors.js'
 import { DEFAULT_TIMEOUT_MS, MAX_TIMEOUT_MS } from './protocol.js'
 

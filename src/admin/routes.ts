@@ -1,9 +1,9 @@
 // The calls that change something and answer with JSON: each route's fields, and what it asks of the node.
-import { RaftError } from '../errors.js'
+import { RaftError } from '../base/errors.js'
 import type { LayerAccess } from '../node/layer-access.js'
 import type { CallOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
-import { refuse } from '../option-checks.js'
+import { refuse } from '../base/option-checks.js'
 import { RequestError } from './http-errors.js'
 import { MAX_TIMEOUT_MS } from './protocol.js'
 import type { Fields } from './request-body.js'

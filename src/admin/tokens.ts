@@ -2,10 +2,10 @@
 // mistake.
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
-import { refuse } from '../option-checks.js'
+import { refuse } from '../base/option-checks.js'
 import { MIN_SECRET_LENGTH } from '../transports/tcp/security/shared-secrets.js'
 import { MAX_FILE_BYTES, textIn } from '../transports/tcp/security/text-sources.js'
-import { isBytes, isFields } from '../values.js'
+import { isBytes, isFields } from '../base/values.js'
 
 /** Far below the 16 KiB that Node.js allows for all headers together. */
 const MAX_TOKEN_LENGTH = 4_096

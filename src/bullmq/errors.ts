@@ -4,7 +4,7 @@ import type { StateLimits } from '../cluster/state/budgets.js'
 import { type BullBudget, isRefused, type Refusal, type Refused } from '../cluster/state/bullmq/commands.js'
 import { BULL_LIMITS } from '../cluster/state/bullmq/limits.js'
 import type { Store } from '../cluster/state/bullmq/store.js'
-import { RaftError } from '../errors.js'
+import { RaftError } from '../base/errors.js'
 
 export interface Call {
   /** BullMQ's name for the operation. */

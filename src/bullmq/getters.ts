@@ -6,9 +6,9 @@ import { type EndStage, RESULT_NOT_STORED, type Stage, STAGES } from '../cluster
 import { keyIn } from '../cluster/state/bullmq/deduplication.js'
 import type { SortedBlocks } from '../cluster/state/queues/sorted-blocks.js'
 import { type BullTable, type Child, type Kind, KINDS, type Scheduler } from '../cluster/state/bullmq/table.js'
-import { RaftError } from '../errors.js'
+import { RaftError } from '../base/errors.js'
 import { ignore } from '../node/platform/promises.js'
-import { microtask } from '../timers.js'
+import { microtask } from '../base/timers.js'
 import { Connection } from './connection.js'
 import { jsonOf } from './job-json.js'
 

@@ -2,7 +2,7 @@
 // both versions, instead of "x is not a function".
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { RaftError } from '../errors.js'
+import { RaftError } from '../base/errors.js'
 
 /** The latest BullMQ release whose interface the backend implements. A test compares it with the installed version. */
 export const SUPPORTED_BULLMQ_VERSION = '6.9.0'

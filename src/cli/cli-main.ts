@@ -2,7 +2,7 @@
 // member of a cluster of two servers. The other commands are for operators.
 import { createRequire } from 'node:module'
 import { createInterface } from 'node:readline'
-import { textOf } from '../errors.js'
+import { textOf } from '../base/errors.js'
 import { EXIT } from './command.js'
 import { commandFirst } from './command-first.js'
 import { isCommand, runCommand } from './run-command.js'

@@ -1,6 +1,6 @@
 // What the operator commands have in common: their interface, their exit codes and how they parse arguments. No I/O.
 import { parseArgs } from 'node:util'
-import { textOf } from '../errors.js'
+import { textOf } from '../base/errors.js'
 import type { Terminal } from './terminal.js'
 
 export const EXIT = { ok: 0, failed: 1, usage: 2, damaged: 3, inUse: 4, interrupted: 130 } as const

@@ -1,8 +1,8 @@
 // Runs an operator command, and turns its failure into a message and an exit code. Each command is loaded on demand, so
 // that `try` and `vote` start without them.
-import { isRaftError, textOf } from '../errors.js'
+import { isRaftError, textOf } from '../base/errors.js'
 import { exhaustionAdvice } from '../stores/files/exhaustion.js'
-import { causesOf, hasCode } from '../values.js'
+import { causesOf, hasCode } from '../base/values.js'
 import { type Command, CommandError, EXIT } from './command.js'
 import { type Streams, Terminal } from './terminal.js'
 

@@ -3,7 +3,7 @@
 import { fstatSync, writeFileSync } from 'node:fs'
 import { Writable } from 'node:stream'
 import { ignore } from '../node/platform/promises.js'
-import { hasCode, oneLine } from '../values.js'
+import { hasCode, oneLine } from '../base/values.js'
 
 /** Interval between progress reports. */
 const PROGRESS_MS = 2_000

@@ -1,5 +1,5 @@
 // Translates the deprecated API names of `helios-raft/cluster`, so that the rest of the code uses only the current ones.
-import { type Rename, renameOptions } from '../renamed-options.js'
+import { type Rename, renameOptions } from '../base/renamed-options.js'
 import type { QueueSummary, Worker } from './queues/types.js'
 import type { Grant, Health, RoleHandle } from './types.js'
 

@@ -1,11 +1,11 @@
 // `openCluster`: creates this process's node and the cluster layer on top of it, and logs what startup is waiting for.
 // It resolves once the node is running, before there is a leader, because the processes of a new cluster wait for each
 // other and a supervisor may start them one at a time.
-import { isRaftError, RaftError } from '../errors.js'
+import { isRaftError, RaftError } from '../base/errors.js'
 import { combine, consoleLogger, RaftNode } from '../index.js'
 import type { Logger } from '../interfaces/logger.js'
 import type { Transport } from '../interfaces/transport.js'
-import { refuse } from '../option-checks.js'
+import { refuse } from '../base/option-checks.js'
 import type { RaftNodeOptions } from '../node/raft-node.js'
 import { hostListeners } from '../node/layer-access.js'
 import { systemClock } from '../node/platform/system-clock.js'

@@ -3,7 +3,7 @@
 // join a cluster that has any, or leaves it.
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Configuration } from '../core/types.js'
-import { RaftError, textOf } from '../errors.js'
+import { RaftError, textOf } from '../base/errors.js'
 import { combine } from '../index.js'
 import type { TransportLocal } from '../interfaces/transport.js'
 import { TcpTransport } from '../transports/tcp/index.js'

@@ -1,7 +1,7 @@
 // `cluster.write`: collects map changes and new jobs, and proposes them as one entry.
-import { RaftError } from '../errors.js'
+import { RaftError } from '../base/errors.js'
 import { isThenable } from '../node/platform/promises.js'
-import { checkFunction, refuse } from '../option-checks.js'
+import { checkFunction, refuse } from '../base/option-checks.js'
 import { withCallContext } from './engine/call-errors.js'
 import { deleteCommandOf, fullError as mapsFullError, setCommandOf } from './maps/checks.js'
 import { checkName } from './engine/check-name.js'

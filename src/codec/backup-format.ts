@@ -3,13 +3,13 @@
 // reordered record. The trailer holds a digest of all preceding bytes. The total size is not known in advance. Does no
 // I/O. Sources: H60, H89.
 import type { SnapshotMeta } from '../core/types.js'
-import { RaftError } from '../errors.js'
+import { RaftError } from '../base/errors.js'
 import { ByteReader, ByteWriter } from './binary.js'
 import { text } from './membership-fields.js'
 import { portableCrc32 } from './portable-crc32.js'
 import { Sha256 } from './sha256.js'
 import { digest, DIGEST_BYTES, snapshotMeta } from './snapshot-field.js'
-import { viewOf } from '../values.js'
+import { viewOf } from '../base/values.js'
 
 /** Magic number at the start of a backup: 'HRBK' in ASCII. */
 const MAGIC = 0x4852424b

@@ -1,7 +1,7 @@
 // Reads and writes fixed-size big-endian fields in a byte array, and tracks the offset. The writer fills a buffer of an
 // exact, precomputed size. The reader checks every length against the remaining bytes before it allocates (H91).
 // Integers are encoded as two 32-bit halves, because bitwise operators would truncate them (H102).
-import { RaftError } from '../errors.js'
+import { RaftError } from '../base/errors.js'
 
 const HALF = 0x1_0000_0000
 const NONE = 0xffff_ffff

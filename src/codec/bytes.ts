@@ -1,7 +1,7 @@
 // Pass-through codec for commands that are already bytes.
-import { RaftError } from '../errors.js'
+import { RaftError } from '../base/errors.js'
 import type { Codec } from '../interfaces/codec.js'
-import { isBytes, kindOf } from '../values.js'
+import { isBytes, kindOf } from '../base/values.js'
 
 /**
  * Codec for raw bytes. `decode` returns a copy, so a state machine may keep and modify it without affecting the log.

@@ -3,7 +3,7 @@
 // Numbers are big-endian. Indexes and terms never exceed 2^53 - 1 and are written as two 32-bit halves, because bitwise
 // operators would truncate them (H102).
 import type { LogEntry, LogIndex } from '../core/types.js'
-import { RaftError } from '../errors.js'
+import { RaftError } from '../base/errors.js'
 import { crc32, crc32OfPrefix } from './crc32.js'
 import { float64At, integerAt, putFloat64, putInteger, putUint32, uint32At } from './integers.js'
 

@@ -1,7 +1,7 @@
 // Field types that messages are built from. Each defines its encoded size, how it is written, and how it is validated
 // on read. This file knows nothing about specific messages. Out-of-range values are also rejected on write, so that an
 // invalid number never leaves the node that produced it.
-import { RaftError } from '../errors.js'
+import { RaftError } from '../base/errors.js'
 import type { ByteReader, ByteWriter } from './binary.js'
 import { isCount } from './integers.js'
 

@@ -2,7 +2,7 @@
 // node's identity, cluster, store and maximum message size. It is limited to 512 bytes, because the peer is still
 // unknown. A node accepts or rejects a peer based on its hello, not on the local configuration, which may be stale.
 import type { NodeId } from '../core/types.js'
-import { RaftError } from '../errors.js'
+import { RaftError } from '../base/errors.js'
 import { ByteReader, ByteWriter } from './binary.js'
 
 /** The handshake message in which a node identifies itself. */

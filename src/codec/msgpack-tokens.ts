@@ -1,7 +1,7 @@
 // Patches msgpackr's output where it would decode to a different value. MessagePack arrays and maps store an item
 // count, not a byte length, so a single pass over the tokens can resize a string without tracking the nesting.
 import { MAX_SHORT_STRING_BYTES } from './byte-order-mark.js'
-import { joined } from '../values.js'
+import { joined } from '../base/values.js'
 
 /**
  * Stands in for -0, which msgpackr would write as 0. The placeholder and the one for bytes are the only values that are

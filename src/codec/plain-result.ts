@@ -1,7 +1,7 @@
 // Converts a command's result to a plain value that a session can cache. The command has already been applied, so the
 // result can't be rejected: a non-plain value is converted much as `JSON.stringify` would, losing no more information.
 // The conversion is identical on every node, because cached results are stored in snapshots.
-import { isBytes, isError, isMap, isPlainObject, isSet } from '../values.js'
+import { isBytes, isError, isMap, isPlainObject, isSet } from '../base/values.js'
 import { isWellFormed, MAX_DEPTH, nameOf, type PlainValueRules, toWellFormed } from './plain-value.js'
 
 export interface ResultRules extends PlainValueRules {

@@ -2,9 +2,9 @@
 // locally. Its signal aborts when leadership ends, and runs for two terms never overlap. Another leader may already be
 // active before the task is notified (H38), so its proposals carry the term.
 import type { NodeId, Term } from '../core/types.js'
-import { RaftError } from '../errors.js'
+import { RaftError } from '../base/errors.js'
 import type { Logger } from '../interfaces/logger.js'
-import { microtask } from '../timers.js'
+import { microtask } from '../base/timers.js'
 import type { LeadershipTask } from './api/running.js'
 import { reportError } from './platform/fallback-logger.js'
 

@@ -1,10 +1,10 @@
 // helios-raft/opentelemetry: traces a node's work with @opentelemetry/api, which the user installs together with an
 // SDK.
 import { type Context, context, ROOT_CONTEXT, SpanStatusCode, trace, TraceFlags, type Tracer } from '@opentelemetry/api'
-import { textOf } from '../errors.js'
+import { textOf } from '../base/errors.js'
 import type { Instrumentation } from '../node/raft-node.js'
-import { checkBoolean, checkGivenKeys, checkMethods, checkObject } from '../option-checks.js'
-import { isError } from '../values.js'
+import { checkBoolean, checkGivenKeys, checkMethods, checkObject } from '../base/option-checks.js'
+import { isError } from '../base/values.js'
 
 /** Options of `openTelemetryInstrumentation`. */
 export interface OpenTelemetryOptions {

@@ -2,8 +2,8 @@
 import { type OpenMetricsContentType, type Registry, register as globalRegistry } from 'prom-client'
 import type { Instrumentation } from '../node/raft-node.js'
 import { INTERNALS } from '../node/runtime/internals.js'
-import { checkGivenKeys, checkMethods, checkObject, refuse, show } from '../option-checks.js'
-import { processWide } from '../process-wide.js'
+import { checkGivenKeys, checkMethods, checkObject, refuse, show } from '../base/option-checks.js'
+import { processWide } from '../base/process-wide.js'
 import { RaftMetrics } from './raft-metrics.js'
 import { type AnyRegistry, type Labels, type NodeParts, OWN_LABELS } from './shape.js'
 

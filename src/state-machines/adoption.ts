@@ -7,10 +7,10 @@
 //
 // The adopted part's commands need no envelope, because one that was encoded before the version rose may enter the log
 // afterwards.
-import { RaftError } from '../errors.js'
+import { RaftError } from '../base/errors.js'
 import type { ApplyContext, SnapshotContext, SnapshotMeta } from '../interfaces/state-machine.js'
 import { isThenable } from '../node/platform/promises.js'
-import { refuse, show } from '../option-checks.js'
+import { refuse, show } from '../base/option-checks.js'
 import type { PartCommand } from './part-types.js'
 import type { Part } from './part.js'
 import { beginSnapshot, type PartSnapshot } from './take-snapshot.js'

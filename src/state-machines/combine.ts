@@ -2,7 +2,7 @@
 // parts where needed: in snapshots, in digests and in the overall version.
 import { writeLine } from '../node/platform/console-logger.js'
 import { ORIGIN, type Origin } from '../node/platform/machine-tree.js'
-import { checkGivenKeys, checkMethods, oneOf, refuse, show } from '../option-checks.js'
+import { checkGivenKeys, checkMethods, oneOf, refuse, show } from '../base/option-checks.js'
 import { CombinedStateMachine } from './combined-state-machine.js'
 import type { Combined, CombineOptions, StateMachineParts } from './part-types.js'
 

@@ -1,13 +1,13 @@
 // `createStateMachine` builds a state machine from an initial state and an `apply` function, and supplies `snapshot`
 // and `restore`. A snapshot is a MessagePack array of `FORMAT`, the top-level fields of `initialState`, and the table.
 import { msgpackCodec } from '../codec/msgpack.js'
-import { RaftError } from '../errors.js'
+import { RaftError } from '../base/errors.js'
 import type { ApplyContext, SnapshotContext, StateMachine } from '../interfaces/state-machine.js'
 import { chunksOf } from '../node/platform/snapshot-chunks.js'
 import { ORIGIN, type Origin } from '../node/platform/machine-tree.js'
 import { finish, finishInTurns, stepHosts, type Steps } from '../node/platform/steps.js'
-import { checkBoolean, checkFunction, checkKeys, isOptions, refuse, show } from '../option-checks.js'
-import { isPlainObject, joined } from '../values.js'
+import { checkBoolean, checkFunction, checkKeys, isOptions, refuse, show } from '../base/option-checks.js'
+import { isPlainObject, joined } from '../base/values.js'
 import { concurrentSnapshot } from './concurrent-snapshot.js'
 import { decodeTable } from './decode-table.js'
 import { MsgpackReader } from './msgpack-reader.js'

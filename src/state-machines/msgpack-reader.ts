@@ -1,6 +1,6 @@
 // Walks through MessagePack without decoding it, so that `msgpackCodec` can decode a large array a few items at a time.
 import { msgpackCodec } from '../codec/msgpack.js'
-import { joined, viewOf } from '../values.js'
+import { joined, viewOf } from '../base/values.js'
 import {
   ARRAY_16,
   BIN_32,

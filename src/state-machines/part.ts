@@ -1,5 +1,5 @@
 // One part of a combined state machine: the state machine itself and its active version.
-import { isRaftError, RaftError, textOf } from '../errors.js'
+import { isRaftError, RaftError, textOf } from '../base/errors.js'
 import type { LogIndex } from '../core/types.js'
 import type { AnyStateMachine } from '../interfaces/state-machine-types.js'
 import type { SnapshotData, SnapshotMeta, StateMachine } from '../interfaces/state-machine.js'

@@ -1,7 +1,7 @@
 // Restores a snapshot into the parts of a combined state machine atomically, as `StateMachine.restore` requires. Each
 // part restores its own bytes completely or not at all. The previous state of each part is kept until the last part has
 // been restored, so that earlier parts can be rolled back.
-import { RaftError, textOf } from '../errors.js'
+import { RaftError, textOf } from '../base/errors.js'
 import type { SnapshotMeta } from '../interfaces/state-machine.js'
 import { ChunkBuffer } from '../node/platform/chunk-buffer.js'
 import { ignore } from '../node/platform/promises.js'

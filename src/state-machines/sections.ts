@@ -1,9 +1,9 @@
 // The format of a combined snapshot: a table with the name and version of each part, followed by each part's bytes in
 // fixed-size blocks. Equal states therefore produce equal bytes, regardless of how a part splits its chunks.
 import { ByteReader, ByteWriter } from '../codec/binary.js'
-import { RaftError } from '../errors.js'
+import { RaftError } from '../base/errors.js'
 import type { ChunkBuffer } from '../node/platform/chunk-buffer.js'
-import { isBytes, kindOf } from '../values.js'
+import { isBytes, kindOf } from '../base/values.js'
 
 /** Magic number at the start of a combined snapshot: "HRSTPART" in ASCII. */
 const MAGIC = Uint8Array.of(0x48, 0x52, 0x53, 0x54, 0x50, 0x41, 0x52, 0x54)

@@ -1,6 +1,6 @@
 // `sinceVersion` keeps a new kind of command out of the log until every member's program can apply it.
-import { RaftError } from '../errors.js'
-import { isOptions, refuse, show } from '../option-checks.js'
+import { RaftError } from '../base/errors.js'
+import { isOptions, refuse, show } from '../base/option-checks.js'
 
 /**
  * Returns a `beforePropose`, or a `validate` for a `LevelState`, that refuses each command until the version that

@@ -3,7 +3,7 @@
 // and gets new objects.
 import type { Reset } from '../node/platform/machine-tree.js'
 import { finish } from '../node/platform/steps.js'
-import { isBytes, isDate, isMap, isSet, joined } from '../values.js'
+import { isBytes, isDate, isMap, isSet, joined } from '../base/values.js'
 import { decodeTable } from './decode-table.js'
 import { MsgpackReader } from './msgpack-reader.js'
 import {

@@ -2,10 +2,10 @@
 // objects refer to each other by row number. This preserves shared references; otherwise a restored node would diverge
 // at the next change to a shared object.
 import { isWellFormed } from '../codec/plain-value.js'
-import { isRaftError } from '../errors.js'
+import { isRaftError } from '../base/errors.js'
 import type { Steps } from '../node/platform/steps.js'
-import { refuse } from '../option-checks.js'
-import { isBytes, isDate, isMap, isPlainObject, isSet, withArticle, unguardedMethodsOf } from '../values.js'
+import { refuse } from '../base/option-checks.js'
+import { isBytes, isDate, isMap, isPlainObject, isSet, withArticle, unguardedMethodsOf } from '../base/values.js'
 import { isGuard } from './map-guard.js'
 import { MsgpackWriter } from './msgpack-writer.js'
 import { RowNumbers } from './row-numbers.js'

@@ -2,7 +2,7 @@
 // cost little more than one.
 import type { Clock } from '../interfaces/clock.js'
 import type { ApplicationStatus } from '../node/reporting/application-status.js'
-import { isError } from '../values.js'
+import { isError } from '../base/values.js'
 import type { StatusPoller } from './status-poller.js'
 import { overviewOf } from './overview.js'
 import type { PageNode, Recorder } from './recorder.js'

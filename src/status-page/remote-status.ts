@@ -1,6 +1,6 @@
 // Validates what `others` returns, which may come from another machine or another program.
 import type { RaftStatus } from '../node/reporting/status.js'
-import { isFields } from '../values.js'
+import { isFields } from '../base/values.js'
 
 type Check = (value: unknown) => boolean
 

@@ -1,7 +1,7 @@
 // Asks the other members for their statuses. All share one deadline, so a member that hangs can't block the page.
 import type { Member } from '../core/types.js'
 import type { RaftStatus } from '../node/reporting/status.js'
-import { hasCode, isError, isPromise } from '../values.js'
+import { hasCode, isError, isPromise } from '../base/values.js'
 import { isStatus } from './remote-status.js'
 
 /** The argument passed to the `others` callback, which fetches the statuses of the other members. */

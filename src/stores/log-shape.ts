@@ -3,9 +3,9 @@
 // LogWrite before anything is modified, so that a caller's mistake can't corrupt the log (H84). Source: figure 2.
 import type { TermRun } from '../core/log-trail.js'
 import type { LogEntry, LogIndex, Term } from '../core/types.js'
-import { RaftError } from '../errors.js'
+import { RaftError } from '../base/errors.js'
 import type { LogWrite, RestoredLog } from '../interfaces/log-store.js'
-import { isBytes } from '../values.js'
+import { isBytes } from '../base/values.js'
 
 /**
  * An immutable summary of a log without its payloads: bounds, terms and configuration indexes. Each write creates a new

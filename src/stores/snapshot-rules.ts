@@ -1,9 +1,9 @@
 // Validation and errors shared by all snapshot stores: invalid metadata or sources, more bytes than announced, and
 // content that differs from what the source announced. Pure. Sources: H56, H60, H91.
-import { RaftError } from '../errors.js'
+import { RaftError } from '../base/errors.js'
 import type { Member, TermStart } from '../core/types.js'
 import type { SnapshotMeta } from '../interfaces/state-machine.js'
-import { equalBytes } from '../values.js'
+import { equalBytes } from '../base/values.js'
 
 /** The digest and size that the sender of a snapshot announced. */
 export interface SnapshotSource {

@@ -16,7 +16,7 @@ import {
   type TransportLocal,
 } from 'helios-raft'
 import { WalLogStore } from 'helios-raft/wal'
-import { newMemoryStores } from '../../src/store-traits.js'
+import { newMemoryStores } from '../../src/base/store-traits.js'
 import { DirectoryFiles } from '../../src/stores/wal/directory-files.js'
 
 const EPOCH_MS = 1_700_000_000_000

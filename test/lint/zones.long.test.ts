@@ -254,7 +254,7 @@ const VALID: Readonly<Record<string, string>> = {
   'src/testing/good.ts':
     "import { RaftNode } from '../index.js'\nimport { RULES } from '../core/rules.js'\nvoid [RaftNode, RULES]\n",
   'examples/quickstart/src/good.ts': "import { RaftNode } from 'helios-raft'\nvoid RaftNode\n",
-  'src/values.ts': 'export const is = (value: unknown): boolean => value instanceof Error\n',
+  'src/base/values.ts': 'export const is = (value: unknown): boolean => value instanceof Error\n',
   'src/node/long.ts': `export function f(): void {\n${'  void 0\n'.repeat(58)}}\n`,
 }
 

@@ -27,7 +27,7 @@ const ENTRIES = ['index', 'abstract-level', 'bullmq', 'cluster', 'wal'].map((nam
 
 /** Returns the id that the build has written into the compiled library. */
 export function buildId(): string {
-  const code = readFileSync(require.resolve('../../dist/process-wide.js'), 'utf8')
+  const code = readFileSync(require.resolve('../../dist/base/process-wide.js'), 'utf8')
   return /^const BUILD_ID = '(\w+)'/m.exec(code)?.[1] ?? ''
 }
 

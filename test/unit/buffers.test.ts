@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { freeBuffer, freeEnclosingBuffer, MAX_SPARE_BUFFERS, reusableBuffer } from '../../src/buffers.js'
+import { freeBuffer, freeEnclosingBuffer, MAX_SPARE_BUFFERS, reusableBuffer } from '../../src/base/buffers.js'
 
 describe('large buffers', () => {
   it('freeBuffer detaches a large buffer that the bytes fill', () => {

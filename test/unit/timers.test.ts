@@ -1,13 +1,13 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { systemClock } from '../../src/node/platform/system-clock.js'
-import * as Timers from '../../src/timers.js'
+import * as Timers from '../../src/base/timers.js'
 
 afterEach(() => void vi.useRealTimers())
 
 it('the timers module finds the real timers even if it is loaded under fake timers', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setImmediate', 'queueMicrotask', 'performance'] })
   // The query string makes this a fresh module instance, separate from the one that other tests loaded.
-  const path = '../../src/timers.js?again'
+  const path = '../../src/base/timers.js?again'
   const { after, immediately, microtask, monotonicNow } = (await import(path)) as typeof Timers
   const beganMs = monotonicNow()
   await new Promise<void>((resolve) => microtask(resolve))

@@ -1,6 +1,6 @@
 import { runInNewContext } from 'node:vm'
 import { describe, expect, it } from 'vitest'
-import * as values from '../../src/values.js'
+import * as values from '../../src/base/values.js'
 
 /** Evaluates `code` in other realms, like the ones in which Jest runs tests. */
 const made = (code: string): unknown[] => [runInNewContext(code), runInNewContext(code, globalThis)]

@@ -60,7 +60,7 @@ const CATEGORIES: readonly (readonly [category: string, ...files: readonly strin
   ['the log', 'stores/'],
   ['Raft core', 'core/'],
   ['encoding', 'codec/'],
-  ['node driver', 'node/', 'timers.js'],
+  ['node driver', 'node/', 'base/timers.js', 'timers.js'],
   ['client protocol', 'resp'],
   ['the state machine', 'state-machine'],
   ['metrics', 'prometheus/', 'metrics/'],

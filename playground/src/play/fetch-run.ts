@@ -1,5 +1,5 @@
 // Loads a recorded run from a file or a URL. Failures are reported as one-sentence messages for the user.
-import { isRaftError } from '../../../dist/errors.js'
+import { isRaftError } from '../../../dist/base/errors.js'
 import { openRun, type RecordedRun } from './recorded-run.js'
 
 /** Size limit for a trace. A typical simulator run is a few MB. */

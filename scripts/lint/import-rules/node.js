@@ -11,9 +11,9 @@ export const node = [
   folder('platform', { types: ['interfaces'], packages: ['eventemitter3'] }),
   folder('rules', { values: ['core'] }),
   folder('failures', { values: ['core'] }),
-  folder('options', { values: ['core', 'codec', 'option-checks.ts', 'node/platform'], types: ['interfaces'] }),
+  folder('options', { values: ['core', 'codec', 'base/option-checks.ts', 'node/platform'], types: ['interfaces'] }),
   folder('disks', {
-    values: ['codec', 'option-checks.ts', 'node/platform', 'node/rules', 'node/failures'],
+    values: ['codec', 'base/option-checks.ts', 'node/platform', 'node/rules', 'node/failures'],
     types: ['core', 'interfaces'],
   }),
   folder('replicated', {
@@ -59,7 +59,7 @@ export const node = [
   }),
   folder('sessions', {
     values: [
-      'option-checks.ts',
+      'base/option-checks.ts',
       'node/platform',
       'node/rules',
       'node/failures',
@@ -92,7 +92,7 @@ export const node = [
     values: [
       'core',
       'codec',
-      'option-checks.ts',
+      'base/option-checks.ts',
       'node/platform',
       'node/rules',
       'node/failures',
@@ -124,7 +124,7 @@ export const node = [
   folder('driver', {
     values: [
       'core',
-      'option-checks.ts',
+      'base/option-checks.ts',
       'node/platform',
       'node/rules',
       'node/options',
@@ -152,5 +152,5 @@ export const node = [
   folder('api', {
     types: ['core', 'interfaces', 'node/options', 'node/sessions', 'node/reporting'],
   }),
-  folder('*.ts', { values: ['core', 'option-checks.ts', 'node'], types: ['interfaces'] }),
+  folder('*.ts', { values: ['core', 'base/option-checks.ts', 'node'], types: ['interfaces'] }),
 ]

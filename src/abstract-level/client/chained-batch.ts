@@ -1,8 +1,8 @@
 // Chained batches that copy each key and value when it is added, as classic-level's do. abstract-level's default batch
 // keeps references until `write`, so a caller that reuses a buffer would store only its last content.
 import { AbstractChainedBatch } from 'abstract-level'
-import { refuse } from '../../option-checks.js'
-import { isBytes } from '../../values.js'
+import { refuse } from '../../base/option-checks.js'
+import { isBytes } from '../../base/values.js'
 import type { ExpiryOptions, WriteCondition } from '../types.js'
 import type { Pair } from '../write-command.js'
 

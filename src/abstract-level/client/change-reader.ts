@@ -1,6 +1,6 @@
 // Reads the changes of one database in log order: recent ones from memory, and older ones from its history.
 import type { LogIndex } from '../../core/types.js'
-import { fitsInHeap } from '../../heap.js'
+import { fitsInHeap } from '../../base/heap.js'
 import { Queue } from '../../node/platform/queue.js'
 import { LevelError, notOpenError } from '../errors.js'
 import { successor } from '../keys.js'

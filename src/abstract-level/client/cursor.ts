@@ -1,7 +1,7 @@
 // A cursor is a position in the change feed: a log index, and the hash of all writes up to that index. The hash is
 // needed because a cluster that was restored from a backup reuses indexes for different changes. A database's history
 // can verify only the positions of its own changes, so a cursor between two such changes also names the earlier change.
-import { refuse, show } from '../../option-checks.js'
+import { refuse, show } from '../../base/option-checks.js'
 import type { Summary } from '../state/records.js'
 
 export interface Cursor {

@@ -1,5 +1,5 @@
 // The option `ttlMs` of a put.
-import { refuse, show } from '../../option-checks.js'
+import { refuse, show } from '../../base/option-checks.js'
 import type { Pair } from '../write-command.js'
 
 /** The longest time to live: over 3,000 years, as for the keys of a replicated map. */

@@ -3,7 +3,7 @@
 // caught up again.
 import type { LogIndex } from '../../core/types.js'
 import { Queue } from '../../node/platform/queue.js'
-import { buildWide } from '../../process-wide.js'
+import { buildWide } from '../../base/process-wide.js'
 import type { Range } from '../keys.js'
 import { LEVEL_LIMITS, WRITE_OVERHEAD_BYTES } from '../limits.js'
 import type { LevelStore } from '../state/level-store.js'

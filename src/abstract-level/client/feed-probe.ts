@@ -1,7 +1,7 @@
 // Distinguishes an idle feed from a feed whose node can't reach a majority. While feeds of a `ReplicatedLevel` are
 // waiting, the probe makes one linearizable read per interval for all of them.
 import type { Timer } from '../../interfaces/clock.js'
-import { hasCode } from '../../values.js'
+import { hasCode } from '../../base/values.js'
 import { LevelError } from '../errors.js'
 import type { Link } from './link.js'
 

@@ -1,5 +1,5 @@
 // The change feeds of one `ReplicatedLevel`.
-import { checkBoolean, checkMethods, refuse } from '../../option-checks.js'
+import { checkBoolean, checkMethods, refuse } from '../../base/option-checks.js'
 import { type Coder, coderOf } from '../encodings.js'
 import { notOpenError } from '../errors.js'
 import { ALL_KEYS, type KeySpace, type Range, successor } from '../keys.js'

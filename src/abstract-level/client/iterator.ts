@@ -1,6 +1,6 @@
 // Iterates over a point-in-time view of the database, a page at a time.
 import { AbstractIterator } from 'abstract-level'
-import { withCallerStack } from '../../caller-stack.js'
+import { withCallerStack } from '../../base/caller-stack.js'
 import { unlessAborted } from '../../node/platform/abort-watch.js'
 import { copyFor, type FinalEncodings, withStringKeys } from '../encodings.js'
 import { LevelError } from '../errors.js'

@@ -1,7 +1,7 @@
 // Refuses or warns of a ReplicatedLevel's options where they would be ignored. Other options are accepted, because
 // hooks and packages define their own. So is an option that is in effect anyway, because callers share one object
 // between calls.
-import { refuse } from '../../option-checks.js'
+import { refuse } from '../../base/option-checks.js'
 import type { Link } from './link.js'
 import { Snapshot } from './snapshot.js'
 

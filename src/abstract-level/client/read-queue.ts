@@ -2,7 +2,7 @@
 // recent enough (the read barrier). abstract-level promises that a read doesn't return the result of a later write made
 // through the same database object, even if the read isn't awaited. Such a write therefore waits until the read has
 // passed its barrier, which takes one round trip.
-import { rejectWithCallerStack } from '../../caller-stack.js'
+import { rejectWithCallerStack } from '../../base/caller-stack.js'
 import type { ReadConsistency } from '../../node/options/call-options.js'
 import { Queue } from '../../node/platform/queue.js'
 import type { Direction } from '../state/pinned-scan.js'

@@ -14,7 +14,7 @@ import {
 } from 'abstract-level'
 import type { ReadConsistency } from '../../node/options/call-options.js'
 import { ignore } from '../../node/platform/promises.js'
-import { checkGivenKeys, isOptions, refuse, show } from '../../option-checks.js'
+import { checkGivenKeys, isOptions, refuse, show } from '../../base/option-checks.js'
 import { asBuffer, coderOf, withFinalEncodings } from '../encodings.js'
 import { LevelError } from '../errors.js'
 import { KeySpace } from '../keys.js'

@@ -1,7 +1,7 @@
 // Asks the `LevelState` to keep a database's history (see `state/history.ts`), once a cursor is in use or the option
 // `retentionBytes` is given. A database that no feed watches has no history, and so pays nothing for feeds.
-import { textOf } from '../../errors.js'
-import { hasCode } from '../../values.js'
+import { textOf } from '../../base/errors.js'
+import { hasCode } from '../../base/values.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import type { Summary } from '../state/records.js'
 import { encodeBatch, writeCommand, writesIn } from '../write-command.js'

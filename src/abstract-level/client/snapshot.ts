@@ -3,8 +3,8 @@
 // read snapshot.
 import { AbstractSnapshot } from 'abstract-level'
 import { ignore } from '../../node/platform/promises.js'
-import { refuse, show } from '../../option-checks.js'
-import { buildWide } from '../../process-wide.js'
+import { refuse, show } from '../../base/option-checks.js'
+import { buildWide } from '../../base/process-wide.js'
 import { LevelError } from '../errors.js'
 import type { LevelStore } from '../state/level-store.js'
 import { ExtendedValue, fingerprintOf, type Value } from '../state/extended-values.js'

@@ -1,7 +1,7 @@
 // A sublevel of a ReplicatedLevel, at any depth. It adds `update`, `transact` and `changes` to abstract-level's, and
 // passes their options on to the implementations that it shares with the database.
 import { type AbstractDatabaseHooks, type AbstractOpenOptions, AbstractSublevel } from 'abstract-level'
-import { isOptions } from '../../option-checks.js'
+import { isOptions } from '../../base/option-checks.js'
 import { withFinalEncodings } from '../encodings.js'
 import { LevelError } from '../errors.js'
 import type { ExpiryOptions, KeyspaceOptions } from '../types.js'

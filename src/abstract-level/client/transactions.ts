@@ -1,9 +1,9 @@
 // `update` and `transact`, for a database and all its sublevels. Both read and write through the public methods of the
 // database or sublevel, so that its encodings, hooks and events apply.
 import type { AbstractBatchOperation, AbstractLevel } from 'abstract-level'
-import { inCurrentContext } from '../../async-context.js'
-import { checkGivenKeys, refuse, show } from '../../option-checks.js'
-import { isBytes } from '../../values.js'
+import { inCurrentContext } from '../../base/async-context.js'
+import { checkGivenKeys, refuse, show } from '../../base/option-checks.js'
+import { isBytes } from '../../base/values.js'
 import { asBuffer, type Coder, copyFor } from '../encodings.js'
 import type { KeyspaceOptions, ReplicatedSnapshot } from '../types.js'
 import { ConflictRetries } from './conflict-retries.js'

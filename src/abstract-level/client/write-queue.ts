@@ -3,11 +3,11 @@
 // than per call. A round has several commands only if the writes don't fit in one.
 //
 // That also keeps the order of writes across retries. The price is up to one more round trip for a concurrent write.
-import { ownErrorClasses, rejectWithCallerStack } from '../../caller-stack.js'
+import { ownErrorClasses, rejectWithCallerStack } from '../../base/caller-stack.js'
 import type { NodeId } from '../../core/types.js'
 import { Queue } from '../../node/platform/queue.js'
 import { rejectThrottled } from '../../node/platform/retry-throttle.js'
-import { hasCode } from '../../values.js'
+import { hasCode } from '../../base/values.js'
 import { LevelError } from '../errors.js'
 import { LEVEL_LIMITS, WRITE_OVERHEAD_BYTES } from '../limits.js'
 import {

@@ -1,7 +1,7 @@
 // Writes a Raft snapshot's entries into an empty database. The entries arrive in order, so LevelDB needn't compact them
 // as long as no two tables overlap. A table with both values and checksum records would overlap every other one. The
 // checksum records are therefore collected in memory, and get tables of their own.
-import { RaftError, textOf } from '../../errors.js'
+import { RaftError, textOf } from '../../base/errors.js'
 import { ignore } from '../../node/platform/promises.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import type { Database, Operation } from './database.js'

@@ -1,7 +1,7 @@
 // Compacts the key ranges of a database in which enough was deleted (see `deleted-ranges.ts`), and those that the
 // application asks for. A range is compacted in pieces, one at a time in the whole process, so that compactions occupy
 // at most one thread of libuv's pool and `close` waits for at most one piece. Writes wait only until a piece has begun.
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import { MARGIN_SHARE } from '../../interfaces/volume-space.js'
 import type { ProgressLog } from '../../node/disks/open-context.js'
 import { ignore } from '../../node/platform/promises.js'

@@ -2,7 +2,7 @@
 // or keep its value in chunks.
 //   kind (1 byte), expiry (binary64), then the value, or else id (binary64), size (4) and the size of a chunk (4)
 import { createHash } from 'node:crypto'
-import { buildWide } from '../../process-wide.js'
+import { buildWide } from '../../base/process-wide.js'
 import { type Coder, copyFor } from '../encodings.js'
 import { fingerprint } from '../write-command.js'
 import type { Catalog, Overlay } from './catalog.js'

@@ -1,5 +1,5 @@
 // Tracks the open databases of a store. A database that a restore has replaced is deleted when its last view closes.
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import type { Database } from './database.js'
 
 export class Generations<Generation extends Pick<Database, 'close' | 'destroy'>> {

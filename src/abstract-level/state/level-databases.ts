@@ -2,9 +2,9 @@
 // stays intact, and a file that names the current database.
 import { readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { ProgressLog } from '../../node/disks/open-context.js'
-import { refuse } from '../../option-checks.js'
+import { refuse } from '../../base/option-checks.js'
 import { syncDirectory } from '../../stores/files/directory.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { namesIn } from '../../stores/files/open-file.js'

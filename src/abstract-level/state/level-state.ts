@@ -1,6 +1,6 @@
 // The state machine behind ReplicatedLevel, and the base class for an application's own commands on the same data.
 import { inspect } from 'node:util'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { StateDisk } from '../../interfaces/state-disk.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
 import type { NodeOpenContext, ReserveOptions } from '../../node/disks/open-context.js'
@@ -9,8 +9,8 @@ import { BoundedMap } from '../../node/platform/bounded-map.js'
 import { memoized } from '../../node/platform/hook-memo.js'
 import { ignore, isThenable } from '../../node/platform/promises.js'
 import { warnerOf } from '../../node/platform/machine-tree.js'
-import { checkCount, checkGivenKeys, refuse, show } from '../../option-checks.js'
-import { buildWide } from '../../process-wide.js'
+import { checkCount, checkGivenKeys, refuse, show } from '../../base/option-checks.js'
+import { buildWide } from '../../base/process-wide.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { isShortage, notOpenError } from '../errors.js'
 import type {

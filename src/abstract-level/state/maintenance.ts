@@ -2,7 +2,7 @@
 // delete expired keys and trim histories. The leader proposes them immediately. Another member steps in after a delay,
 // because the leader's process may have no way to propose to this state.
 import type { NodeId } from '../../core/types.js'
-import { isRaftError, textOf } from '../../errors.js'
+import { isRaftError, textOf } from '../../base/errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import { layerAccess, type StateHost } from '../../node/layer-access.js'
@@ -11,7 +11,7 @@ import { isForeignNode, warnOfOtherBuild } from '../../node/other-build.js'
 import { ignore } from '../../node/platform/promises.js'
 import { systemClock } from '../../node/platform/system-clock.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
-import { buildWide } from '../../process-wide.js'
+import { buildWide } from '../../base/process-wide.js'
 import { DueTicker } from '../../state-machines/due-ticker.js'
 import { LogClock } from '../../state-machines/log-clock.js'
 import { isWriteCommand, tickCommand } from '../write-command.js'

@@ -9,8 +9,8 @@
 // in a Raft snapshot.
 import { CRC_TABLE, crc32 } from '../../codec/crc32.js'
 import type { LogIndex } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
-import { buildWide } from '../../process-wide.js'
+import { RaftError } from '../../base/errors.js'
+import { buildWide } from '../../base/process-wide.js'
 import { LevelError } from '../errors.js'
 import type { Operation } from './database.js'
 

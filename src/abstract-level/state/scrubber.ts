@@ -1,9 +1,9 @@
 // Reads all records of a state slowly and endlessly (scrubbing), so that damage is found before a Raft snapshot for
 // another member needs them. The scrubber uses the same verified reads as a Raft snapshot. That also finds damage that
 // a compaction has copied into a table with valid checksums, and it is unaffected by compactions that remove tables.
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import type { ProgressLog } from '../../node/disks/open-context.js'
-import { hasCode } from '../../values.js'
+import { hasCode } from '../../base/values.js'
 import { ALL_KEYS, isEmpty, type Range, remainder } from '../keys.js'
 import type { Table } from './database.js'
 import { VALUES } from './records.js'

@@ -1,9 +1,9 @@
 // The Raft snapshot format of a LevelState: magic bytes, then records, each with key length (4 bytes), value size (4
 // bytes), key and checksummed value. The summary record comes last, so that truncation is detected. Equal states give
 // equal bytes.
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import { ChunkBuffer } from '../../node/platform/chunk-buffer.js'
-import { equalBytes } from '../../values.js'
+import { equalBytes } from '../../base/values.js'
 import {
   checksumIn,
   decodeSummary,

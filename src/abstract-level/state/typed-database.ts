@@ -1,5 +1,5 @@
 // Gives an application's commands one named database of a transaction, with abstract-level's encodings.
-import { checkCount, checkGivenKeys, refuse } from '../../option-checks.js'
+import { checkCount, checkGivenKeys, refuse } from '../../base/option-checks.js'
 import { asBuffer, type Coder, coderOf, copyFor } from '../encodings.js'
 import { KeySpace } from '../keys.js'
 import type { DatabaseEncodings, EntriesOptions, TransactionDatabase } from '../types.js'

@@ -3,7 +3,7 @@
 // short-lived views cost nothing. An older view that reads only ranges gets a `PinnedScan`, while their number is below
 // the limit. For all other views, each commit first saves in an `UndoStore` the values that the previous commit
 // replaced.
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import type { ProgressLog } from '../../node/disks/open-context.js'
 import { ignore } from '../../node/platform/promises.js'
 import { Serial } from '../../stores/serial.js'

@@ -15,7 +15,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { basename, join } from 'node:path'
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import { retryWhileInUse } from '../../stores/files/exhaustion.js'
 import { attempt, UsageError } from '../command.js'
 import {

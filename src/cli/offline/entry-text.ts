@@ -8,7 +8,7 @@ import { msgpackCodec } from '../../codec/msgpack.js'
 import { decodeConfiguration } from '../../core/configuration-codec.js'
 import type { LogEntry } from '../../core/types.js'
 import { decodeSessionEntry } from '../../node/replicated/session-entry.js'
-import { isBytes } from '../../values.js'
+import { isBytes } from '../../base/values.js'
 import { attempt } from '../command.js'
 import { dateText, membersText } from './summary.js'
 

@@ -1,5 +1,5 @@
 // `helios-raft inspect`: a quick overview of a stopped node's directory.
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import { EXIT, parseArguments } from '../command.js'
 import type { Terminal } from '../terminal.js'
 import { statesIn, type StateSummary, stateLine, withState } from './states.js'

@@ -2,7 +2,7 @@
 // the snapshot is newer. Log entries are never applied, because that takes the application's state machine.
 import type { LevelStore } from '../../abstract-level/state/level-store.js'
 import type { LogEntry, LogIndex } from '../../core/types.js'
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import type { DiskStates } from '../../node/disks/disk-states.js'
 import { damageText } from '../../node/failures/failures.js'
 import { ignore } from '../../node/platform/promises.js'

@@ -3,7 +3,7 @@
 // taken over, no other can be used instead.
 import { basename, resolve } from 'node:path'
 import type { MemberSpec } from '../../core/types.js'
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import { damageText } from '../../node/failures/failures.js'
 import { type KnownCommit, readKnownCommit } from '../../node/failures/markers.js'
 import { ABANDONED } from '../../node/identity/store-identity.js'

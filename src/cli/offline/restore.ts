@@ -2,7 +2,7 @@
 // cluster from it. The backup is verified first, so that a damaged one leaves nothing behind.
 import { basename, dirname, join, resolve } from 'node:path'
 import { systemFolders } from '../../cluster/startup/folders.js'
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import { resolveClusterId } from '../../node/options/options.js'
 import { requireEmpty, restoreVerified } from '../../node/recovery/restore-backup.js'
 import { logKindIn } from '../../stores/files/log-kind.js'

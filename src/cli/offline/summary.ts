@@ -1,7 +1,7 @@
 // What a stopped node's directory holds, as plain data for `--json` and as text. Reads only headers and file sizes.
 import { decodeConfiguration } from '../../core/configuration-codec.js'
 import type { Configuration, LogIndex, Member, Term } from '../../core/types.js'
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
 import { CONFLICT_MARKER, DAMAGED_STATE_MARKER, KNOWN_COMMIT_MARKER } from '../../node/failures/markers.js'
 import { ABANDONED } from '../../node/identity/store-identity.js'

@@ -2,7 +2,7 @@
 // snapshot and every LevelState. The library's errors locate any corruption and explain how to fix it.
 import { decodeConfiguration } from '../../core/configuration-codec.js'
 import type { Configuration, LogEntry } from '../../core/types.js'
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import type { RestoredLog } from '../../interfaces/log-store.js'
 import { damageText } from '../../node/failures/failures.js'
 import { readKnownCommit, refuseAfterConflict } from '../../node/failures/markers.js'

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { lstat, open, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { isRaftError, textOf } from '../../errors.js'
+import { isRaftError, textOf } from '../../base/errors.js'
 import { syncDirectory } from '../../stores/files/directory.js'
 import { CommandError, EXIT, parseArguments, UsageError } from '../command.js'
 import { backupLines, readBackup } from '../offline/backup-file.js'

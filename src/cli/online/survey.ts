@@ -1,6 +1,6 @@
 // Asks all endpoints for their status, and chooses the one for a call.
 import type { AdminStatus } from '../../admin/protocol.js'
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import { type Evidence, evidenceOf, isRunning } from '../../node/diagnosis/evidence.js'
 import { isStatus } from '../../status-page/remote-status.js'
 import { CommandError } from '../command.js'

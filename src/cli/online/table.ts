@@ -1,5 +1,5 @@
 // Lays out rows as aligned columns.
-import { oneLine } from '../../values.js'
+import { oneLine } from '../../base/values.js'
 
 type Cell = string | number | undefined
 

@@ -1,7 +1,7 @@
 // The command line of `helios-raft vote`. This file checks the syntax; `openCluster` checks the values.
 import { parseArgs } from 'node:util'
 import type { ClusterOptions } from '../../cluster/options.js'
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 
 export const VOTE_HELP: string = `Usage: helios-raft vote --join HOST:PORT --directory DIR [OPTION...]
 

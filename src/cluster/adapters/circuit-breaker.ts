@@ -1,7 +1,7 @@
 // Decides when a store falls back to local data. The first calls wait as long as an election may take. If they time
 // out, later calls skip the cluster until it responds again; otherwise every request to the site would hang.
-import { isRaftError, type RaftError } from '../../errors.js'
-import { checkBoolean, refuse, show } from '../../option-checks.js'
+import { isRaftError, type RaftError } from '../../base/errors.js'
+import { checkBoolean, refuse, show } from '../../base/option-checks.js'
 
 /** Controls how a store behaves when the cluster is unavailable. */
 export interface OutageOptions {

@@ -3,7 +3,7 @@
 // Older releases stored such keys without a prefix ("bare"). The prefix of `users:archive` begins with that of `users`,
 // so the colons within a namespace are escaped, from state version 5. Keys in the older forms are still read.
 import { BoundedMap } from '../../node/platform/bounded-map.js'
-import { buildWide } from '../../process-wide.js'
+import { buildWide } from '../../base/process-wide.js'
 import { MAX_NAME_LENGTH } from '../engine/check-name.js'
 import { keysOf } from '../maps/map.js'
 import type { StoreMap } from '../maps/store-map.js'

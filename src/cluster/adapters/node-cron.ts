@@ -2,11 +2,11 @@
 // shows the other processes that it is still alive, and then tries to record the run in the task's shared history
 // (`Runs`). The process that succeeds executes the run through `cluster.once`, so that `cluster.runOf` and processes on
 // older releases can see it.
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 import { causeLinesOf, reasonOf } from '../../node/platform/thrown.js'
 import { isForeignNode, warnOfOtherBuild } from '../../node/other-build.js'
-import { checkFunction, checkKeys } from '../../option-checks.js'
-import { oneLine } from '../../values.js'
+import { checkFunction, checkKeys } from '../../base/option-checks.js'
+import { oneLine } from '../../base/values.js'
 import {
   type ClaimContext,
   type Decision,

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { isMarkedText } from '../../codec/byte-order-mark.js'
 import { isWellFormed } from '../../codec/plain-value.js'
-import { checkCount, checkGivenKeys, checkObject, refuse, show } from '../../option-checks.js'
+import { checkCount, checkGivenKeys, checkObject, refuse, show } from '../../base/option-checks.js'
 import { LocalCluster } from '../local-cluster.js'
 import { checkName } from '../engine/check-name.js'
 import { MAX_SPAN_MS } from '../state/command-schema.js'

@@ -2,7 +2,7 @@
 // Socket.IO asks only the servers that have announced themselves, so a late announcement would make an incomplete
 // answer look complete. The adapter therefore first pings the processes that it doesn't know. A channel keeps each
 // sender's order, so a process's announcement arrives before its reply to the ping.
-import { after, monotonicNow } from '../../timers.js'
+import { after, monotonicNow } from '../../base/timers.js'
 
 /**
  * How long a new adapter waits for processes that may never answer a ping (no Socket.IO server, or an older release),

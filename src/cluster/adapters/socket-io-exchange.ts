@@ -1,10 +1,10 @@
 // One channel listener shared by all namespaces of a Socket.IO server, because clients can create any number of dynamic
 // namespaces. A message is `[uid, namespace as JSON, packet]`. A message with a null namespace is a control message
 // between servers, which older releases ignore.
-import { isRaftError, textOf } from '../../errors.js'
+import { isRaftError, textOf } from '../../base/errors.js'
 import { layerAccess } from '../../node/layer-access.js'
-import { monotonicNow } from '../../timers.js'
-import { oneLine } from '../../values.js'
+import { monotonicNow } from '../../base/timers.js'
+import { oneLine } from '../../base/values.js'
 import type { Channel } from '../channels/types.js'
 import type { Cluster } from '../types.js'
 import { CrashDetector } from './socket-io-crashes.js'

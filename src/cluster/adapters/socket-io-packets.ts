@@ -1,6 +1,6 @@
 // Serializes emitted values the way Socket.IO does for clients: as JSON, with binary data attached separately. The
 // plain-value rules for maps would reject a Date, a class instance, or a lone surrogate sent by a client.
-import { isArrayBuffer } from '../../values.js'
+import { isArrayBuffer } from '../../base/values.js'
 
 /**
  * A serialized packet. `mark` is the placeholder for binary data in the text. It is random per packet, so a client

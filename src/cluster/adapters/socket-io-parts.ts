@@ -1,7 +1,7 @@
 // Splits a Socket.IO packet that is too large for one channel message into parts, and reassembles it. A server sends a
 // packet's parts consecutively, and a channel keeps each sender's order.
 import { msgpackCodec } from '../../codec/msgpack.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 
 /** Maximum size of a Socket.IO packet: half of the bytes that a channel buffers during a burst. */
 const MAX_PACKET_BYTES: number = 64 * 1024 * 1024

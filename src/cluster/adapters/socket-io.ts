@@ -1,8 +1,8 @@
 // A Socket.IO adapter on top of a channel. Socket.IO is not a dependency: the caller passes in its base class, which
 // handles rooms, acknowledgements and `fetchSockets`. The subclass here only transports the messages between servers.
 import { isForeignNode, warnOfOtherBuild } from '../../node/other-build.js'
-import { checkGivenKeys, checkMs, refuse, show } from '../../option-checks.js'
-import { microtask } from '../../timers.js'
+import { checkGivenKeys, checkMs, refuse, show } from '../../base/option-checks.js'
+import { microtask } from '../../base/timers.js'
 import { checkCluster } from '../engine/check-cluster.js'
 import type { Cluster } from '../types.js'
 import type { SocketIoAdapterOptions } from '../channels/types.js'

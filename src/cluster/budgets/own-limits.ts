@@ -2,8 +2,8 @@
 // memory.
 import { totalmem } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
-import { spaceFlag } from '../../heap.js'
-import { checkCount, checkGivenKeys, checkObject, refuse } from '../../option-checks.js'
+import { spaceFlag } from '../../base/heap.js'
+import { checkCount, checkGivenKeys, checkObject, refuse } from '../../base/option-checks.js'
 import { DEFAULT_LIMITS, LIMIT_NAMES, type StateLimits } from '../state/budgets.js'
 import { MAX_TICKETS } from '../state/locks.js'
 import type { ClusterLimits } from './types.js'

@@ -1,7 +1,7 @@
 // Bounds a call that must return many values decoded, such as all login sessions. They can take dozens of times their
 // stored size, so the call fails before it exhausts the heap. Decoding on each access wouldn't do, because callers
 // modify these values.
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { BudgetName } from '../state/budgets.js'
 import type { ClusterState } from '../state/cluster-state.js'
 import { MAX_DECODED_BYTES } from '../state/stored-value.js'

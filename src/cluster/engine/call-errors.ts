@@ -1,6 +1,6 @@
 // Wraps a failed call's error for the application: the message names the operation, and the stack trace leads to the
 // caller.
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 
 /**
  * Matches the part of an error message that names the Raft client session. That session is internal, and means nothing

@@ -1,6 +1,6 @@
 // Validates the cluster passed to a store or an adapter. The usual mistake is a forgotten `await`.
 import { isForeignNode, OTHER_BUILD_ADVICE } from '../../node/other-build.js'
-import { isOptions, refuse, show } from '../../option-checks.js'
+import { isOptions, refuse, show } from '../../base/option-checks.js'
 import type { Cluster } from '../types.js'
 
 /**

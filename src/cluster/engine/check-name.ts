@@ -1,6 +1,6 @@
 // Validates the names of locks, roles, jobs and maps. A name is written to the log each time it is used.
 import { isWellFormed } from '../../codec/plain-value.js'
-import { refuse, show } from '../../option-checks.js'
+import { refuse, show } from '../../base/option-checks.js'
 
 export const MAX_NAME_LENGTH = 1_024
 

@@ -1,7 +1,7 @@
 // Tracks how long this process may hold locks, roles and jobs. When the lease expires, everything held is aborted
 // locally, because a partitioned or suspended process receives no messages. Timers don't fire while the process is
 // busy, so each abort signal also checks the clock when it is read.
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 
 /**

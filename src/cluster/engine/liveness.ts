@@ -2,7 +2,7 @@
 // process is declared dead. A process that has stopped applying entries, or was excluded with `cluster.exclude`, sends
 // no heartbeats. Also provides the single client session that all commands go through, so that each command is applied
 // only once.
-import { isRaftError, RaftError, textOf } from '../../errors.js'
+import { isRaftError, RaftError, textOf } from '../../base/errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { CallOptions } from '../../node/options/call-options.js'

@@ -2,10 +2,10 @@
 // older release. That member would drop the mark from its snapshots, so replicas would differ after a restore. Only
 // keys, names and ids are affected, because values, job data and results are stored as bytes.
 import { isMarkedText } from '../../codec/byte-order-mark.js'
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { ignore } from '../../node/platform/promises.js'
-import { isBytes } from '../../values.js'
+import { isBytes } from '../../base/values.js'
 import { FEATURES } from '../state/versions.js'
 import type { Liveness, LivenessOptions } from './liveness.js'
 

@@ -1,8 +1,8 @@
 // Limits how many of a burst of calls are in flight. The rest wait in order, and a default timeout starts only when its
 // call is sent. Otherwise 100,000 writes in one `Promise.all` would be refused or time out while queued. Calls that
 // needn't keep their order with the burst, such as a login, use another lane and wait only for those in flight.
-import { rejectWithCallerStack } from '../../caller-stack.js'
-import { isRaftError, RaftError } from '../../errors.js'
+import { rejectWithCallerStack } from '../../base/caller-stack.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'

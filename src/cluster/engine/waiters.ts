@@ -1,7 +1,7 @@
 // Condition waits for the cluster layer. Each wait settles once (on its condition, its deadline, its AbortSignal or the
 // cluster closing) and leaks neither a timer nor a listener. All times use the node's clock.
-import { rejectWithCallerStack, withCallerStack } from '../../caller-stack.js'
-import { RaftError } from '../../errors.js'
+import { rejectWithCallerStack, withCallerStack } from '../../base/caller-stack.js'
+import { RaftError } from '../../base/errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'

@@ -3,12 +3,12 @@
 //
 // A task that requests its own lock isn't refused, because that deadlocks only if it awaits the call.
 // `AsyncLocalStorage` couldn't tell whether it does, and hooks every promise on Node 20 and 22.
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { BoundedMap } from '../../node/platform/bounded-map.js'
 import { rejectThrottled } from '../../node/platform/retry-throttle.js'
-import { checkFunction, checkKeys, refuse, show } from '../../option-checks.js'
-import { oneLine } from '../../values.js'
+import { checkFunction, checkKeys, refuse, show } from '../../base/option-checks.js'
+import { oneLine } from '../../base/values.js'
 import { maxLockWaiters } from '../budgets/own-limits.js'
 import type { Engine } from '../engine/engine.js'
 import { withCallContext } from '../engine/call-errors.js'

@@ -1,10 +1,10 @@
 // `once`: a job runs in the first process that claims its key. This file claims the key, runs the task and records the
 // outcome.
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
-import { checkCount, checkFunction, checkKeys, refuse, show } from '../../option-checks.js'
+import { checkCount, checkFunction, checkKeys, refuse, show } from '../../base/option-checks.js'
 import { CALL_TIMEOUT_MS, type Engine } from '../engine/engine.js'
 import { CLOSE_MS } from '../engine/liveness.js'
 import { fullError } from '../maps/checks.js'

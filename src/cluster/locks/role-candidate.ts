@@ -1,8 +1,8 @@
 // One process's candidacy for a role. It waits for the role, runs the task, keeps the role after the task returns, and
 // requests the role again if it is lost or handed over, or the task fails. It never runs two tasks concurrently.
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 import { reportError } from '../../node/platform/fallback-logger.js'
-import { checkFunction, checkKeys, refuse, show } from '../../option-checks.js'
+import { checkFunction, checkKeys, refuse, show } from '../../base/option-checks.js'
 import { checkName } from '../engine/check-name.js'
 import type { Engine } from '../engine/engine.js'
 import { TASKS_MS } from '../engine/liveness.js'

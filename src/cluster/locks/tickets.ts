@@ -1,6 +1,6 @@
 // Acquires and releases a lock or a role. This node sees a grant when it applies the entry, so a waiter never has to
 // poll.
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
 import { fullError } from '../maps/checks.js'

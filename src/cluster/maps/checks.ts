@@ -1,6 +1,6 @@
 // Validates the arguments of map calls, turns them into commands, and reports exceeded limits.
-import { RaftError } from '../../errors.js'
-import { checkBoolean, checkCount, checkGivenKeys, refuse, show } from '../../option-checks.js'
+import { RaftError } from '../../base/errors.js'
+import { checkBoolean, checkCount, checkGivenKeys, refuse, show } from '../../base/option-checks.js'
 import { currentOptions } from '../deprecated.js'
 import type { StateLimits } from '../state/budgets.js'
 import { MAX_SPAN_MS } from '../state/command-schema.js'

@@ -1,6 +1,6 @@
 // Hides keys whose TTL has passed from this process's reads. Only a log entry removes such a key, and none arrives
 // without a majority. Nothing here is replicated.
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import { layerAccess } from '../../node/layer-access.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import type { Engine } from '../engine/engine.js'

@@ -1,7 +1,7 @@
 // Implements `update` for a replicated map. Concurrent updates of one key in this process are batched into one write,
 // as if they had run back to back. A thousand callers that increment the same key cost only a few log entries and don't
 // conflict with each other.
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { Engine } from '../engine/engine.js'
 import type { Turn } from '../engine/turns.js'

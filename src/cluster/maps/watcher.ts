@@ -1,7 +1,7 @@
 // One reader of a map's changes. It holds only a position in the local node's history, so it costs nothing until the
 // next change is requested. If the history no longer covers that position, the watcher delivers the map's full contents
 // and continues from there.
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import type { Engine } from '../engine/engine.js'
 import { failureOfClose, Stream } from '../engine/stream.js'
 import type { MapResets } from './reset.js'

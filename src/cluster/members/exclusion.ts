@@ -1,7 +1,7 @@
 // Implements `cluster.exclude` and `cluster.readmit`, which record the decision in the replicated state. The excluded
 // process then releases its locks, roles and jobs, and removes itself. The leader demotes it, and also removes it if
 // the process can't remove itself.
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { MemberSpec } from '../../core/types.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import { withAnySignal } from '../../node/platform/any-signal.js'

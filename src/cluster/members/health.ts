@@ -2,7 +2,7 @@
 import type { CurrentHealth } from '../deprecated.js'
 import { exclusionText } from '../state/excluded.js'
 import { failureTolerance, weakerHalf } from '../../node/reporting/failure-tolerance.js'
-import { oneLine } from '../../values.js'
+import { oneLine } from '../../base/values.js'
 import type { Overruns } from '../engine/overruns.js'
 import { majorityZoneOf } from './zones.js'
 import type { Presence } from './presence.js'

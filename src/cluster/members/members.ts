@@ -1,6 +1,6 @@
 // Entry point for automatic membership management, in which the members themselves decide who votes. A plain `RaftNode`
 // never promotes or demotes members by itself; it leaves that to an operator.
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { Engine } from '../engine/engine.js'
 import type { CurrentHealth } from '../deprecated.js'
 import type { CallOptions } from '../../node/options/call-options.js'

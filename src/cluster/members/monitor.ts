@@ -1,7 +1,7 @@
 // State shared by the modules of this folder: this process's view of the members, the target number of voters, and a
 // way to wait for membership events.
 import type { Configuration, Member } from '../../core/types.js'
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import type { RaftStatus } from '../../node/reporting/status.js'
 import type { Engine } from '../engine/engine.js'
 import { type WaitOptions, Waiters } from '../engine/waiters.js'

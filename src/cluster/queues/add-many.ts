@@ -1,8 +1,8 @@
 // Implements `queue.addMany`: validates all jobs, and then adds them in consecutive atomic batches. Other writes can
 // run between batches, and a failure leaves only the first jobs of the list in the queue.
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 import { TimeSlices } from '../../node/platform/time-slices.js'
-import { isOptions, refuse, show } from '../../option-checks.js'
+import { isOptions, refuse, show } from '../../base/option-checks.js'
 import type { AddCommand } from '../state/queues/commands.js'
 import { proposeWrite } from '../write.js'
 import { addCommandOf, NO_OPTIONS } from './checks.js'

@@ -1,6 +1,6 @@
 // Validates the arguments of queue calls, and turns them into commands.
 import { encodePlain } from '../../codec/msgpack.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import {
   checkBoolean,
@@ -12,7 +12,7 @@ import {
   isOptions,
   refuse,
   show,
-} from '../../option-checks.js'
+} from '../../base/option-checks.js'
 import { currentOptions } from '../deprecated.js'
 import { checkName } from '../engine/check-name.js'
 import { MAX_SPAN_MS } from '../state/command-schema.js'

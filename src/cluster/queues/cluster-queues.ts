@@ -1,6 +1,6 @@
 // State shared by all queues of one process: the link to the cluster, the workers and the job event listeners.
 import { availableParallelism } from 'node:os'
-import { checkFunction } from '../../option-checks.js'
+import { checkFunction } from '../../base/option-checks.js'
 import { inCurrentContext } from '../engine/async-context.js'
 import type { Engine } from '../engine/engine.js'
 import { CLOSE_MS } from '../engine/liveness.js'

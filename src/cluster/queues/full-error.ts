@@ -1,6 +1,6 @@
 // Builds the error for a call that exceeds a limit of the queues. The message names the largest queue, and how to free
 // space.
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { ClusterState } from '../state/cluster-state.js'
 import type { QueueLimit } from '../state/queues/commands.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'

@@ -1,5 +1,5 @@
 // Converts jobs to their public form, and notifies the local callers of `result` and `watch` of job changes.
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
 import type { Engine } from '../engine/engine.js'
 import { failureOfClose } from '../engine/stream.js'

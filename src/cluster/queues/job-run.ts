@@ -1,7 +1,7 @@
 // One run of a job in this process: the argument of the job function, its abort signal, and its outcome. The first
 // abort reason determines the outcome, whatever the function does afterwards, because a function that returns early on
 // abort has not done the job.
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { Engine } from '../engine/engine.js'
 import type { RunEnd } from '../state/queues/commands.js'

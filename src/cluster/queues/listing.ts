@@ -1,6 +1,6 @@
 // Selects the jobs for `queue.list` from the local state. The cost depends on the size of the result, not on the size
 // of the queue.
-import { checkCount, checkGivenKeys, refuse, show } from '../../option-checks.js'
+import { checkCount, checkGivenKeys, refuse, show } from '../../base/option-checks.js'
 import { type Job, type JobStage, sizeOf } from '../state/queues/job.js'
 import type { QueueTable } from '../state/queues/queue-table.js'
 import type { Queues } from '../state/queues/queues.js'

@@ -1,5 +1,5 @@
 // `cluster.queue(name)`. Reads are synchronous and served from the local node's state; writes go through the log.
-import { checkCount, checkGivenKeys, checkMethods, oneOf, refuse, show } from '../../option-checks.js'
+import { checkCount, checkGivenKeys, checkMethods, oneOf, refuse, show } from '../../base/option-checks.js'
 import { inCurrentContext } from '../engine/async-context.js'
 import { withCallContext } from '../engine/call-errors.js'
 import { checkName } from '../engine/check-name.js'

@@ -1,8 +1,8 @@
 // Keeps the `next` functions that compute the run dates of the schedules declared by this process. The cluster asks one
 // process for each due date, and this module responds by calling the function.
 import { reportError } from '../../node/platform/fallback-logger.js'
-import { refuse, show } from '../../option-checks.js'
-import { isDate } from '../../values.js'
+import { refuse, show } from '../../base/option-checks.js'
+import { isDate } from '../../base/values.js'
 import { MAX_SPAN_MS } from '../state/command-schema.js'
 import type { Schedule } from '../state/queues/queue-table.js'
 import type { QueueLink } from './queue-link.js'

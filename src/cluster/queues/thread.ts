@@ -1,7 +1,7 @@
 // One worker thread, which loads the job module and then runs one job at a time. It is terminated if it fails, or if a
 // job ignores its signal.
 import { Worker } from 'node:worker_threads'
-import type { RaftError } from '../../errors.js'
+import type { RaftError } from '../../base/errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import { ABORT_GRACE_MS, UncloneableValue } from './job-run.js'
 import { type FromThread, THREAD_PROGRAM, type ThreadData, type ToThread } from './thread-program.js'

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
 import { reportError } from '../../node/platform/fallback-logger.js'
-import { refuse } from '../../option-checks.js'
+import { refuse } from '../../base/option-checks.js'
 import { Thread } from './thread.js'
 import type { RunningJob } from './types.js'
 

@@ -1,5 +1,5 @@
 // One reader of a queue's changes. If it falls too far behind, it gets what is buffered, and then an error.
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import { Stream } from '../engine/stream.js'
 import { type Job, sizeOf } from '../state/queues/job.js'
 

@@ -1,7 +1,7 @@
 // The worker created by one `Queue.work` call. It advertises its concurrency each time that this process registers with
 // the cluster, runs the jobs assigned to it, and reports their outcomes. It learns of a job when the local node applies
 // the entry that assigns it.
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 import { LogThrottle } from '../../node/platform/logger.js'
 import { CALL_TIMEOUT_MS, type Engine } from '../engine/engine.js'
 import type { Incarnation } from '../state/part.js'

@@ -5,7 +5,7 @@ import { DirectoryLock } from '../../stores/files/directory-lock.js'
 import { syncDirectory } from '../../stores/files/directory.js'
 import { retryWhileInUse } from '../../stores/files/exhaustion.js'
 import { logFolder } from '../../stores/files/log-kind.js'
-import { hasCode } from '../../values.js'
+import { hasCode } from '../../base/values.js'
 
 /** An interface, so that the simulator can supply its own implementation. */
 export interface Folders {

@@ -1,7 +1,7 @@
 // Support for `helios-raft try`, which runs several instances of a program on this machine, regardless of the addresses
 // configured for production. Each instance reads its settings from a global that only that command sets, before the
 // program loads.
-import { refuse } from '../../option-checks.js'
+import { refuse } from '../../base/option-checks.js'
 import type { ClusterOptions } from '../options.js'
 
 /** Key of a `TrialSettings` in the global object. */

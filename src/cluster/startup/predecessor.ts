@@ -2,13 +2,13 @@
 // about to exit, so startup waits. If it stays in use, the cause is another instance with the same settings or another
 // cluster in this same process, and the error says what to do.
 import { setTimeout as pause } from 'node:timers/promises'
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 import type { LogStore } from '../../interfaces/log-store.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
-import { processWide } from '../../process-wide.js'
+import { processWide } from '../../base/process-wide.js'
 import { ownerIn } from '../../stores/files/directory-lock.js'
-import { hasCode, oneLine } from '../../values.js'
+import { hasCode, oneLine } from '../../base/values.js'
 import type { Quarantine } from './quarantine.js'
 import type { ResolvedClusterOptions } from './resolve-options.js'
 

@@ -4,7 +4,7 @@
 // its folder to abandon one of two conflicting clusters (H49). Such a folder is never set aside automatically, because
 // the other cluster may be the outdated one.
 import { basename, dirname, join } from 'node:path'
-import { RaftError, textOf } from '../../errors.js'
+import { RaftError, textOf } from '../../base/errors.js'
 import type { AnyRaftNode, RaftNodeOptions } from '../../node/raft-node.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'

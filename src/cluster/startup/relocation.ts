@@ -2,7 +2,7 @@
 // on other machines. A process that joins through a member on its own machine starts on loopback, whether `join` is
 // `localhost` or a name that resolves to 127.0.1.1, as a machine's own name does on Debian. A process without `tls` or
 // `secret` stays on loopback, and logs why it can't be reached.
-import { isRaftError, textOf } from '../../errors.js'
+import { isRaftError, textOf } from '../../base/errors.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { Relocation } from '../../node/platform/relocation.js'
 import { type Route, routeToOtherMachine } from '../../transports/tcp/own-address.js'

@@ -1,6 +1,6 @@
 // Map reads are synchronous, so a process replays the entries that it knows are committed before the application gets
 // the cluster.
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
 
 /**

@@ -1,10 +1,10 @@
 // The `signals` option: on SIGTERM or SIGINT, every cluster in this process that enabled it closes, and then the
 // process exits. The handlers are installed only while such a cluster is open.
 import { constants } from 'node:os'
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import type { Logger } from '../../interfaces/logger.js'
 import { reportError } from '../../node/platform/fallback-logger.js'
-import { processWide } from '../../process-wide.js'
+import { processWide } from '../../base/process-wide.js'
 
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const
 /**

@@ -3,7 +3,7 @@
 import type { Clock } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
-import { isAboutCredentials } from '../../values.js'
+import { isAboutCredentials } from '../../base/values.js'
 
 /** After this long without a response from the cluster, the reason is logged, and again whenever it changes, in ms. */
 const REPORT_INTERVAL_MS = 5_000

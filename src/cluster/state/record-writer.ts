@@ -2,7 +2,7 @@
 // million jobs, each a list of scalars, so scalars are encoded directly into the chunk: `msgpackCodec` takes four times
 // as long. The codec decodes the output of both.
 import { msgpackCodec } from '../../codec/msgpack.js'
-import { isBytes } from '../../values.js'
+import { isBytes } from '../../base/values.js'
 
 export const LENGTH_BYTES = 4
 /** The largest MessagePack overhead of one field, in bytes. */

@@ -1,9 +1,9 @@
 // Encodes and decodes plain records as a byte stream, the snapshot format of ClusterState. Each record is a length
 // prefix followed by MessagePack.
 import { msgpackCodec } from '../../codec/msgpack.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import { LENGTH_BYTES, RecordWriter } from './record-writer.js'
-import { joined } from '../../values.js'
+import { joined } from '../../base/values.js'
 
 /** Target size of a snapshot chunk, in bytes. Records aren't split, so a chunk may be larger. */
 const CHUNK_BYTES = 64 * 1024

@@ -6,7 +6,7 @@ import type { NewJob } from './bullmq/commands.js'
 import { BULL_LIMITS } from './bullmq/limits.js'
 import { isListOfBullJobs } from './command-schema.js'
 import type { Maps } from './maps/maps.js'
-import { joined } from '../../values.js'
+import { joined } from '../../base/values.js'
 
 /** The name of the map that holds uploaded parts of flows: the empty string, which applications can't use as a name. */
 export const STAGING_MAP = ''

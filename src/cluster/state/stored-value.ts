@@ -2,8 +2,8 @@
 // see.
 import { encodePlain, msgpackCodec } from '../../codec/msgpack.js'
 import { SharedChunks } from '../../codec/shared-chunks.js'
-import { RaftError } from '../../errors.js'
-import { isBytes } from '../../values.js'
+import { RaftError } from '../../base/errors.js'
+import { isBytes } from '../../base/values.js'
 
 /** @throws RaftError RAFT_INVALID_OPTION that names the part which can't be stored */
 export function bytesOfValue(map: string, value: unknown): Uint8Array {

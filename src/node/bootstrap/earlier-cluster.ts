@@ -1,7 +1,7 @@
 // Collects evidence that the cluster which a node with an empty store is about to create exists already (H49). Only a
 // definite answer counts as absence: a timeout or a temporary DNS failure leaves the question open.
 import type { Member, NodeId } from '../../core/types.js'
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Identity } from '../identity/identity.js'

@@ -1,7 +1,7 @@
 // Calls that wait for a condition: `ready`, `writable` and `waitFor`. The conditions are checked after every state
 // change, in call order. There is no overhead while no call is waiting.
-import { fromApplication } from '../../caller-stack.js'
-import { RaftError } from '../../errors.js'
+import { fromApplication } from '../../base/caller-stack.js'
+import { RaftError } from '../../base/errors.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'

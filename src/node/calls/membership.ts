@@ -2,7 +2,7 @@
 // be. The core processes one change at a time and forwards it to the leader; this file turns the outcomes into
 // promises. A call is retried after a leader change, which is safe because it specifies a target state and is therefore
 // idempotent.
-import { inCurrentContext } from '../../async-context.js'
+import { inCurrentContext } from '../../base/async-context.js'
 import { CATCH_UP_ROUNDS, SILENT_TIMEOUTS } from '../../core/membership.js'
 import { LAST_JOIN_NUMBER } from '../../core/membership-calls.js'
 import type { MembershipChange } from '../../core/membership-change.js'
@@ -11,7 +11,7 @@ import { isResponsive } from '../../core/progress.js'
 import { isVoter } from '../../core/quorum.js'
 import type { Configuration, LogIndex, NodeId } from '../../core/types.js'
 import { findMember } from '../../core/configuration.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { ResolvedMembershipOptions } from '../options/call-options.js'
 import type { Span } from '../options/spans.js'

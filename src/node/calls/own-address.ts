@@ -3,7 +3,7 @@
 import { findMember } from '../../core/configuration.js'
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { Configuration, Member } from '../../core/types.js'
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import { ownAddressOf, peerAddresses, type Relocation, relocationOf } from '../platform/relocation.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Membership } from './membership.js'

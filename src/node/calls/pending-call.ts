@@ -1,7 +1,7 @@
 // Pending calls: each settles exactly once, by its result, its deadline, its AbortSignal or the node stopping, and leaks no listener or
 // timer (H101, H108).
-import { rejectWithCallerStack } from '../../caller-stack.js'
-import { RaftError, type RaftErrorCode, textOf } from '../../errors.js'
+import { rejectWithCallerStack } from '../../base/caller-stack.js'
+import { RaftError, type RaftErrorCode, textOf } from '../../base/errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { Span } from '../options/spans.js'

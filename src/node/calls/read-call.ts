@@ -1,8 +1,8 @@
 // A single `read` call: its query, the index that must be applied before it runs, and its errors. A read never modifies
 // the state, so the outcome of a failed read is always `rejected`.
-import { fromApplication } from '../../caller-stack.js'
+import { fromApplication } from '../../base/caller-stack.js'
 import type { LogIndex } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { ReadResult, ResolvedReadOptions } from '../options/call-options.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'

@@ -4,7 +4,7 @@
 import { MEMBER_REPLICAS_SINCE } from '../../codec/message-layout.js'
 import type { ReplicaCount } from '../../core/output.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { EndReason } from '../rules/node-rules.js'

@@ -6,7 +6,7 @@ import type { Output, TransferOutcome, TransferRefusal } from '../../core/output
 import { isVoter } from '../../core/quorum.js'
 import { mostUpToDate } from '../../core/transfer.js'
 import type { NodeId } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'

@@ -1,6 +1,6 @@
 // The findings of `diagnose`, and the wording that they share.
 import type { Member, NodeId } from '../../core/types.js'
-import { oneLine } from '../../values.js'
+import { oneLine } from '../../base/values.js'
 import type { RaftStatus } from '../reporting/status.js'
 
 /** Something that is wrong with a cluster, or could be better. */

@@ -9,7 +9,7 @@ import { HASHES_SINCE, WINDOWS_SINCE } from '../../codec/message-layout.js'
 import type { DigestRequest, DigestResponse } from '../../core/digest-messages.js'
 import type { Message } from '../../core/messages.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
-import { isRaftError, textOf } from '../../errors.js'
+import { isRaftError, textOf } from '../../base/errors.js'
 import type { ResolvedReadOptions } from '../options/call-options.js'
 import {
   type Divergence,

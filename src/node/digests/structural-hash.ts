@@ -4,7 +4,7 @@
 //
 // It ignores what may differ between correct replicas: the order of keys, whether bytes are a `Buffer`, and whether
 // equal objects are one object, as a constant is until a restore copies it.
-import { isBytes, isDate, isMap, isPlainObject, isSet, unguardedMethodsOf } from '../../values.js'
+import { isBytes, isDate, isMap, isPlainObject, isSet, unguardedMethodsOf } from '../../base/values.js'
 
 /** Each key and each value costs 1, and an object this much more. */
 const OBJECT_COST = 2

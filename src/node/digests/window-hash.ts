@@ -2,7 +2,7 @@
 // different orders, and so have other records in one window. The keys get a hash of their own, which tells that apart
 // from a wrong value.
 import type { DigestRequest } from '../../core/digest-messages.js'
-import { isMap, isSet, unguardedMethodsOf } from '../../values.js'
+import { isMap, isSet, unguardedMethodsOf } from '../../base/values.js'
 import { mix, StructuralHash } from './structural-hash.js'
 
 export type HashWindow = NonNullable<DigestRequest['window']>

@@ -2,9 +2,9 @@
 // state on disk; the header lists their names. Its first bytes are those of a session table in format version 2, so
 // that older releases refuse it with RAFT_VERSION instead of restoring an empty state.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { ChunkBuffer } from '../platform/chunk-buffer.js'
-import { equalBytes } from '../../values.js'
+import { equalBytes } from '../../base/values.js'
 
 /** The first bytes of a checkpoint: "HRSTSESS" in ASCII, and the version. */
 const MAGIC = Uint8Array.of(0x48, 0x52, 0x53, 0x54, 0x53, 0x45, 0x53, 0x53, 2)

@@ -1,7 +1,7 @@
 // The errors of states on disk, and the check that distinguishes corruption from other database failures.
 import type { LogIndex } from '../../core/types.js'
-import { isRaftError, RaftError, textOf } from '../../errors.js'
-import { causesOf, hasCode } from '../../values.js'
+import { isRaftError, RaftError, textOf } from '../../base/errors.js'
+import { causesOf, hasCode } from '../../base/values.js'
 import { CORRUPTION_ADVICE } from '../failures/failures.js'
 
 /** The primary result codes with which SQLite reports a damaged file: SQLITE_CORRUPT and SQLITE_NOTADB. */

@@ -2,7 +2,7 @@
 // the wrapper skips the commands and the snapshot that the state already contains. The results of skipped commands come
 // from the records stored with each commit (receipts). The wrapper never decides when to commit.
 import type { LogIndex } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
 import type { StateDisk } from '../../interfaces/state-disk.js'
 import type {
@@ -12,7 +12,7 @@ import type {
   SnapshotMeta,
   StateMachine,
 } from '../../interfaces/state-machine.js'
-import { isBytes, kindOf } from '../../values.js'
+import { isBytes, kindOf } from '../../base/values.js'
 import { isThenable } from '../platform/promises.js'
 import { snapshotChunks } from '../platform/snapshot-chunks.js'
 import type { DiskRules } from '../rules/disk-rules.js'

@@ -1,7 +1,7 @@
 // All states on disk of one node. Opens them, checks that they belong to its log, and commits them together, one round
 // at a time. The first failure is final. When to commit is decided in `snapshots/state-commits.ts`.
 import type { LogIndex } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { LogPosition, StateFolders } from '../../interfaces/log-store.js'
 import { ignore } from '../platform/promises.js'
 import type { DiskRules } from '../rules/disk-rules.js'

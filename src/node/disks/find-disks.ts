@@ -1,9 +1,9 @@
 // Finds the states on disk in a state machine. A combined state machine lists its parts' states in its own `disk`, so a
 // wrapper only has to pass on that property.
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { StateDisk } from '../../interfaces/state-disk.js'
 import type { SnapshotData, StateMachine } from '../../interfaces/state-machine.js'
-import { refuse } from '../../option-checks.js'
+import { refuse } from '../../base/option-checks.js'
 import { DiskState } from './disk-state.js'
 
 type Machine = StateMachine<unknown, unknown, SnapshotData>

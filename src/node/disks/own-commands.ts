@@ -2,7 +2,7 @@
 // with its first `execute`. Its version can't express that: programs that have always had an `execute` are at version 1
 // too, and would stop if the cluster's version rose.
 import type { NodeId } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 
 export class OwnCommands {
   /** Returns the other members whose state of this name is known to have no commands. Set once the node runs. */

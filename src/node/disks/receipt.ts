@@ -8,7 +8,7 @@
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { portableCrc32 } from '../../codec/portable-crc32.js'
 import type { LogIndex, Term } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 
 const FORMAT = 1
 /**

@@ -4,12 +4,12 @@
 //
 // The tick comes last in its turn, so that no peer counts as silent while its message is in the inbox. No event is
 // deferred to a later turn, because deferring `applied` would make a leader's state look stale.
-import { inCurrentContext } from '../../async-context.js'
+import { inCurrentContext } from '../../base/async-context.js'
 import type { CoreEvent } from '../../core/event.js'
 import type { Message } from '../../core/messages.js'
 import { Output } from '../../core/output.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
-import { SOON } from '../../timers.js'
+import { SOON } from '../../base/timers.js'
 import { invariantError } from '../failures/failures.js'
 import type { CoreObserver, SteppedCore } from '../runtime/internals.js'
 import type { LogBudget } from '../log/log-budget.js'

@@ -1,8 +1,8 @@
 // Builds the RaftError that stops a node from an error of a store, the core or the transport: one code for each kind, with its cause.
 import { HistoryConflict, InvariantViolation } from '../../core/assert.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
-import { isRaftError, RaftError, textOf } from '../../errors.js'
-import { causesOf } from '../../values.js'
+import { isRaftError, RaftError, textOf } from '../../base/errors.js'
+import { causesOf } from '../../base/values.js'
 import { KEEP_COPIES_ADVICE } from './advice.js'
 
 /** Advice for a node whose directory can't be trusted. Worded to follow a colon. */

@@ -4,7 +4,7 @@ import { termAt } from '../../core/log-trail.js'
 import { RULES } from '../../core/rules.js'
 import type { CoreView, RestoredState } from '../../core/state.js'
 import type { LogIndex } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import { CONFLICT_ADVICE } from './failures.js'
 
 /** The marker written when a leader contradicts this node's committed entries. It holds the failed assertion. */

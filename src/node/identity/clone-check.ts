@@ -5,7 +5,7 @@
 import { decodeHello, type Hello } from '../../codec/hello.js'
 import { findMember } from '../../core/configuration.js'
 import type { Configuration, NodeId } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { TransportLocal } from '../../interfaces/transport.js'
 import { isUnspecified } from '../options/member-spec.js'
 import type { FixedOptions } from '../options/options.js'

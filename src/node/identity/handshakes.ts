@@ -4,7 +4,7 @@
 import { decodeHello, type Hello } from '../../codec/hello.js'
 import { findMember } from '../../core/configuration.js'
 import type { NodeId } from '../../core/types.js'
-import { isRaftError, type RaftError } from '../../errors.js'
+import { isRaftError, type RaftError } from '../../base/errors.js'
 import { isUnspecified } from '../options/member-spec.js'
 import { tagsOf } from '../options/member-tags.js'
 import type { NodeRuntime } from '../runtime/runtime.js'

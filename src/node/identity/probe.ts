@@ -1,7 +1,7 @@
 // Asks the transport who is at an address. This is the node's only caller of `whoIsAt` and `answersAt`, and the only
 // place that interprets their errors. A probe exchanges hellos, so it also refreshes the peer's hello in `PeerTable`.
 import type { NodeId } from '../../core/types.js'
-import { isRaftError, textOf } from '../../errors.js'
+import { isRaftError, textOf } from '../../base/errors.js'
 import type { Transport } from '../../interfaces/transport.js'
 import { logTransportError, type TransportOwner } from '../platform/transport-errors.js'
 

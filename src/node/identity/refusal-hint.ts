@@ -2,7 +2,7 @@
 // node would learn nothing but an error code. Hints go only to authenticated peers that announce support for them.
 import { isNodeId } from '../../core/configuration.js'
 import type { NodeId } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 
 /** A node of another cluster. */
 export interface ForeignNode {

@@ -4,7 +4,7 @@ import type { Hello } from '../../codec/hello.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
 import type { Configuration, NodeId } from '../../core/types.js'
 import { hasInitialMembers, votersOf } from '../../core/membership-change.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { FixedOptions } from '../options/options.js'
 import { tagsOf } from '../options/member-tags.js'
 

@@ -2,7 +2,7 @@
 // Yields to the event loop within a time budget, so that heartbeats continue under load (H16). No entry is ever skipped: an error in the
 // state machine stops the node (H75).
 import type { LogEntry, LogIndex, Term } from '../../core/types.js'
-import { isRaftError, RaftError, textOf } from '../../errors.js'
+import { isRaftError, RaftError, textOf } from '../../base/errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { ApplyWatch } from './apply-watch.js'
 import type { EntryCache } from './entry-cache.js'

@@ -3,7 +3,7 @@
 // successfully. No other operation waits for this write. This file also writes the marker for a history conflict, in
 // which the leader's log contradicts this node's committed entries.
 import type { LogIndex } from '../../core/types.js'
-import { isRaftError, type RaftError, textOf } from '../../errors.js'
+import { isRaftError, type RaftError, textOf } from '../../base/errors.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
 import { isHistoryConflict, storeError } from '../failures/failures.js'
 import { CONFLICT_MARKER } from '../failures/markers.js'

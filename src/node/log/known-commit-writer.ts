@@ -1,7 +1,7 @@
 // Persists a commit index that this node knows of but whose entries it lacks, so that after a restart it still refuses
 // to vote for a shorter log (H131). The marker is written only when an election is near or the node stops, and is
 // deleted once the log has those entries. No other operation waits for the write.
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import { storeError, systemCodeOf } from '../failures/failures.js'
 import { KNOWN_COMMIT_MARKER, type KnownCommit, knownCommitOf, reaches } from '../failures/markers.js'
 import type { LogRuntime } from '../runtime/runtime.js'

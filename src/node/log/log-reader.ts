@@ -2,7 +2,7 @@
 // index. A store doesn't have to support these concurrently. The queue holds at most one read per peer, one for the
 // applier, one compaction and two commit index updates.
 import type { LogEntry, LogIndex } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { LogPosition, LogStore } from '../../interfaces/log-store.js'
 import { CORRUPTION_ADVICE } from '../failures/failures.js'
 

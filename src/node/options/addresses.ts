@@ -2,7 +2,7 @@
 import { findMember, isNodeId } from '../../core/configuration.js'
 import type { Configuration, NodeId } from '../../core/types.js'
 import type { Transport } from '../../interfaces/transport.js'
-import { refuse, show } from '../../option-checks.js'
+import { refuse, show } from '../../base/option-checks.js'
 import { checkAddress, checkDialable, isUnspecified } from './member-spec.js'
 
 /** Validates the `addresses` option and returns it keyed by id. @throws RaftError RAFT_INVALID_OPTION */

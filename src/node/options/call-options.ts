@@ -1,6 +1,6 @@
 // Options and results of a node's calls, and the checks that the calls share. Durations are in ms.
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
-import { checkKeys, refuse, show } from '../../option-checks.js'
+import { checkKeys, refuse, show } from '../../base/option-checks.js'
 import type { Span } from './spans.js'
 
 /** Options of every call that waits. */

@@ -1,6 +1,6 @@
 // The `instrumentation` option and its validation. The node class is a type parameter, because RaftNode imports this
 // file and importing it back would create a cycle.
-import { refuse, show } from '../../option-checks.js'
+import { refuse, show } from '../../base/option-checks.js'
 
 /** A started tracing span, as returned by an instrument's `span` method. */
 export interface InstrumentedSpan {

@@ -2,7 +2,7 @@
 // durable entry that doesn't fit in a message would block the log forever.
 import { entryOverheadBytes, MAX_ENTRIES_PER_MESSAGE } from '../../codec/entries-field.js'
 import { messageOverheadBytes } from '../../codec/message-codec.js'
-import { checkKeys, refuse, show } from '../../option-checks.js'
+import { checkKeys, refuse, show } from '../../base/option-checks.js'
 
 /** Limits for all queues and buffers that grow with load. Sizes are payload bytes, excluding headers. */
 export interface Limits {

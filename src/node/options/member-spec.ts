@@ -1,9 +1,9 @@
 // Checks members that callers pass in, and makes frozen copies of them.
 import { findMember, isNodeId, MAX_ADDRESS_LENGTH, MAX_METADATA_LENGTH } from '../../core/configuration.js'
 import type { Configuration, Member, MemberSpec, NodeId } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { Transport } from '../../interfaces/transport.js'
-import { checkKeys, refuse, show } from '../../option-checks.js'
+import { checkKeys, refuse, show } from '../../base/option-checks.js'
 
 const FIELDS = ['id', 'address', 'suffrage', 'metadata']
 /**

@@ -1,6 +1,6 @@
 // The seed for a node's randomized election timeouts. The same seed and id reproduce the same timeouts.
 import type { NodeId } from '../../core/types.js'
-import { refuse, show } from '../../option-checks.js'
+import { refuse, show } from '../../base/option-checks.js'
 
 /** Validates the `seed` option, or returns a random seed if none is given. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveSeed(seed: number | undefined): number {

@@ -1,5 +1,5 @@
 // When a node takes snapshots of its state, and how much of the log it keeps afterwards: defaults and checks.
-import { checkKeys, refuse, show } from '../../option-checks.js'
+import { checkKeys, refuse, show } from '../../base/option-checks.js'
 
 /**
  * A snapshot is taken as soon as any threshold is reached, if anything was applied since the last snapshot. A default

@@ -2,7 +2,7 @@
 import { NO_RESPONSE_LEASE_MS } from '../../core/commit-notice.js'
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import { NO_PARENT, type Span, type Spans } from '../options/spans.js'
 
 /** Maximum number of messages awaiting an answer. The oldest are dropped. */

@@ -1,6 +1,6 @@
 // A logger for programs that have none: one line of text per event, on the console.
 import type { Logger } from '../../interfaces/logger.js'
-import { oneLine } from '../../values.js'
+import { oneLine } from '../../base/values.js'
 import { systemClock } from './system-clock.js'
 
 /** Severity of a log line. */

@@ -1,10 +1,10 @@
 // The default logger, used when none is given. It drops everything except problems that would otherwise go unnoticed: a
 // node failure with no listener, an application callback that threw, a call that had no effect, states that differ, or
 // a failed snapshot. These go to stderr, and errors set the process exit code, as they would without this library.
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
-import { isError } from '../../values.js'
+import { isError } from '../../base/values.js'
 import { writeLine } from './console-logger.js'
 import { LogThrottle } from './logger.js'
 import { reasonOf, traceOf } from './thrown.js'

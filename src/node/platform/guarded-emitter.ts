@@ -1,7 +1,7 @@
 // An EventEmitter that isolates listener failures. If a listener throws or its promise rejects, the emitter isn't
 // affected, and the other listeners still get the event (H99, H100, H101).
 import { EventEmitter } from 'eventemitter3'
-import { isPromise } from '../../values.js'
+import { isPromise } from '../../base/values.js'
 
 type AnyListener = (...args: never[]) => unknown
 

@@ -2,7 +2,7 @@
 // payload (H110).
 import type { Clock } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
-import { oneLine } from '../../values.js'
+import { oneLine } from '../../base/values.js'
 import { BoundedMap } from './bounded-map.js'
 
 /** Wraps a logger so that messages stay on one line and its exceptions are ignored. Logging must never stop a node. */

@@ -1,5 +1,5 @@
 // How the node finds the application's own objects in a state machine, which may be combined from parts.
-import { processWide } from '../../process-wide.js'
+import { processWide } from '../../base/process-wide.js'
 
 /** The key of a state machine's `Origin`. Registered globally, so that other copies of the library find it. */
 export const ORIGIN: unique symbol = Symbol.for('helios-raft/origin')

@@ -1,5 +1,5 @@
 // Calls the optional methods of a state machine, whose author may have used their names for something else.
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 
 type Hooks = Pick<StateMachine<unknown, unknown>, 'beforePropose' | 'addsData'>

@@ -1,8 +1,8 @@
 // Keeps a caller's retry loop from starving the event loop. An error that is raised without I/O rejects in a microtask,
 // so the loop would block the timers and messages that end the condition, and its own deadline too.
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
-import { buildWide } from '../../process-wide.js'
+import { buildWide } from '../../base/process-wide.js'
 import { systemClocks } from './system-clock.js'
 
 /** Errors per window that are never delayed. */

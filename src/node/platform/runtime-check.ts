@@ -1,5 +1,5 @@
 // Refuses a runtime that is known to corrupt data. `engines` isn't enough, because npm only warns about it.
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 
 /**
  * In Node.js 22.7.0, `Buffer.from` and `Buffer.write` produce Latin-1 instead of UTF-8 once V8 has optimized the call.

@@ -1,6 +1,6 @@
 // Converts a snapshot between bytes and chunks, so that the rest of the node handles only streams.
 import type { SnapshotData } from '../../interfaces/state-machine.js'
-import { isBytes, joined } from '../../values.js'
+import { isBytes, joined } from '../../base/values.js'
 
 /** Maximum size of a chunk that is cut from a snapshot given as bytes. */
 export const SNAPSHOT_CHUNK_BYTES: number = 64 * 1024

@@ -1,6 +1,6 @@
 // Long work of `createStateMachine`, divided into steps, and what the caller of `snapshot` or `restore` lends it for
 // that. Steps are counted, never timed, so that a simulation repeats exactly.
-import { processWide } from '../../process-wide.js'
+import { processWide } from '../../base/process-wide.js'
 
 /** Work that yields after each step. A step handles about 64 KiB of a snapshot. */
 export type Steps<Result> = Generator<void, Result, void>

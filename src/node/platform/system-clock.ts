@@ -1,8 +1,8 @@
 // The clocks and timers of the platform. This is the only file of a node that uses them (H106): all others are given a Clock, so
 // that a test or a simulator can control time.
 import type { Clock, Timer } from '../../interfaces/clock.js'
-import { buildWide } from '../../process-wide.js'
-import { after, immediately, monotonicNow } from '../../timers.js'
+import { buildWide } from '../../base/process-wide.js'
+import { after, immediately, monotonicNow } from '../../base/timers.js'
 import { linuxUptime, wakingClock } from './waking-clock.js'
 
 /** Maximum delay of setTimeout. A longer one would fire immediately (H107). */

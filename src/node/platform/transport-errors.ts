@@ -1,6 +1,6 @@
 // Logs the errors of transport methods that must never throw. The node continues as if a message had been lost, which
 // Raft tolerates.
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { Destination, Transport } from '../../interfaces/transport.js'

@@ -2,9 +2,9 @@
 // the version in force nor what the other members can apply. Encoding can't wait, because the caller may change a command
 // once `propose` returns. So the commands are encoded for the applied version and for the one that this program wants, and
 // the choice is made once the node is ready.
-import { fromApplication } from '../../caller-stack.js'
-import { inCurrentContext } from '../../async-context.js'
-import { isRaftError } from '../../errors.js'
+import { fromApplication } from '../../base/caller-stack.js'
+import { inCurrentContext } from '../../base/async-context.js'
+import { isRaftError } from '../../base/errors.js'
 import { type Attempt, attempt, HookMemo, resultOf } from '../platform/hook-memo.js'
 import type { ReplicatedState } from '../replicated/replicated-state.js'
 import type { Proposal } from './proposal-call.js'

@@ -1,9 +1,9 @@
 // Encodes commands and copies the bytes, because a codec may reuse its buffer while the log still holds them (H96, H97).
 import { encodeTemporarily, msgpackCodec } from '../../codec/msgpack.js'
 import { SharedChunks } from '../../codec/shared-chunks.js'
-import { isRaftError, RaftError, textOf } from '../../errors.js'
+import { isRaftError, RaftError, textOf } from '../../base/errors.js'
 import type { Codec } from '../../interfaces/codec.js'
-import { isBytes, kindOf } from '../../values.js'
+import { isBytes, kindOf } from '../../base/values.js'
 import type { NodeRules } from '../rules/node-rules.js'
 
 /**

@@ -4,7 +4,7 @@
 import type { CoreView } from '../../core/state.js'
 import type { ProposeRefusal } from '../../core/messages.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import { AppliedResults } from './applied-results.js'
 import type { AppendedCalls } from './appended-calls.js'
 import type { Timer } from '../../interfaces/clock.js'

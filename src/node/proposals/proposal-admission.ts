@@ -3,7 +3,7 @@
 import { entryOverheadBytes } from '../../codec/entries-field.js'
 import { messageOverheadBytes } from '../../codec/message-codec.js'
 import { MAX_COMMANDS_PER_MESSAGE } from '../../codec/field.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { LogBudget } from '../log/log-budget.js'
 import { tooLarge } from './proposal-errors.js'
 import type { NodeRuntime } from '../runtime/runtime.js'

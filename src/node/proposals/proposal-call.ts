@@ -1,7 +1,7 @@
 // A single `propose` or `proposeMany` call, from being queued until its last command's result. Tracks the outcome to
 // report if it fails, which is `rejected` only while none of its commands can ever be applied (H36).
 import type { LogIndex, ProposedType, Term } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { ProposalMeter } from './proposal-meter.js'
 import { ProposalTrace } from './proposal-trace.js'
 import type { ProposalTraces } from './proposal-traces.js'

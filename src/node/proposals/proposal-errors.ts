@@ -1,6 +1,6 @@
 // The errors of `propose` for commands that can't be accepted, or whose outcome can't be known.
 import type { LogIndex, Term } from '../../core/types.js'
-import { RaftError, NotLeaderError } from '../../errors.js'
+import { RaftError, NotLeaderError } from '../../base/errors.js'
 import type { ProposeRefusal } from '../../core/messages.js'
 import { CHECK_ADVICE } from '../calls/pending-call.js'
 

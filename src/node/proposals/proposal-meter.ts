@@ -2,7 +2,7 @@
 // timing all of them would add significantly to the cost of a proposal. The stage is sampled at the end of each turn,
 // when the state is consistent.
 import type { LogIndex } from '../../core/types.js'
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import type { Meter } from '../options/meter.js'
 import type { ProposalStage } from '../rules/node-rules.js'
 import type { NodeRuntime } from '../runtime/runtime.js'

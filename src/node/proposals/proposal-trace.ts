@@ -2,7 +2,7 @@
 // disk, the other members and the state machine are derived from the core's indexes at the end of a turn.
 import type { CoreView } from '../../core/state.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { Span, Spans } from '../options/spans.js'
 
 /** The parts of the core's state that are needed to tell which stage a traced proposal has reached. */

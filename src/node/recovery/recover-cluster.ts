@@ -5,7 +5,7 @@
 import { encodeConfiguration } from '../../core/configuration-codec.js'
 import { withStateVersion } from '../../core/state-version.js'
 import type { Configuration, LogEntry, LogIndex, MemberSpec, Term } from '../../core/types.js'
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 import type { RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 import type { RaftStorage, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
@@ -18,7 +18,7 @@ import { resolveMember } from '../options/member-spec.js'
 import { CONFLICT_MARKER, KNOWN_COMMIT_MARKER } from '../failures/markers.js'
 import { ignore } from '../platform/promises.js'
 import { isCoveredBySnapshot } from '../snapshots/log-repair.js'
-import { checkKeys, checkMethods, refuse, show } from '../../option-checks.js'
+import { checkKeys, checkMethods, refuse, show } from '../../base/option-checks.js'
 import {
   checkBeginning,
   checkConfigurations,

@@ -5,7 +5,7 @@
 import type { BackupHeader } from '../../codec/backup-format.js'
 import { withStateVersion } from '../../core/state-version.js'
 import type { MemberSpec } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 import type { RaftStorage } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
@@ -14,7 +14,7 @@ import { withoutSessions } from '../replicated/session-snapshot.js'
 import { makeRecoveredNonce, makeStoreId, randomId } from '../identity/store-identity.js'
 import { systemClock } from '../platform/system-clock.js'
 import { resolveMember } from '../options/member-spec.js'
-import { checkKeys, refuse } from '../../option-checks.js'
+import { checkKeys, refuse } from '../../base/option-checks.js'
 import { resolveClusterId } from '../options/options.js'
 
 /** Options of `restoreBackup`. */

@@ -1,6 +1,6 @@
 // The warnings about a node's stores at startup: an unsafe location, and a durable log with snapshots in memory.
 import type { RestoredLog } from '../../interfaces/log-store.js'
-import { memoryLogs, newMemoryStores } from '../../store-traits.js'
+import { memoryLogs, newMemoryStores } from '../../base/store-traits.js'
 import { reportMistake } from '../platform/fallback-logger.js'
 import type { RunningOptions } from '../runtime/runtime.js'
 

@@ -2,7 +2,7 @@
 // start.
 import { configurationProblem } from '../../core/configuration.js'
 import { isHistoryOf } from '../../core/term-history.js'
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 import type { LogStore, RestoredLog } from '../../interfaces/log-store.js'
 import type { StoredSnapshot, RaftStorage } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'

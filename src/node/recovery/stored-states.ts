@@ -1,6 +1,6 @@
 // Opens the states on disk and checks that they belong to the log next to them, at startup and in `recoverCluster`.
 // Also manages the persistent marker that stops a damaged state from being used again.
-import { RaftError, textOf } from '../../errors.js'
+import { RaftError, textOf } from '../../base/errors.js'
 import type { LogStore, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'

@@ -2,7 +2,7 @@
 // history of the terms that it covers, and the first entry of each later term is still in the log.
 import { MAX_TERM_HISTORY, withTermStart } from '../../core/term-history.js'
 import type { LogEntry, LogIndex, SnapshotMeta, TermStart } from '../../core/types.js'
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import type { LogStore, RestoredLog } from '../../interfaces/log-store.js'
 
 /** Returns the term history of a log that continues `snapshot`. @throws what the store throws, except for damage */

@@ -3,7 +3,7 @@
 // commands.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import type { LogIndex } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 
 /** Format version, stored in the first byte of each session entry. */
 const VERSION = 1

@@ -2,12 +2,12 @@
 // position are stored atomically (H51). Without sessions, a snapshot contains only the state machine's bytes. If those
 // happen to begin like the session header, an empty table is written first.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import { ChunkBuffer } from '../platform/chunk-buffer.js'
 import { ignore } from '../platform/promises.js'
 import { encodeSessionId } from './session-entry.js'
 import { answersBytes, type SessionAnswer, type SessionRecord } from './session-record.js'
-import { isBytes, joined, kindOf } from '../../values.js'
+import { isBytes, joined, kindOf } from '../../base/values.js'
 
 /** Magic bytes that mark the start of the sessions in a snapshot: "HRSTSESS" in ASCII. */
 const MAGIC = Uint8Array.of(0x48, 0x52, 0x53, 0x54, 0x53, 0x45, 0x53, 0x53)

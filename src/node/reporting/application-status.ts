@@ -1,5 +1,5 @@
 // Lets the status page read the cluster's roles, locks and queues without importing the cluster layer.
-import { processWide } from '../../process-wide.js'
+import { processWide } from '../../base/process-wide.js'
 import type { BudgetReading } from './budget-usage.js'
 
 /** The first items of a list that may be long. */

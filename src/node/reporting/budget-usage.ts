@@ -1,5 +1,5 @@
 // Lets metrics code that has only the node read the resource budgets of the cluster layer above it.
-import { processWide } from '../../process-wide.js'
+import { processWide } from '../../base/process-wide.js'
 
 /** The usage of one budget. Other copies of the library read these fields, so they must not change. */
 export interface BudgetReading {

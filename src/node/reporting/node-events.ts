@@ -1,7 +1,7 @@
 // The events that a node emits. Each event is emitted at the end of a turn, when the node's state is consistent, so a listener may call any
 // method of the node.
 import type { Configuration, LogIndex, Member, Role, Term } from '../../core/types.js'
-import type { RaftError } from '../../errors.js'
+import type { RaftError } from '../../base/errors.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { Divergence } from '../digests/divergence.js'
 

@@ -1,7 +1,7 @@
 // Wraps a snapshot store, so that a snapshot fails before it fills the disk. The space is checked before the first
 // chunk and again while the snapshot is written. The caller aborts a sink that fails, which frees what it wrote.
-import { isNonRetaining, markNonRetaining } from '../../buffers.js'
-import { RaftError } from '../../errors.js'
+import { isNonRetaining, markNonRetaining } from '../../base/buffers.js'
+import { RaftError } from '../../base/errors.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { SMALL_COPY_SHARE, SNAPSHOT_FLOOR_SHARE } from '../../interfaces/disk-thresholds.js'

@@ -1,6 +1,6 @@
 // Calls of one session that share a log entry. A batch is a single item (a step) in the session's queue, so it stays in
 // order with other calls and is retried as a whole. Each call has its own deadline, result and error.
-import type { RaftError } from '../../errors.js'
+import type { RaftError } from '../../base/errors.js'
 import { PendingCall } from '../calls/pending-call.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { Span } from '../options/spans.js'

@@ -1,7 +1,7 @@
 // Sends the steps (calls) of one session in order. One proposal is in flight at a time, with as many steps as fit.
 // Failed steps are resent before all later ones, so that a later sequence never overtakes one that is still being
 // retried. A step may reach the log twice; the session table detects the duplicate.
-import { RaftError, type RaftErrorCode, isRaftError } from '../../errors.js'
+import { RaftError, type RaftErrorCode, isRaftError } from '../../base/errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { Proposed, ResolvedProposeOptions } from '../options/call-options.js'
 import type { Span, Spans } from '../options/spans.js'
@@ -13,7 +13,7 @@ import type { Proposals } from '../proposals/proposals.js'
 import { PROBE } from '../replicated/session-entry.js'
 import type { LogThrottle } from '../platform/logger.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
-import { microtask } from '../../timers.js'
+import { microtask } from '../../base/timers.js'
 import { SessionStep, type SessionStepOwner, type SessionStepPlan } from './session-step.js'
 
 /** Maximum number of calls that may wait in one session. */

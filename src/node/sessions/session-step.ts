@@ -1,7 +1,7 @@
 // A single session call in the session's queue. It may be sent several times. If any attempt may have been applied, the
 // outcome is unknown, and the command keeps its sequence.
 import type { Term } from '../../core/types.js'
-import { isRaftError, RaftError, type RaftErrorCode, textOf } from '../../errors.js'
+import { isRaftError, RaftError, type RaftErrorCode, textOf } from '../../base/errors.js'
 import type { Proposed, ResolvedProposeOptions } from '../options/call-options.js'
 import type { Span, Spans } from '../options/spans.js'
 import type { EndReason } from '../rules/node-rules.js'

@@ -1,7 +1,7 @@
 // The client's side of a session. Gives each command its sequence, and knows which results no longer need to be kept. The queue gets the
 // commands into the log. Whether one runs is decided by the session table when it is applied (§8).
 import type { LogIndex } from '../../core/types.js'
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { Codec } from '../../interfaces/codec.js'
 import {
@@ -15,7 +15,7 @@ import {
   DEFAULT_CALL_TIMEOUT_MS,
 } from '../options/call-options.js'
 import type { NodeRules } from '../rules/node-rules.js'
-import { refuse, show } from '../../option-checks.js'
+import { refuse, show } from '../../base/option-checks.js'
 import { throwIfAborted } from '../calls/pending-call.js'
 import { rejectThrottled } from '../platform/retry-throttle.js'
 import { Batcher } from './session-batch.js'

@@ -1,8 +1,8 @@
 // Reads a stored snapshot in chunks of a chosen size, from any offset, whatever pieces the store yields. Holds one piece in memory (H61).
 // Keeps its read of the store open until `close`, so that a newer snapshot does not delete the file.
-import { isNonRetaining } from '../../buffers.js'
+import { isNonRetaining } from '../../base/buffers.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
-import { joined } from '../../values.js'
+import { joined } from '../../base/values.js'
 import { readVerified } from './verified-read.js'
 
 const NOTHING = new Uint8Array(0)

@@ -1,9 +1,9 @@
 // Writes the chunks of a received snapshot to a sink, one write at a time, and joins those that arrive meanwhile. So a
 // chunk can be acknowledged before it is written. Otherwise the sender would take a store's irregular delays for a queue on
 // the link, and answer with ever smaller chunks, each of which takes the store just as long.
-import { freeBuffer, freeEnclosingBuffer, isNonRetaining } from '../../buffers.js'
+import { freeBuffer, freeEnclosingBuffer, isNonRetaining } from '../../base/buffers.js'
 import type { SnapshotSink } from '../../interfaces/snapshot-store.js'
-import { joined } from '../../values.js'
+import { joined } from '../../base/values.js'
 import { ignore } from '../platform/promises.js'
 
 interface ChunkWriterOptions {

@@ -1,7 +1,7 @@
 // Compacts the log on an operator's request, whatever the policy retains and the peers need. After that, no member can
 // replay the older entries from this node.
 import type { LogIndex } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { Calls } from '../calls/calls.js'
 import type { NodeLog } from '../log/node-log.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'

@@ -2,7 +2,7 @@
 // then get the snapshot. The snapshot is read in full first, so that entries are never discarded in favour of a damaged
 // snapshot. If the snapshot is damaged or too old, a new one is taken; a checkpoint is enough.
 import type { LogIndex } from '../../core/types.js'
-import { isRaftError, RaftError, textOf } from '../../errors.js'
+import { isRaftError, RaftError, textOf } from '../../base/errors.js'
 import type { SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { FixedOptions } from '../options/options.js'
 import { damageText } from '../failures/failures.js'

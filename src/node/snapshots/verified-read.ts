@@ -1,10 +1,10 @@
 // Reads a stored snapshot without trusting a custom store to detect damage.
 import { Sha256 } from '../../codec/sha256.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
-import { builtInReads, fileDigests } from '../../store-traits.js'
-import { equalBytes, isBytes } from '../../values.js'
+import { builtInReads, fileDigests } from '../../base/store-traits.js'
+import { equalBytes, isBytes } from '../../base/values.js'
 import { CORRUPTION_ADVICE } from '../failures/failures.js'
 import { TimeSlices } from '../platform/time-slices.js'
 

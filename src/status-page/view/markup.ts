@@ -1,5 +1,5 @@
 // A type for HTML. `html` escapes every string that is interpolated, so that text from users and other nodes can't become markup.
-import { oneLine } from '../../values.js'
+import { oneLine } from '../../base/values.js'
 
 /** Longer strings are cut off, because another node can send anything. */
 const MAX_CHARACTERS = 1_000

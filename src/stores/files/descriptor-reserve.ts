@@ -4,7 +4,7 @@
 // device.
 import { closeSync, openSync } from 'node:fs'
 import { devNull } from 'node:os'
-import { hasCode } from '../../values.js'
+import { hasCode } from '../../base/values.js'
 
 /**
  * Size of the reserve. More than a node has open concurrently: segments, incoming and outgoing snapshots, and

@@ -2,8 +2,8 @@
 // the files in them. Source: H53.
 import { mkdir, stat } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
-import { isRaftError, RaftError, textOf } from '../../errors.js'
-import { hasCode } from '../../values.js'
+import { isRaftError, RaftError, textOf } from '../../base/errors.js'
+import { hasCode } from '../../base/values.js'
 import { openDescriptor } from './open-file.js'
 import { exhaustionAdvice, retryWhileInUse } from './exhaustion.js'
 

@@ -1,5 +1,5 @@
 // Errors of the log stores for corruption and I/O failures. Each gives the location and what to do. Sources: H78, H81.
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 
 /** Advice after corruption: a node that lost a vote or an entry must not rejoin with that store. */
 export const CORRUPTION_ADVICE =

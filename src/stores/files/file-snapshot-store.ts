@@ -5,11 +5,11 @@
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
 import type { LogIndex } from '../../core/types.js'
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { VolumeSpace } from '../../interfaces/volume-space.js'
-import { hasCode } from '../../values.js'
+import { hasCode } from '../../base/values.js'
 import { checkMeta, checkSource, hex, sinkOpenError, type SnapshotSource } from '../snapshot-rules.js'
 import { changeFile, type DirectoryGuard, directoryOption, ensureDirectory, fileFailure } from './directory.js'
 import {

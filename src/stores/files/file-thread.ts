@@ -1,7 +1,7 @@
 // A worker thread that makes one synchronous file system call at a time. Requests and data pass through shared memory,
 // because a message would cost half as much again as a call through libuv's thread pool.
 import { Worker } from 'node:worker_threads'
-import { immediately } from '../../timers.js'
+import { immediately } from '../../base/timers.js'
 
 /** Maximum bytes per read or write. A larger one is short, as POSIX allows, so no copy blocks the event loop. */
 export const MAX_TRANSFER_BYTES: number = 4 * 1024 * 1024

@@ -3,8 +3,8 @@
 // pool grows when calls overlap, so that a hung write delays neither another log nor the renewal of a lock.
 import fs from 'node:fs'
 import { devNull } from 'node:os'
-import { textOf } from '../../errors.js'
-import { inBackground } from '../../timers.js'
+import { textOf } from '../../base/errors.js'
+import { inBackground } from '../../base/timers.js'
 import { type Done, FileThread } from './file-thread.js'
 
 /** Enough for what usually overlaps: a log's write, read and preallocation, its lock, and a snapshot. Each takes 10 MB. */

@@ -3,10 +3,10 @@
 // This file defines the folder names; the stores validate their content.
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { LogOpenOptions } from '../../interfaces/log-store.js'
 import { fileFailure } from './directory.js'
-import { hasCode } from '../../values.js'
+import { hasCode } from '../../base/values.js'
 
 /** The format of a stored log: `level` for `levelStorage`, `wal` for `walStorage`. */
 export type LogKind = 'level' | 'wal'

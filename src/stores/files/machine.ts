@@ -4,7 +4,7 @@ import { closeSync, constants, fstatSync, openSync, readFileSync } from 'node:fs
 import { stat, statfs, unlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { hasCode } from '../../values.js'
+import { hasCode } from '../../base/values.js'
 import { writeSome } from './file-calls.js'
 import { TMPFS } from './file-system.js'
 import { type Descriptor, openWithoutReserve } from './open-file.js'

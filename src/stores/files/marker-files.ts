@@ -3,7 +3,7 @@
 import { readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LogMarkers } from '../../interfaces/log-store.js'
-import { hasCode } from '../../values.js'
+import { hasCode } from '../../base/values.js'
 import { type DirectoryGuard, fileFailure, syncDirectory } from './directory.js'
 import { retryOnExhaustion } from './exhaustion.js'
 

@@ -2,7 +2,7 @@
 // reserve and, if that is empty too, retries until a descriptor is free. Rejects with the system's error.
 import { closeSync, openSync, readdirSync } from 'node:fs'
 import { open as openHandle } from 'node:fs/promises'
-import { hasCode } from '../../values.js'
+import { hasCode } from '../../base/values.js'
 import { DESCRIPTOR_RESERVE, lacksDescriptors } from './descriptor-reserve.js'
 import { retryOnExhaustion, retryWhileInUse } from './exhaustion.js'
 import { EXACT, fileCall, readSome, writeSome } from './file-calls.js'

@@ -7,7 +7,7 @@ import { type FileHandle, open, symlink, unlink } from 'node:fs/promises'
 import { connect, createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { hasCode } from '../../values.js'
+import { hasCode } from '../../base/values.js'
 import { lacksDescriptors } from './descriptor-reserve.js'
 import { isExhaustion, retryOnExhaustion } from './exhaustion.js'
 

@@ -3,7 +3,7 @@
 // has, hard state and identity. The store decides where records go. Sources: H88, H89, H104.
 import { crc32 } from '../../codec/crc32.js'
 import type { HardState } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
 
 const RECORD_VERSION = 1

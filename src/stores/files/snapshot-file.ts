@@ -2,9 +2,9 @@
 // removed only when a newer one is committed and it has no readers, never because it is unreadable (H60).
 import { createHash, type Hash } from 'node:crypto'
 import { join } from 'node:path'
-import { markNonRetaining, reusableBuffer } from '../../buffers.js'
+import { markNonRetaining, reusableBuffer } from '../../base/buffers.js'
 import type { LogIndex } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { checkOffset } from '../snapshot-rules.js'
@@ -12,8 +12,8 @@ import { fileFailure } from './directory.js'
 import { type OpenFile, openFile, readInto, removeFile } from './open-file.js'
 import { readAhead } from './read-ahead.js'
 import { decodeHeader, FIXED_HEADER_BYTES, headerLength, type SnapshotHeader } from './snapshot-header.js'
-import { equalBytes, hasCode } from '../../values.js'
-import { builtInReads, fileDigests } from '../../store-traits.js'
+import { equalBytes, hasCode } from '../../base/values.js'
+import { builtInReads, fileDigests } from '../../base/store-traits.js'
 
 /**
  * Bytes of each chunk that a read yields; the last one may be smaller. A chunk nearly fills a message of the default

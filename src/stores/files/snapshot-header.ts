@@ -1,7 +1,7 @@
 // The header of a snapshot file: magic, version, state, size, digest and meta under one CRC-32. The content follows.
 // Numbers are big-endian. Sources: H60, H89.
 import { crc32 } from '../../codec/crc32.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { canonicalMeta, DIGEST_BYTES, metaProblem } from '../snapshot-rules.js'
 

@@ -2,8 +2,8 @@
 // in that order (H53). A failed write or sync aborts the snapshot and is never retried (H78).
 import { createHash, type Hash } from 'node:crypto'
 import { join } from 'node:path'
-import { markNonRetaining } from '../../buffers.js'
-import { RaftError } from '../../errors.js'
+import { markNonRetaining } from '../../base/buffers.js'
+import { RaftError } from '../../base/errors.js'
 import type { SnapshotSink, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import {
@@ -19,7 +19,7 @@ import { type OpenFile, openFile, removeFile } from './open-file.js'
 import { READ_CHUNK_BYTES, readExactly } from './snapshot-file.js'
 import { encodeHeader } from './snapshot-header.js'
 import { WriteBehind, writeExactly } from './write-behind.js'
-import { equalBytes, hasCode } from '../../values.js'
+import { equalBytes, hasCode } from '../../base/values.js'
 
 const OWNER_ONLY = 0o600
 

@@ -4,7 +4,7 @@
 import { lstatSync, readlinkSync } from 'node:fs'
 import { readdir, stat, unlink } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { hasCode } from '../../values.js'
+import { hasCode } from '../../base/values.js'
 
 /**
  * Age at which a lock marker is removed even though its directory can't be checked, in ms. That applies to markers from

@@ -2,7 +2,7 @@
 import { decodeRecord } from '../../codec/batch-record.js'
 import { decodeEntry } from '../../codec/entry-codec.js'
 import type { LogEntry, LogIndex } from '../../core/types.js'
-import type { RaftError } from '../../errors.js'
+import type { RaftError } from '../../base/errors.js'
 import { damaged } from '../files/failures.js'
 import { BYTES, type LevelDatabase, type LevelRange } from './database.js'
 import { databaseFailure } from './failures.js'

@@ -4,7 +4,7 @@
 // truncates it (H81, H85, H88).
 import { open, readdir, readFile, stat, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { LogOpenOptions } from '../../interfaces/log-store.js'
 import { isFormatError } from './binary-reader.js'
 import { emptyBlock, lastIndexIn, replaceLinkWithCopy } from './block-repair.js'

@@ -1,11 +1,11 @@
 // Translates LevelDB errors into RaftErrors that give the location and what to do. Missing, unreadable and corrupt data
 // are kept distinct (H88).
 import { dirname } from 'node:path'
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 import { CORRUPTION_ADVICE } from '../files/failures.js'
 import { lacksDescriptors } from '../files/descriptor-reserve.js'
 import { inodeAdvice, isFileInUse, RAISE_LIMIT, exhaustionAdvice } from '../files/exhaustion.js'
-import { causesOf, hasCode } from '../../values.js'
+import { causesOf, hasCode } from '../../base/values.js'
 
 /** Maximum number of files that LevelDB and its guard have open concurrently while opening a database. */
 export const OPENING_FILES = 12

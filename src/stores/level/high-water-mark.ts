@@ -4,7 +4,7 @@
 import { constants } from 'node:fs'
 import { type FileHandle, open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { hasCode, isRangeError } from '../../values.js'
+import { hasCode, isRangeError } from '../../base/values.js'
 import { syncDirectory } from '../files/directory.js'
 import { RecordReader, RecordWriter } from '../files/record.js'
 import { retryOnExhaustion } from '../files/exhaustion.js'

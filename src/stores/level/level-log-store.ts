@@ -4,7 +4,7 @@
 import { decodeRecord, encodeRecords } from '../../codec/batch-record.js'
 import { indexInRecord } from '../../codec/entry-codec.js'
 import type { LogEntry, LogIndex } from '../../core/types.js'
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 import type {
   LogMarkers,
   LogOpenOptions,
@@ -37,7 +37,7 @@ import {
 import { restore, trackDiscards } from './restore.js'
 import { tableBytesFor } from './table-size.js'
 import { Serial } from '../serial.js'
-import { processWide } from '../../process-wide.js'
+import { processWide } from '../../base/process-wide.js'
 
 /** Options of `LevelLogStore`. */
 export interface LevelLogStoreOptions {

@@ -2,7 +2,7 @@
 // guards both. This file only defines the directory layout.
 import { join } from 'node:path'
 import type { RaftStorage } from '../../interfaces/snapshot-store.js'
-import { checkKeys } from '../../option-checks.js'
+import { checkKeys } from '../../base/option-checks.js'
 import { directoryOption } from '../files/directory.js'
 import { FileSnapshotStore } from '../files/index.js'
 import { LevelDirectory } from './level-directory.js'

@@ -1,8 +1,8 @@
 // Loads LevelDB when the first database opens, so that everything else works on a platform without its binary. A bundle
 // that contains this library gets the application's `level`, which may be older than ours, so that is checked first.
 import type { Level } from 'level'
-import { RaftError, textOf } from '../../errors.js'
-import { hasCode } from '../../values.js'
+import { RaftError, textOf } from '../../base/errors.js'
+import { hasCode } from '../../base/values.js'
 
 /** The oldest major version of `level` for each use, and a public method that first appeared in that version. */
 const OLDEST_LEVEL = {

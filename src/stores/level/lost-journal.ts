@@ -3,7 +3,7 @@
 // and inode numbers prove nothing: a truncated journal regains its size with the next write, and some file systems
 // change inode numbers.
 import type { Level } from 'level'
-import { hasCode } from '../../values.js'
+import { hasCode } from '../../base/values.js'
 import { readSome } from '../files/file-calls.js'
 import { openWithoutReserve } from '../files/open-file.js'
 import { BYTES, type LevelDatabase } from './database.js'

@@ -3,7 +3,7 @@
 // guessed or deleted. Sources: H84, H88, H89.
 import type { TermRun } from '../../core/log-trail.js'
 import type { HardState, LogEntry, LogIndex } from '../../core/types.js'
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 import type { LogOpenOptions, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 import { EMPTY_SHAPE, isConfiguration, type LogShape, restoredShape, shapeCompacted, termAt } from '../log-shape.js'
 import { shapeProblem } from '../files/shape-problem.js'

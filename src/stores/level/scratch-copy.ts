@@ -4,7 +4,7 @@
 import { copyFile, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { isRaftError, RaftError, textOf } from '../../errors.js'
+import { isRaftError, RaftError, textOf } from '../../base/errors.js'
 import { exhaustionAdvice, retryWhileInUse } from '../files/exhaustion.js'
 import { checkedManifest, DamagedFile, FIRST_MANIFEST, ROOT } from './directory-guard.js'
 import { tableNames } from './file-names.js'

@@ -2,7 +2,7 @@
 // Browser-compatible, with no Node built-ins. Shares no memory with its caller (H96). Source: figure 2, "persistent
 // state".
 import type { HardState, LogEntry, LogIndex } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type {
   LogMarkers,
   LogPosition,
@@ -13,7 +13,7 @@ import type {
 } from '../../interfaces/log-store.js'
 import { EMPTY_SHAPE, type LogShape, restoredShape, shapeAfter, shapeCompacted } from '../log-shape.js'
 import { MemoryMarkers } from './memory-markers.js'
-import { memoryLogs } from '../../store-traits.js'
+import { memoryLogs } from '../../base/store-traits.js'
 
 /** A log in memory, for tests, examples and browsers. A second `open` without `close` is RAFT_LOCKED (H85). */
 export class MemoryLogStore implements LogStore {

@@ -14,8 +14,8 @@ import {
   sinkOpenError,
   sinkEndedError,
 } from '../snapshot-rules.js'
-import { equalBytes } from '../../values.js'
-import { builtInReads, newMemoryStores } from '../../store-traits.js'
+import { equalBytes } from '../../base/values.js'
+import { builtInReads, newMemoryStores } from '../../base/store-traits.js'
 
 interface Content {
   readonly chunks: Uint8Array[]

@@ -1,6 +1,6 @@
 // Creates both in-memory stores, to be spread into the options of a node.
 import type { RaftStorage } from '../../interfaces/snapshot-store.js'
-import { isOptions, refuse } from '../../option-checks.js'
+import { isOptions, refuse } from '../../base/option-checks.js'
 import { MemoryLogStore } from './memory-log-store.js'
 import { MemorySnapshotStore } from './memory-snapshot-store.js'
 

@@ -9,7 +9,7 @@ import { crc32 } from '../../codec/crc32.js'
 import { entryOverheadBytes, readEntry, writeEntry } from '../../codec/entries-field.js'
 import { putInteger, putUint32 } from '../../codec/integers.js'
 import type { LogEntry, LogIndex } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 
 /**
  * Size of a batch header: segment mark (4 bytes), content length (4), batch number (8), metadata length (4), CRC-32

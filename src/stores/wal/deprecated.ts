@@ -1,5 +1,5 @@
 // Translates the deprecated API names of `helios-raft/wal`, so that the rest of the code uses only the current ones.
-import { renamedValue } from '../../renamed-options.js'
+import { renamedValue } from '../../base/renamed-options.js'
 import type { LogFiles } from './log-files.js'
 
 /**

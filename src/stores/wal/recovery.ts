@@ -2,7 +2,7 @@
 // segment. A torn write at its end is discarded. Corruption followed by valid data, a missing segment, or a log shorter
 // than its high-water mark is reported as RAFT_CORRUPTION with file and offset, and nothing is modified (H81, H88).
 // The exception is a lost segment whose entries a snapshot covers.
-import { RaftError, textOf } from '../../errors.js'
+import { RaftError, textOf } from '../../base/errors.js'
 import type { LogIndex } from '../../core/types.js'
 import type { LogOpenOptions, LogPosition } from '../../interfaces/log-store.js'
 import { lacksMemory } from '../files/exhaustion.js'

@@ -2,7 +2,7 @@
 // blocks (H79, H80). Keeps the log's state in memory, but never its entries. Rejects all calls after a failed write
 // (H78). Batches are written one at a time: a compaction waits for the write in progress and is itself a small write.
 import type { LogEntry, LogIndex } from '../../core/types.js'
-import { isRaftError, RaftError } from '../../errors.js'
+import { isRaftError, RaftError } from '../../base/errors.js'
 import type {
   LogMarkers,
   LogOpenOptions,
@@ -13,7 +13,7 @@ import type {
   StateFolders,
   StorePlace,
 } from '../../interfaces/log-store.js'
-import { hasCode } from '../../values.js'
+import { hasCode } from '../../base/values.js'
 import { directoryOption, fileFailure } from '../files/directory.js'
 import { damaged, refused } from '../files/failures.js'
 import { shapeCompacted } from '../log-shape.js'

@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import type { LogOpenOptions, StateFolders } from '../../interfaces/log-store.js'
 import type { RaftStorage } from '../../interfaces/snapshot-store.js'
-import { checkKeys } from '../../option-checks.js'
+import { checkKeys } from '../../base/option-checks.js'
 import { directoryOption } from '../files/directory.js'
 import { FileSnapshotStore } from '../files/index.js'
 import { logFolder, refuseMissingLog, refuseOtherLog } from '../files/log-kind.js'

@@ -1,8 +1,8 @@
 // Default values and constraint validation for the arbitraries. An invalid constraint is rejected before anything is
 // generated, and the error reports its name and value.
-import { checkArray } from '../../option-checks.js'
+import { checkArray } from '../../base/option-checks.js'
 import type { NodeId } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 
 /** Default duration of a fault plan or workload, in simulated ms: a few election timeouts. */
 export const DEFAULT_DURATION_MS = 5_000

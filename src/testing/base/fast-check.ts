@@ -3,8 +3,8 @@
 // recognizes arbitraries by symbols and methods, never by class. It also hides the differences between fast-check 4
 // and 5 from the harness.
 import { createRequire } from 'node:module'
-import { RaftError } from '../../errors.js'
-import { refuse, show } from '../../option-checks.js'
+import { RaftError } from '../../base/errors.js'
+import { refuse, show } from '../../base/option-checks.js'
 
 // If fast-check is not installed, its types become `any`. The ts-ignore directive below stops the user's compiler from
 // rejecting all of `helios-raft/testing` in that case. It is written as JSDoc, because only that form is preserved in

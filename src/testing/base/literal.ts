@@ -1,6 +1,6 @@
 // Formats a value as a JavaScript literal, so that a failing value can be pasted into a test. Supports plain data,
 // bytes, maps, sets, dates and bigints. Any other value becomes a comment that names its type.
-import { isBytes, isDate, isMap, isSet } from '../../values.js'
+import { isBytes, isDate, isMap, isSet } from '../../base/values.js'
 
 /** Maximum nesting depth to print. */
 const MAX_DEPTH = 32

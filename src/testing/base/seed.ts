@@ -1,6 +1,6 @@
 // Validates a user-supplied seed.
-import { RaftError } from '../../errors.js'
-import { show } from '../../option-checks.js'
+import { RaftError } from '../../base/errors.js'
+import { show } from '../../base/option-checks.js'
 import { MAX_SEED } from './prng.js'
 
 /**

@@ -5,7 +5,7 @@ import { mayLead } from '../../core/disk-rollback.js'
 import { RULES } from '../../core/rules.js'
 import type { CoreView } from '../../core/state.js'
 import type { LogIndex } from '../../core/types.js'
-import type { RaftError } from '../../errors.js'
+import type { RaftError } from '../../base/errors.js'
 
 interface CheckedDisk {
   /** Identifies the disk's contents: a new object after each wipe or rollback. */

@@ -3,7 +3,7 @@
 // outcome.
 import { isDeepStrictEqual } from 'node:util'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import type { Check } from './checks.js'
 import type { CommittedLog } from './committed-log.js'
 import type { Invariants } from './invariants.js'

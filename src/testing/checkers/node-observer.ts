@@ -29,7 +29,7 @@ import { ReadRequestChecker } from './read-request-checker.js'
 import { LeaderClaims } from './leader-claims.js'
 import { TransferChecker } from './transfer-checker.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
-import { withArticle } from '../../values.js'
+import { withArticle } from '../../base/values.js'
 
 /** Runs the per-node checks on one node, from its start until it crashes or stops. */
 export class NodeObserver {

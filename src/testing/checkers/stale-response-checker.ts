@@ -2,7 +2,7 @@
 // re-added or lost entries, must have no effect. While disks keep their data, such a response happens to be correct, so
 // no other check would detect the bug.
 import type { CoreEvent, CoreView, LogIndex, NodeId, ReceiveEvent, Term } from '../../core/index.js'
-import { withArticle } from '../../values.js'
+import { withArticle } from '../../base/values.js'
 
 interface PeerProgress {
   readonly session: number

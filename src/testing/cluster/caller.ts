@@ -1,11 +1,11 @@
 // Calls a node as a client would, and records each call and its outcome in the history. Like all other input, a call
 // passes through the process gate, so a dead process never responds.
 import type { NodeId } from '../../core/types.js'
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { Proposed, ReadConsistency } from '../../node/options/call-options.js'
 import type { Session } from '../../node/sessions/session.js'
-import { refuse } from '../../option-checks.js'
+import { refuse } from '../../base/option-checks.js'
 import type { Check } from '../checkers/checks.js'
 import type { Coverage } from '../checkers/coverage.js'
 import type { CallRecord, History } from '../checkers/history.js'

@@ -1,6 +1,6 @@
 // The initial members of a simulated cluster: their number, their ids, and whether a configuration includes them all.
 import type { MemberSpec } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { IndexedConfiguration } from '../checkers/committed-log.js'
 import type { ClusterShape } from './fault-plan.js'
 import { VirtualNetwork } from '../world/virtual-network.js'

@@ -11,8 +11,8 @@ import {
   oneOf,
   refuse,
   show,
-} from '../../option-checks.js'
-import { withArticle } from '../../values.js'
+} from '../../base/option-checks.js'
+import { withArticle } from '../../base/values.js'
 
 /** Valid node ids in a simulated cluster. Naming an id that a smaller cluster lacks is not an error. */
 const NODE_ID = /^n[1-7]$/

@@ -1,7 +1,7 @@
 // Simulates a connection from a foreign node (H47, H95): one from another cluster at a reused address, or one with an
 // unknown protocol version. The target must reject its hello with the correct error code.
 import { decodeHello, encodeHello, type Hello } from '../../codec/hello.js'
-import { isRaftError, type RaftErrorCode } from '../../errors.js'
+import { isRaftError, type RaftErrorCode } from '../../base/errors.js'
 import type { Coverage } from '../checkers/coverage.js'
 import type { Invariants } from '../checkers/invariants.js'
 import type { SimulationRandom } from '../base/prng.js'

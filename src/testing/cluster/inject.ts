@@ -1,7 +1,7 @@
 // Injects the faults defined in `fault-plan.ts` into a simulated cluster. Injection is deterministic, except that a
 // `stranger` fault (a connection from a foreign node) picks that node's identity at random.
 import type { NodeId } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { ClusterView } from './cluster-view.js'
 import type { Coverage } from '../checkers/coverage.js'

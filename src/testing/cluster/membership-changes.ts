@@ -3,7 +3,7 @@
 // requested.
 import { isDeepStrictEqual } from 'node:util'
 import type { Configuration, MemberSpec, NodeId } from '../../core/types.js'
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { MembershipOptions } from '../../node/options/call-options.js'
 import type { RaftNode } from '../../node/raft-node.js'
@@ -14,7 +14,7 @@ import type { Invariants } from '../checkers/invariants.js'
 import type { SimulatedProcess } from './simulated-process.js'
 import type { Timeline } from '../world/timeline.js'
 import { VirtualNetwork } from '../world/virtual-network.js'
-import { withArticle } from '../../values.js'
+import { withArticle } from '../../base/values.js'
 
 /** Default timeout of a membership change, as a multiple of the election timeout. */
 const CHANGE_TIMEOUTS = 20

@@ -1,6 +1,6 @@
 // The states on disk of a user's state machine on one simulated machine. They outlive its processes, and share the fate
 // of its disk: a crash loses what wasn't committed, and a wipe or a rollback affects the states together with the log.
-import type { RaftError } from '../../errors.js'
+import type { RaftError } from '../../base/errors.js'
 import type { StateDisk } from '../../interfaces/state-disk.js'
 import type { NamedDiskStates } from '../../node/disks/find-disks.js'
 import type { Coverage } from '../checkers/coverage.js'

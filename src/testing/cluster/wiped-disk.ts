@@ -4,7 +4,7 @@
 import { decodeHello } from '../../codec/hello.js'
 import { findMember } from '../../core/configuration.js'
 import type { Configuration, NodeId } from '../../core/types.js'
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import { LOST_DATA } from '../../node/identity/store-identity.js'
 import type { ClusterView, ProcessView } from './cluster-view.js'
 import type { Coverage } from '../checkers/coverage.js'

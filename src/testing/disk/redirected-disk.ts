@@ -1,7 +1,7 @@
 // Wraps the `disk` of a user's state machine for one incarnation. A LevelState gets simulated databases, and any other
 // `disk` a temporary folder. Real I/O is deterministic only if it is synchronous, so a call that waits for it is refused.
 import type { Databases, LevelOpenContext } from '../../abstract-level/state/database.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { StateCommit, StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
 import { ignore, isThenable } from '../../node/platform/promises.js'
 import { type Files, StateFolder } from './state-folder.js'

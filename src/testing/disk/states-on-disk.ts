@@ -1,6 +1,6 @@
 // The interface through which a simulated disk controls the states that a state machine keeps on it, and the function
 // that distinguishes a checkpoint from a full snapshot.
-import type { RaftError } from '../../errors.js'
+import type { RaftError } from '../../base/errors.js'
 import type { LogMarkers } from '../../interfaces/log-store.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'

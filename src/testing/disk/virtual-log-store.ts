@@ -1,7 +1,7 @@
 // A node's LogStore on a simulated disk that keeps entries as objects, without encoding them. All its promises settle
 // in simulated time.
 import type { LogEntry, LogIndex } from '../../core/types.js'
-import type { RaftError } from '../../errors.js'
+import type { RaftError } from '../../base/errors.js'
 import type { LogPosition, LogStore, LogWrite, RestoredLog } from '../../interfaces/log-store.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'

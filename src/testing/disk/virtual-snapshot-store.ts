@@ -1,6 +1,6 @@
 // The snapshot store of one incarnation on a simulated disk. Each call takes time and is subject to disk faults, and
 // never settles for a dead process. The store itself holds no data.
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { SnapshotSource } from '../../stores/snapshot-rules.js'
@@ -8,7 +8,7 @@ import type { ProcessGate } from '../world/process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'
 import { omittedBy, ORIGINS, type SnapshotOrigin, type StatesOnDisk } from './states-on-disk.js'
 import type { VirtualSnapshots } from './virtual-snapshots.js'
-import { builtInReads } from '../../store-traits.js'
+import { builtInReads } from '../../base/store-traits.js'
 
 /** What the simulated snapshot store needs to reach the disk on behalf of its process. */
 interface Access {

@@ -2,7 +2,7 @@
 // an in-flight or failed commit may or may not take effect. A committed snapshot may be corrupted later. Reads and
 // writes go through the store of each incarnation.
 import type { LogIndex } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import { MemorySnapshotStore } from '../../stores/memory/index.js'
 import type { ProcessGate } from '../world/process-gate.js'

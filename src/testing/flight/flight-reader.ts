@@ -2,7 +2,7 @@
 // process may have exited mid-write. Any other corruption is rejected with its offset. Records are interpreted by the
 // replay.
 import { crc32 } from '../../codec/crc32.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import { LIBRARY_VERSION } from '../trace/library-version.js'
 import { coreBuild } from './build.js'
 import {
@@ -13,7 +13,7 @@ import {
   type FlightHeader,
   MAX_FRAME_BYTES,
 } from './flight-format.js'
-import { viewOf } from '../../values.js'
+import { viewOf } from '../../base/values.js'
 
 export interface FlightFrame {
   readonly kind: number

@@ -5,13 +5,13 @@ import type { NodeId } from '../../core/index.js'
 import type { Instrumentation } from '../../node/raft-node.js'
 import { type CoreObserver, INTERNALS } from '../../node/runtime/internals.js'
 import type { Logger } from '../../interfaces/logger.js'
-import { checkBoolean, checkGivenKeys, checkObject, refuse, show } from '../../option-checks.js'
+import { checkBoolean, checkGivenKeys, checkObject, refuse, show } from '../../base/option-checks.js'
 import { coreBuild } from './build.js'
 import { FlightFile } from './flight-file.js'
 import { IncarnationRecorder } from './incarnation-recorder.js'
 import type { FlightSink } from './flight-sink.js'
 import { MemoryRing } from './memory-ring.js'
-import { joined } from '../../values.js'
+import { joined } from '../../base/values.js'
 
 /** Options of `flightRecorder`. */
 export interface FlightRecorderOptions {

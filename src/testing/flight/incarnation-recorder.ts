@@ -2,7 +2,7 @@
 // begins with the core's full state. A segment can begin only between two batches of events, because a batch's
 // unfinished Output can't be serialized.
 import type { CoreEvent, CoreOptions, CoreView, NodeId, Output } from '../../core/index.js'
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import type { CoreObserver, CoreStart } from '../../node/runtime/internals.js'
 import { hashOf } from '../trace/hash.js'
 import { FRAME, type FlightOrigin, flightHeader, frameOf, optionsAfter, RECORD } from './flight-format.js'

@@ -10,7 +10,7 @@ import {
   MAX_KNOWN_LENGTH,
   TAG,
 } from './plain-tags.js'
-import { isBytes, isMap, isSet, kindOf } from '../../values.js'
+import { isBytes, isMap, isSet, kindOf } from '../../base/values.js'
 
 /** A trie of field names. Each node holds the id of the object shape (list of field names) that ends there, or -1. */
 interface Shapes {

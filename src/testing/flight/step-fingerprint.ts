@@ -3,7 +3,7 @@
 // fingerprints differ immediately or within a few steps. `hashOf` compares the full state periodically. New fields are
 // included automatically.
 import type { CoreView, Output } from '../../core/index.js'
-import { isBytes, isMap, isSet } from '../../values.js'
+import { isBytes, isMap, isSet } from '../../base/values.js'
 
 /** Collections up to this size are hashed item by item, mainly so that each peer's replication progress is covered. */
 const SMALL_SIZE = 8

@@ -1,7 +1,7 @@
 // Splits a history into the histories of its keys. The whole is linearizable if and only if each of them is (Herlihy
 // and Wing's locality; Lowe's P-compositionality). Rejected operations never took effect and are left out.
-import { RaftError } from '../../errors.js'
-import { refuse, show } from '../../option-checks.js'
+import { RaftError } from '../../base/errors.js'
+import { refuse, show } from '../../base/option-checks.js'
 import type { Operation } from './operation.js'
 import type { LinearizabilityModel } from './model.js'
 

@@ -1,7 +1,7 @@
 // Equality and hashing of plain data. Equality is exact. The hash reads only a bounded part of the value, because it
 // only has to match for equal values.
 import { isDeepStrictEqual } from 'node:util'
-import { isMap, isSet } from '../../values.js'
+import { isMap, isSet } from '../../base/values.js'
 
 /** Maximum number of items that a hash reads from each end of an array or object. */
 const HASHED_ITEMS = 8

@@ -2,8 +2,8 @@
 // history. A model that mutates its state is given copies from then on. Any other defect is rejected with a specific
 // error.
 import { inspect, isDeepStrictEqual } from 'node:util'
-import { refuse } from '../../option-checks.js'
-import { isPromise } from '../../values.js'
+import { refuse } from '../../base/option-checks.js'
+import { isPromise } from '../../base/values.js'
 import { outputOf } from './effects.js'
 import type { LinearizabilityModel } from './model.js'
 import type { Partition } from './partition.js'

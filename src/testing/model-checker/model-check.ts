@@ -1,6 +1,6 @@
 // `modelCheck`: a breadth-first search of every state of a small cluster of real cores. It is synchronous and has no
 // time limit.
-import { oneOf } from '../../option-checks.js'
+import { oneOf } from '../../base/option-checks.js'
 import { guardNamed, removedGuardNames } from './removed-guards.js'
 import { MAX_NODES, type Model } from './model.js'
 import { Search, type SearchResult } from './search.js'

@@ -1,6 +1,6 @@
 // Generates cluster shapes: size, timings and limits. Shrinks towards few voters and the default options.
-import { checkGivenKeys } from '../../option-checks.js'
-import { RaftError } from '../../errors.js'
+import { checkGivenKeys } from '../../base/option-checks.js'
+import { RaftError } from '../../base/errors.js'
 import type { Limits } from '../../node/options/limits.js'
 import { MAX_VOTERS } from '../cluster/cluster-shape.js'
 import type { ClusterShape } from '../cluster/fault-plan.js'

@@ -1,6 +1,6 @@
 // Generates fault plans in which most faults are paired with a recovery. Shrinks towards no faults, early faults, and
 // faults without a recovery.
-import { checkGivenKeys } from '../../option-checks.js'
+import { checkGivenKeys } from '../../base/option-checks.js'
 import type { NodeId } from '../../core/types.js'
 import { FAULT_TYPES, type Fault, type FaultKind, type FaultPlan } from '../cluster/fault-plan.js'
 import { arbFaultKind, recoveryOf } from './arb-fault.js'

@@ -1,5 +1,5 @@
 // Generates workloads of timed client actions. Shrinks towards no steps, early steps, and a single client.
-import { checkGivenKeys, checkObject } from '../../option-checks.js'
+import { checkGivenKeys, checkObject } from '../../base/option-checks.js'
 import type { Action, WorkloadStep } from '../simulate/report.js'
 import { generatedWorkloads } from '../simulate/simulation-options.js'
 import { checkIntegerOption, DEFAULT_DURATION_MS } from '../base/constraints.js'

@@ -2,8 +2,8 @@
 // outcome may already have been applied, may be applied later, or never, so every candidate state is kept until a
 // result or an observed state rules it out.
 import { isDeepStrictEqual } from 'node:util'
-import { RaftError } from '../../errors.js'
-import { isError, isPlainObject } from '../../values.js'
+import { RaftError } from '../../base/errors.js'
+import { isError, isPlainObject } from '../../base/values.js'
 
 /** Maximum number of outstanding commands with an unknown outcome. At this limit, no more are proposed. */
 export const MAX_UNKNOWN = 3

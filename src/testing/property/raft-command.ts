@@ -2,7 +2,7 @@
 // (the possible model states) of its run through the run's model object, so a repeated run starts with a fresh ledger.
 import type { AsyncCommand } from '../base/fast-check.js'
 import type { NodeId } from '../../core/types.js'
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import type { FaultKind } from '../cluster/fault-plan.js'
 import { simulationOf, skipRestoreTest, type LiveNode, type SimulatedCluster } from '../simulate/simulated-cluster.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'

@@ -1,5 +1,5 @@
 // Commands for `fc.commands` and `fc.asyncModelRun`: client calls and faults, checked against a user-supplied model.
-import { checkFunction, checkGivenKeys, checkObject } from '../../option-checks.js'
+import { checkFunction, checkGivenKeys, checkObject } from '../../base/option-checks.js'
 import type { NodeId } from '../../core/types.js'
 import type { AnyStateMachine, CommandOf, ResultOf } from '../../interfaces/state-machine-types.js'
 import type { Fault } from '../cluster/fault-plan.js'

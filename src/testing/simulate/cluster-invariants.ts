@@ -3,7 +3,7 @@
 // scanning whole logs.
 import type { LogEntry, LogIndex, NodeId, Term } from '../../core/types.js'
 import type { ClusterMoment, NodeMoment } from './cluster-moment.js'
-import { equalBytes } from '../../values.js'
+import { equalBytes } from '../../base/values.js'
 
 /** An invariant over a sequence of cluster states. Returns a description of the violation, or null. */
 export type ClusterInvariant = (moments: readonly ClusterMoment[]) => string | null

@@ -1,7 +1,7 @@
 // Checks the clients' results against the user's model: there must be an order of all calls, each placed between its
 // invocation and its return, in which the model gives the same results. Local reads are excluded, because they don't
 // guarantee linearizability.
-import { isRaftError, RaftError, textOf } from '../../errors.js'
+import { isRaftError, RaftError, textOf } from '../../base/errors.js'
 import type { Invariants } from '../checkers/invariants.js'
 import { checkLinearizability } from '../linearizability/check.js'
 import type { LinearizabilityModel, LinearizabilityResult } from '../linearizability/model.js'

@@ -1,7 +1,7 @@
 // Creates the state machines to which a log is reapplied outside a cluster. Their states on disk are opened as in a
 // simulation, and committed when a node would commit them: before `snapshot`, and after `restore`.
 import type { LogPosition } from '../../interfaces/log-store.js'
-import type { RaftError } from '../../errors.js'
+import type { RaftError } from '../../base/errors.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import type { SnapshotContext, SnapshotData, SnapshotMeta } from '../../interfaces/state-machine.js'
 import { DiskStates } from '../../node/disks/disk-states.js'

@@ -1,7 +1,7 @@
 // Reapplies a simulated cluster's committed commands outside the cluster, and restores state machines from the
 // resulting snapshots. A short run seldom restarts a node after a snapshot, so without this a `restore` that loses all
 // state would pass.
-import { isRaftError, textOf } from '../../errors.js'
+import { isRaftError, textOf } from '../../base/errors.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { findDisks } from '../../node/disks/find-disks.js'
 import type { SnapshotPolicy } from '../../node/options/snapshot-policy.js'

@@ -2,7 +2,7 @@
 // everything else derives from a seed. The nodes are real, while time, the network, disks and clocks are simulated.
 import { msgpackCodec } from '../../codec/msgpack.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
-import { isRaftError, RaftError, textOf } from '../../errors.js'
+import { isRaftError, RaftError, textOf } from '../../base/errors.js'
 import type { Codec } from '../../interfaces/codec.js'
 import { Caller, type CallerAction } from '../cluster/caller.js'
 import { Cluster } from '../cluster/cluster.js'
@@ -30,7 +30,7 @@ import { adviceOnBytes, BYTES_ADVICE } from '../states/snapshot-difference.js'
 import { warnOnce } from '../states/warn-once.js'
 import type { SnapshotScenarioResult } from './snapshot-scenario.js'
 import { namedQueriesOf, reapplyForResults, reapplyLog } from './reapply.js'
-import { equalBytes, isPromise } from '../../values.js'
+import { equalBytes, isPromise } from '../../base/values.js'
 import type { SnapshotData } from '../../interfaces/state-machine.js'
 import { readAll, snapshotChunks } from '../../node/platform/snapshot-chunks.js'
 

@@ -1,7 +1,7 @@
 // Validates the options of `simulate` and SimulatedCluster before anything runs. An invalid option is rejected by name,
 // so that it is never mistaken for a failing state machine or a passing simulation.
 import type { NodeId } from '../../core/types.js'
-import { buildWide } from '../../process-wide.js'
+import { buildWide } from '../../base/process-wide.js'
 import { checkFaultPlan, checkTarget } from '../cluster/fault-checks.js'
 import {
   checkArray,
@@ -14,7 +14,7 @@ import {
   checkObject,
   refuse,
   show,
-} from '../../option-checks.js'
+} from '../../base/option-checks.js'
 import type { SimulationOptions } from './report.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import type { LevelStateWatch } from '../states/level-state-watch.js'

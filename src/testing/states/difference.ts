@@ -1,6 +1,6 @@
 // Describes how two values differ, by naming the smallest differing part as it is written in the user's program.
 import { inspect, isDeepStrictEqual } from 'node:util'
-import { isBytes, isMap, oneLine } from '../../values.js'
+import { isBytes, isMap, oneLine } from '../../base/values.js'
 import { isAlike, isNothing, partsOf } from './own-state.js'
 
 /** Maximum length of a printed value. */

@@ -2,9 +2,9 @@
 // commands, one is restored from a snapshot midway, and a lagging one installs a snapshot. A difference is reported by
 // its name in the user's program.
 import { inspect, isDeepStrictEqual } from 'node:util'
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import { isThenable } from '../../node/platform/promises.js'
-import { isSet } from '../../values.js'
+import { isSet } from '../../base/values.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { type Contrast, differenceOf, digestDifferenceOf, type Pair, Printed, print, printPair } from './difference.js'
 import {

@@ -1,7 +1,7 @@
 // Finds signs of three mistakes that change data although no comparison of replicas fails. Correct code can show the
 // same signs, so they only cause warnings. Their first lines omit values, so that each is emitted once.
 import { isDeepStrictEqual } from 'node:util'
-import { isMap, isPlainObject, isSet } from '../../values.js'
+import { isMap, isPlainObject, isSet } from '../../base/values.js'
 import type { TriedMachine } from './find-fault.js'
 import { ownStateOf, textOfState } from './own-state.js'
 import { partsByPath } from './parts.js'

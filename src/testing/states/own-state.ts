@@ -2,7 +2,7 @@
 // them. Equivalent values get the same canonical text: the order of maps, sets and arrays is ignored, because a
 // snapshot may sort them, and missing, null and empty are treated alike. Class instances aren't compared, because a
 // restored tree or heap may have a different shape.
-import { isBytes, isDate, isMap, isPlainObject, isSet } from '../../values.js'
+import { isBytes, isDate, isMap, isPlainObject, isSet } from '../../base/values.js'
 import { privateFieldsOf } from './private-fields.js'
 
 /** Maximum number of values inspected per field. */

@@ -2,8 +2,8 @@
 // node.
 import type { ApplyContext, SnapshotData, SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
-import { textOf } from '../../errors.js'
-import { isBytes, kindOf } from '../../values.js'
+import { textOf } from '../../base/errors.js'
+import { isBytes, kindOf } from '../../base/values.js'
 import { ignore } from '../../node/platform/promises.js'
 import { snapshotChunks } from '../../node/platform/snapshot-chunks.js'
 import { stepHosts } from '../../node/platform/steps.js'

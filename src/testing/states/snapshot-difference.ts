@@ -3,12 +3,12 @@
 import { splitKey } from '../../abstract-level/keys.js'
 import { valueOf } from '../../abstract-level/state/records.js'
 import { decodeSnapshot } from '../../abstract-level/state/snapshot-format.js'
-import { isRaftError } from '../../errors.js'
+import { isRaftError } from '../../base/errors.js'
 import { ChunkBuffer } from '../../node/platform/chunk-buffer.js'
 import { readAll, snapshotChunks } from '../../node/platform/snapshot-chunks.js'
 import { createStateMachine } from '../../state-machines/create-state-machine.js'
 import { readTable, SectionReader } from '../../state-machines/sections.js'
-import { equalBytes } from '../../values.js'
+import { equalBytes } from '../../base/values.js'
 import {
   type Contrast,
   exactDifferenceOf,

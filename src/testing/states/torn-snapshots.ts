@@ -5,7 +5,7 @@ import { ignore } from '../../node/platform/promises.js'
 import { finish } from '../../node/platform/steps.js'
 import { ConcurrentEncoding } from '../../state-machines/concurrent-encoding.js'
 import { encodeTable } from '../../state-machines/state-table.js'
-import { joined } from '../../values.js'
+import { joined } from '../../base/values.js'
 import { print } from './difference.js'
 import { ContractViolation, type LoggedCommand, type Replica } from './replica.js'
 

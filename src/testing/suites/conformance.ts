@@ -1,8 +1,8 @@
 // The framework of the published conformance suites: named cases that run under any test runner or standalone, plus a
 // few assertions, so that a suite needs no test library. It is independent of what is tested.
-import { checkFunction } from '../../option-checks.js'
-import { isRaftError, type RaftErrorCode, textOf } from '../../errors.js'
-import { isBytes } from '../../values.js'
+import { checkFunction } from '../../base/option-checks.js'
+import { isRaftError, type RaftErrorCode, textOf } from '../../base/errors.js'
+import { isBytes } from '../../base/values.js'
 
 /** vitest's or node:test's `test`. */
 export type Run = (name: string, body: () => Promise<void>) => unknown

@@ -1,6 +1,6 @@
 // The conformance case for `LogStore.markers`. That property is optional, and the case passes if a store omits it.
 // Sources: interfaces/log-store.ts, hazard H131.
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import { warnOnce } from '../states/warn-once.js'
 import { type ConformanceCase, expectEqual } from './conformance.js'
 import type { LogFixture } from './log-fixture.js'

@@ -1,7 +1,7 @@
 // The random case of the log store suite: a sequence of calls, restarts and crashes determined by a seed, run on the
 // store and on a model, which must agree after each step. A failure names the seed that reproduces it.
 import type { LogEntry } from '../../core/types.js'
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import type { LogWrite } from '../../interfaces/log-store.js'
 import { type ConformanceCase, expectEqual } from './conformance.js'
 import { ALL, command, configurationEntry, type LogFixture } from './log-fixture.js'

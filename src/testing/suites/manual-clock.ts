@@ -1,8 +1,8 @@
 // A clock that a test controls: time advances only on request. Together with a fast-check scheduler, which decides the
 // order in which stores and transports respond, it makes a run of real nodes repeatable.
-import { inCurrentContext } from '../../async-context.js'
-import { checkMs } from '../../option-checks.js'
-import { RaftError } from '../../errors.js'
+import { inCurrentContext } from '../../base/async-context.js'
+import { checkMs } from '../../base/option-checks.js'
+import { RaftError } from '../../base/errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 
 /** A scheduler of pending tasks, such as the one that `fc.scheduler()` generates. */

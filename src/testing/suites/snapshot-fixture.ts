@@ -5,7 +5,7 @@ import type { Configuration, LogIndex, Member, TermStart } from '../../core/type
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { canonical, expectEqual, expectThat, type StoreFactory } from './conformance.js'
-import { joined } from '../../values.js'
+import { joined } from '../../base/values.js'
 import { warnOnce } from '../states/warn-once.js'
 
 // These are `Required`, so that a new field doesn't compile until the suites cover it.

@@ -1,7 +1,7 @@
 // Conformance cases for StateMachine, one per rule of its contract in interfaces/state-machine.ts: two instances that
 // apply the same log produce the same bytes, snapshots and restores are complete, and apply doesn't retain its input.
 import { isDeepStrictEqual } from 'node:util'
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import { Printed, printPair } from '../states/difference.js'
 import { findFault, messageOf } from '../states/find-fault.js'
 import {
@@ -22,7 +22,7 @@ import { RELEASE_CASES } from './state-machine-release-cases.js'
 import { RESTART_CASES } from './state-machine-restart-cases.js'
 import { type Fixture, MANUAL, rule, type StateMachineCase } from './state-machine-rule.js'
 import { SNAPSHOT_CASES } from './state-machine-snapshots.js'
-import { isBytes, isMap, isSet } from '../../values.js'
+import { isBytes, isMap, isSet } from '../../base/values.js'
 
 const DETERMINISTIC = 'apply is deterministic: no clock but context.timestamp, no randomness, no I/O that may differ'
 const KEEPS_NOTHING = 'apply neither retains nor modifies its input'

@@ -1,7 +1,7 @@
 // Conformance cases for the contract in interfaces/state-disk.ts. They pass if the state machine keeps no state on
 // disk. They imitate a crash by calling `close`, so they can't detect a missing sync or a commit that isn't atomic.
 // state-machine-disks.ts also checks the records stored with each commit (receipts) at every restart.
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import type { Arbitrary } from '../base/fast-check.js'
 import { inPart } from '../states/snapshot-difference.js'
 import { DISK_GUIDE } from './state-machine-disks.js'

@@ -1,8 +1,8 @@
 // Helpers for testStateMachine: replicas of the user's state machine, driven as a node drives them, and property checks
 // over them. A failure reports the contract, the observed behaviour, and the smallest input that reproduces it.
 import { isDeepStrictEqual } from 'node:util'
-import { textOf } from '../../errors.js'
-import { oneLine } from '../../values.js'
+import { textOf } from '../../base/errors.js'
+import { oneLine } from '../../base/values.js'
 import type { Arbitrary, FastCheck } from '../base/fast-check.js'
 import { type Contrast, digestDifferenceOf, type Pair, printPair } from '../states/difference.js'
 import { DIGEST_ADVICE, type TriedMachine } from '../states/find-fault.js'

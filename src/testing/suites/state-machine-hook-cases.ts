@@ -1,9 +1,9 @@
 // Conformance cases for the optional members of StateMachine: `beforePropose`, `digest` and `version`. They pass if the
 // state machine lacks the member. All other cases use these members too, and compare digests along with states.
 import { isDeepStrictEqual } from 'node:util'
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import { MAX_DIGEST_LENGTH } from '../../node/digests/digest-check.js'
-import { kindOf } from '../../values.js'
+import { kindOf } from '../../base/values.js'
 import { type Contrast, type Pair, print } from '../states/difference.js'
 import { hasSameBytes, inPart, snapshotDifferenceOf, splitSnapshot } from '../states/snapshot-difference.js'
 import { warnOnce } from '../states/warn-once.js'

@@ -1,6 +1,6 @@
 // The case of testStateMachine for the user's own invariant. The other cases compare replicas, so they pass a mistake that
 // all replicas make alike. This one varies the log time between commands, so that deadlines of any length pass.
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import type { ApplyContext } from '../../interfaces/state-machine.js'
 import { detectImpurity, type Reads, WALL_CLOCK } from '../states/impurity-detector.js'
 import { ContractViolation } from '../states/replica.js'

@@ -2,7 +2,7 @@
 // alike, or because correct code can show the same signs.
 import { isDeepStrictEqual } from 'node:util'
 import { ORIGIN } from '../../node/platform/machine-tree.js'
-import { isMap } from '../../values.js'
+import { isMap } from '../../base/values.js'
 import { type Pair, print, Printed } from '../states/difference.js'
 import { findLikelyMistakes } from '../states/likely-mistakes.js'
 import { isAlike, partsOf } from '../states/own-state.js'

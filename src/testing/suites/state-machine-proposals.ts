@@ -1,11 +1,11 @@
 // Turns the generated commands of testStateMachine into log entries, as the node that proposes them does: through
 // `beforePropose`, `addsData` and the codec. It warns if too few of them reach the log.
 import { msgpackCodec } from '../../codec/msgpack.js'
-import { RaftError, textOf } from '../../errors.js'
+import { RaftError, textOf } from '../../base/errors.js'
 import type { Codec } from '../../interfaces/codec.js'
 import { encoderOf } from '../../node/proposals/encoder.js'
 import { NODE_RULES } from '../../node/rules/node-rules.js'
-import { isPlainObject } from '../../values.js'
+import { isPlainObject } from '../../base/values.js'
 import { print } from '../states/difference.js'
 import { isVerdict, VERDICT_WARNING } from '../states/likely-mistakes.js'
 import { nameOfPart } from '../states/parts.js'

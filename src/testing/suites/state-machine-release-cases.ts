@@ -1,8 +1,8 @@
 // Conformance cases that compare a state machine with its previous release. During a deployment both run in one
 // cluster, and only the previous release can tell what the rules and the snapshot format of its version were.
-import { textOf } from '../../errors.js'
-import { refuse } from '../../option-checks.js'
-import { isBytes } from '../../values.js'
+import { textOf } from '../../base/errors.js'
+import { refuse } from '../../base/option-checks.js'
+import { isBytes } from '../../base/values.js'
 import { type Contrast, print } from '../states/difference.js'
 import { hasSameBytes } from '../states/snapshot-difference.js'
 import { warnOnce } from '../states/warn-once.js'

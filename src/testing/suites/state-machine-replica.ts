@@ -1,10 +1,10 @@
 // One replica in testStateMachine: proposes and applies commands, takes and restores snapshots, commits and restarts, in the orders
 // that a node uses. It checks no rule itself.
 import type { LogIndex } from '../../core/types.js'
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import type { ApplyContext, SnapshotMeta } from '../../interfaces/state-machine.js'
 import { ignore } from '../../node/platform/promises.js'
-import { isBytes, kindOf } from '../../values.js'
+import { isBytes, kindOf } from '../../base/values.js'
 import { print } from '../states/difference.js'
 import { detectImpurity, type Reads } from '../states/impurity-detector.js'
 import { snapshotChunks } from '../../node/platform/snapshot-chunks.js'

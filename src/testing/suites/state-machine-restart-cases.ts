@@ -1,7 +1,7 @@
 // Conformance cases for a state machine that uses a database, but has no valid `disk` property. After each restart, a
 // node replays its log into such a state machine, even if the database already holds those commands.
 import { isDeepStrictEqual } from 'node:util'
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import { type Contrast, printPair } from '../states/difference.js'
 import { warnOnce } from '../states/warn-once.js'
 import { DISK_GUIDE, DiskViolation } from './state-machine-disks.js'

@@ -1,7 +1,7 @@
 // testStateMachine: the published conformance suite for the StateMachine contract. Each case is a property that
 // fast-check tries to falsify. The cases are in state-machine-cases.ts. The suite never runs a node; use `simulate` for
 // that.
-import { checkFunction, checkGivenKeys, checkObject, refuse, show } from '../../option-checks.js'
+import { checkFunction, checkGivenKeys, checkObject, refuse, show } from '../../base/option-checks.js'
 import type { Codec } from '../../interfaces/codec.js'
 import type { ApplyContext } from '../../interfaces/state-machine.js'
 import { type Run, checkSuite, runCases } from './conformance.js'

@@ -4,7 +4,7 @@ import { encodedSize } from '../../codec/message-codec.js'
 import type { Message, ProposeRequest } from '../../core/messages.js'
 import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'
 import { bulk, control, type TransportFixture } from './transport-fixture.js'
-import { withArticle } from '../../values.js'
+import { withArticle } from '../../base/values.js'
 import { CONFIGURATION, withStateVersion } from './snapshot-fixture.js'
 
 const MiB = 1024 * 1024

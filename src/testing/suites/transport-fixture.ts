@@ -3,7 +3,7 @@
 import { decodeHello, encodeHello } from '../../codec/hello.js'
 import type { Message, ProposeRequest, ReadIndexRequest } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { Transport, TransportLocal } from '../../interfaces/transport.js'
 
 /** Creates a transport for a node, not yet started, and the address at which the others reach it. */

@@ -1,6 +1,6 @@
 // Conformance cases for the connection lifecycle of a Transport: hellos, peers that connect and disconnect, start and
 // stop. Each is a rule of the Transport interface.
-import { isError } from '../../values.js'
+import { isError } from '../../base/values.js'
 import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'
 import { bulk, control, type TransportFixture } from './transport-fixture.js'
 import { warnOnce } from '../states/warn-once.js'

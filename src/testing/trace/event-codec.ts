@@ -3,7 +3,7 @@
 import type { CoreEvent, LogEntry, Message, RestoredState } from '../../core/index.js'
 import type { CoreStart } from '../../node/runtime/internals.js'
 import type { StepBody } from './format.js'
-import { isFields } from '../../values.js'
+import { isFields } from '../../base/values.js'
 
 type Fields = Readonly<Record<string, unknown>>
 

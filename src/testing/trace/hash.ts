@@ -1,6 +1,6 @@
 // A running 64-bit hash over numbers and strings, for comparing two runs. It isn't cryptographic. Numbers are hashed by
 // their bits, so the hash doesn't depend on formatting, locale or the Node version.
-import { isBytes, isMap, isSet } from '../../values.js'
+import { isBytes, isMap, isSet } from '../../base/values.js'
 
 /** Limits of the hash cache for recurring strings, such as node names and message types. */
 const MAX_KNOWN_TEXTS = 1_024

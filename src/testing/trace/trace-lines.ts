@@ -1,7 +1,7 @@
 // Reads a trace line by line, from a string or from byte chunks, and rejects a trace that is corrupt or from another
 // version. Lines are interpreted by the replay.
-import { refuse, show } from '../../option-checks.js'
-import { RaftError } from '../../errors.js'
+import { refuse, show } from '../../base/option-checks.js'
+import { RaftError } from '../../base/errors.js'
 import { MAX_LINE_BYTES, type StepBody, TRACE_FORMAT, TRACE_VERSION, type TraceHeader } from './format.js'
 import { LIBRARY_VERSION } from './library-version.js'
 

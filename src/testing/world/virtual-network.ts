@@ -3,9 +3,9 @@
 // altered or fabricated.
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { Transport, TransportLocal } from '../../interfaces/transport.js'
-import { refusalHintOf } from '../../values.js'
+import { refusalHintOf } from '../../base/values.js'
 import type { TcpPlatform } from '../../transports/tcp/platform.js'
 import { copyMessage } from './copy-message.js'
 import { type AddressFault, HEALTHY_LINKS, type LinkFaults } from './link-faults.js'

@@ -1,8 +1,8 @@
 // The fault model of a memory network: seeded loss and latency, partitions, and one-way cuts. It decides what happens
 // to a message but doesn't deliver it.
 import type { NodeId } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
-import { checkKeys } from '../../option-checks.js'
+import { RaftError } from '../../base/errors.js'
+import { checkKeys } from '../../base/option-checks.js'
 
 /** Options of `MemoryNetwork`. */
 export interface MemoryNetworkOptions {

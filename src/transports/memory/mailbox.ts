@@ -1,7 +1,7 @@
 // The queue of in-flight messages in a memory network. All due messages are delivered in one macrotask, so they need no
 // individual timers. Control messages go first, because bulk must never delay them (H94). Order is preserved within a
 // lane between two nodes. Delivery is never synchronous with the send (H99).
-import { after, immediately, monotonicNow } from '../../timers.js'
+import { after, immediately, monotonicNow } from '../../base/timers.js'
 
 /** A pending delivery. */
 interface Delivery {

@@ -4,13 +4,13 @@
 import { decodeMessage, encodeMessage, messageLane } from '../../codec/message-codec.js'
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import type { Transport, TransportLocal } from '../../interfaces/transport.js'
-import { monotonicNow } from '../../timers.js'
-import { refusalHintOf } from '../../values.js'
+import { monotonicNow } from '../../base/timers.js'
+import { refusalHintOf } from '../../base/values.js'
 import type { Links } from './links.js'
 import type { Mailbox } from './mailbox.js'
-import { refuse } from '../../option-checks.js'
+import { refuse } from '../../base/option-checks.js'
 
 /** State shared by all transports of one network. */
 export interface Exchange {

@@ -1,6 +1,6 @@
 // Counts what a transport rejected or dropped, and emits warnings. Each kind of warning is limited to one every ten
 // seconds, because remote clients control how often it is triggered.
-import { oneLine } from '../../values.js'
+import { oneLine } from '../../base/values.js'
 
 /** Counters of a transport, cumulative since it was created. */
 export interface TcpCounters {

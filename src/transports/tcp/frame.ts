@@ -1,10 +1,10 @@
 // Framing for a byte stream: magic (2 bytes), version (1), kind (1), length (4) and CRC-32 (4), then the payload. The
 // length is checked before any allocation (H91), memory grows only as bytes arrive, and a frame may be split at any
 // byte (H92). The CRC also covers the header. Independent of sockets and messages.
-import { reusableBuffer } from '../../buffers.js'
+import { reusableBuffer } from '../../base/buffers.js'
 import { CRC_TABLE, crc32 } from '../../codec/crc32.js'
 import { putUint32, uint32At } from '../../codec/integers.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 
 /** The type of a frame. `refused` carries the error code for a refused hello. */
 export type FrameKind = 'controlHello' | 'bulkHello' | 'message' | 'ping' | 'pong' | 'refused'

@@ -1,6 +1,6 @@
 // The listening socket. Binds the port, reports the bound address, and passes on accepted sockets. A bind failure
 // becomes one clear error.
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import { formatHostPort, type ResolvedTcpOptions } from './options.js'
 import type { TcpPlatform, TcpServer, TcpSocket } from './platform.js'
 

@@ -1,10 +1,10 @@
 // Encodes outgoing messages as frames. Large entries are not copied, and a leader's followers share one frame, so each
 // payload is checksummed once.
-import { reusableBuffer } from '../../buffers.js'
+import { reusableBuffer } from '../../base/buffers.js'
 import { scatterAppend } from '../../codec/scatter-append.js'
 import { encodeMessageWithPrefix } from '../../codec/message-codec.js'
 import type { AppendEntries, Message } from '../../core/messages.js'
-import { textOf } from '../../errors.js'
+import { textOf } from '../../base/errors.js'
 import type { CounterSet } from './counters.js'
 import { FRAME_HEADER_BYTES, sealFrame } from './frame.js'
 import { SENT_ONCE_RESERVE_BYTES } from './limits.js'

@@ -1,9 +1,9 @@
 // Validates the options of TcpTransport, and parses and formats `host:port`. Prevents accidentally opening an
 // unprotected listener that other machines can reach.
 import { BlockList, isIP } from 'node:net'
-import { inCurrentContext } from '../../async-context.js'
-import { RaftError } from '../../errors.js'
-import { checkKeys } from '../../option-checks.js'
+import { inCurrentContext } from '../../base/async-context.js'
+import { RaftError } from '../../base/errors.js'
+import { checkKeys } from '../../base/option-checks.js'
 import { CREDENTIAL_KEYS, checkCredentials, type TcpCredentials } from './security/credential-options.js'
 
 /** Options of `TcpTransport`. */

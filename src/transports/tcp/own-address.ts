@@ -3,7 +3,7 @@
 import dgram from 'node:dgram'
 import { isIP } from 'node:net'
 import os from 'node:os'
-import { refuse } from '../../option-checks.js'
+import { refuse } from '../../base/option-checks.js'
 import { DnsCache } from './dns-cache.js'
 import { formatHostPort, type HostPort, isLoopbackHost, parseHostPort } from './options.js'
 

@@ -2,9 +2,9 @@
 // code runs on virtual sockets and a virtual clock. Not part of the public API; injected through a symbol in the
 // options.
 import { type AddressInfo, connect, createServer, type NetConnectOpts } from 'node:net'
-import { freeBuffer } from '../../buffers.js'
+import { freeBuffer } from '../../base/buffers.js'
 import type { Timer } from '../../interfaces/clock.js'
-import { after, monotonicNow } from '../../timers.js'
+import { after, monotonicNow } from '../../base/timers.js'
 import { KEEP_ALIVE_MS } from './limits.js'
 import { DnsCache } from './dns-cache.js'
 import type { HostPort } from './options.js'

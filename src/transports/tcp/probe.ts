@@ -1,7 +1,7 @@
 // Identifies the node at an address. Both sides exchange hellos, and the connection closes before the peer starts using
 // it, so a probe never affects the connections that carry messages.
 import type { NodeId } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
+import { RaftError } from '../../base/errors.js'
 import { type CloseReason, Connection, type ConnectionOwner, type DialTarget } from './connection.js'
 import type { TcpSocket } from './platform.js'
 

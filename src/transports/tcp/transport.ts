@@ -1,12 +1,12 @@
 // The TCP transport: CRC-checked frames, two connections per pair of nodes so that bulk never delays control (H94),
 // bounded queues, and reconnects. This file manages its lifecycle: listen, start and stop, each at most once.
 import { isIP } from 'node:net'
-import { markNonRetaining } from '../../buffers.js'
+import { markNonRetaining } from '../../base/buffers.js'
 import { MAX_HELLO_BYTES } from '../../codec/hello.js'
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
-import { RaftError } from '../../errors.js'
-import { checkKeys } from '../../option-checks.js'
+import { RaftError } from '../../base/errors.js'
+import { checkKeys } from '../../base/option-checks.js'
 import type { Destination, Transport, TransportLocal } from '../../interfaces/transport.js'
 import { CounterSet, type TcpCounters } from './counters.js'
 import { FRAME_HEADER_BYTES } from './frame.js'

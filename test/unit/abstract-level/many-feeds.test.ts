@@ -6,8 +6,8 @@ import { RangeIndex } from '../../../src/abstract-level/client/range-index.js'
 import { Driver, lower, turn } from '../../support/level-driver.js'
 
 // Without a node, a database would wait for a microtask instead of a turn.
-vi.mock('../../../src/timers.js', async (original) => ({
-  ...(await original<typeof import('../../../src/timers.js')>()),
+vi.mock('../../../src/base/timers.js', async (original) => ({
+  ...(await original<typeof import('../../../src/base/timers.js')>()),
   microtask: (callback: () => void) => void setImmediate(callback),
 }))
 

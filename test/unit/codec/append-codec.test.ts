@@ -16,7 +16,7 @@ import {
 } from '../../../src/codec/message-codec.js'
 import { layoutsByType } from '../../../src/codec/message-layout.js'
 import type { AppendEntries, AppendEntriesResponse, Message } from '../../../src/core/index.js'
-import { isRaftError } from '../../../src/errors.js'
+import { isRaftError } from '../../../src/base/errors.js'
 import { commandsOnly, samples } from '../../fuzz/src/library/message-samples.js'
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeHello, encodeHello, type Hello, MAX_HELLO_BYTES } from '../../../src/codec/hello.js'
-import { isRaftError } from '../../../src/errors.js'
+import { isRaftError } from '../../../src/base/errors.js'
 
 const sample: Hello = {
   minVersion: 1,

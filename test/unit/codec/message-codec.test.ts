@@ -12,7 +12,7 @@ import {
 } from '../../../src/codec/message-codec.js'
 import { MAX_MEMBERS } from '../../../src/core/configuration.js'
 import type { AppendEntries, Heartbeat, InstallSnapshot, Message, ProposeRequest } from '../../../src/core/index.js'
-import { isRaftError } from '../../../src/errors.js'
+import { isRaftError } from '../../../src/base/errors.js'
 import { samples } from '../../fuzz/src/library/message-samples.js'
 import { arbMessage } from './message-samples.js'
 

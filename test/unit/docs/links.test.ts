@@ -88,7 +88,7 @@ it.each([
 
 describe('reference pages', () => {
   it('errors.md has a row for each RaftErrorCode, and no others', () => {
-    const source = read('src/errors.ts')
+    const source = read('src/base/errors.ts')
     const union = source.slice(source.indexOf('export type RaftErrorCode'), source.indexOf('/** Codes after which'))
     const codes = [...union.matchAll(/'(RAFT_[A-Z_]+)'/g)].map(([, code]) => code ?? '')
     expect(codes.length).toBeGreaterThan(15)

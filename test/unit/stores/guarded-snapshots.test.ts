@@ -2,7 +2,7 @@
 // snapshots.
 import { readdir } from 'node:fs/promises'
 import { expect, test } from 'vitest'
-import { RaftError } from '../../../src/errors.js'
+import { RaftError } from '../../../src/base/errors.js'
 import type { SnapshotMeta } from '../../../src/interfaces/state-machine.js'
 import { FileSnapshotStore } from '../../../src/stores/files/index.js'
 import { tempDirectory } from '../../support/temp-directory.js'

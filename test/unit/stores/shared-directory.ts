@@ -1,6 +1,6 @@
 // A model of machines that share a directory, in virtual time. Each step of a file operation happens at its own moment,
 // and a process may be killed or paused between any two steps.
-import { isRaftError } from '../../../src/errors.js'
+import { isRaftError } from '../../../src/base/errors.js'
 import { SimulationRandom } from '../../../src/testing/base/prng.js'
 import { Claim, type LockEnvironment } from '../../../src/stores/files/directory-lock.js'
 

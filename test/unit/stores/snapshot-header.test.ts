@@ -1,7 +1,7 @@
 // Which metadata the header of a snapshot file may hold, given a correct CRC.
 import { expect, test } from 'vitest'
 import { crc32 } from '../../../src/codec/crc32.js'
-import { RaftError } from '../../../src/errors.js'
+import { RaftError } from '../../../src/base/errors.js'
 import { decodeHeader, encodeHeader, FIXED_HEADER_BYTES } from '../../../src/stores/files/snapshot-header.js'
 import { metaAt } from '../../../src/testing/suites/snapshot-fixture.js'
 

@@ -1,8 +1,8 @@
 // Holds this node's certificate, and decides which peer certificates are trusted for which nodes.
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContext } from 'node:tls'
-import { inCurrentContext } from '../../../async-context.js'
-import { textOf } from '../../../errors.js'
+import { inCurrentContext } from '../../../base/async-context.js'
+import { textOf } from '../../../base/errors.js'
 import { revokedOf } from '../deprecated.js'
 import { type Claim, clusterIdOf, problemOfName } from './certificate-ids.js'
 import { fingerprintsOf, invalid, type TcpTlsOptions } from './credential-options.js'

@@ -1,8 +1,8 @@
 // The options for a transport's identity and trust, and validation of their shape. Their content is loaded and
 // validated in ./credentials.
 import type { X509Certificate } from 'node:crypto'
-import { checkFunction, checkKeys, isOptions, show } from '../../../option-checks.js'
-import { RaftError } from '../../../errors.js'
+import { checkFunction, checkKeys, isOptions, show } from '../../../base/option-checks.js'
+import { RaftError } from '../../../base/errors.js'
 import { DEPRECATED_TLS_KEYS, revokedOf } from '../deprecated.js'
 
 /**

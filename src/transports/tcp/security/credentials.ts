@@ -8,7 +8,7 @@ import {
   type TLSSocket,
   type TlsOptions,
 } from 'node:tls'
-import { RaftError, textOf } from '../../../errors.js'
+import { RaftError, textOf } from '../../../base/errors.js'
 import type { Claim } from './certificate-ids.js'
 import { Certificates } from './certificates.js'
 import type { TcpCredentials } from './credential-options.js'

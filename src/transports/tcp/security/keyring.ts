@@ -1,7 +1,7 @@
 // Loads a transport's credentials from its options, explicit updates, and changing files. Only a complete, consistent
 // set replaces the current one, so a half-written file is harmless.
 import type { Timer } from '../../../interfaces/clock.js'
-import { RaftError, textOf } from '../../../errors.js'
+import { RaftError, textOf } from '../../../base/errors.js'
 import type { CounterSet } from '../counters.js'
 import { CREDENTIAL_POLL_MS } from '../limits.js'
 import type { TcpPlatform } from '../platform.js'

@@ -3,7 +3,7 @@
 import { scrypt } from 'node:crypto'
 import { getCiphers } from 'node:tls'
 import { promisify } from 'node:util'
-import { RaftError } from '../../../errors.js'
+import { RaftError } from '../../../base/errors.js'
 import { SECRET_CIPHER } from './protocols.js'
 
 export interface SharedKey {

@@ -1,6 +1,6 @@
 // Loads the credential texts that the options give inline or as files.
 import { open } from 'node:fs/promises'
-import { RaftError, textOf } from '../../../errors.js'
+import { RaftError, textOf } from '../../../base/errors.js'
 import type { TcpCredentials, TcpTextSource } from './credential-options.js'
 import { areLongEnough } from './shared-secrets.js'
 

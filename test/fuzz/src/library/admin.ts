@@ -3,7 +3,7 @@ import { validateHeaderValue } from 'node:http'
 import { MAX_TIMEOUT_MS } from '../../../../dist/admin/protocol.js'
 import { parseBody } from '../../../../dist/admin/request-body.js'
 import { isAuthorized, tokensOf } from '../../../../dist/admin/tokens.js'
-import { isRaftError } from '../../../../dist/errors.js'
+import { isRaftError } from '../../../../dist/base/errors.js'
 import { resolveMember } from '../../../../dist/node/options/member-spec.js'
 import { expect, type FuzzTarget } from '../harness/target.js'
 

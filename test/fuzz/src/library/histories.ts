@@ -4,7 +4,7 @@ import {
   type LinearizabilityModel,
   models,
 } from '../../../../dist/testing/linearizability/index.js'
-import { isRaftError } from '../../../../dist/errors.js'
+import { isRaftError } from '../../../../dist/base/errors.js'
 import type { FuzzTarget } from '../harness/target.js'
 
 const HISTORY = [

@@ -11,7 +11,7 @@ import {
   encodeConfiguration,
   type LogEntry,
 } from '../../../../dist/core/index.js'
-import { RaftError } from '../../../../dist/errors.js'
+import { RaftError } from '../../../../dist/base/errors.js'
 import { decodeSessionEntry, encodeSessionEntry } from '../../../../dist/node/replicated/session-entry.js'
 import { isErrorWithCode } from '../harness/refusals.js'
 import { expectRoundTrip, type FuzzTarget } from '../harness/target.js'

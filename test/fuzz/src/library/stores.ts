@@ -2,7 +2,7 @@
 import { entryOverheadBytes } from '../../../../dist/codec/entries-field.js'
 import { crc32 } from '../../../../dist/codec/crc32.js'
 import { encodeConfiguration, type HardState, type LogEntry } from '../../../../dist/core/index.js'
-import { RaftError } from '../../../../dist/errors.js'
+import { RaftError } from '../../../../dist/base/errors.js'
 import type { StoreIdentity } from '../../../../dist/interfaces/log-store.js'
 import { keyOf, META, TABLE } from '../../../../dist/stores/level/keys.js'
 import {

@@ -1,5 +1,5 @@
 // Parses the command line of `npm run bugs`, with a one-line error for any mistake.
-import { oneOf } from '../../../../dist/option-checks.js'
+import { oneOf } from '../../../../dist/base/option-checks.js'
 import { parseCount, parseOptions, parseSeed, UsageError } from '../base/command-line.js'
 import { MAX_SEED } from '../../../../dist/testing/base/prng.js'
 import { bugNames } from '../bugs/index.js'

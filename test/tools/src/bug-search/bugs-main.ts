@@ -4,7 +4,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { availableParallelism, cpus } from 'node:os'
 import { dirname } from 'node:path'
-import { textOf } from '../../../../dist/errors.js'
+import { textOf } from '../../../../dist/base/errors.js'
 import { UsageError } from '../base/command-line.js'
 import { bugNames } from '../bugs/index.js'
 import { markdownTable, rowsOf, summaryLine, TABLE_BEGIN, TABLE_END, textTable, withTable } from './bug-table.js'

@@ -4,7 +4,7 @@
 import { QUEUES_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { Cluster } from '../../../../dist/cluster/types.js'
 import type { NodeId } from '../../../../dist/core/types.js'
-import { textOf } from '../../../../dist/errors.js'
+import { textOf } from '../../../../dist/base/errors.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { healAll } from '../../../../dist/testing/liveness/liveness.js'
 import type { Application } from './application.js'

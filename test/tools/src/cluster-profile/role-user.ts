@@ -2,7 +2,7 @@
 // return, or are interrupted for balance.
 import { LocalCluster } from '../../../../dist/cluster/local-cluster.js'
 import type { Grant, RoleHandle } from '../../../../dist/cluster/types.js'
-import { isRaftError } from '../../../../dist/errors.js'
+import { isRaftError } from '../../../../dist/base/errors.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Coverage } from '../../../../dist/testing/checkers/coverage.js'
 

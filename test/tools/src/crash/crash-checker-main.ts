@@ -1,6 +1,6 @@
 // Opens a numbered log and verifies it: `crash-checker-main.js STORE DIRECTORY NUMBER`. Runs in its own process, because
 // a corrupt file may crash the process. Prints one line of JSON.
-import { isRaftError } from '../../../../dist/errors.js'
+import { isRaftError } from '../../../../dist/base/errors.js'
 import { CRASH_STORES } from './crash-stores.js'
 import { checkRestoredLog } from './log-checker.js'
 

@@ -3,7 +3,7 @@
 // one (H81, H82).
 import { cp, mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isRaftError } from '../../../../dist/errors.js'
+import { isRaftError } from '../../../../dist/base/errors.js'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { batchRecordsOf, CRASH_STORES, type StorageMaker } from './crash-stores.js'
 import { flipBit } from './damages.js'

@@ -2,7 +2,7 @@
 // process receives no events.
 import type { Engine } from '../../../../dist/cluster/engine/engine.js'
 import type { LocalCluster } from '../../../../dist/cluster/local-cluster.js'
-import { isRaftError, textOf } from '../../../../dist/errors.js'
+import { isRaftError, textOf } from '../../../../dist/base/errors.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { LayerCluster } from '../cluster-profile/recovery.js'
 import type { DataCheckers } from './data-checkers.js'

@@ -1,5 +1,5 @@
 // Excludes a process that is running or down, restarts it as a supervisor would, and finally readmits it.
-import { textOf } from '../../../../dist/errors.js'
+import { textOf } from '../../../../dist/base/errors.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { FaultBudget } from './fault-budget.js'
 import type { Fleet } from './fleet.js'

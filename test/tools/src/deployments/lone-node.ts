@@ -1,7 +1,7 @@
 // The only member of a second cluster that has the same cluster id as the simulated cluster. The checkers ignore this
 // node, because they can follow only one cluster's history. It exchanges only handshakes (hellos and their refusals)
 // with other nodes.
-import { isRaftError } from '../../../../dist/errors.js'
+import { isRaftError } from '../../../../dist/base/errors.js'
 import { createStateMachine } from '../../../../dist/index.js'
 import type { TransportLocal } from '../../../../dist/interfaces/transport.js'
 import { HelloRefusal } from '../../../../dist/node/identity/refusal-hint.js'

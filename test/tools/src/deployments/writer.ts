@@ -1,5 +1,5 @@
 // A client that writes throughout a run, each time through a random process, and records the acknowledged writes.
-import { isRaftError, textOf } from '../../../../dist/errors.js'
+import { isRaftError, textOf } from '../../../../dist/base/errors.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Fleet } from './fleet.js'
 import type { Pod } from './pod.js'

@@ -4,7 +4,7 @@
 import type { CoreEvent, CoreView } from '../../../../dist/core/index.js'
 import type { Message } from '../../../../dist/core/messages.js'
 import type { LogIndex, NodeId } from '../../../../dist/core/types.js'
-import { isRaftError, textOf } from '../../../../dist/errors.js'
+import { isRaftError, textOf } from '../../../../dist/base/errors.js'
 import { BackupReader } from '../../../../dist/node/recovery/backup-reader.js'
 import { FULL_SNAPSHOT_KEPT_TIMEOUTS } from '../../../../dist/node/snapshots/full-snapshots.js'
 import { MAX_SNAPSHOT_RETRY_MS } from '../../../../dist/node/snapshots/snapshotter.js'

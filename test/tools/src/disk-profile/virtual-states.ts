@@ -3,7 +3,7 @@
 // simulated operator mistake makes the node refuse to start, the mistake is then undone, to show that the refused start
 // changed nothing.
 import type { NodeId } from '../../../../dist/core/types.js'
-import { RaftError } from '../../../../dist/errors.js'
+import { RaftError } from '../../../../dist/base/errors.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Check } from '../../../../dist/testing/checkers/checks.js'
 import type { Coverage } from '../../../../dist/testing/checkers/coverage.js'

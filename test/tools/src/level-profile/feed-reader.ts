@@ -4,7 +4,7 @@
 import type { LevelChange } from '../../../../dist/abstract-level/index.js'
 import type { LogIndex } from '../../../../dist/core/types.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
-import { hasCode } from '../../../../dist/values.js'
+import { hasCode } from '../../../../dist/base/values.js'
 import type { DatabaseModel } from './database-model.js'
 import type { Keyspace } from './keyspace.js'
 import { brief, entriesIn, isSame, type KeyRange, type Pair } from './level-model.js'

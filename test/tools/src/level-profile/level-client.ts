@@ -2,7 +2,7 @@
 // during later calls, and the check of call order makes two calls concurrently.
 import type { WriteCondition } from '../../../../dist/abstract-level/index.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
-import { hasCode } from '../../../../dist/values.js'
+import { hasCode } from '../../../../dist/base/values.js'
 import type { Keyspace } from './keyspace.js'
 import type { Call } from './level-ledger.js'
 import type { Edit, Entry, KeyRange, OwnCommand, Pair } from './level-model.js'

@@ -4,7 +4,7 @@ import { LevelError, type LevelSource, ReplicatedLevel } from '../../../../dist/
 import { storeOfState } from '../../../../dist/abstract-level/state/level-state.js'
 import type { LevelStore } from '../../../../dist/abstract-level/state/level-store.js'
 import { Maintenance } from '../../../../dist/abstract-level/state/maintenance.js'
-import { isRaftError, textOf } from '../../../../dist/errors.js'
+import { isRaftError, textOf } from '../../../../dist/base/errors.js'
 import type { StateHost } from '../../../../dist/node/layer-access.js'
 import type { AnyRaftNode } from '../../../../dist/node/raft-node.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'

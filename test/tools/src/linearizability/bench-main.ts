@@ -3,7 +3,7 @@
 // Throughput counts only time inside `checkLinearizability`, including the search for minimal windows. Peak memory is
 // the RSS of the whole process, including the histories. Ends with one key=value line on stdout. Exits with 1 on a
 // wrong verdict, excessive memory or (with --strict) throughput below the target, and with 2 on a usage error.
-import { textOf } from '../../../../dist/errors.js'
+import { textOf } from '../../../../dist/base/errors.js'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { UsageError } from '../base/command-line.js'
 import { BENCH_USAGE, parseBenchArguments } from './bench-arguments.js'

@@ -2,7 +2,7 @@
 // state is compared with what the disk knows to be durable. Some simulator runs use this instead of plain entries.
 import { isDeepStrictEqual } from 'node:util'
 import type { LogEntry, LogIndex } from '../../../../dist/core/types.js'
-import { isRaftError } from '../../../../dist/errors.js'
+import { isRaftError } from '../../../../dist/base/errors.js'
 import type { LogPosition, LogStore, LogWrite, RestoredLog } from '../../../../dist/interfaces/log-store.js'
 import { Serial } from '../../../../dist/stores/serial.js'
 import type { MediumDisk, StoreHost } from '../../../../dist/testing/disk/medium.js'

@@ -1,5 +1,5 @@
 // Parses the command line of `npm run modelcheck`, with a one-line error for invalid input.
-import { oneOf } from '../../../../dist/option-checks.js'
+import { oneOf } from '../../../../dist/base/option-checks.js'
 import { parseOptions, UsageError } from '../base/command-line.js'
 import { guardNamed, removedGuardNames } from '../../../../dist/testing/model-checker/removed-guards.js'
 import type { Model } from '../../../../dist/testing/model-checker/model.js'

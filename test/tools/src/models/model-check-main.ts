@@ -1,7 +1,7 @@
 // `npm run modelcheck`: explores each model, prints one result line per model and progress on stderr, and ends with one
 // key=value line on stdout. Exits with 0 if every model was fully explored without a violation, 1 otherwise, and 2 on a
 // usage error.
-import { textOf } from '../../../../dist/errors.js'
+import { textOf } from '../../../../dist/base/errors.js'
 import { UsageError } from '../base/command-line.js'
 import { MODEL_USAGE, parseModelArguments } from './model-arguments.js'
 import { runModels } from './model-runner.js'

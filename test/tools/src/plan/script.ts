@@ -1,6 +1,6 @@
 // Text format for plans, which can be read, saved as a regression test and replayed. A script has `#` comments, the
 // seed, the non-default settings, and then one fault or call per line in time order.
-import { oneLine } from '../../../../dist/values.js'
+import { oneLine } from '../../../../dist/base/values.js'
 import type { Check } from '../../../../dist/testing/checkers/checks.js'
 import { MAX_SEED } from '../../../../dist/testing/base/prng.js'
 import type { Fault } from '../../../../dist/testing/cluster/fault-plan.js'

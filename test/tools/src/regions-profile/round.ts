@@ -3,7 +3,7 @@
 // next one starts on idle links.
 import type { Message } from '../../../../dist/core/messages.js'
 import type { NodeId } from '../../../../dist/core/types.js'
-import { isRaftError, textOf } from '../../../../dist/errors.js'
+import { isRaftError, textOf } from '../../../../dist/base/errors.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { LayerCluster } from '../cluster-profile/recovery.js'
 import { type FarMember, type FarWorld, ROLE } from './far-member.js'

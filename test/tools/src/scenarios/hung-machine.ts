@@ -1,7 +1,7 @@
 // Scenario: one state machine hangs in an otherwise healthy cluster. An affected leader keeps sending heartbeats and
 // committing but never replies to clients, so another node must take over soon (thesis §3.10). A snapshot that never
 // finishes must be abandoned, or the log grows forever.
-import type { RaftError } from '../../../../dist/errors.js'
+import type { RaftError } from '../../../../dist/base/errors.js'
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { Caller } from '../../../../dist/testing/cluster/caller.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'

@@ -1,7 +1,7 @@
 // Runs one seed and reports a library exception or an unhandled rejection as an ordinary violation (H101). Use it only
 // in `npm run sim` processes, which run one seed at a time.
 import { runSeed, type SeedOptions, type SeedResult } from './run-seed.js'
-import { isError } from '../../../../dist/values.js'
+import { isError } from '../../../../dist/base/values.js'
 
 /** Runs the seed and returns its result. Never rejects. */
 export async function runSeedGuarded(seed: bigint, options: SeedOptions = {}): Promise<SeedResult> {

@@ -1,7 +1,7 @@
 // Writes the history files that `npm run sim` and `npm run chaos` produce with `--histories`, and that `npm run judges`
 // reads: one JSON line per operation. The format is in test/tools/porcupine.md.
 import { accessSync, constants, mkdirSync, writeFileSync } from 'node:fs'
-import { textOf } from '../../../../dist/errors.js'
+import { textOf } from '../../../../dist/base/errors.js'
 import { UsageError } from '../base/command-line.js'
 import type { Operation } from '../../../../dist/testing/linearizability/operation.js'
 

@@ -1,7 +1,7 @@
 // A worker thread that runs one seed at a time. A run that hangs or crashes the thread is reported as a violation for
 // its seed, and the next run gets a new thread, so one bad seed can't stop a multi-day search.
 import { Worker } from 'node:worker_threads'
-import { textOf } from '../../../../dist/errors.js'
+import { textOf } from '../../../../dist/base/errors.js'
 import { brokenRun } from './guarded-run.js'
 import type { SeedResult } from './run-seed.js'
 import type { RunKind } from './script-commands.js'

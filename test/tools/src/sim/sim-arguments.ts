@@ -1,5 +1,5 @@
 // Parses the command line of `npm run sim`, with a one-line error for invalid input.
-import { oneOf } from '../../../../dist/option-checks.js'
+import { oneOf } from '../../../../dist/base/option-checks.js'
 import { BUGS, bugNames } from '../bugs/index.js'
 import { parseCount, parseOptions, parseSeed, UsageError } from '../base/command-line.js'
 import { DEFAULT_SHRINK_RUNS } from './script-commands.js'

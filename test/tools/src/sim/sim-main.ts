@@ -2,7 +2,7 @@
 // Exits with 0 on success, 1 on a violation or if a long run missed a required coverage bucket, and 2 on a usage error.
 import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
-import { textOf } from '../../../../dist/errors.js'
+import { textOf } from '../../../../dist/base/errors.js'
 import { runSeedGuarded } from './guarded-run.js'
 import { prepareHistories, writeHistory } from './history-file.js'
 import type { SimulationPlan } from '../plan/plan.js'

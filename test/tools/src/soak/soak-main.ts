@@ -3,7 +3,7 @@
 // violation, 1 if it found one, and 2 if the test can't start.
 import { mkdirSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { textOf } from '../../../../dist/errors.js'
+import { textOf } from '../../../../dist/base/errors.js'
 import { UsageError } from '../base/command-line.js'
 import type { SeedResult } from '../sim/run-seed.js'
 import { runOn } from '../sim/seed-runner.js'

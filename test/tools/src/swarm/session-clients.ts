@@ -1,7 +1,7 @@
 // Simulated clients that write through sessions (§8). Each has one outstanding command and retries it with the same
 // sequence number on any node until it learns the outcome, even across node and client crashes. `SessionChecker`
 // verifies the results.
-import { isRaftError } from '../../../../dist/errors.js'
+import { isRaftError } from '../../../../dist/base/errors.js'
 import type { Proposed } from '../../../../dist/node/options/call-options.js'
 import type { RaftNode } from '../../../../dist/node/raft-node.js'
 import type { Session } from '../../../../dist/node/sessions/session.js'

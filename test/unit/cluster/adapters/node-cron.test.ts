@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Runs } from '../../../../src/cluster/adapters/node-cron-runs.js'
 import { type RunCoordinator, runCoordinator } from '../../../../src/cluster/adapters/node-cron.js'
 import { DEFAULT_LIMITS } from '../../../../src/cluster/state/budgets.js'
-import { RaftError } from '../../../../src/errors.js'
+import { RaftError } from '../../../../src/base/errors.js'
 import { type Process, EngineCluster } from '../engine-cluster.js'
 import { recordWarnings } from '../../../support/process-warnings.js'
 

@@ -1,7 +1,7 @@
 // The order, limits and timeouts of the calls that wait in a burst.
 import { expect, it, vi } from 'vitest'
 import { Pacer, type PaceOptions, weightOfCommand } from '../../../../src/cluster/engine/pacer.js'
-import { RaftError } from '../../../../src/errors.js'
+import { RaftError } from '../../../../src/base/errors.js'
 import { TestClock } from '../../../support/test-cluster.js'
 
 const FULL = 4_096

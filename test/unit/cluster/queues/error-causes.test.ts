@@ -2,7 +2,7 @@
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { failureOf, JobError } from '../../../../src/cluster/queues/job-error.js'
 import { QUEUE_LIMITS } from '../../../../src/cluster/state/queues/limits.js'
-import { RaftError } from '../../../../src/errors.js'
+import { RaftError } from '../../../../src/base/errors.js'
 import { EngineCluster } from '../engine-cluster.js'
 
 const refused = (): Error => Object.assign(new Error('refused'), { code: 'ECONNREFUSED', password: 'hunter2' })

@@ -1,6 +1,6 @@
 // Queues under faults in the process that uses them, in virtual time.
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { RaftError } from '../../../../src/errors.js'
+import { RaftError } from '../../../../src/base/errors.js'
 import { type Process, EngineCluster } from '../engine-cluster.js'
 
 let sim: EngineCluster

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { AddedJob, Queue } from '../../../../src/cluster/index.js'
 import { DEFAULT_LIMITS, type StateLimits } from '../../../../src/cluster/state/budgets.js'
 import { QUEUE_LIMITS, RETENTION_MS } from '../../../../src/cluster/state/queues/limits.js'
-import { RaftError } from '../../../../src/errors.js'
+import { RaftError } from '../../../../src/base/errors.js'
 import { EngineCluster, type Process } from '../engine-cluster.js'
 import { poseAsOlderRelease } from '../older-release.js'
 

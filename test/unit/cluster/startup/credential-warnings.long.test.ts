@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { openCluster } from 'helios-raft/cluster'
 import { expect, it, onTestFinished } from 'vitest'
 import { DAY_MS, issueCertificate, makeAuthority } from '../../../../src/cli/certs/certificates.js'
-import { isAboutCredentials } from '../../../../src/values.js'
+import { isAboutCredentials } from '../../../../src/base/values.js'
 import { freeAddresses } from '../../../support/free-addresses.js'
 import { tempDirectory } from '../../../support/temp-directory.js'
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
-import { RaftError, type RaftErrorCode } from '../../../../src/errors.js'
+import { RaftError, type RaftErrorCode } from '../../../../src/base/errors.js'
 import { OwnAddress } from '../../../../src/node/calls/own-address.js'
 import type { Membership } from '../../../../src/node/calls/membership.js'
 import { PendingCalls } from '../../../../src/node/calls/pending-call.js'

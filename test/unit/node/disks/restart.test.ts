@@ -1,7 +1,7 @@
 // A restart with states on disk: what is replayed, and which mismatches between a state and its log are refused.
 import { combine, memoryStorage, RaftError, recoverCluster } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
-import { builtInReads } from '../../../../src/store-traits.js'
+import { builtInReads } from '../../../../src/base/store-traits.js'
 import { Counter, DiskCluster, DiskCounter, Medium } from './disk-cluster.js'
 
 const COMPACTING = { snapshot: { trailingEntries: 0 } }

@@ -5,7 +5,7 @@ import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { errorOf } from '../../../support/test-cluster.js'
 import { SNAPSHOT_RETRY_MS } from '../../../../src/node/snapshots/snapshotter.js'
-import { builtInReads } from '../../../../src/store-traits.js'
+import { builtInReads } from '../../../../src/base/store-traits.js'
 import { SingleNodeServer } from '../single-node-server.js'
 
 const NEVER = { everyEntries: Number.POSITIVE_INFINITY, everyBytes: Number.POSITIVE_INFINITY }

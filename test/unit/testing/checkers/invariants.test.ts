@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Configuration } from '../../../../src/core/types.js'
-import { RaftError } from '../../../../src/errors.js'
+import { RaftError } from '../../../../src/base/errors.js'
 import { CommittedLog, type ChainedEntry } from '../../../../src/testing/checkers/committed-log.js'
 import { entry, CheckedDisks, logOf } from '../checked-disks.js'
 

@@ -2,7 +2,7 @@
 // settle in time.
 import { describe, expect, it } from 'vitest'
 import type { Configuration } from '../../../../src/core/index.js'
-import { RaftError } from '../../../../src/errors.js'
+import { RaftError } from '../../../../src/base/errors.js'
 import { Coverage } from '../../../../src/testing/checkers/coverage.js'
 import type { ChangeFault } from '../../../../src/testing/cluster/fault-plan.js'
 import { MembershipChanges } from '../../../../src/testing/cluster/membership-changes.js'

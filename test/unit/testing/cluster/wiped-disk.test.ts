@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { encodeHello, type Hello } from '../../../../src/codec/hello.js'
 import type { Configuration } from '../../../../src/core/index.js'
-import { RaftError } from '../../../../src/errors.js'
+import { RaftError } from '../../../../src/base/errors.js'
 import { Coverage } from '../../../../src/testing/checkers/coverage.js'
 import { ProcessGate } from '../../../../src/testing/world/process-gate.js'
 import { runTurns } from '../../../../src/testing/world/timeline.js'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { isRaftError } from '../../../../src/errors.js'
+import { isRaftError } from '../../../../src/base/errors.js'
 import { type FlightRecorder, flightRecorder, replay, type ReplayedStep } from '../../../../src/testing/index.js'
 import { frameOf } from '../../../../src/testing/flight/flight-format.js'
 import { attach, recordSeed, recordSolo, soloStart, WatchedCore } from './recordings.js'

@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest'
-import { isRaftError } from '../../../../src/errors.js'
+import { isRaftError } from '../../../../src/base/errors.js'
 import { runSeed } from '../../../tools/src/sim/run-seed.js'
 import { replay } from '../../../../src/testing/flight/replay.js'
 import type { ReplayedStep } from '../../../../src/testing/flight/replayed-status.js'

@@ -4,7 +4,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { textOf } from '../../../../../dist/errors.js'
+import { textOf } from '../../../../../dist/base/errors.js'
 import { parseCount, parseOptions, parseSeed, UsageError } from '../../../../../test/tools/dist/base/command-line.js'
 import { writeHistory } from '../../../../../test/tools/dist/sim/history-file.js'
 import { buildPorcupine, ourDecision } from './cross-check/both-checkers.js'

@@ -1,7 +1,7 @@
 // Produces the test histories for both checkers: each source history unchanged, then with one operation mutated.
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { textOf } from '../../../../../../dist/errors.js'
+import { textOf } from '../../../../../../dist/base/errors.js'
 import { UsageError } from '../../../../../../test/tools/dist/base/command-line.js'
 import { SimulationRandom } from '../../../../../../dist/testing/base/prng.js'
 import { correctHistory } from '../../../../../../test/tools/dist/linearizability/bench-history.js'

@@ -1,6 +1,6 @@
 // Executes planned faults: picks each victim, injects the fault, heals it after its duration, and keeps counts.
 import { setTimeout as wait } from 'node:timers/promises'
-import { textOf } from '../../../../../../dist/errors.js'
+import { textOf } from '../../../../../../dist/base/errors.js'
 import type { ChaosCluster } from '../cluster/chaos-cluster.js'
 import type { Member } from '../cluster/member.js'
 import type { Pauses } from '../load/pauses.js'

@@ -1,6 +1,6 @@
 // Errors caused by operating conditions. Each has a stable code, an accurate outcome, and a flag that says whether it is safe to retry.
 // Programmer errors inside the core are InvariantViolation instead.
-import type { Member } from './core/types.js'
+import type { Member } from '../core/types.js'
 import { isError, oneLine } from './values.js'
 
 /** A machine-readable code for what went wrong. Codes are stable; messages may change. */
