@@ -130,7 +130,7 @@ export const library = [
       'base/option-checks.ts',
       'codec',
       'node/platform',
-      'node/disks/find-disks.ts',
+      'node/states-on-disk/find-disks.ts',
       'node/replicated/member-parts.ts',
       'node/replicated/part-versions.ts',
     ],

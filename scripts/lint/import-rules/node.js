@@ -12,18 +12,18 @@ export const node = [
   folder('rules', { values: ['core'] }),
   folder('failures', { values: ['core'] }),
   folder('options', { values: ['core', 'codec', 'base/option-checks.ts', 'node/platform'], types: ['interfaces'] }),
-  folder('disks', {
+  folder('states-on-disk', {
     values: ['codec', 'base/option-checks.ts', 'node/platform', 'node/rules', 'node/failures'],
     types: ['core', 'interfaces'],
   }),
   folder('replicated', {
-    values: ['codec', 'node/disks', 'node/platform', 'node/rules'],
+    values: ['codec', 'node/states-on-disk', 'node/platform', 'node/rules'],
     types: ['core', 'interfaces'],
   }),
-  folder('space', { types: ['interfaces', 'node/options'] }),
+  folder('free-space', { types: ['interfaces', 'node/options'] }),
   folder('runtime', {
     values: ['core', 'node/rules'],
-    types: ['interfaces', 'node/options', 'node/replicated', 'node/space'],
+    types: ['interfaces', 'node/options', 'node/replicated', 'node/free-space'],
   }),
   folder('log', {
     values: ['node/platform', 'node/rules', 'node/failures'],
@@ -80,12 +80,12 @@ export const node = [
       'node/log',
       'node/calls',
       'node/peers',
-      'node/disks',
+      'node/states-on-disk',
     ],
-    types: ['interfaces', 'node/runtime', 'node/space'],
+    types: ['interfaces', 'node/runtime', 'node/free-space'],
   }),
-  folder('reserve', {
-    values: ['core', 'codec', 'node/platform', 'node/space'],
+  folder('disk-reserve', {
+    values: ['core', 'codec', 'node/platform', 'node/free-space'],
     types: ['interfaces', 'node/runtime', 'node/log', 'node/calls', 'node/proposals', 'node/snapshots'],
   }),
   folder('recovery', {
@@ -97,7 +97,7 @@ export const node = [
       'node/rules',
       'node/failures',
       'node/options',
-      'node/disks',
+      'node/states-on-disk',
       'node/replicated',
       'node/identity',
       'node/snapshots',
@@ -113,7 +113,7 @@ export const node = [
       'node/identity',
       'node/bootstrap',
       'node/peers',
-      'node/space',
+      'node/free-space',
     ],
     types: ['interfaces', 'node/runtime', 'node/log', 'node/digests', 'node/snapshots', 'node/replicated'],
   }),
@@ -139,14 +139,14 @@ export const node = [
       'node/failures',
       'node/identity',
       'node/reporting',
-      'node/space',
-      'node/reserve',
+      'node/free-space',
+      'node/disk-reserve',
       'node/versions',
     ],
     types: ['interfaces', 'node/recovery', 'node/digests'],
   }),
   folder('diagnosis', {
-    values: [...STATUS_FORMATTING, 'node/failures/advice.ts', 'node/space/space-status.ts'],
+    values: [...STATUS_FORMATTING, 'node/failures/advice.ts', 'node/free-space/space-status.ts'],
     types: ['core', 'node/reporting'],
   }),
   folder('api', {

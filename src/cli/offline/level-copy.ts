@@ -6,7 +6,7 @@ import { LevelState, storeOfState } from '../../abstract-level/state/level-state
 import type { LevelStore } from '../../abstract-level/state/level-store.js'
 import { isRaftError, textOf } from '../../base/errors.js'
 import type { StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
-import { isCorruption } from '../../node/disks/disk-errors.js'
+import { isCorruption } from '../../node/states-on-disk/disk-errors.js'
 import { exhaustionAdvice, retryWhileInUse } from '../../stores/files/exhaustion.js'
 import { copyDatabase, removeScratchCopy, TMPDIR_ADVICE } from '../../stores/level/scratch-copy.js'
 import { CommandError } from '../command.js'

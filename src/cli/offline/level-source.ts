@@ -3,7 +3,7 @@
 import type { LevelStore } from '../../abstract-level/state/level-store.js'
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { isRaftError } from '../../base/errors.js'
-import type { DiskStates } from '../../node/disks/disk-states.js'
+import type { DiskStates } from '../../node/states-on-disk/disk-states.js'
 import { damageText } from '../../node/failures/failures.js'
 import { ignore } from '../../node/platform/promises.js'
 import { lastTimestamp } from '../../node/recovery/stored-log.js'

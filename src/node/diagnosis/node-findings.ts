@@ -3,7 +3,7 @@
 import { bootstrapIdOf } from '../reporting/deprecated.js'
 import { divergenceText } from '../reporting/divergence-text.js'
 import { KEEP_COPIES_ADVICE, SESSION_LIMIT_ADVICE } from '../failures/advice.js'
-import { RETRY_ADVICE, spaceText } from '../space/space-status.js'
+import { RETRY_ADVICE, spaceText } from '../free-space/space-status.js'
 import { type Evidence, hasNoMembers } from './evidence.js'
 import { duration, type CurrentFinding, finding, hasOtherAddress, formatIds, wrongAddress } from './finding.js'
 import { ownSnapshotFinding } from './snapshot-findings.js'

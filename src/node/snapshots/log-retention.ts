@@ -6,7 +6,7 @@ import type { LogIndex } from '../../core/types.js'
 import { MARGIN_SHARE } from '../../interfaces/volume-space.js'
 import { ENTRY_COST_BYTES, type ResolvedSnapshotPolicy, trailingBytesOf } from '../options/snapshot-policy.js'
 import type { NodeRules } from '../rules/node-rules.js'
-import type { DiskSpace } from '../space/disk-space.js'
+import type { DiskSpace } from '../free-space/disk-space.js'
 import { LogCosts } from './log-costs.js'
 
 const MIB = 1024 * 1024

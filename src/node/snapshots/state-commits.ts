@@ -7,7 +7,7 @@
 import { termAt } from '../../core/log-trail.js'
 import type { LogIndex } from '../../core/types.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
-import type { DiskStates } from '../disks/disk-states.js'
+import type { DiskStates } from '../states-on-disk/disk-states.js'
 import type { NodeLog } from '../log/node-log.js'
 import { ENTRY_COST_BYTES } from '../options/snapshot-policy.js'
 import { MAX_RESULT_BYTES_IN_RECEIPTS } from '../rules/disk-rules.js'

@@ -10,7 +10,7 @@ import type {
   SnapshotMeta,
   StateMachine,
 } from '../../interfaces/state-machine.js'
-import { diskOfParts, type NamedDiskStates } from '../../node/disks/find-disks.js'
+import { diskOfParts, type NamedDiskStates } from '../../node/states-on-disk/find-disks.js'
 import { isThenable } from '../../node/platform/promises.js'
 import { partVersionsOf } from '../../node/replicated/part-versions.js'
 import { print } from '../states/difference.js'

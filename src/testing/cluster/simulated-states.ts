@@ -2,7 +2,7 @@
 // of its disk: a crash loses what wasn't committed, and a wipe or a rollback affects the states together with the log.
 import type { RaftError } from '../../base/errors.js'
 import type { StateDisk } from '../../interfaces/state-disk.js'
-import type { NamedDiskStates } from '../../node/disks/find-disks.js'
+import type { NamedDiskStates } from '../../node/states-on-disk/find-disks.js'
 import type { Coverage } from '../checkers/coverage.js'
 import { RedirectedDisk } from '../disk/redirected-disk.js'
 import type { Files } from '../disk/state-folder.js'

@@ -3,7 +3,7 @@
 // state would pass.
 import { isRaftError, textOf } from '../../base/errors.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
-import { findDisks } from '../../node/disks/find-disks.js'
+import { findDisks } from '../../node/states-on-disk/find-disks.js'
 import type { SnapshotPolicy } from '../../node/options/snapshot-policy.js'
 import { findFault, findMutatedResult, type MachineUnderTest, messageOf } from '../states/find-fault.js'
 import { isLevelState } from '../states/level-state-watch.js'

@@ -27,7 +27,8 @@ const ALIVE_MS = 4_000
  * @param {string} release - the folder of a built release
  */
 export function hasStatesOnDisk(release) {
-  return existsSync(join(release, 'dist/node/disks'))
+  // Earlier releases call the folder `disks`.
+  return ['states-on-disk', 'disks'].some((folder) => existsSync(join(release, 'dist/node', folder)))
 }
 
 /**

@@ -8,7 +8,7 @@ import {
   DISK_RULES,
   MAX_REPLAYABLE_ENTRIES,
 } from '../../../../src/node/rules/disk-rules.js'
-import type { NodeOpenContext } from '../../../../src/node/disks/open-context.js'
+import type { NodeOpenContext } from '../../../../src/node/states-on-disk/open-context.js'
 import { committedIndex, DiskCluster, gate } from './disk-cluster.js'
 
 describe('commits of states on disk', () => {

@@ -3,7 +3,7 @@
 import { buffer } from 'node:stream/consumers'
 import { crc32 } from 'node:zlib'
 import { expect, it } from 'vitest'
-import { decodeReceipt, encodeReceipt } from '../../../../src/node/disks/receipt.js'
+import { decodeReceipt, encodeReceipt } from '../../../../src/node/states-on-disk/receipt.js'
 import { DiskCluster, DiskCounter, Medium } from './disk-cluster.js'
 
 const RECEIPT = { after: 3, index: 5, term: 2, storeId: 'id', name: 'x' }

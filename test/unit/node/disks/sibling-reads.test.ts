@@ -1,6 +1,6 @@
 // The record of what other parts read from a state on disk.
 import { describe, expect, it } from 'vitest'
-import { SiblingReads } from '../../../../src/node/disks/sibling-reads.js'
+import { SiblingReads } from '../../../../src/node/states-on-disk/sibling-reads.js'
 
 describe('SiblingReads', () => {
   it('reads of one key by several commands of one entry are recalled separately', () => {

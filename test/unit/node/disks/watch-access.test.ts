@@ -1,6 +1,6 @@
 // A part that uses another part with a custom `disk` is reported, because the node can't record what it reads.
 import { describe, expect, it } from 'vitest'
-import { watchAccess } from '../../../../src/node/disks/watch-access.js'
+import { watchAccess } from '../../../../src/node/states-on-disk/watch-access.js'
 import { DiskCluster, gate } from './disk-cluster.js'
 
 describe('a part with a custom disk', () => {

@@ -15,8 +15,8 @@ import type { ProposalMeter } from '../proposals/proposal-meter.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Snapshots } from '../snapshots/snapshots.js'
 import { type Protocols, SpaceReports, STORED_COPIES } from './space-reports.js'
-import { spaceAdvice } from '../space/space-advice.js'
-import { type DiskSpaceStatus, mebibytes, RETRY_ADVICE, spaceText } from '../space/space-status.js'
+import { spaceAdvice } from '../free-space/space-advice.js'
+import { type DiskSpaceStatus, mebibytes, RETRY_ADVICE, spaceText } from '../free-space/space-status.js'
 
 /** The share of the reserve that one call may use, so that large and small calls are refused at the same point. */
 const CALL_SHARE = 1 / 8

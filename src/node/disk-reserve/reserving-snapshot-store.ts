@@ -7,9 +7,9 @@ import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { SMALL_COPY_SHARE, SNAPSHOT_FLOOR_SHARE } from '../../interfaces/disk-thresholds.js'
 import { MARGIN_SHARE, type VolumeSpace } from '../../interfaces/volume-space.js'
 import { ignore } from '../platform/promises.js'
-import { type DiskSpace, isPlausible, orNull } from '../space/disk-space.js'
-import { enlargementAdvice } from '../space/space-advice.js'
-import { mebibytes } from '../space/space-status.js'
+import { type DiskSpace, isPlausible, orNull } from '../free-space/disk-space.js'
+import { enlargementAdvice } from '../free-space/space-advice.js'
+import { mebibytes } from '../free-space/space-status.js'
 
 /** The space is checked again after this share of the reserve has been written. */
 const CHECK_SHARE = 1 / 32
