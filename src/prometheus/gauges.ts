@@ -1,5 +1,5 @@
 // The gauges of helios-raft/prometheus. Each reads one number from a status; docs/how-to/watch-a-cluster.md lists them.
-import { isCompared } from '../node/platform/machine-tree.js'
+import { isCompared } from '../node/application/machine-tree.js'
 import type { PeerStatus } from '../node/reporting/peer-status.js'
 import type { RaftStatus } from '../node/reporting/status.js'
 import { faultToleranceOf } from '../node/reporting/deprecated.js'

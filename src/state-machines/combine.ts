@@ -1,7 +1,7 @@
 // `combine` builds one state machine from several named ones, because a node has only one. It routes commands to the parts, and joins the
 // parts where needed: in snapshots, in digests and in the overall version.
 import { writeLine } from '../node/platform/console-logger.js'
-import { ORIGIN, type Origin } from '../node/platform/machine-tree.js'
+import { ORIGIN, type Origin } from '../node/application/machine-tree.js'
 import { checkGivenKeys, checkMethods, oneOf, refuse, show } from '../base/option-checks.js'
 import { CombinedStateMachine } from './combined-state-machine.js'
 import type { Combined, CombineOptions, StateMachineParts } from './part-types.js'

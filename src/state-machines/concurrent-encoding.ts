@@ -1,7 +1,7 @@
 // Encodes a state as it was at one moment, while commands continue to change it (H52). Everything outside the large
 // Maps is saved at that moment, and a record in a large Map when it is first handed out. So whatever `apply` can reach
 // is either saved or a guarded Map. Where that can't be kept up, the encoding finishes first.
-import type { Steps } from '../node/platform/steps.js'
+import type { Steps } from '../node/application/steps.js'
 import { isBytes } from '../base/values.js'
 import { guardMap } from './map-guard.js'
 import { encodeTable, type Row, rowOf } from './state-table.js'

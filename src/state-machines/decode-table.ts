@@ -1,6 +1,6 @@
 // Rebuilds the state of `createStateMachine` from its encoded table, in steps. The table is never decoded as a whole,
 // which would block the event loop, and take more memory than the state.
-import type { Steps } from '../node/platform/steps.js'
+import type { Steps } from '../node/application/steps.js'
 import type { MsgpackReader } from './msgpack-reader.js'
 import { fill, isBinary, type Kind, KINDS, TAGS } from './state-table.js'
 

@@ -7,7 +7,7 @@ import type { ApplyContext } from '../interfaces/state-machine.js'
 import type { DiskState } from '../node/states-on-disk/disk-state.js'
 import { findDisks, type NamedDiskStates } from '../node/states-on-disk/find-disks.js'
 import { isThenable } from '../node/platform/promises.js'
-import { beforeProposeOf } from '../node/platform/before-propose.js'
+import { beforeProposeOf } from '../node/application/before-propose.js'
 
 /** The version of a state machine that declares none. */
 const FIRST_VERSION = 1

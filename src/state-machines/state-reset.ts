@@ -1,8 +1,8 @@
 // Brings the state of `createStateMachine` back to an earlier moment. Unlike a restore, it refills the same objects, so
 // references that the application took before its first start stay valid. Only a large state is held encoded,
 // and gets new objects.
-import type { Reset } from '../node/platform/machine-tree.js'
-import { finish } from '../node/platform/steps.js'
+import type { Reset } from '../node/application/machine-tree.js'
+import { finish } from '../node/application/steps.js'
 import { isBytes, isDate, isMap, isSet, joined } from '../base/values.js'
 import { decodeTable } from './decode-table.js'
 import { MsgpackReader } from './msgpack-reader.js'

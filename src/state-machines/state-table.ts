@@ -3,7 +3,7 @@
 // at the next change to a shared object.
 import { isWellFormed } from '../codec/plain-value.js'
 import { isRaftError } from '../base/errors.js'
-import type { Steps } from '../node/platform/steps.js'
+import type { Steps } from '../node/application/steps.js'
 import { refuse } from '../base/option-checks.js'
 import { isBytes, isDate, isMap, isPlainObject, isSet, withArticle, unguardedMethodsOf } from '../base/values.js'
 import { isGuard } from './map-guard.js'

@@ -3,7 +3,7 @@
 import type { SnapshotContext, SnapshotData } from '../interfaces/state-machine.js'
 import { unwatchAbort, watchAbort } from '../node/platform/abort-watch.js'
 import { ignore, isThenable } from '../node/platform/promises.js'
-import { snapshotChunks } from '../node/platform/snapshot-chunks.js'
+import { snapshotChunks } from '../node/application/snapshot-chunks.js'
 import { kindOf } from '../base/values.js'
 import type { Part } from './part.js'
 import { encodeBlocks, encodeTable } from './sections.js'

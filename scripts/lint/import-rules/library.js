@@ -3,8 +3,8 @@ import { BROWSER_SAFE, NODE_ONLY } from './builtins.js'
 
 /** What every folder but the core may use. */
 export const GROUND = [
-  'interfaces/disk-thresholds.ts',
-  'interfaces/volume-space.ts',
+  'base/disk-thresholds.ts',
+  'base/volume-shares.ts',
   'base/errors.ts',
   'base/values.ts',
   'base/timers.ts',
@@ -30,6 +30,14 @@ export const STATUS_FORMATTING = [
 export const library = [
   { zone: 'core', values: [], types: [], packages: [], builtins: BROWSER_SAFE },
   { zone: 'interfaces', values: [], types: ['core'], packages: [], builtins: BROWSER_SAFE },
+  { zone: 'base/volume-shares.ts', values: [], types: ['interfaces'], packages: [], builtins: BROWSER_SAFE },
+  {
+    zone: 'base/disk-thresholds.ts',
+    values: ['base/volume-shares.ts'],
+    types: ['interfaces'],
+    packages: [],
+    builtins: BROWSER_SAFE,
+  },
   { zone: 'base/values.ts', values: [], types: [], packages: [], builtins: BROWSER_SAFE },
   { zone: 'base/buffers.ts', values: [], types: [], packages: [], builtins: BROWSER_SAFE },
   { zone: 'base/store-traits.ts', values: ['base/process-wide.ts'], types: [], packages: [], builtins: BROWSER_SAFE },
@@ -116,7 +124,7 @@ export const library = [
       ...GROUND,
       'base/option-checks.ts',
       'node/runtime/internals.ts',
-      'node/platform/machine-tree.ts',
+      'node/application/machine-tree.ts',
       ...STATUS_FORMATTING,
     ],
     types: ['core', 'interfaces', 'node'],
@@ -130,6 +138,7 @@ export const library = [
       'base/option-checks.ts',
       'codec',
       'node/platform',
+      'node/application',
       'node/states-on-disk/find-disks.ts',
       'node/replicated/member-parts.ts',
       'node/replicated/part-versions.ts',
@@ -213,6 +222,7 @@ export const library = [
       'base/option-checks.ts',
       'codec',
       'node/platform',
+      'node/application',
       'stores/files',
       'stores/level',
       'node/layer-access.ts',
@@ -221,7 +231,6 @@ export const library = [
       'state-machines/due-ticker.ts',
       'state-machines/log-clock.ts',
       'stores/serial.ts',
-      'interfaces/volume-space.ts',
     ],
     types: ['core', 'interfaces', 'node'],
     packages: ['level', 'abstract-level'],

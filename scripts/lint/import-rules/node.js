@@ -9,15 +9,19 @@ function folder(name, { values = [], types = [], packages = [] }) {
 
 export const node = [
   folder('platform', { types: ['interfaces'], packages: ['eventemitter3'] }),
+  folder('application', { types: ['interfaces'] }),
   folder('rules', { values: ['core'] }),
   folder('failures', { values: ['core'] }),
-  folder('options', { values: ['core', 'codec', 'base/option-checks.ts', 'node/platform'], types: ['interfaces'] }),
+  folder('options', {
+    values: ['core', 'codec', 'base/option-checks.ts', 'node/platform', 'node/application'],
+    types: ['interfaces'],
+  }),
   folder('states-on-disk', {
-    values: ['codec', 'base/option-checks.ts', 'node/platform', 'node/rules', 'node/failures'],
+    values: ['codec', 'base/option-checks.ts', 'node/platform', 'node/application', 'node/rules', 'node/failures'],
     types: ['core', 'interfaces'],
   }),
   folder('replicated', {
-    values: ['codec', 'node/states-on-disk', 'node/platform', 'node/rules'],
+    values: ['codec', 'node/states-on-disk', 'node/platform', 'node/application', 'node/rules'],
     types: ['core', 'interfaces'],
   }),
   folder('free-space', { types: ['interfaces', 'node/options'] }),
@@ -30,7 +34,7 @@ export const node = [
     types: ['core', 'interfaces', 'node/options', 'node/runtime'],
   }),
   folder('digests', {
-    values: ['codec', 'node/platform', 'node/failures'],
+    values: ['codec', 'node/platform', 'node/application', 'node/failures'],
     types: ['core', 'node/options', 'node/runtime'],
   }),
   folder('calls', {
@@ -38,7 +42,16 @@ export const node = [
     types: ['interfaces', 'node/options', 'node/runtime'],
   }),
   folder('proposals', {
-    values: ['core', 'codec', 'node/platform', 'node/rules', 'node/runtime', 'node/calls', 'node/replicated'],
+    values: [
+      'core',
+      'codec',
+      'node/platform',
+      'node/application',
+      'node/rules',
+      'node/runtime',
+      'node/calls',
+      'node/replicated',
+    ],
     types: ['interfaces', 'node/options', 'node/log', 'node/peers'],
   }),
   folder('identity', {
@@ -74,6 +87,7 @@ export const node = [
       'core',
       'codec',
       'node/platform',
+      'node/application',
       'node/rules',
       'node/failures',
       'node/options',
@@ -85,7 +99,7 @@ export const node = [
     types: ['interfaces', 'node/runtime', 'node/free-space'],
   }),
   folder('disk-reserve', {
-    values: ['core', 'codec', 'node/platform', 'node/free-space'],
+    values: ['core', 'codec', 'node/platform', 'node/application', 'node/free-space'],
     types: ['interfaces', 'node/runtime', 'node/log', 'node/calls', 'node/proposals', 'node/snapshots'],
   }),
   folder('recovery', {

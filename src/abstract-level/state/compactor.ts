@@ -2,7 +2,7 @@
 // application asks for. A range is compacted in pieces, one at a time in the whole process, so that compactions occupy
 // at most one thread of libuv's pool and `close` waits for at most one piece. Writes wait only until a piece has begun.
 import { textOf } from '../../base/errors.js'
-import { MARGIN_SHARE } from '../../interfaces/volume-space.js'
+import { MARGIN_SHARE } from '../../base/volume-shares.js'
 import type { ProgressLog } from '../../node/states-on-disk/open-context.js'
 import { ignore } from '../../node/platform/promises.js'
 import { Serial } from '../../stores/serial.js'

@@ -3,7 +3,7 @@
 import { readdir } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Level } from 'level'
-import { defaultReserveBytes } from '../../interfaces/volume-space.js'
+import { defaultReserveBytes } from '../../base/volume-shares.js'
 import type { ReserveOptions } from '../../node/states-on-disk/open-context.js'
 import { volumeSpaceOf } from '../../stores/files/space.js'
 import { journalsAmong } from '../../stores/level/file-names.js'

@@ -20,7 +20,7 @@ import {
 } from './divergence.js'
 import { divergedError } from '../failures/failures.js'
 import { reportMistake } from '../platform/fallback-logger.js'
-import { isCompared, ORIGIN } from '../platform/machine-tree.js'
+import { isCompared, ORIGIN } from '../application/machine-tree.js'
 import type { ProtocolRuntime } from '../runtime/runtime.js'
 import { DIGEST_SCOPE, type Hashes, StateHashes } from './state-hashes.js'
 import { WindowComparison } from './window-comparison.js'

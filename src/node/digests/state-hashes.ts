@@ -2,7 +2,7 @@
 // comparison. A hash is sent under a key that is derived from its field's name, so members compare only the fields that
 // both have hashed. Of a `Map`, `Set` or array that is too large, the leader asks for one window at a time.
 import { isMap, isSet } from '../../base/values.js'
-import { ORIGIN, type Subtree } from '../platform/machine-tree.js'
+import { ORIGIN, type Subtree } from '../application/machine-tree.js'
 import { fieldOf, hashOfText, StructuralHash } from './structural-hash.js'
 import { type CollectionField, type HashWindow, idOfWindow, isCollection, WindowHasher } from './window-hash.js'
 

@@ -6,7 +6,7 @@ import type { SpaceReport } from '../../core/messages.js'
 import { heardAt, isResponsive } from '../../core/progress.js'
 import type { NodeId, Term } from '../../core/types.js'
 import { EXPIRY_TIMEOUTS } from '../../core/voter-confirmation.js'
-import { MARGIN_SHARE } from '../../interfaces/volume-space.js'
+import { MARGIN_SHARE } from '../../base/volume-shares.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** An added byte is stored twice: in the log, and in a state on disk or a snapshot. */

@@ -10,8 +10,9 @@ import {
   lowestReserveBytes,
   SMALL_COPY_SHARE,
   stateCompactionBytes,
-} from '../../interfaces/disk-thresholds.js'
-import { defaultReserveBytes, FLOOR_SHARE, MARGIN_SHARE, type VolumeSpace } from '../../interfaces/volume-space.js'
+} from '../../base/disk-thresholds.js'
+import { defaultReserveBytes, FLOOR_SHARE, MARGIN_SHARE } from '../../base/volume-shares.js'
+import type { VolumeSpace } from '../../interfaces/volume-space.js'
 import type { Settings } from '../options/settings.js'
 
 const MIB = 1024 * 1024

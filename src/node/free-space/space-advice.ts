@@ -1,6 +1,6 @@
 // Words the way out of a shortage of disk space. It lists only remedies that work, and names the option without the
 // call that sets it, so that a server can substitute its own setting.
-import { FLOOR_SHARE, MARGIN_SHARE } from '../../interfaces/volume-space.js'
+import { FLOOR_SHARE, MARGIN_SHARE } from '../../base/volume-shares.js'
 import type { DiskSpace } from './disk-space.js'
 import { mebibytes } from './space-status.js'
 

@@ -5,7 +5,7 @@
 import { fromApplication } from '../../base/caller-stack.js'
 import { inCurrentContext } from '../../base/async-context.js'
 import { isRaftError } from '../../base/errors.js'
-import { type Attempt, attempt, HookMemo, resultOf } from '../platform/hook-memo.js'
+import { type Attempt, attempt, HookMemo, resultOf } from '../application/hook-memo.js'
 import type { ReplicatedState } from '../replicated/replicated-state.js'
 import type { Proposal } from './proposal-call.js'
 

@@ -1,7 +1,7 @@
 // Keeps a state machine that an earlier node has used from getting the log twice unnoticed. It is reset where that is
 // certain to be right. Any other reuse only causes a warning, because a program with idempotent commands works.
 import { processWide } from '../../base/process-wide.js'
-import { ORIGIN, type Reset, type Subtree, subtreesOf, warnerOf } from '../platform/machine-tree.js'
+import { ORIGIN, type Reset, type Subtree, subtreesOf, warnerOf } from '../application/machine-tree.js'
 
 /** What the nodes of this process have done with one object. */
 interface Usage {

@@ -1,7 +1,7 @@
 // What a node lends to the states with `concurrentSnapshots`: turns of the event loop, its stop, and its logger.
 import { RaftError } from '../../base/errors.js'
 import type { Clock } from '../../interfaces/clock.js'
-import type { StepHost } from '../platform/steps.js'
+import type { StepHost } from '../application/steps.js'
 import { nextTurnOfEitherClock } from '../platform/system-clock.js'
 
 export class NodeStepHost implements StepHost {

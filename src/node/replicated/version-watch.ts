@@ -1,6 +1,6 @@
 // Notices a state machine that keeps data of its own in `version`. The node still follows the changed value, because
 // a log that it has already affected could not be replayed otherwise.
-import { type Subtree, subtreesOf } from '../platform/machine-tree.js'
+import { type Subtree, subtreesOf } from '../application/machine-tree.js'
 
 /** Returns a check that warns, once for each part, if its `version` is no longer what it is now. */
 export function watchVersions(tree: Subtree, warn: (message: string) => void): () => void {

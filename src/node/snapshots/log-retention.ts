@@ -3,7 +3,7 @@
 // kept when disk space is short. This file counts the bytes as they are applied; the core decides which entries
 // the peers need.
 import type { LogIndex } from '../../core/types.js'
-import { MARGIN_SHARE } from '../../interfaces/volume-space.js'
+import { MARGIN_SHARE } from '../../base/volume-shares.js'
 import { ENTRY_COST_BYTES, type ResolvedSnapshotPolicy, trailingBytesOf } from '../options/snapshot-policy.js'
 import type { NodeRules } from '../rules/node-rules.js'
 import type { DiskSpace } from '../free-space/disk-space.js'

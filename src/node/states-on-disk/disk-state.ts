@@ -14,7 +14,7 @@ import type {
 } from '../../interfaces/state-machine.js'
 import { isBytes, kindOf } from '../../base/values.js'
 import { isThenable } from '../platform/promises.js'
-import { snapshotChunks } from '../platform/snapshot-chunks.js'
+import { snapshotChunks } from '../application/snapshot-chunks.js'
 import type { DiskRules } from '../rules/disk-rules.js'
 import { commitError, damagedError, isCorruption, notOpenError, openError, StateCorruption } from './disk-errors.js'
 import type { KeyReader, NodeOpenContext, ProgressLog } from './open-context.js'
@@ -22,7 +22,7 @@ import type { OwnCommands } from './own-commands.js'
 import { decodeReceipt, encodeReceipt, type KeptResult, type Receipt } from './receipt.js'
 import { SiblingReads } from './sibling-reads.js'
 import { watchAccess } from './watch-access.js'
-import { callAddsData, callBeforePropose } from '../platform/reserved-names.js'
+import { callAddsData, callBeforePropose } from '../application/reserved-names.js'
 
 type Machine = StateMachine<unknown, unknown, SnapshotData>
 type Chunks = AsyncIterable<Uint8Array>

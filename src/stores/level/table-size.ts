@@ -1,11 +1,7 @@
 // Sizes LevelDB's tables and write buffers for their volume. A compaction writes its output before deleting its input,
 // and LevelDB can't recover from a full disk, so a small volume needs small compactions.
-import {
-  COMPACTION_VOLUME_SHARE,
-  defaultReserveBytes,
-  TABLES_PER_COMPACTION,
-  type VolumeSpace,
-} from '../../interfaces/volume-space.js'
+import { COMPACTION_VOLUME_SHARE, defaultReserveBytes, TABLES_PER_COMPACTION } from '../../base/volume-shares.js'
+import type { VolumeSpace } from '../../interfaces/volume-space.js'
 
 /** LevelDB allows no smaller tables. */
 const MIN_TABLE_BYTES = 1024 * 1024

@@ -3,8 +3,9 @@
 // fills. Doesn't interpret the content of batches.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
-import { compactionHeadroomBytes, SEGMENT_SHARE } from '../../interfaces/disk-thresholds.js'
-import { defaultReserveBytes, type VolumeSpace } from '../../interfaces/volume-space.js'
+import { compactionHeadroomBytes, SEGMENT_SHARE } from '../../base/disk-thresholds.js'
+import { defaultReserveBytes } from '../../base/volume-shares.js'
+import type { VolumeSpace } from '../../interfaces/volume-space.js'
 import { hasCode } from '../../base/values.js'
 import { isExhaustion } from '../files/exhaustion.js'
 import { BATCH_HEADER_BYTES, BatchEncoder, type Draft, draftOf, stampBatch } from './batch.js'

@@ -17,8 +17,8 @@ import { print } from '../states/difference.js'
 import { isVerdict, VERDICT_WARNING } from '../states/likely-mistakes.js'
 import type { Invariants } from './invariants.js'
 import type { ProcessGate } from '../world/process-gate.js'
-import { snapshotChunks } from '../../node/platform/snapshot-chunks.js'
-import { callAddsData, callBeforePropose } from '../../node/platform/reserved-names.js'
+import { snapshotChunks } from '../../node/application/snapshot-chunks.js'
+import { callAddsData, callBeforePropose } from '../../node/application/reserved-names.js'
 
 interface CheckedStateMachineOptions<Command, Result> {
   readonly id: NodeId

@@ -5,8 +5,8 @@ import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { textOf } from '../../base/errors.js'
 import { isBytes, kindOf } from '../../base/values.js'
 import { ignore } from '../../node/platform/promises.js'
-import { snapshotChunks } from '../../node/platform/snapshot-chunks.js'
-import { stepHosts } from '../../node/platform/steps.js'
+import { snapshotChunks } from '../../node/application/snapshot-chunks.js'
+import { stepHosts } from '../../node/application/steps.js'
 import { ownStateOf, textOfState } from './own-state.js'
 
 /** A command from the log, with the context in which it is applied. */

@@ -2,7 +2,7 @@
 // with every Map guarded however small, because a test's state is far smaller than one that would tear in production.
 import { isDeepStrictEqual } from 'node:util'
 import { ignore } from '../../node/platform/promises.js'
-import { finish } from '../../node/platform/steps.js'
+import { finish } from '../../node/application/steps.js'
 import { ConcurrentEncoding } from '../../state-machines/concurrent-encoding.js'
 import { encodeTable } from '../../state-machines/state-table.js'
 import { joined } from '../../base/values.js'

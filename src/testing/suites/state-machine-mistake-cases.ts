@@ -1,7 +1,7 @@
 // Cases of testStateMachine for ordinary JavaScript mistakes. They only warn, because every node makes such a mistake
 // alike, or because correct code can show the same signs.
 import { isDeepStrictEqual } from 'node:util'
-import { ORIGIN } from '../../node/platform/machine-tree.js'
+import { ORIGIN } from '../../node/application/machine-tree.js'
 import { isMap } from '../../base/values.js'
 import { type Pair, print, Printed } from '../states/difference.js'
 import { findLikelyMistakes } from '../states/likely-mistakes.js'

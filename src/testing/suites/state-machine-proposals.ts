@@ -11,7 +11,7 @@ import { isVerdict, VERDICT_WARNING } from '../states/likely-mistakes.js'
 import { nameOfPart } from '../states/parts.js'
 import { warnOnce } from '../states/warn-once.js'
 import type { Machine } from './state-machine-instances.js'
-import { callAddsData, callBeforePropose, checkAddsData } from '../../node/platform/reserved-names.js'
+import { callAddsData, callBeforePropose, checkAddsData } from '../../node/application/reserved-names.js'
 
 /** A warning is emitted if `beforePropose` accepts less than this share of the commands. */
 const MIN_ACCEPTED_RATIO = 0.1

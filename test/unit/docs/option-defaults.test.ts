@@ -1,6 +1,6 @@
 // Checks that the options reference lists every setting with its default.
 import { expect, it } from 'vitest'
-import { defaultReserveBytes } from '../../../src/interfaces/volume-space.js'
+import { defaultReserveBytes } from '../../../src/base/volume-shares.js'
 import { DEFAULT_LIMITS } from '../../../src/node/options/limits.js'
 import { DEFAULT_SETTINGS, DEFAULT_TIMINGS, settingsOf } from '../../../src/node/options/settings.js'
 import { SNAPSHOT_DEFAULTS } from '../../../src/node/options/snapshot-policy.js'

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { createStateMachine, jsonCodec, msgpackCodec, type SnapshotMeta } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { readAll, snapshotChunks } from '../../../src/node/platform/snapshot-chunks.js'
+import { readAll, snapshotChunks } from '../../../src/node/application/snapshot-chunks.js'
 
 const context = { index: 1, term: 1, signal: new AbortController().signal }
 

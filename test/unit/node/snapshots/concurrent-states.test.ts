@@ -13,7 +13,7 @@ import {
 import { ManualClock } from 'helios-raft/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { StateHashes } from '../../../../src/node/digests/state-hashes.js'
-import { chunksOf, readAll } from '../../../../src/node/platform/snapshot-chunks.js'
+import { chunksOf, readAll } from '../../../../src/node/application/snapshot-chunks.js'
 import { ComparedCluster, IDS, PLACEMENTS } from '../../../support/compared-cluster.js'
 import { FILL, RECORD_COUNT, type RecordMachine, recordMachine } from '../../../support/record-state.js'
 import { TestClock } from '../../../support/test-cluster.js'

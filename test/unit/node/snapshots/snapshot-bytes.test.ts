@@ -5,7 +5,7 @@ import { combine, createStateMachine, memoryStorage, RaftNode, restoreBackup } f
 import type { RaftStorage, StateDisk } from 'helios-raft'
 import type { AnyStateMachine } from 'helios-raft/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { SNAPSHOT_CHUNK_BYTES, snapshotChunks } from '../../../../src/node/platform/snapshot-chunks.js'
+import { SNAPSHOT_CHUNK_BYTES, snapshotChunks } from '../../../../src/node/application/snapshot-chunks.js'
 import { TestClock, TestNetwork } from '../../../support/test-cluster.js'
 
 const member = { id: 'a', address: 'a:1' }

@@ -6,8 +6,8 @@ import {
   FLOOR_SHARE,
   MARGIN_SHARE,
   TABLES_PER_COMPACTION,
-  type VolumeSpace,
-} from './volume-space.js'
+} from './volume-shares.js'
+import type { VolumeSpace } from '../interfaces/volume-space.js'
 
 /** What a node keeps in LevelDB. */
 export interface LevelUse {
