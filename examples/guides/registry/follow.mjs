@@ -1,7 +1,6 @@
 // The client's side of a watch. Whenever a connection ends or falls silent, it resumes on the next node.
 import { once } from 'node:events'
 import { get } from 'node:http'
-import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 const SILENCE_MS = 5_000
@@ -15,11 +14,17 @@ export async function* follow(urls, { signal, onError = console.warn } = {}) {
     request.on('error', () => {}) // the `await`s below throw as well
     try {
       const [response] = await once(request, 'response')
-      for await (const line of createInterface({ input: response })) {
-        if (line === '') continue
-        const event = JSON.parse(line)
-        cursor = event.cursor
-        yield event
+      // Not readline, which also ends a line at U+2028, and JSON may hold that.
+      let rest = ''
+      for await (const chunk of response.setEncoding('utf8')) {
+        const lines = (rest + chunk).split('\n')
+        rest = lines.pop()
+        for (const line of lines.filter(Boolean)) {
+          signal?.throwIfAborted()
+          const event = JSON.parse(line)
+          cursor = event.cursor
+          yield event
+        }
       }
     } catch (error) {
       if (!signal?.aborted) onError(error)

@@ -119,6 +119,14 @@ describe("openCluster's features after an outage", { tags: 'slow' }, () => {
     expect(await app.settled(observe())).toEqual([false, false, false, 0, 2])
   })
 
+  it('an ephemeral key of a process that kept running survives an outage', async () => {
+    const app = await Application.start()
+    await app.settled(app.of('a').map('keys').set('key', 1, { ephemeral: true }))
+    await outage(app)
+    await app.run(2 * ALIVE_MS)
+    expect(app.of('a').map('keys').has('key')).toBe(true)
+  })
+
   it('the tasks of a lock, a role and a job are aborted in an outage, and the role and job start again', async () => {
     const app = await Application.start()
     const cluster = app.of('a')

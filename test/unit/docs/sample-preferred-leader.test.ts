@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { createStateMachine } from 'helios-raft'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { samplesOf } from '../../integration/docs/samples.js'
 import { GuideCluster, IDS } from './guide-cluster.js'
 
@@ -38,6 +38,15 @@ describe('the recipe for a preferred leader', { tags: 'slow' }, () => {
     await cluster.clock.run(11_000)
     await cluster.settled(cluster.of('c').node.transferLeadership('a'))
     expect([await leaderAfter(cluster, 39), await leaderAfter(cluster, 2)]).toEqual(['a', 'c'])
+  })
+
+  it('a preferred node that has led for over ten minutes waits only ten seconds again', async () => {
+    const cluster = await start()
+    await cluster.clock.run(11_000)
+    const later = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 601_000)
+    onTestFinished(() => later.mockRestore())
+    await cluster.settled(cluster.of('c').node.transferLeadership('a'))
+    expect(await leaderAfter(cluster, 11)).toBe('c')
   })
 
   it('a preferred node whose link keeps failing takes over only once the link is stable', async () => {
