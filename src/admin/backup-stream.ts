@@ -2,32 +2,41 @@
 import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import { RaftError } from '../base/errors.js'
+import { monotonicNow } from '../base/timers.js'
 import type { Call } from './routes.js'
 
 /** Interval between two checks of the snapshot's progress. */
 const POLL_MS = 250
+/**
+ * How many timeouts a full socket is waited for. It drains only after megabytes have left the buffers on the way, so a
+ * slow reader looks stalled long before it is.
+ */
+const DRAIN_TIMEOUTS = 10
 
 /** Allows one backup at a time, because each keeps a snapshot on the node's disk. */
 export class BackupStream {
   #isRunning = false
 
   /** Resolves when the last chunk is written. The caller ends the response. @throws RaftError */
-  async send({ node, options: { signal }, onProgress }: Call, response: ServerResponse): Promise<void> {
+  async send({ node, options: { signal, timeoutMs }, onProgress }: Call, response: ServerResponse): Promise<void> {
     if (this.#isRunning) {
       throw new RaftError('RAFT_OVERLOADED', 'a backup of this node is in progress: wait, or back up another member')
     }
     this.#isRunning = true
     let snapshotBytes: number | undefined
+    let drainsBy = 0
     // Writing the snapshot is progress, although nothing is sent until it is complete.
     const poll = setInterval(() => {
       const doneBytes = node.status().snapshotProgress?.doneBytes
-      if (doneBytes !== snapshotBytes && !response.headersSent) onProgress()
+      if (response.headersSent ? monotonicNow() < drainsBy : doneBytes !== snapshotBytes) onProgress()
       snapshotBytes = doneBytes
     }, POLL_MS)
     try {
       response.setHeader('Content-Type', 'application/octet-stream')
       for await (const chunk of node.backup({ signal })) {
+        drainsBy = monotonicNow() + DRAIN_TIMEOUTS * timeoutMs
         if (!response.write(chunk)) await once(response, 'drain', { signal })
+        drainsBy = 0
         onProgress()
       }
     } finally {

@@ -55,7 +55,8 @@ export class Exchange {
     this.#signal = signal
     // A call's deadline is the handler's to report, with the reason.
     const graceMs = request.call === undefined ? 0 : 2 * GRACE_MS
-    this.#timer = setTimeout(() => this.#silence.abort(), connection.timeoutMs + graceMs)
+    // The socket keeps the process alive, and a request that is never sent must not.
+    this.#timer = setTimeout(() => this.#silence.abort(), connection.timeoutMs + graceMs).unref()
   }
 
   /** Restarts the timeout. */
@@ -111,7 +112,10 @@ export class Exchange {
     let problem = textOf(error).trim() || String(code)
     if (!(error instanceof EndpointError)) {
       const [, advice = ''] = ADVICE.find(([pattern]) => pattern.test(String(code))) ?? []
-      problem = this.#silence.signal.aborted ? `no answer for ${timeoutMs} ms` : problem + advice
+      if (this.#silence.signal.aborted) problem = `no answer for ${timeoutMs} ms`
+      else if (this.isAnswered && code === 'ECONNRESET')
+        problem = "the connection broke during the answer: see the node's log"
+      else problem += advice
       if (call && route !== 'backup') problem += ". The call may have taken effect: see 'helios-raft status'"
     }
     // A server that isn't ours may echo the request.
@@ -122,8 +126,10 @@ export class Exchange {
 async function checkResponse(response: IncomingMessage): Promise<void> {
   const { statusCode, headers } = response
   if (headers[NODE_HEADER] === undefined) {
-    const hint = headers.location === undefined ? 'check its port and path' : 'redirects are not followed'
-    throw new EndpointError(`HTTP ${statusCode}, from something other than adminHandler: ${hint}`)
+    let hint = headers.location === undefined ? 'check its port and path' : 'redirects are not followed'
+    if (Number(statusCode) >= 500) hint = "if it is a proxy, check the node, and the proxy's timeout"
+    // Not an EndpointError, because only the node can tell whether a call took effect.
+    throw new Error(`HTTP ${statusCode}, from something other than adminHandler: ${hint}`)
   }
   if (statusCode === 200) return
   const body = await jsonOf(response)

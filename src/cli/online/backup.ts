@@ -5,7 +5,7 @@ import { dirname } from 'node:path'
 import { isRaftError, textOf } from '../../base/errors.js'
 import { syncDirectory } from '../../stores/files/directory.js'
 import { CommandError, EXIT, parseArguments, UsageError } from '../command.js'
-import { backupLines, readBackup } from '../offline/backup-file.js'
+import { backupLines, type BackupSummary, readBackup } from '../offline/backup-file.js'
 import type { Terminal } from '../terminal.js'
 import type { Exchange } from './admin-client.js'
 import { exchangeWith } from './call.js'
@@ -30,27 +30,21 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
   const cluster = await surveyCluster(connection, terminal)
   const member = chosenMember(cluster, flags.member) ?? healthyFollower(cluster) ?? bestMember(cluster)
   const temporary = `${file}.${randomUUID()}.tmp`
+  let summary: BackupSummary & { readonly member: string }
   try {
-    // Opened first, so that the member takes no snapshot for a file that can't be written.
-    const handle = await open(temporary, 'wx', 0o600)
     const call = { route: 'backup', fields: {}, step: 'taking a backup' }
-    await exchangeWith(member, { connection, call, terminal }, async (exchange) => {
-      await writeFile(handle, download(exchange, terminal))
-      await handle.sync()
-    }).finally(() => handle.close())
-    const verified = await readBackup(temporary, terminal).catch((error: unknown) => {
-      throw isRaftError(error, 'RAFT_CORRUPTION') ? notSaved(error, EXIT.damaged) : error
-    })
-    const summary = { ...verified, file, member: member.status.id }
+    await exchangeWith(member, { connection, call, terminal }, (exchange) => save(exchange, temporary, terminal))
+    summary = { ...(await readBackup(temporary, terminal)), file, member: member.status.id }
     terminal.endStep()
     await checkName(file, flags.force)
     await rename(temporary, file)
-    await syncDirectory(dirname(file))
-    await (flags.json ? terminal.printJson([summary]) : terminal.print(backupLines(summary)))
-    return EXIT.ok
-  } finally {
+  } catch (error) {
     await rm(temporary, { force: true })
+    throw notSaved(error, file)
   }
+  await syncDirectory(dirname(file))
+  await (flags.json ? terminal.printJson([summary]) : terminal.print(backupLines(summary)))
+  return EXIT.ok
 }
 
 async function checkName(file: string, mayReplace = false): Promise<void> {
@@ -69,21 +63,35 @@ function healthyFollower({ answers }: ClusterSurvey): Answer | undefined {
   )
 }
 
-async function* download(exchange: Exchange, terminal: Terminal): AsyncGenerator<Uint8Array> {
-  let isFirst = true
+async function save(exchange: Exchange, file: string, terminal: Terminal): Promise<void> {
+  // Opened before the request is sent, so that the member takes no snapshot for a file that can't be written.
+  const handle = await open(file, 'wx', 0o600)
   try {
-    for await (const chunk of exchange.chunks()) {
-      if (isFirst) terminal.begin('downloading the backup', { unit: 'bytes' })
-      isFirst = false
-      exchange.extend()
-      terminal.advance(chunk.length)
-      yield chunk
-    }
-  } catch (error) {
-    throw notSaved(error, EXIT.failed)
+    await writeFile(handle, download(exchange, terminal))
+    await handle.sync()
+  } finally {
+    await handle.close()
   }
 }
 
-function notSaved(error: unknown, exitCode: number): CommandError {
-  return new CommandError(`no backup was saved: ${textOf(error)}`, exitCode)
+async function* download(exchange: Exchange, terminal: Terminal): AsyncGenerator<Uint8Array> {
+  let isFirst = true
+  for await (const chunk of exchange.chunks()) {
+    if (isFirst) terminal.begin('downloading the backup', { unit: 'bytes' })
+    isFirst = false
+    exchange.extend()
+    terminal.advance(chunk.length)
+    yield chunk
+  }
+}
+
+function notSaved(error: unknown, file: string): CommandError {
+  const { syscall, code } = error as NodeJS.ErrnoException
+  const problem = syscall
+    ? `'${file}' can't be written on this machine (${code}): check its folder and the free space`
+    : textOf(error)
+  return new CommandError(
+    `no backup was saved: ${problem}`,
+    isRaftError(error, 'RAFT_CORRUPTION') ? EXIT.damaged : EXIT.failed,
+  )
 }

@@ -34,7 +34,9 @@ export async function callMember(connection: Connection, call: MemberCall, termi
     } catch (error) {
       // These codes mean that nothing was done.
       const isBusy = hasCode(error, 'RAFT_CONFIGURATION_PENDING', 'RAFT_TRANSFERRING', 'RAFT_NOT_LEADER')
-      if (!isBusy || monotonicNow() + POLL_MS > endsAt) throw error
+      // A node gives up on a silent new member after ten election timeouts, which may be less than `--timeout`.
+      const isAwaited = call.route === 'members/add' && hasCode(error, 'RAFT_TIMEOUT')
+      if (!(isBusy || isAwaited) || monotonicNow() + POLL_MS > endsAt) throw error
       terminal.warn(`trying again: ${(error as Error).message}`)
       await sleep(POLL_MS, undefined, { signal: terminal.signal })
     }

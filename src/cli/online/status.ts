@@ -1,4 +1,5 @@
 // `helios-raft status`: a row for each member, and the findings of `diagnose`.
+import type { AdminStatus } from '../../admin/protocol.js'
 import type { Member } from '../../core/types.js'
 import { findingsOf } from '../../node/diagnosis/diagnose.js'
 import { isEmpty } from '../../node/diagnosis/evidence.js'
@@ -60,6 +61,10 @@ function rowsOf({ answers, evidence }: Survey): readonly (readonly (string | num
       const state = peer === undefined ? 'unknown' : peer.silent ? 'silent' : 'responsive'
       return [id, address, suffrage, ...(answer ? columnsOf(answer) : [state])]
     }),
-    ...others.map((answer) => [answer.status.id, answer.status.address ?? undefined, undefined, ...columnsOf(answer)]),
+    ...others.map((answer) => {
+      const { id, address } = answer.status
+      const isExcluded = (evidence?.reference as AdminStatus).excluded?.includes(id)
+      return [id, address ?? undefined, isExcluded ? 'excluded' : undefined, ...columnsOf(answer)]
+    }),
   ]
 }

@@ -90,9 +90,14 @@ export function bestMember({ answers, reference, members }: ClusterSurvey): Answ
 /** @throws CommandError */
 function memberNamed({ answers }: ClusterSurvey, id: string): Answer {
   const [found, ...others] = answers.filter(({ status }) => status.id === id)
-  if (found !== undefined && others.every(({ status }) => status.address === found.status.address)) return found
-  const ids = answers.map(({ status }) => status.id).join(', ')
-  throw new CommandError(`exactly one endpoint must answer as '${id}', but they answer as ${ids}: correct --endpoints`)
+  if (found === undefined) {
+    const ids = answers.map(({ status }) => status.id).join(', ')
+    throw new CommandError(
+      `'${id}' didn't answer, only ${ids} did: add its endpoint or, if it has stopped, read its log before you start it`,
+    )
+  }
+  if (others.every(({ status }) => status.address === found.status.address)) return found
+  throw new CommandError(`several nodes answer as '${id}': give only the endpoint of the right one`)
 }
 
 /**

@@ -64,6 +64,7 @@ it.each<[string, number, (bytes: Buffer, response: import('node:http').ServerRes
   const file = fileWith('earlier')
   const { code, stderr } = await command([endpoint], 'backup', file, '--force', '--timeout', '2s')
   expect([code, stderr]).toEqual([exitCode, expect.stringContaining('no backup was saved')])
+  expect(stderr).not.toContain('HTTPS')
   expect([readdirSync(dirname(file)), readFileSync(file, 'utf8')]).toEqual([['file'], 'earlier'])
 })
 
@@ -106,10 +107,27 @@ it('the handler reads a backup only as fast as its client, runs one at a time, a
 it('a client that stops reading loses its backup at the deadline, and sees that it is incomplete', async () => {
   const served = await nodeWith(64)
   await served.nodes['a']!.takeSnapshot()
-  const unread = await post(served.endpoints['a']!, 'backup', { timeoutMs: 1_000 })
+  const unread = await post(served.endpoints['a']!, 'backup', { timeoutMs: 500 })
   await poll(() => served.warnings.some(({ reason }) => String(reason).includes('made no progress')))
   await expect(unread.arrayBuffer()).rejects.toThrow()
   expect(await served.run('backup', newFile())).toMatchObject({ code: 0 })
+})
+
+it('a client whose socket stays full for longer than its timeout still gets its backup', async () => {
+  const served = await nodeWith(64)
+  await served.nodes['a']!.takeSnapshot()
+  const response = await post(served.endpoints['a']!, 'backup', { timeoutMs: 2_000 })
+  // As behind a slow tunnel. Longer than the timeout and its grace period.
+  await sleep(4_000)
+  expect((await response.arrayBuffer()).byteLength).toBeGreaterThan(64 * MIB)
+})
+
+it('backup names the file that this machine fails to write, and asks the member for nothing', async () => {
+  const served = await nodeWith(1)
+  const file = join(newFile(), 'missing')
+  const { code, stderr } = await served.run('backup', file)
+  expect([code, stderr]).toEqual([1, expect.stringContaining(`'${file}' can't be written on this machine (ENOENT)`)])
+  expect(served.warnings.filter(({ message }) => message === 'Admin call')).toEqual([])
 })
 
 it('an interrupted backup leaves no file', async () => {

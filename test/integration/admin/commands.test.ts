@@ -128,6 +128,15 @@ it('members add outlasts --timeout while the new member catches up, and shows it
   expect(served.members).toBe('a:voter b:voter c:voter d:voter')
 })
 
+it('members add waits within --timeout for a node that starts after the leader has given up on it', async () => {
+  const served = await ServedNodes.of('a', () => ({ electionTimeoutMs: 200 }))
+  const adding = served.run('members', 'add', 'd=d', '--timeout', '1m')
+  await poll(() => served.warnings.some(({ message }) => message === 'Admin call failed'))
+  await served.start('d')
+  expect(await adding).toMatchObject({ code: 0, stderr: expect.stringContaining("'d' was not heard from") })
+  expect(served.members).toBe('a:voter d:voter')
+})
+
 it("transfer-leader moves leadership to the named voter or to any, and needs the leader's endpoint", async () => {
   const served = await ServedNodes.of('abc')
   const { stderr } = await command([served.endpoints['b']!], 'transfer-leader', 'b')
@@ -183,7 +192,7 @@ it('snapshot and backup need --member while a divergence is reported', async () 
   for (const [name, ...args] of [['snapshot'], ['backup', file]] as const) {
     const { code, stderr } = await served.run(name, ...args)
     expect([code, stderr]).toEqual([1, expect.stringContaining('name one with --member')])
-    expect((await served.run(name, ...args, '--member', 'x')).stderr).toContain("must answer as 'x'")
+    expect((await served.run(name, ...args, '--member', 'x')).stderr).toContain("'x' didn't answer")
   }
   expect((await served.run('snapshot', '--member', 'c')).stdout).toContain("'c' has a snapshot")
   expect(JSON.parse((await served.run('backup', file, '--member', 'c', '--json')).stdout)).toMatchObject({

@@ -100,6 +100,15 @@ it('endpoints of different clusters are reported, and no command changes either'
   expect([...one.warnings, ...other.warnings].filter(({ message }) => message === 'Admin call')).toEqual([])
 })
 
+it("a change that ends in a proxy's timeout is reported as possibly made", async () => {
+  const admin = adminHandler((await ServedNodes.of('ab')).nodes['a']!, { token: TOKEN })
+  const proxy = await serve((request, response) =>
+    request.method === 'GET' ? admin(request, response) : response.writeHead(504).end(),
+  )
+  const { stderr } = await command([proxy], 'members', 'remove', 'b')
+  expect(stderr).toMatch(/HTTP 504.*the proxy's timeout. The call may have taken effect/)
+})
+
 it('a call that a load balancer passes to another member than the chosen one is refused', async () => {
   const { nodes } = await ServedNodes.of('ab')
   const [a, b] = Object.values(nodes).map((node) => adminHandler(node, { token: TOKEN }))

@@ -58,6 +58,7 @@ it('the members of openCluster can be listed, excluded and readmitted, and other
   }
   expect(await processes.run('members', 'exclude', 'c')).toMatchObject({ code: 0 })
   expect((await processes.run('members', 'list')).stdout).toMatch(/^c +- +excluded$/m)
+  expect((await processes.run('status')).stdout).toMatch(/^c +\S+ +excluded /m)
   expect(await processes.run('members', 'readmit', 'c')).toMatchObject({ code: 0 })
   expect((await processes.run('members', 'list')).stdout).toMatch(/^c +c +(learner|voter)$/m)
 }, 120_000)
