@@ -1,5 +1,5 @@
-// The decision rules of figure 2 as a table of pure functions. Read this file to check the implementation against the
-// paper. Only test harnesses replace a rule, to prove that they detect the resulting bug.
+// The main decisions of the protocol, those of figure 2 among them, as a table of pure functions. Each cites its
+// source. Only test harnesses replace a rule, to prove that they detect the resulting bug.
 import { hasEntry, lastTerm, type LogTrail, termAt } from './log-trail.js'
 import { hasQuorum, type Quorum, quorumValue } from './quorum.js'
 import type { LogEntry, LogIndex, NodeId, SnapshotMeta, Term } from './types.js'

@@ -86,7 +86,7 @@ export class Bootstrap {
   #findings: readonly ProbeOutcome[] | null = null
   /** No cluster is created before this time, so that an existing cluster can dial this node first. */
   #listensUntil = 0
-  #onListened: () => void = ignore
+  #onListeningEnd: () => void = ignore
   #nextProbeAt = Number.NEGATIVE_INFINITY
   #nextRecheckAt = 0
   #isClosed = true
@@ -115,10 +115,10 @@ export class Bootstrap {
    * Resolves when the only initial member has finished waiting to be dialled, or is closed. Returns null if this node
    * isn't such a member, or isn't waiting. Call it once, after `begin`.
    */
-  listened(): Promise<void> | null {
+  untilListeningEnds(): Promise<void> | null {
     const isListening = !this.#isClosed && this.#runtime.clock.now() < this.#listensUntil
     if (!isListening || this.#awaitedMembers?.length !== 1) return null
-    return new Promise((resolve) => (this.#onListened = resolve))
+    return new Promise((resolve) => (this.#onListeningEnd = resolve))
   }
 
   /** Called after the peer table has recorded a new connection status of `peer`. */
@@ -159,8 +159,8 @@ export class Bootstrap {
     if (redirect !== null) {
       return `Waiting to be added: the cluster exists already, at ${redirect}. ${rejoinAdvice(this.#runtime.options)}`
     }
-    const doubt = this.#explainDoubt()
-    if (doubt !== null) return doubt
+    const risk = this.#explainEarlierCluster()
+    if (risk !== null) return risk
     const missing = list.filter(({ id }) => !this.#isPresentAndEmpty(id)).map(({ id }) => id)
     if (missing.length === 0 && this.#identity.heardOf(bootstrapNode)?.hasList === false) {
       return `Waiting for ${bootstrapNode} to create the cluster: it was started without the bootstrap list, start it again with that list`
@@ -173,16 +173,15 @@ export class Bootstrap {
   }
 
   /** Explains why an earlier cluster may exist although none of its members is known; null if none can exist. */
-  #explainDoubt(): string | null {
-    const { earlier } = this.#context
-    const [damaged] = earlier.peersWithLostData
+  #explainEarlierCluster(): string | null {
+    const [damaged] = this.#context.earlier.peersWithLostData
     if (damaged !== undefined) {
       return (
         `No new cluster is created, because '${damaged}' has set aside damaged data from an earlier cluster: start a majority of that cluster, or ` +
         'recover it. To start an empty cluster, move the folders that were set aside elsewhere, and start all processes again'
       )
     }
-    const finding = this.#findings?.find((each) => earlier.forbidsBootstrap(each))
+    const finding = this.#forbiddingFinding()
     if (finding === undefined) return null
     const found = finding.type === 'node' ? `'${finding.id}' belongs to one` : finding.reason
     return (
@@ -252,7 +251,7 @@ export class Bootstrap {
   close(): void {
     this.#isClosed = true
     this.#timer?.cancel()
-    this.#onListened()
+    this.#onListeningEnd()
   }
 
   /** The bootstrap members that this node is waiting for; null if it isn't waiting. */
@@ -271,7 +270,7 @@ export class Bootstrap {
   #poll(): void {
     const { id: own, clock, settings } = this.#runtime.options
     const list = this.#awaitedMembers
-    if (list === null || this.#isClosed) return this.#onListened()
+    if (list === null || this.#isClosed) return this.#onListeningEnd()
     for (const member of list) {
       if (member.id !== own && !this.#context.table.isPresent(member.id)) {
         sendOrLog(this.#runtime.options, this.#context.addresses.candidatesOf(member), CONNECT_PROBE)
@@ -283,7 +282,7 @@ export class Bootstrap {
     const isListening = clock.now() < this.#listensUntil
     this.#timer = clock.schedule(isListening ? Math.min(nextAt, this.#listensUntil) : nextAt, () => this.#poll())
     this.#bootstrapOrWait()
-    if (!isListening) this.#onListened()
+    if (!isListening) this.#onListeningEnd()
   }
 
   /**
@@ -336,7 +335,13 @@ export class Bootstrap {
   get #isFirstCluster(): boolean {
     const { earlier } = this.#context
     const hasListened = this.#runtime.clock.now() >= this.#listensUntil
-    return hasListened && this.#findings !== null && !earlier.isKnown && this.#explainDoubt() === null
+    if (!hasListened || this.#findings === null || earlier.isKnown) return false
+    return earlier.peersWithLostData.length === 0 && this.#forbiddingFinding() === undefined
+  }
+
+  /** Returns the first result of probing the `join` addresses that leaves an earlier cluster possible. */
+  #forbiddingFinding(): ProbeOutcome | undefined {
+    return this.#findings?.find((each) => this.#context.earlier.forbidsBootstrap(each))
   }
 
   #bootstrapOrWait(): void {

@@ -205,13 +205,13 @@ export class PendingCalls {
   constructor(
     clock: Clock,
     rules: NodeRules,
-    inner: ReentrantCalls | null = null,
+    reentrant: ReentrantCalls | null = null,
     explain: () => string | null = () => null,
     isLeaderSilent: () => boolean = () => false,
   ) {
     this.#clock = clock
     this.#rules = rules
-    this.#reentrant = inner
+    this.#reentrant = reentrant
     this.#explain = explain
     this.#isLeaderSilent = isLeaderSilent
   }

@@ -2,7 +2,7 @@
 // completes later, like any other. An awaited call deadlocks: a command, for example, can only be applied after the
 // entry that is waiting for it. The two cases can't be distinguished, so both are rejected when the apply takes too
 // long.
-import type { LogEntry, LogIndex } from '../../core/types.js'
+import type { LogIndex } from '../../core/types.js'
 import type { EndReason } from '../rules/node-rules.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
@@ -22,16 +22,16 @@ export class ReentrantCalls {
     this.#runtime = runtime
   }
 
-  /** Applies the entry to the state machine, and records the calls made from `apply`. */
-  apply(entry: LogEntry): unknown {
+  /** Called just before the entry at `index` is applied. */
+  enter(index: LogIndex): void {
     if (this.#calls.size > 0) this.#calls.clear()
-    this.#index = entry.index
+    this.#index = index
     this.#isOpen = true
-    try {
-      return this.#runtime.options.stateMachine.applyEntry(entry)
-    } finally {
-      this.#isOpen = false
-    }
+  }
+
+  /** Called when `apply` has returned or thrown. */
+  leave(): void {
+    this.#isOpen = false
   }
 
   /** Records a new call if it was made from inside `apply`. */

@@ -203,11 +203,15 @@ export class Applier {
     }
     let result: unknown
     let pending: PromiseLike<unknown> | undefined
+    const { options, reentrantCalls } = this.#runtime
+    reentrantCalls.enter(entry.index)
     try {
-      result = this.#runtime.apply(entry)
+      result = options.stateMachine.applyEntry(entry)
       if (isThenable(result)) pending = result
     } catch (error) {
       throw stateMachineError(entry, error)
+    } finally {
+      reentrantCalls.leave()
     }
     if (pending === undefined) this.#applied(entry, result)
     else void this.#awaitApply(entry, pending)

@@ -1,8 +1,7 @@
 // The node's decisions outside the core, as a table of pure functions like `core/rules.ts`: how a call ends, when a
 // query or an entry may run, what may still be sent. Only tests override a rule, to prove that they detect the
 // resulting bug. Add no constant rule (`() => true`, `() => false`): it makes a reader look up a decision that doesn't
-// exist. To inject a bug that would need such a rule, use a wrapper (`src/testing/cluster/process-wrappers.ts`), or
-// leave it to `test/mutation`.
+// exist. To inject a bug that would need such a rule, use a wrapper (`src/testing/cluster/process-wrappers.ts`).
 import { decodeConfiguration } from '../../core/configuration-codec.js'
 import { stateVersionOf } from '../../core/state-version.js'
 import type { Configuration, LogEntry, LogIndex, Term } from '../../core/types.js'

@@ -30,7 +30,6 @@ function createNodeWithPeer(transport: object = {}) {
     onPeerUp: () => {},
     onPeerStatus: () => {},
     onMessage: () => {},
-    intercepts: () => false,
   }
   const table = new PeerTable(clock)
   const identity = new Identity(runtime, memberIdentity, table)
@@ -38,8 +37,6 @@ function createNodeWithPeer(transport: object = {}) {
   const { local: node } = new Inbound(runtime, {
     addresses: nobody,
     bootstrap: nobody,
-    joining: nobody,
-    claims: nobody,
     traced: null,
     identity,
     table,

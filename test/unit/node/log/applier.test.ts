@@ -28,7 +28,7 @@ async function makeApplier(apply: (value: number) => unknown, cachedFrom = 1, ap
   const reads = new Reads(runtime, new PendingCalls(clock, NODE_RULES))
   runtime.state.lastApplied = appliedIndex
   runtime.reads = reads
-  runtime.apply = ({ index, timestamp, data }) => {
+  runtime.options.stateMachine.applyEntry = ({ index, timestamp, data }) => {
     log.push(`apply ${index}@${timestamp}`)
     return apply(data[0] as number)
   }

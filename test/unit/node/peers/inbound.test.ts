@@ -20,13 +20,10 @@ function createInbound(identity: Partial<Identity>, leaderNonce = '') {
     onPeerStatus: () => undefined,
     onDisconnected: () => undefined,
     onMessage: () => undefined,
-    intercepts: () => false,
   }
   const { local } = new Inbound(runtime, {
     addresses: nobody,
     bootstrap: nobody,
-    joining: nobody,
-    claims: nobody,
     traced: null,
     identity: { ...told, cloneGuard: nobody, ...identity } as Identity,
     handshakes: { accept: () => 'b', onRefused: () => {} },
