@@ -165,7 +165,9 @@ export function kindOfObject(value: object): Kind | null {
 function isFakeDate(date: object): boolean {
   const { constructor } = Object.getPrototypeOf(date) as object
   // A user's subclass of a fake only inherits these properties.
-  return Object.hasOwn(constructor, classOf(date) === 'MockDate' ? 'now' : 'isFake')
+  return (
+    typeof constructor === 'function' && Object.hasOwn(constructor, classOf(date) === 'MockDate' ? 'now' : 'isFake')
+  )
 }
 
 function isDense(array: readonly unknown[]): boolean {

@@ -60,6 +60,14 @@ describe.each([
   })
 })
 
+it.each([undefined, null])('a state refuses a date whose constructor is %s, and names its path', async (value) => {
+  const date = Object.setPrototypeOf(new Date(5), Object.create(Date.prototype, { constructor: { value } })) as Date
+  await expect(snapshotOf(date)).rejects.toMatchObject({
+    name: 'RaftError',
+    message: expect.stringContaining('initialState.since is a class instance'),
+  })
+})
+
 it("a state refuses a user's subclass of Date, whether or not it extends the fake", async () => {
   class Deadline extends Date {}
   vi.useFakeTimers()
