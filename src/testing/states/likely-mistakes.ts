@@ -1,11 +1,12 @@
 // Finds signs of three mistakes that change data although no comparison of replicas fails. Correct code can show the
-// same signs, so they only cause warnings. Their first lines omit values, so that each is emitted once.
+// same signs, so they only cause warnings. The texts omit values, so that each is emitted once.
 import { isDeepStrictEqual } from 'node:util'
 import { isMap, isPlainObject, isSet } from '../../base/values.js'
 import type { TriedMachine } from './find-fault.js'
 import { ownStateOf, textOfState } from './own-state.js'
 import { partsByPath } from './parts.js'
 import { Replica, UntestableError } from './replica.js'
+import { ITEM } from './warn-once.js'
 
 /** Maximum number of commands to apply. */
 const MAX_COMMANDS = 80
@@ -13,14 +14,14 @@ const MAX_COMMANDS = 80
 /** A state with more objects isn't inspected, because reading private fields is slow. */
 const MAX_OBJECTS = 2_000
 
-/** A warning names at most this many fields. A library's objects may differ in dozens. */
-const MAX_NAMED_FIELDS = 5
-
 export const VERDICT_WARNING =
   '`beforePropose` turned an object into a boolean, which replaces the command in the log: return the command, and throw to refuse it'
 
 const SHARED_RESULT_WARNING =
   '`apply` returned an object that the state also holds, so a caller that changes the result makes its node diverge: return a deep copy, as `structuredClone` makes'
+
+const RESTORE_WARNING =
+  'after `restore` these fields of class instances differ: add them to the snapshot if they are state. The option `digest` defines what must be equal'
 
 /** Returns whether `beforePropose` seems to have returned the outcome of a validation, instead of the command. */
 export function isVerdict(command: unknown, prepared: unknown): boolean {
@@ -32,7 +33,7 @@ export async function findLikelyMistakes({ create, log, digest }: TriedMachine):
   const warnings = new Set<string>()
   try {
     const original = new Replica(await create())
-    const initialFields = instanceFieldsOf(objectsOfState(original))
+    const initialFields = instanceFieldsOf(original)
     const middle = Math.ceil(Math.min(log.length, MAX_COMMANDS) / 2)
     // Check midway too, because a workload may end by deleting its records.
     for (const commands of [log.slice(0, middle), log.slice(middle, MAX_COMMANDS)]) {
@@ -45,30 +46,18 @@ export async function findLikelyMistakes({ create, log, digest }: TriedMachine):
     const restored = new Replica(await create())
     const bytes = await original.snapshot()
     await restored.restore(bytes, original, bytes.length)
-    const restoredFields = instanceFieldsOf(objectsOfState(restored))
+    const restoredFields = instanceFieldsOf(restored)
     const names: string[] = []
-    for (const [name, texts] of instanceFieldsOf(objectsOfState(original))) {
+    for (const [name, texts] of instanceFieldsOf(original)) {
       // A field that `apply` never changed isn't state, but a path or a handle, for example.
       if ([initialFields, restoredFields].some((fields) => isDeepStrictEqual(fields.get(name), texts))) continue
-      names.push(name)
+      names.push(`\`${name}\``)
     }
-    if (names.length > 0) warnings.add(restoreWarningOf(original, names))
+    if (names.length > 0) warnings.add([RESTORE_WARNING, ...names].join(ITEM))
   } catch {
     // The other checks report a broken contract, and a state that can't be inspected is no fault.
   }
   return warnings
-}
-
-/** Which fields differ depends on the commands, so the first line only names the state machine's field that leads to them. */
-function restoreWarningOf(replica: Replica, names: readonly string[]): string {
-  const fields = partsInMemoryOf(replica).flatMap((part) => [...ownStateOf(part)])
-  const [holder = 'this'] =
-    fields.find(([, value]) => instanceFieldsOf(objectsIn([value])).has(names[0] as string)) ?? []
-  const listed = names.slice(0, MAX_NAMED_FIELDS).join('`, `')
-  return (
-    `after \`restore\` a class instance in \`${holder}\` differs: add its fields to the snapshot if they are state. The option \`digest\` defines what must be equal\n` +
-    `  differing fields: \`${listed}\`${names.length > MAX_NAMED_FIELDS ? ', and more' : ''}`
-  )
 }
 
 /** Unwraps the command for a part of a combined state machine. */
@@ -77,9 +66,9 @@ function innerCommandOf(value: unknown): unknown {
 }
 
 /** Returns the distinct values of each field among the instances of each class, by a name such as `Account.history`. */
-function instanceFieldsOf(objects: ReadonlySet<object>): ReadonlyMap<string, ReadonlySet<string>> {
+function instanceFieldsOf(replica: Replica): ReadonlyMap<string, ReadonlySet<string>> {
   const fields = new Map<string, Set<string>>()
-  for (const object of objects) {
+  for (const object of objectsOfState(replica)) {
     if (isPlainObject(object) || Array.isArray(object)) continue
     for (const [key, value] of ownStateOf(object)) {
       const name = `${object.constructor.name}.${key}`
@@ -89,13 +78,10 @@ function instanceFieldsOf(objects: ReadonlySet<object>): ReadonlyMap<string, Rea
   return fields
 }
 
-function objectsOfState(replica: Replica): ReadonlySet<object> {
-  return objectsIn(partsInMemoryOf(replica).flatMap(childrenOf))
-}
-
 /** Skips the parts on disk, whose fields hold handles and write buffers. */
-function partsInMemoryOf({ stateMachine }: Replica): readonly object[] {
-  return [...partsByPath(stateMachine).values()].filter((part) => !Reflect.get(part, 'disk'))
+function objectsOfState({ stateMachine }: Replica): ReadonlySet<object> {
+  const parts = [...partsByPath(stateMachine).values()]
+  return objectsIn(parts.filter((part) => !Reflect.get(part, 'disk')).flatMap(childrenOf))
 }
 
 /** Returns the objects that can be reached from the values. Byte arrays are left out, because they can't be frozen. */

@@ -2,16 +2,22 @@
 
 const WARNED = new Set<string>()
 
+/** Precedes each item of a list at the end of a warning. */
+export const ITEM = '\n  - '
+
 /**
- * Emits one process warning for each cause.
- * @param cause - what the warnings have in common with their repetitions. By default it is a warning's first line, so
- *   details that vary between runs go on a second line
+ * Emits each cause once, as a process warning. A cause is a warning's text, or one item of its list. Lists under the same
+ * heading are merged, because a library's object may have dozens of causes.
  */
-export function warnOnce(warnings: Iterable<string>, cause?: string): void {
+export function warnOnce(warnings: Iterable<string>): void {
+  const texts = new Map<string, string>()
   for (const warning of warnings) {
-    const key = cause ?? warning.replace(/\n.*/s, '')
-    if (WARNED.has(key)) continue
-    WARNED.add(key)
-    process.emitWarning(warning, 'HeliosRaftWarning')
+    const [heading = '', ...items] = warning.split(ITEM)
+    for (const cause of items.length > 0 ? items.map((item) => ITEM + item) : ['']) {
+      if (WARNED.has(heading + cause)) continue
+      WARNED.add(heading + cause)
+      texts.set(heading, (texts.get(heading) ?? heading) + cause)
+    }
   }
+  for (const text of texts.values()) process.emitWarning(text, 'HeliosRaftWarning')
 }

@@ -13,7 +13,7 @@ import {
   SKEW_MS,
 } from '../states/impurity-detector.js'
 import { ContractViolation } from '../states/replica.js'
-import { warnOnce } from '../states/warn-once.js'
+import { ITEM, warnOnce } from '../states/warn-once.js'
 import { DISK_COMMIT_CASES, DISK_SNAPSHOT_CASES } from './state-machine-disk-cases.js'
 import { COVERAGE_CASES, HOOK_CASES } from './state-machine-hook-cases.js'
 import { type Invariant, invariantCase } from './state-machine-invariant.js'
@@ -150,12 +150,9 @@ async function expectPureApply(fixture: Fixture, log: readonly unknown[]): Promi
       throw new Error(`${message}. With another clock, ${textOf(error)}`, { cause: error })
     })
   }
-  for (const [source, caller] of reads) {
-    const advice = adviceFor([source])
-    const warning = `${method} uses ${source}, so nodes may diverge if that affects the state or a result: ${advice}. ${describeCallers([caller])}`
-    // One function that calls `getMonth` and `getDate`, for example, has one mistake.
-    warnOnce([warning], advice + caller.replace(/:\d+:\d+/, ''))
-  }
+  const heading = `nodes may diverge if what ${method} uses here affects the state or a result`
+  const uses = [...reads].map(([source, caller]) => `${source}: ${adviceFor([source])}. ${describeCallers([caller])}`)
+  if (uses.length > 0) warnOnce([[heading, ...uses].join(ITEM)])
 }
 
 /** @param jumpMs - how far the second instance's clocks jump before each command, so that whatever can expire does */

@@ -24,9 +24,12 @@ export const MISTAKE_CASES: readonly StateMachineCase[] = [
 /** Warns of a result that belongs to the state, and of a class instance that a restore changes. */
 export async function warnOfLikelyMistakes(fixture: Fixture): Promise<void> {
   if ((await fixture.traits()).hasDisk) return
+  // The logs reveal different fields, and one warning lists them all.
+  const warnings: string[] = []
   await fixture.check({ ...CHECK, maxRuns: MAX_INSPECTED_RUNS }, fixture.longLog(), async (log) => {
-    warnOnce(await findLikelyMistakes(await fixture.underTest(log)))
+    warnings.push(...(await findLikelyMistakes(await fixture.underTest(log))))
   })
+  warnOnce(warnings)
 }
 
 async function warnOfDecodedForm(fixture: Fixture): Promise<void> {

@@ -52,6 +52,20 @@ it('testStateMachine warns once of a function that reads the local time in sever
   expect(warnings).toEqual([expect.stringMatching(/the time zone.+format\.js/)])
 })
 
+it('testStateMachine warns of each line that uses the locale, also in a function that it has warned of', async () => {
+  const warnings = recordWarnings()
+  const reads = ['[(1).toLocaleString(),\n"a".localeCompare("b")]', '[\n\n"a".localeCompare("b")]']
+  for (const read of [...reads, ...reads]) {
+    const sort = readerIn('/app/sort.js', read)
+    const create = applying(() => void sort())
+    expect(await caseOutcome(NO_CLOCK, create)).toBe('passed')
+  }
+  expect(warnings).toEqual([
+    expect.stringMatching(/toLocaleString.+sort\.js:1:.+\n.+localeCompare.+sort\.js:2:/),
+    expect.stringMatching(/localeCompare.+sort\.js:3:/),
+  ])
+})
+
 it("a dependency's reads of the clock don't hide one by the user's code between them", async () => {
   const readers = [DEPENDENCY, '/app/own.js', DEPENDENCY].map((filename) => readerIn(filename))
   expect(

@@ -9,6 +9,8 @@ import type { AnyStateMachine } from '../../../../src/interfaces/state-machine-t
 import { recordWarnings } from '../../../support/process-warnings.js'
 import { caseOutcome, proposals } from './harness.js'
 
+const SAME_STATE = 'all nodes hold the same state'
+
 class Account {
   balance = 0
   readonly #history: number[] = []
@@ -61,7 +63,7 @@ it.each<[string, () => AnyStateMachine, string]>([
   const warnings = recordWarnings()
   const expected = [expect.stringContaining(text)]
   const command = { by: 1 }
-  expect(await caseOutcome('all nodes hold the same state', create, { command: fc.constant(command) })).toBe('passed')
+  expect(await caseOutcome(SAME_STATE, create, { command: fc.constant(command) })).toBe('passed')
   expect(warnings).toEqual(expected)
   expect(await simulatedWarnings(create, command)).toEqual(expected)
   expect(await simulatedWarnings(() => combine({ only: create() }), { part: 'only', command })).toEqual(expected)
@@ -124,9 +126,62 @@ class Editor {
   }
 }
 
-it('testStateMachine and simulate warn once of an instance, however many of its fields differ in how many runs', async () => {
+it('testStateMachine lists the differing fields of all runs in one warning, and simulate adds only new ones', async () => {
   const warnings = recordWarnings()
-  expect(await caseOutcome('all nodes hold the same state', () => new Editor(), { command: fc.nat(20) })).toBe('passed')
-  for (const field of [21, 22]) expect(await simulatedWarnings(() => new Editor(), field)).toHaveLength(1)
-  expect(warnings).toEqual([expect.stringMatching(/instance in `document` differs[^]+`Document\.field\d+`/)])
+  expect(await caseOutcome(SAME_STATE, () => new Editor(), { command: fc.nat(20) })).toBe('passed')
+  expect(warnings).toEqual([expect.stringContaining('`Document.field0`')])
+  for (const field of [0, 21, 21]) expect(await simulatedWarnings(() => new Editor(), field)).toHaveLength(1)
+  expect(warnings.slice(1).map(fieldsIn)).toEqual([['Document.field21']])
 })
+
+/** Returns a state machine with an instance of each class, whose fields `apply` changes and a restore resets. */
+function forgetting(classes: Record<string, new () => object>): object {
+  const instances = () => Object.fromEntries(Object.entries(classes).map(([holder, Type]) => [holder, new Type()]))
+  return {
+    ...instances(),
+    apply(this: Record<string, Record<string, number>>): void {
+      for (const holder of Object.keys(classes)) {
+        for (const field of Object.keys(this[holder]!)) this[holder]![field] = 1
+      }
+    },
+    snapshot: () => Buffer.from('null'),
+    async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+      await json(chunks)
+      Object.assign(this, instances())
+    },
+  }
+}
+
+it('testStateMachine warns of each of two state machines that lose different fields of `state`', async () => {
+  class Order {
+    buyer = 0
+  }
+  class Invoice {
+    payer = 0
+  }
+  const warnings = recordWarnings()
+  for (const state of [Order, Invoice])
+    expect(await caseOutcome(SAME_STATE, () => forgetting({ state }))).toBe('passed')
+  expect(warnings.map(fieldsIn)).toEqual([['Order.buyer'], ['Invoice.payer']])
+})
+
+it("many differing fields of one instance don't hide a field of another", async () => {
+  class Index {
+    a = 0
+    b = 0
+    c = 0
+    d = 0
+    e = 0
+    f = 0
+  }
+  class Ledger {
+    total = 0
+  }
+  const warnings = recordWarnings()
+  expect(await caseOutcome(SAME_STATE, () => forgetting({ index: Index, ledger: Ledger }))).toBe('passed')
+  expect(warnings.map(fieldsIn)).toEqual([[...Array.from('abcdef', (key) => `Index.${key}`), 'Ledger.total']])
+})
+
+function fieldsIn(warning: string): string[] {
+  return warning.match(/(?<=`)\w+\.\w+(?=`)/g) ?? []
+}
