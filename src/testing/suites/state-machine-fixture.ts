@@ -31,19 +31,13 @@ import {
 } from './state-machine-instances.js'
 import type { Proposer } from './state-machine-proposals.js'
 import { type Observation, Replica } from './state-machine-replica.js'
+import { Shrinker } from './state-machine-shrinker.js'
 
 /** The default number of inputs for each case (`numRuns`). */
 const DEFAULT_RUNS = 100
 
 /** Default of `numRuns` for a state machine that uses files, where each run opens several databases. */
 const DEFAULT_RUNS_WITH_FILES = 20
-
-/**
- * Limits the shrinking of one failure, as a multiple of the default number of inputs. Without a limit, a mistake that
- * needs 50 commands takes millions of calls. These are counts and not times, so that a seed gives the same failure on
- * every machine.
- */
-const SHRINK_FACTOR = { runCount: 10, commandCount: 200 }
 
 /**
  * The log index before the first command of a replica that keeps its state on disk. It is just below 100, so that the
@@ -134,6 +128,7 @@ export class StateMachineFixture {
   readonly fc: FastCheck
   readonly command: Arbitrary<unknown>
   readonly #options: FixtureOptions
+  readonly #shrinker: Shrinker
   /** The replicas of the current run that haven't been released. */
   readonly #replicas = new Set<Replica>()
   #traits: Promise<Traits> | null = null
@@ -145,7 +140,8 @@ export class StateMachineFixture {
   constructor(options: FixtureOptions) {
     this.#options = options
     this.fc = options.fc
-    this.command = options.command
+    this.#shrinker = new Shrinker(options.fc, options.command)
+    this.command = this.#shrinker.command
     this.#history = new History(options.proposer, [], DEFAULT_STEP_MS)
   }
 
@@ -164,7 +160,7 @@ export class StateMachineFixture {
 
   /** Returns an arbitrary for logs of up to `maxLength` commands. */
   log(maxLength = 12, minLength = 0): Arbitrary<unknown[]> {
-    return this.fc.array(this.#options.command, { minLength, maxLength })
+    return this.fc.array(this.command, { minLength, maxLength })
   }
 
   /**
@@ -172,7 +168,7 @@ export class StateMachineFixture {
    * first. The others stay near the initial state. Use it where a command costs no snapshot or instance.
    */
   longLog(): Arbitrary<unknown[]> {
-    const long = this.fc.array(this.#options.command, { maxLength: LONG_LOG, size: 'max' })
+    const long = this.fc.array(this.command, { maxLength: LONG_LOG, size: 'max' })
     return this.fc.oneof(this.log(6), { arbitrary: long, weight: 2 })
   }
 
@@ -193,6 +189,8 @@ export class StateMachineFixture {
       method: (await this.traits()).method,
       create: async () => {
         const replica = await this.create()
+        // The caller applies the log itself, which the history doesn't see.
+        this.#history.commandCount += log.length
         const machine = replica.instance.hasDisk ? replica.withoutFields() : replica.instance.stateMachine
         replicas.set(machine, replica)
         return machine
@@ -272,7 +270,8 @@ export class StateMachineFixture {
       })
     const run = ({ value, upgrades, stepMs }: Run<Input>): Promise<void> =>
       this.#run(() => body(value), new History(proposer, upgrades, stepMs))
-    const property = fc.asyncProperty(runs, this.#withShrinkLimit(run, defaultRuns))
+    const property = fc.asyncProperty(runs, run)
+    this.#shrinker.control(property, defaultRuns, () => this.#history.commandCount)
     const details = await withPatchedSources(() => fc.check(property, { seed, numRuns }))
     warnOnce(proposer.takeWarnings())
     if (!details.failed) return
@@ -287,7 +286,7 @@ export class StateMachineFixture {
       ...ignoredDisks.map(({ text }) => `  possible cause: ${text}`),
       `  contract: ${errorInstance instanceof MissingAwait ? AWAITS_ALL : contract}`,
       `  counterexample, shrunk ${numShrinks} times: ${oneLine(fc.stringify(value))}`,
-      ...(details.interrupted ? [CUT_SHORT] : []),
+      ...(this.#shrinker.isCutShort || details.interrupted ? [CUT_SHORT] : []),
       ...(olderVersions.length > 0 ? [`  members support: ${describeUpgrades(upgrades, traits)}`] : []),
       ...(stepMs === DEFAULT_STEP_MS ? [] : [`  log time between commands: ${stepMs} ms`]),
       `  replay: testStateMachine(factory, { …the same, seed: ${seed} })`,
@@ -340,24 +339,6 @@ export class StateMachineFixture {
 
   expectEqual(what: string, actual: unknown, expected: unknown): void {
     if (!isDeepStrictEqual(actual, expected)) throw new Error(`${what} ${MUST_BE(...printPair([actual, expected]))}`)
-  }
-
-  /** Wraps a predicate, so that it interrupts fast-check once the runs after the first failure have reached a limit. */
-  #withShrinkLimit<Input>(run: (input: Input) => Promise<void>, defaultRuns: number): (input: Input) => Promise<void> {
-    let runsLeft = SHRINK_FACTOR.runCount * defaultRuns
-    let commandsLeft = SHRINK_FACTOR.commandCount * defaultRuns
-    let isShrinking = false
-    return async (input) => {
-      if (runsLeft <= 0 || commandsLeft <= 0) throw new this.fc.PreconditionFailure(true)
-      const [outcome] = await Promise.allSettled([run(input)])
-      if (isShrinking) {
-        runsLeft -= 1
-        commandsLeft -= this.#history.commandCount
-      }
-      if (outcome.status === 'fulfilled') return
-      isShrinking = true
-      throw outcome.reason
-    }
   }
 
   /** Runs a case on one input, and releases its replicas. */

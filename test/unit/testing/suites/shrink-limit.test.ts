@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import { createStateMachine } from 'helios-raft'
 import { simulate, testStateMachine, type WorkloadStep } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
+import { caseOutcome } from '../states/harness.js'
 
 const CUT_SHORT = /shrinking stopped at its limit/i
 const MAX_APPLY_COUNT = 200_000
@@ -21,6 +22,22 @@ function throwingAt(commandCount: number): { readonly create: () => any; readonl
       },
     })
   return { create, calls }
+}
+
+const order = fc.record({
+  item: fc.constantFrom('bolts', 'nuts', 'nails'),
+  by: fc.integer({ min: -1000, max: 1000 }),
+  note: fc.string(),
+})
+
+/** Counts about one in seven orders. */
+function countingRareCommands() {
+  return createStateMachine({
+    initialState: { count: 0 },
+    apply(state, { item, by }: { item: string; by: number }) {
+      if (item === 'nuts' && by > 100) state.count += 1
+    },
+  })
 }
 
 function messageOf(check: Promise<unknown>): Promise<string> {
@@ -56,6 +73,51 @@ describe('the limit on shrinking', { tags: 'slow' }, () => {
     const message = await failure()
     expect(message).toMatch(CUT_SHORT)
     expect(await failure()).toBe(message)
+  })
+
+  it.each([
+    { count: 8, seed: 2, usesFolder: false },
+    { count: 8, seed: 3, usesFolder: false },
+    { count: 3, seed: 2, usesFolder: true },
+  ])(
+    'testStateMachine fully shrinks a mistake that needs $count rare commands (seed $seed, folder: $usesFolder)',
+    async ({ count, seed, usesFolder }) => {
+      const create = (context?: { readonly folder: string }): object => {
+        if (usesFolder) expect(context?.folder).toBeDefined()
+        return countingRareCommands()
+      }
+      const invariant = ({ state }: ReturnType<typeof countingRareCommands>): boolean => state.count < count
+      const message = await caseOutcome('the invariant holds', create, {
+        command: order,
+        seed,
+        numRuns: 100,
+        invariant,
+      })
+      const smallest = { atMs: 0, command: { item: 'nuts', by: 101, note: '' } }
+      expect(message).toContain(`times: ${JSON.stringify(Array(count).fill(smallest))}`)
+      expect(message).not.toMatch(CUT_SHORT)
+    },
+  )
+
+  it('testStateMachine removes all needless commands even if the limit keeps it from simplifying the others', async () => {
+    const invariant = ({ state }: ReturnType<typeof countingRareCommands>): boolean => state.count < 14
+    const options = { command: order, seed: 2, numRuns: 100, invariant }
+    const message = await caseOutcome('the invariant holds', countingRareCommands, options)
+    expect(message).toMatch(CUT_SHORT)
+    expect(message.match(/"item"/g)).toHaveLength(14)
+  })
+
+  it("inputs that the user's code skips with fc.pre don't start the limit, so a case makes all its runs", async () => {
+    const numRuns = 4_000
+    let instanceCount = 0
+    const create = (): object => {
+      instanceCount += 1
+      return createStateMachine({ initialState: {}, apply() {} })
+    }
+    let digestCount = 0
+    const digest = (): void => fc.pre(++digestCount > 1)
+    expect(await caseOutcome('two instances that apply one log', create, { numRuns, digest })).toBe('passed')
+    expect(instanceCount).toBeGreaterThan(2 * numRuns)
   })
 
   it('testStateMachine mentions no limit if shrinking finished', async () => {
