@@ -160,8 +160,9 @@ it('testStateMachine warns of each of two state machines that lose different fie
     payer = 0
   }
   const warnings = recordWarnings()
-  for (const state of [Order, Invoice])
+  for (const state of [Order, Invoice]) {
     expect(await caseOutcome(SAME_STATE, () => forgetting({ state }))).toBe('passed')
+  }
   expect(warnings.map(fieldsIn)).toEqual([['Order.buyer'], ['Invoice.payer']])
 })
 
