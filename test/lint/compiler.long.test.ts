@@ -65,7 +65,7 @@ describe("the core's compiler project", () => {
   })
 
   it('an import from outside the core is a compile error', () => {
-    const { of: answers } = compile({ 'upward.ts': "import { RaftError } from '../errors.js'\nvoid RaftError\n" })
+    const { of: answers } = compile({ 'upward.ts': "import { RaftError } from '../base/errors.js'\nvoid RaftError\n" })
     expect(answers.get('upward.ts')?.join('\n')).toMatch(/errors\.ts' is not under 'rootDir'/)
   })
 })

@@ -25,7 +25,7 @@ interface Case {
 const IN_CORE: readonly Omit<Case, 'file'>[] = [
   {
     what: 'an import from a higher layer',
-    text: "import { RaftError } from '../errors.js'",
+    text: "import { RaftError } from '../base/errors.js'",
     by: 'helios/layers: core must not',
   },
   {
@@ -245,7 +245,7 @@ const VALID: Readonly<Record<string, string>> = {
   'src/core/good.ts': "import { assert } from './assert.js'\nassert(Math.max(1, 2) === 2, 'two is more')\n",
   'src/interfaces/good.ts': "import type { NodeId } from '../core/types.js'\nexport type Names = readonly NodeId[]\n",
   'src/codec/good.ts':
-    "import { crc32 } from 'node:zlib'\nimport { RaftError } from '../errors.js'\nvoid [crc32, RaftError]\n",
+    "import { crc32 } from 'node:zlib'\nimport { RaftError } from '../base/errors.js'\nvoid [crc32, RaftError]\n",
   'src/node/good.ts':
     "import { RaftCore } from '../core/index.js'\nexport const wait = async (): Promise<void> => void RaftCore\n",
   'src/stores/level/good.ts': "import { FileSnapshotStore } from '../files/index.js'\nvoid FileSnapshotStore\n",
