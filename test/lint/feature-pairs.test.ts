@@ -1,6 +1,7 @@
-// Keeps test/feature-pairs.md true: every pair of a feature and an event has a row, and every row names a test.
-import { existsSync, readFileSync } from 'node:fs'
+// Keeps test/feature-pairs.md true: every pair of a feature and an event has a row, and every row cites tests of that pair.
+import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
+import { complaintAboutTag } from '../support/test-tags.js'
 
 const FEATURES = ['locks', 'roles', 'cron', 'queues', 'maps', 'feeds', 'expiry', 'large writes']
 const EVENTS = ['deployment', 'failing task', 'skewed clock', 'burst', 'restored backup', 'full budget']
@@ -11,22 +12,24 @@ const rows = readFileSync(page, 'utf8')
   .filter((line) => line.startsWith('|'))
   .slice(2)
   .map((line) => {
-    const [, feature, event, link = '', title = ''] = line.split('|').map((cell) => cell.trim())
-    return { pair: `${feature}, ${event}`, file: /\((.+\.test\.ts)\)$/.exec(link)?.[1], title }
+    const [, feature, event, cell = ''] = line.split('|').map((each) => each.trim())
+    const links = cell.matchAll(/\]\(([^)]+)\)(?: \((\d+) tests\))?/g)
+    const citations = Array.from(links, ([, file = '', count = '1']) => ({ file, testCount: Number(count) }))
+    return { pair: `${feature}, ${event}`, citations }
   })
 
 it('the table of feature pairs has a row for every feature and event', () => {
   const pairs = FEATURES.flatMap((feature) => EVENTS.map((event) => `${feature}, ${event}`))
-  expect([...new Set(rows.map(({ pair }) => pair))]).toEqual(pairs)
+  expect(rows.map(({ pair }) => pair)).toEqual(pairs)
 })
 
-it('every row in the table of feature pairs names an existing test by its whole title', () => {
-  expect(rows.filter(({ file, title }) => file === undefined || !titlesIn(file).includes(title))).toEqual([])
+it('every row in the table of feature pairs cites files that have tests of its pair', () => {
+  const complaints = rows.flatMap(({ pair, citations }) => {
+    if (citations.length === 0) return [`${pair} cites no file`]
+    const tag = { label: 'Feature pair', name: pair }
+    return citations.flatMap(
+      (cited) => complaintAboutTag(readFileSync(new URL(cited.file, page), 'utf8'), cited, tag) ?? [],
+    )
+  })
+  expect(complaints).toEqual([])
 })
-
-/** Returns the titles that follow `it(`, `test(` or the table of an `each`. */
-function titlesIn(file: string): readonly (string | undefined)[] {
-  const url = new URL(file, page)
-  const source = existsSync(url) ? readFileSync(url, 'utf8') : ''
-  return [...source.matchAll(/(?:\bit|\btest|\))\(\s*(['"])(.+?)\1,/g)].map((match) => match[2])
-}

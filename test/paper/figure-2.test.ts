@@ -13,6 +13,7 @@ import {
 } from '../support/solo-core.js'
 
 describe('figure 2: AppendEntries RPC, receiver implementation', () => {
+  // Parity: E StepIgnoreOldTermMsg
   it("1. AppendEntries is rejected if term < currentTerm, and the response carries the receiver's term", () => {
     const node = new SoloCore({ terms: [1, 2], currentTerm: 3 })
     node.receive('b', append({ term: 2, prevLogIndex: 2, prevLogTerm: 2, entries: entriesOf(3, 2) }))
@@ -83,6 +84,7 @@ describe('figure 2: AppendEntries RPC, receiver implementation', () => {
 })
 
 describe('figure 2: RequestVote RPC, receiver implementation', () => {
+  // Parity: W recv_requestvote_reply_false_if_term_less_than_current_term
   it('RequestVote receiver: 1. replies false if term < currentTerm', () => {
     const node = new SoloCore({ terms: [1], currentTerm: 3 })
     node.receive('b', requestVote({ term: 2, lastLogIndex: 9, lastLogTerm: 2 }))
@@ -90,6 +92,8 @@ describe('figure 2: RequestVote RPC, receiver implementation', () => {
     expect(node.state.votedFor).toBeNull()
   })
 
+  // Parity: W recv_requestvote_reply_true_if_term_greater_than_or_equal_to_current_term
+  // Parity: W recv_requestvote_depends_on_candidate_id; E paper FollowerVote
   it('RequestVote receiver: 2. grants if votedFor is null or the candidate, and its log is at least as up to date', () => {
     const table = [
       { votedFor: null, lastLogTerm: 1, lastLogIndex: 2, granted: true },
@@ -116,6 +120,8 @@ describe('figure 2: all servers', () => {
     expect(node.state.lastApplied).toBe(2)
   })
 
+  // Parity: C CandidateRecvRequestWithHigherTerm; E paper FollowerUpdateTermFromMessage
+  // Parity: E paper CandidateUpdateTermFromMessage; E paper LeaderUpdateTermFromMessage; E paper CandidateFallback
   it('a server in any role adopts a higher term from a request or response, and becomes a follower', () => {
     const messages = [
       requestVote({ term: 9 }),
@@ -163,12 +169,14 @@ describe('figure 2: followers', () => {
     expect(types).toEqual(['requestVoteResponse', 'appendEntriesResponse', 'heartbeatResponse'])
   })
 
+  // Parity: E paper FollowerStartElection
   it('a follower campaigns if the election timeout elapses without hearing from a leader or granting a vote', () => {
     const node = new SoloCore()
     node.timeOut()
     expect(node.state.role).toBe('preCandidate')
   })
 
+  // Parity: W recv_requestvote_reset_timeout
   it('H15: a follower resets its election timer only on a message from the current leader or on granting a vote', () => {
     const restarts = [
       heartbeat({ term: 2 }),
@@ -195,6 +203,7 @@ describe('figure 2: followers', () => {
 })
 
 describe('figure 2: candidates', () => {
+  // Parity: E paper FollowerStartElection; E paper VoteRequest
   it('a new candidate increments its term, votes for itself, resets its timer and sends RequestVote to all voters', () => {
     const node = new SoloCore({ terms: [1, 2], voters: ['a', 'b', 'c', 'd'] })
     node.becomeCandidate(['b', 'c'])
@@ -213,6 +222,7 @@ describe('figure 2: candidates', () => {
     expect(node.state.role).toBe('leader')
   })
 
+  // Parity: E CandidateResetTermMsgApp; C CandidateRecvRequestWithSameTerm; E paper CandidateFallback
   it('a candidate becomes a follower on AppendEntries or a heartbeat from a leader of its term', () => {
     for (const message of [append({ term: 1 }), heartbeat({ term: 1 })]) {
       const node = new SoloCore()
@@ -222,6 +232,7 @@ describe('figure 2: candidates', () => {
     }
   })
 
+  // Parity: E paper CandidateStartNewElection
   it('a candidate starts a new pre-vote round if the election timeout elapses', () => {
     const node = new SoloCore()
     node.becomeCandidate()
@@ -232,6 +243,7 @@ describe('figure 2: candidates', () => {
 })
 
 describe('figure 2: leaders', () => {
+  // Parity: E paper LeaderBcastBeat
   it('a new leader sends heartbeats every interval, and starts with nextIndex = last log index + 1 and matchIndex = 0', () => {
     const node = new SoloCore({ terms: [1, 1] })
     node.becomeLeader()
@@ -243,6 +255,7 @@ describe('figure 2: leaders', () => {
     expect(node.take('heartbeat').map(({ to }) => to)).toEqual(['b', 'c'])
   })
 
+  // Parity: E paper LeaderStartReplication
   it('a leader appends client commands to its own log', () => {
     const node = new SoloCore()
     node.becomeLeader()
@@ -281,6 +294,7 @@ describe('figure 2: leaders', () => {
     expect(node.state.commitIndex).toBe(2)
   })
 
+  // Parity: E LeaderStepdownWhenQuorumLost
   it('H10, H13: a leader steps down, keeping its vote, if no quorum responds within an election timeout', () => {
     const node = new SoloCore()
     node.becomeLeader()

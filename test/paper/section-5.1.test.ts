@@ -4,6 +4,7 @@ import { CoreCluster } from '../support/core-cluster.js'
 import { append, heartbeat, requestVote, SoloCore } from '../support/solo-core.js'
 
 describe('§5.1: Raft basics', () => {
+  // Parity: E paper StartAsFollower
   it('a server starts as a follower with no known leader, and restores its term and vote from disk', () => {
     const node = new SoloCore({ terms: [1, 1], currentTerm: 4, votedFor: 'c' })
     expect(node.state).toMatchObject({
@@ -29,6 +30,7 @@ describe('§5.1: Raft basics', () => {
     expect(leader.roles.at(-1)).toMatchObject({ role: 'follower', previous: 'leader', term: 7 })
   })
 
+  // Parity: E paper RejectStaleTermMessage
   it('a server rejects a request with a stale term', () => {
     const node = new SoloCore({ currentTerm: 5 })
     node.receive('b', append({ term: 4 }))

@@ -15,6 +15,7 @@ describe('§5.2: leader election', () => {
     expect(node.state.role).toBe('follower')
   })
 
+  // Parity: H LeaderID_Propagated
   it('clusters of 1 to 5 voters elect a leader that every node recognizes', () => {
     for (let size = 1; size <= 5; size++) {
       const voters = ['a', 'b', 'c', 'd', 'e'].slice(0, size)
@@ -24,6 +25,7 @@ describe('§5.2: leader election', () => {
     }
   })
 
+  // Parity: W recv_requestvote_dont_grant_vote_if_we_didnt_vote_for_this_candidate
   it('each server votes for at most one candidate per term, first come first served', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'] })
     node.receive('b', requestVote({ term: 1 }))
@@ -39,6 +41,7 @@ describe('§5.2: leader election', () => {
     expect(node.take('requestVoteResponse').map(({ message }) => message.voteGranted)).toEqual([true, true])
   })
 
+  // Parity: M Persistence: term and vote
   it('H1: a server keeps its vote across a restart', () => {
     const node = new SoloCore()
     node.receive('b', requestVote({ term: 1 }))
@@ -58,6 +61,8 @@ describe('§5.2: leader election', () => {
     expect(node.last('requestVoteResponse').voteGranted).toBe(false)
   })
 
+  // Parity: W recv_requestvote_response_increase_votes_for_me
+  // Parity: W recv_requestvote_response_dont_increase_votes_for_me_when_not_granted
   it('H4: a candidate counts a voter once, and ignores non-voters, pre-votes and votes from other terms', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'], learners: ['l'] })
     node.becomeCandidate(['b', 'c'])
@@ -73,6 +78,7 @@ describe('§5.2: leader election', () => {
     expect(node.state.role).toBe('leader')
   })
 
+  // Parity: W recv_requestvote_response_dont_increase_votes_for_me_when_term_is_not_equal
   it('H4: a candidate ignores delayed votes from an earlier election', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'] })
     node.becomeCandidate(['b', 'c'])
@@ -115,6 +121,7 @@ describe('§5.2: leader election', () => {
     expect(node.last('heartbeatResponse').term).toBe(2)
   })
 
+  // Parity: E PreVoteWithSplitVote
   it('H8: after a split vote, randomized election timeouts let the cluster elect a leader', () => {
     for (let seed = 1; seed <= 50; seed++) {
       const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd'], seed, checkFreshness: false })
@@ -148,6 +155,8 @@ describe('§5.2: leader election', () => {
     expect(cluster.leader?.state.commitIndex).toBeGreaterThanOrEqual(3)
   })
 
+  // Parity: E SingleNodeCandidate; E SingleNodePreCandidate; M Singleton leader is elected
+  // Parity: C start.SingleVotingSelfElect
   it('H7: a single voter waits only for its own disk to become leader and to commit', () => {
     const alone = new SoloCore({ voters: ['a'] })
     alone.persistence = 'later'
@@ -161,6 +170,8 @@ describe('§5.2: leader election', () => {
     expect(alone.state.commitIndex).toBe(2)
   })
 
+  // Parity: E LearnerElectionTimeout; E LearnerCampaign; C election.StayFollowerIfStandBy
+  // Parity: C tick.NotInCurrentConfiguration
   it('H17: a learner and a node outside the configuration never campaign', () => {
     const learner = new SoloCore({ id: 'l', learners: ['l'] })
     const stranger = new SoloCore({ id: 'x' })
@@ -171,12 +182,14 @@ describe('§5.2: leader election', () => {
     }
   })
 
+  // Parity: E LearnerCanVote
   it('H18: a learner grants a vote when asked, because it may have been promoted without knowing', () => {
     const learner = new SoloCore({ id: 'l', learners: ['l'] })
     learner.receive('b', requestVote({ term: 1 }))
     expect(learner.last('requestVoteResponse').voteGranted).toBe(true)
   })
 
+  // Parity: E LeaderCycle; E LeaderCyclePreVote; E LeaderElectionWithCheckQuorum
   it('each of five nodes can be elected leader in turn', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd', 'e'], checkFreshness: false })
     for (const id of ['a', 'c', 'e', 'b', 'd', 'a']) {

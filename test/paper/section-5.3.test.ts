@@ -27,6 +27,7 @@ function figure7(): CoreCluster {
 }
 
 describe('§5.3: log replication', () => {
+  // Parity: E paper LeaderStartReplication
   it('the leader sends AppendEntries to all followers in parallel, and retries until all have the entry', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
@@ -37,6 +38,7 @@ describe('§5.3: log replication', () => {
     for (const node of cluster.up) expect(node.state.lastApplied).toBe(2)
   })
 
+  // Parity: M split: leader in the majority
   it('an entry and all preceding entries are committed once a majority has it', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd', 'e'] })
     cluster.elect('a')
@@ -46,6 +48,7 @@ describe('§5.3: log replication', () => {
     expect(cluster.node('a').state.commitIndex).toBe(4)
   })
 
+  // Parity: M cannot commit on a minority
   it('an entry replicated only to a minority is not committed', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd', 'e'] })
     cluster.elect('a')
@@ -55,6 +58,7 @@ describe('§5.3: log replication', () => {
     expect(cluster.node('a').state.commitIndex).toBe(1)
   })
 
+  // Parity: E paper LeaderCommitEntry
   it('followers learn the commit index and apply all committed entries', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
@@ -117,6 +121,7 @@ describe('§5.3: log replication', () => {
     }
   })
 
+  // Parity: E paper LeaderSyncFollowerLog
   it('figure 7: the leader repairs the logs of followers a to f in at most two rounds each', () => {
     const rounds: Record<string, number> = {}
     const cluster = figure7()

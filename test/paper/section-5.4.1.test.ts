@@ -5,6 +5,7 @@ import { CoreCluster, diskOf } from '../support/core-cluster.js'
 import { requestVote, SoloCore } from '../support/solo-core.js'
 
 describe('§5.4.1: election restriction', () => {
+  // Parity: E paper Voter; E log IsUpToDate
   it('H3: a voter compares the last terms first, and log lengths only if those terms are equal', () => {
     for (let ourTerm = 1; ourTerm <= 4; ourTerm++) {
       for (let ourLength = 1; ourLength <= 4; ourLength++) {
@@ -39,6 +40,7 @@ describe('§5.4.1: election restriction', () => {
     }
   })
 
+  // Parity: E LeaderElectionOverwriteNewerLogs
   it('a leader with fewer, newer entries overwrites longer uncommitted logs', () => {
     const disks = { a: diskOf([1, 1, 1, 1], 3), b: diskOf([1, 3], 3), c: diskOf([1], 3) }
     const cluster = new CoreCluster({ disks })
@@ -46,6 +48,7 @@ describe('§5.4.1: election restriction', () => {
     for (const node of cluster.up) expect(node.log.map((entry) => entry.term)).toEqual([1, 3, 4])
   })
 
+  // Parity: M disruptiveFollowerStartsElection cannot take over from a legitimate leader
   it('leader completeness: after the leader crashes, the only other node with a committed entry is elected', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a')

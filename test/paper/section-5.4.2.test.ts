@@ -41,6 +41,8 @@ function overwrite(cluster: CoreCluster): void {
 }
 
 describe('§5.4.2: committing entries from previous terms', () => {
+  // Parity: E paper LeaderOnlyCommitsLogFromCurrentTerm
+  // Hazard: H21
   it('Raft paper figure 8 (c): the leader of term 4 does not commit an entry from term 2, even though a majority has stored it', () => {
     const cluster = figure8(RULES)
     const holders = cluster.up.filter((node) => node.entry(2)?.term === 2).map((node) => node.id)

@@ -22,6 +22,7 @@ const types = (cluster: CoreCluster, id: string): string =>
     .join('')
 
 describe('§6: configuration entries', () => {
+  // Parity: E StepConfig
   it('a configuration takes effect as soon as it is appended, before it is committed', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
@@ -32,6 +33,7 @@ describe('§6: configuration entries', () => {
     expect(cluster.node('b').voters).toBe('ab/')
   })
 
+  // Parity: C RollbackConfigurationToInitial
   it('a node reverts to the previous cluster configuration when an uncommitted membership change is truncated from its log', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a')
@@ -57,6 +59,9 @@ describe('§6: configuration entries', () => {
 })
 
 describe('§6: joint consensus', () => {
+  // Parity: E RawNodeProposeAndConfChange; E data confchange_v2_add_double_auto
+  // Parity: E data confchange_v2_add_double_implicit; E data confchange_v2_replace_leader
+  // Parity: E data confchange_v2_replace_leader_stepdown
   it('replacing all voters goes through a joint configuration, and ends with a leader among the new voters', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d', 'e', 'f'] })
     const leader = cluster.elect('a')
@@ -72,6 +77,7 @@ describe('§6: joint consensus', () => {
     cluster.checks.checkNothingLost()
   })
 
+  // Parity: O t30_commit_joint_config
   it('a joint configuration does not commit with only the old or only the new majority', () => {
     for (const dead of [
       ['b', 'c'],
@@ -89,6 +95,8 @@ describe('§6: joint consensus', () => {
     }
   })
 
+  // Parity: E JointAutoLeave; M leader fails while leaving; O t99_new_leader_auto_commit_uniform_config
+  // Hazard: H42
   it('a new leader completes the joint configuration change that a crashed leader started', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d', 'e', 'f'] })
     const leader = cluster.elect('a')
@@ -104,6 +112,7 @@ describe('§6: joint consensus', () => {
     cluster.checks.checkNothingLost()
   })
 
+  // Parity: E RawNodeProposeAndConfChange
   it('a change of a single voter uses one configuration entry, without joint consensus', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
@@ -115,6 +124,7 @@ describe('§6: joint consensus', () => {
 })
 
 describe('thesis §4.1: one change at a time', () => {
+  // Parity: M no commit in term: change refused, after no-op allowed
   it('a new leader defers a membership change until an entry of its own term commits (H39)', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.campaign('a')
@@ -127,6 +137,8 @@ describe('thesis §4.1: one change at a time', () => {
     expect(types(cluster, 'a')).toBe('nc')
   })
 
+  // Parity: E StepIgnoreConfig; E confchange joint_safety; C raft_add.Busy
+  // Hazard: H40
   it('a leader rejects a second membership change while the first is in progress', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
@@ -135,6 +147,7 @@ describe('thesis §4.1: one change at a time', () => {
     expect(leader.changes).toEqual([{ type: 'refused', id, reason: 'pending', problem: '' }])
   })
 
+  // Parity: E NewLeaderPendingConfig
   it("a new leader completes its predecessor's uncommitted membership change, and then accepts the next one", () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd', 'e'] })
     cluster.elect('a').change('remove', ['e'])
@@ -149,6 +162,7 @@ describe('thesis §4.1: one change at a time', () => {
 })
 
 describe('thesis §4.2.1: catching up new servers', () => {
+  // Parity: E data confchange_v1_add_single; C catch_up.Unresponsive
   it('a new server does not vote before it has caught up, so the cluster stays available meanwhile (H46)', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'] })
     const leader = cluster.elect('a')
@@ -219,6 +233,7 @@ describe('thesis §4.2.1: catching up new servers', () => {
     expect(cluster.node('b').voters).toBe('ab/')
   })
 
+  // Parity: E Promotable
   it('a server without a configuration rejects vote requests', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'] })
     cluster
@@ -228,7 +243,10 @@ describe('thesis §4.2.1: catching up new servers', () => {
   })
 })
 
+// Hazard: H44
 describe('§6: a leader outside the new configuration', () => {
+  // Parity: E data confchange_v1_remove_leader; E data confchange_v1_remove_leader_stepdown
+  // Parity: M leader leaves cannot vote for its own removal
   it('a leader that removes itself does not count itself, leads until the removal commits, then transfers leadership', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
@@ -247,6 +265,7 @@ describe('§6: a leader outside the new configuration', () => {
     cluster.checks.checkNothingLost()
   })
 
+  // Parity: E Promotable
   it('a removed leader does not campaign after its removal is committed', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a').change('remove', ['a'])
@@ -257,6 +276,7 @@ describe('§6: a leader outside the new configuration', () => {
     expect(cluster.node('a').state).toMatchObject({ role: 'follower', currentTerm })
   })
 
+  // Parity: E Promotable; O t920 non-voter leader restart
   it("a two-voter cluster still elects a leader after a restart when only the old leader's log holds its own uncommitted removal", () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'] })
     cluster.elect('a').change('remove', ['a'])
@@ -293,7 +313,9 @@ describe('§6: a leader outside the new configuration', () => {
   })
 })
 
+// Hazard: H45
 describe('§6: a removed server', () => {
+  // Parity: H RemoveFollower
   it('a reachable server receives and commits the configuration that removes it', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a').change('remove', ['c'])
@@ -313,6 +335,7 @@ describe('§6: a removed server', () => {
     expect(cluster.node('a').state).toMatchObject({ role: 'leader', currentTerm: 1 })
   })
 
+  // Parity: M initial member removed cannot be re-added
   it('when a server is removed and re-added in one term, the leader resets its matchIndex and ignores responses from before the removal', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')

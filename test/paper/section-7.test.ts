@@ -83,6 +83,7 @@ describe('§7: log compaction', () => {
     expect(node.last('requestVoteResponse')).toMatchObject({ voteGranted: true })
   })
 
+  // Parity: E RawNode RestartFromSnapshot
   it('a restarted server treats its snapshot as committed and applied, but not the entries after it', () => {
     const node = compactedFollower()
     node.crash()
@@ -146,6 +147,7 @@ describe('§7: log compaction', () => {
     expect(cluster.node('a').state.log.baseIndex).toBe(2)
   })
 
+  // Parity: E RestoreFromSnapMsg; E robustness blackhole until snapshot
   it('the leader sends a snapshot to a follower whose next entry has been compacted', () => {
     const cluster = laggard()
     expect(cluster.node('a').state.progress.get('c')?.state).toBe('replicate')
@@ -179,6 +181,7 @@ describe('§7: log compaction', () => {
     expect(node.state.log).toMatchObject({ baseIndex: 0, lastIndex: 5 })
   })
 
+  // Parity: W load refused if already loaded
   it('a duplicate InstallSnapshot has no effect', () => {
     let isDoubled = false
     const cluster = laggard((packet, network) => {
@@ -201,6 +204,7 @@ describe('§7: log compaction', () => {
     expect(cluster.node('c').state.commitIndex).toBe(5)
   })
 
+  // Parity: E LearnerReceiveSnapshot
   it('a lagging learner receives a snapshot like any follower', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'], learners: ['c'] })
     cluster.elect('a')
@@ -213,6 +217,7 @@ describe('§7: log compaction', () => {
     expect(cluster.node('c').state).toMatchObject({ snapshotIndex: 3, lastApplied: 3, role: 'follower' })
   })
 
+  // Parity: E LeaderTransferAfterSnapshot
   it('leadership can be transferred to a follower that caught up from a snapshot', () => {
     const cluster = laggard()
     cluster.node('a').transfer('c')

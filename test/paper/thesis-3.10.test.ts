@@ -27,6 +27,7 @@ function leaderOf(options: ConstructorParameters<typeof SoloCore>[0] = {}): Solo
 const timeoutNow = (term: number): Message => ({ type: 'timeoutNow', term })
 
 describe('thesis §3.10: the leader', () => {
+  // Parity: E LeaderTransferIgnoreProposal
   it('a leader sends TimeoutNow immediately to an up-to-date target, and rejects proposals from then on', () => {
     const leader = leaderOf()
     const id = leader.transfer('b')
@@ -39,6 +40,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.log).toHaveLength(1)
   })
 
+  // Parity: C transfer CatchUp
   it("a leader sends TimeoutNow only when the target's matchIndex equals the leader's last index", () => {
     const leader = leaderOf()
     leader.propose('one')
@@ -61,6 +63,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.take('timeoutNow')).toHaveLength(2)
   })
 
+  // Parity: E LeaderTransferTimeout
   it('a leader aborts an unfinished leadership transfer after one election timeout, and accepts proposals again in the same term', () => {
     const leader = leaderOf()
     leader.propose('one')
@@ -91,6 +94,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.clock).toBe(endsAt)
   })
 
+  // Parity: E LeaderTransferReceiveHigherTermVote
   it("a leadership transfer ends with reason 'steppedDown' when the leader steps down", () => {
     const leader = leaderOf()
     const id = leader.transfer('b')
@@ -110,6 +114,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.state.role).toBe('leader')
   })
 
+  // Parity: O client_api t12
   it('during a leadership transfer, the leader still serves reads after confirming its leadership with a round of heartbeats', () => {
     const leader = leaderOf()
     leader.transfer('b')
@@ -120,6 +125,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.reads).toEqual([{ type: 'ready', id: read, readIndex: 1 }])
   })
 
+  // Parity: E LeaderTransferToSelf; E LeaderTransferToNonExistingNode; R transfer to_learner
   it.each([
     ['itself', 'a', 'self'],
     ['a learner', 'l', 'notVoter'],
@@ -131,6 +137,7 @@ describe('thesis §3.10: the leader', () => {
     expect(leader.state.transfer).toBeNull()
   })
 
+  // Parity: E LeaderTransferSecondTransferToSameNode
   it('a leader rejects a second leadership transfer while the first is in progress, even to the same target', () => {
     const leader = leaderOf()
     leader.transfer('b')
@@ -154,6 +161,7 @@ describe('thesis §3.10: the leader', () => {
 })
 
 describe('thesis §3.10: choosing a target', () => {
+  // Parity: H PickServer; H IgnoresNonvoters; C transfer AutoSelectUpToDate
   it('a leadership transfer with no target specified picks the most up-to-date voter, never a learner', () => {
     const leader = leaderOf({ voters: ['a', 'b', 'c', 'd'], learners: ['l'] })
     leader.propose('one')
@@ -163,6 +171,7 @@ describe('thesis §3.10: choosing a target', () => {
     expect(leader.transfers).toMatchObject([{ type: 'begun', to: 'c' }])
   })
 
+  // Parity: H PickServer
   it('a leadership transfer with no target specified skips voters that have not responded within an election timeout', () => {
     const leader = leaderOf({ voters: ['a', 'b', 'c', 'd', 'e'] })
     leader.propose('one')
@@ -193,6 +202,7 @@ describe('thesis §3.10: the target', () => {
     return node
   }
 
+  // Parity: C transfer PreVote
   it('on TimeoutNow, the target skips the pre-vote and sends RequestVote with leadershipTransfer set', () => {
     const node = follower()
     node.receive('b', timeoutNow(1))
@@ -239,6 +249,7 @@ describe('thesis §3.10: the target', () => {
     expect(node.state).toMatchObject({ role: 'candidate', currentTerm: 3 })
   })
 
+  // Parity: E TransferNonMember
   it('a learner, a non-member and a leader ignore TimeoutNow', () => {
     for (const options of [{ voters: ['b', 'c'], learners: ['a'] }, { voters: ['b', 'c'] }]) {
       const node = follower(options)
@@ -252,6 +263,7 @@ describe('thesis §3.10: the target', () => {
 })
 
 describe('thesis §4.2.3: leadership transfer overrides stickiness', () => {
+  // Parity: E LeaderTransferWithCheckQuorum
   it('a follower that still hears from its leader grants a vote only if the RequestVote is flagged as a leadership transfer', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', heartbeat({ term: 1 }))
@@ -272,6 +284,7 @@ describe('thesis §4.2.3: leadership transfer overrides stickiness', () => {
 })
 
 describe('thesis §3.10: the cluster', () => {
+  // Parity: E LeaderTransferToUpToDateNode
   it('a leadership transfer completes without waiting for any timeout', () => {
     const cluster = new CoreCluster()
     cluster.elect('a').propose('one')
@@ -283,6 +296,7 @@ describe('thesis §3.10: the cluster', () => {
     for (const node of cluster.up) expect(node.state.leaderId).toBe('c')
   })
 
+  // Parity: H WithSevenNodes
   it('a leadership transfer succeeds in a cluster of seven voters', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd', 'e', 'f', 'g'] })
     cluster.elect('a')
@@ -292,6 +306,7 @@ describe('thesis §3.10: the cluster', () => {
     for (const node of cluster.up) expect(node.state.leaderId).toBe(cluster.leader?.id)
   })
 
+  // Parity: E LeaderTransferBack
   it('leadership can be transferred through every node and back to the first', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
@@ -304,6 +319,7 @@ describe('thesis §3.10: the cluster', () => {
     expect(cluster.leader?.state).toMatchObject({ leaderId: 'a', currentTerm: 4 })
   })
 
+  // Parity: E LeaderTransferToSlowFollower; H ToBehindServer; M transfer: in-flight ops still commit
   it('a leadership transfer first brings a lagging target up to date, and all earlier entries commit under the new leader', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')

@@ -6,6 +6,8 @@ import { CoreCluster } from '../support/core-cluster.js'
 import { heartbeat, heartbeatResponse, preVote, requestVote, SoloCore } from '../support/solo-core.js'
 
 describe('thesis §4.2.3: stickiness', () => {
+  // Parity: W recv_requestvote_ignore_if_master_is_fresh; H VotingGrant_WhenLeaderAvailable
+  // Parity: E LeaderSupersedingWithCheckQuorum
   it('a follower ignores RequestVote and its term within the minimum election timeout after a heartbeat', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', heartbeat({ term: 1 }))
@@ -19,6 +21,7 @@ describe('thesis §4.2.3: stickiness', () => {
     expect(node.state).toMatchObject({ currentTerm: 9, votedFor: 'c' })
   })
 
+  // Parity: E PreVoteWithCheckQuorum; H VotingGrant_WhenLeaderAvailable; H PreVote_ShouldRejectNonLeader
   it('a follower rejects pre-votes within the minimum election timeout after a heartbeat, and grants them later', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', heartbeat({ term: 1 }))
@@ -57,6 +60,7 @@ describe('thesis §4.2.3: stickiness', () => {
 })
 
 describe('thesis §6.2: CheckQuorum', () => {
+  // Parity: E LeaderStepdownWhenQuorumActive; E data checkquorum
   it('a leader stays in office while a quorum of voters responds, and steps down when only learners and a minority of voters respond', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'], learners: ['l'] })
     node.becomeLeader(['b', 'c', 'd', 'e'])
@@ -100,6 +104,7 @@ describe('thesis §6.2: CheckQuorum', () => {
     }
   })
 
+  // Parity: O t14_one_way_isolation
   it('H13: a leader that can send but not receive steps down', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
@@ -110,6 +115,7 @@ describe('thesis §6.2: CheckQuorum', () => {
     expect(cluster.node('a').state.role).not.toBe('leader')
   })
 
+  // Parity: O t14_one_way_isolation
   it('H13: a leader that can receive but not send is replaced, and follows the new leader', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
@@ -190,6 +196,7 @@ describe('connection reset by the leader', () => {
     expect(cluster.leader?.id).toMatch(/[bc]/)
   })
 
+  // Parity: E data forget_leader
   it('a follower grants a pre-vote immediately after its leader resets the connection', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', heartbeat({ term: 1 }))

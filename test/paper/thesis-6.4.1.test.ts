@@ -78,6 +78,8 @@ describe('thesis §6.4.1: the leader', () => {
     expect(newest(leader).leaseMs).toBe(60_000)
   })
 
+  // Parity: E ReadOnlyOptionLease
+  // Hazard: H68
   it("a leader serves lease reads locally until its lease expires: the heartbeat's send time plus the granted duration, less a clock drift margin", () => {
     const leader = askingLeader()
     const sentMs = newest(leader).sentMs
@@ -92,6 +94,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(false)
   })
 
+  // Parity: R lease_without_check_quorum
   it("a leader's lease lasts only as long as the voter granted, even if the leader asked for longer, and a grant of 0 ms gives no lease", () => {
     const leader = askingLeader()
     promise(leader, 'c', 0)
@@ -193,6 +196,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(false)
   })
 
+  // Parity: M Singleton leader lease query
   it('the leader of a single-voter cluster serves lease reads without needing another node to grant it a lease', () => {
     const leader = new SoloCore({ voters: ['a'] })
     leader.tick()
@@ -200,6 +204,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(true)
   })
 
+  // Parity: E ReadOnlyOptionLease
   it("a leader with a lease answers a follower's lease read without a heartbeat round", () => {
     const cluster = new CoreCluster()
     const leader = cluster.elect('a')
@@ -244,6 +249,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(voter.state.leasePromiseMs).toBe(0)
   })
 
+  // Parity: R lease_without_check_quorum
   it('H117: a voter grants no vote or pre-vote until the lease it granted the leader expires, even if its election timeout is shorter', () => {
     const voter = boundVoter({ electionTimeoutMs: 30, heartbeatIntervalMs: 10 })
     voter.clock = 119
@@ -267,6 +273,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(voter.state.role).toBe('preCandidate')
   })
 
+  // Parity: E data forget_leader_read_only_lease_based
   it("H117: a voter honours the leader's lease even after a connection reset, and campaigns soon after the lease expires", () => {
     const voter = boundVoter()
     voter.peerStatus('b', 'reset')

@@ -16,6 +16,7 @@ describe('thesis §9.6: PreVote', () => {
     expect(asked[0]?.message).toEqual(preVote({ term: 3, round: 1, lastLogIndex: 2, lastLogTerm: 2 }))
   })
 
+  // Parity: O t12_pre_vote
   it('a pre-candidate increments its term only after a majority grants its pre-vote', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'] })
     node.timeOut()
@@ -56,6 +57,7 @@ describe('thesis §9.6: PreVote', () => {
     expect(later.last('preVoteResponse')).toMatchObject({ term: 4, voteGranted: false })
   })
 
+  // Parity: E PreVoteMigrationCanCompleteElection
   it('H10: a pre-candidate adopts the higher term from a rejection, so that it can win the next election', () => {
     const cluster = new CoreCluster({ disks: { a: diskOf([1, 1], 1), b: diskOf([1], 5) } })
     cluster.crash('c')
@@ -91,6 +93,8 @@ describe('thesis §9.6: PreVote', () => {
     expect(node.state).toMatchObject({ role: 'follower', leaderId: 'b', currentTerm: 3 })
   })
 
+  // Parity: M disruptiveFollowerStartsElection cannot take over from a legitimate leader
+  // Parity: H PreVoteAvoidElectionWithPartition; O t12_pre_vote
   it('H9: a node rejoins after a long partition without deposing the leader', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
@@ -103,6 +107,7 @@ describe('thesis §9.6: PreVote', () => {
     expect(cluster.node('c').state.leaderId).toBe('a')
   })
 
+  // Parity: E PreVoteMigrationWithFreeStuckPreCandidate
   it('H10: a node that rejoins with a higher term triggers an election above that term, and catches up', () => {
     const disks = { a: diskOf([1, 1], 1), b: diskOf([1, 1], 1), c: diskOf([1], 8, 'c') }
     const cluster = new CoreCluster({ disks })

@@ -1,10 +1,11 @@
 // Parses PARITY.md into rows by group, each with the tests that it cites. The assertions are in parity.test.ts.
 import { existsSync, readFileSync } from 'node:fs'
+import { type Citation, complaintAboutTag } from '../support/test-tags.js'
 
-/** A test that a row cites: a path from the repository root, and the test title (empty for a script). */
-interface TestReference {
-  readonly file: string
-  readonly name: string
+/** What a row cites, by a path from the repository root. */
+interface TestReference extends Citation {
+  /** The name of a conformance suite's case; empty for other files. */
+  readonly caseName: string
 }
 
 export type Verdict =
@@ -48,24 +49,30 @@ export function parseNames(text: string): readonly string[] {
 function verdictOf(cell: string): Verdict {
   const reason = /^not applicable: (.+)$/.exec(cell)?.[1]
   if (reason !== undefined) return { type: 'notApplicable', reason }
-  const parts = cell.split('<br>').map((part) => /^`([^`]+)`(?: (.+))?$/.exec(part))
-  const tests = parts.map((part) => ({ file: part?.[1] ?? '', name: part?.[2] ?? '' }))
+  const parts = cell.split('<br>').map((part) => /^`([^`]+)`(?: \((\d+) tests\)| (.+))?$/.exec(part))
+  const tests = parts.map((part) => ({
+    file: part?.[1] ?? '',
+    testCount: Number(part?.[2] ?? 1),
+    caseName: part?.[3] ?? '',
+  }))
   return tests.every(({ file }) => file !== '') ? { type: 'tests', tests } : { type: 'unreadable' }
 }
 
-/** Returns an error message if the referenced file or the test with exactly that title doesn't exist, or else null. */
-export function complaintAbout({ file, name }: TestReference, root: URL): string | null {
+/** Returns an error message if the referenced file or its tests of the scenario don't exist, or else null. */
+export function complaintAbout(reference: TestReference, scenario: string, root: URL): string | null {
+  const { file, caseName } = reference
   const url = new URL(file, root)
   if (!existsSync(url)) return `there is no ${file}`
-  if (/^test\/scenarios\/[\w-]+\.txt$/.test(file)) return name === '' ? null : `${file} is a script and has one story`
-  return testNames(file, readFileSync(url, 'utf8')).has(name) ? null : `${file} has no test '${name}'`
+  const source = readFileSync(url, 'utf8')
+  if (/^src\/testing\/suites\/[\w-]+-cases\.ts$/.test(file)) {
+    return caseNamesIn(source).includes(caseName) ? null : `${file} has no case '${caseName}'`
+  }
+  if (caseName !== '') return `${file} is cited with a title`
+  if (/^test\/scenarios\/[\w-]+\.txt$/.test(file)) return null
+  return complaintAboutTag(source, reference, { label: 'Parity', name: scenario })
 }
 
-/** Returns the titles in `it('…')`, `test('…')` and `test.each(…)('…')`, or the case names of a conformance suite. */
-function testNames(file: string, source: string): ReadonlySet<string> {
-  const isSuite = /^src\/testing\/suites\/[\w-]+-cases\.ts$/.test(file)
-  const call = isSuite
-    ? /\bname: (['"`])((?:\\.|(?!\1).)*)\1/g
-    : /(?:\b(?:it|test)|\))\(\s*(['"`])((?:\\.|(?!\1).)*)\1/g
-  return new Set([...source.matchAll(call)].map(([, , name = '']) => name.replaceAll(/\\(.)/g, '$1')))
+function caseNamesIn(source: string): readonly string[] {
+  const found = source.matchAll(/\bname: (['"`])((?:\\.|(?!\1).)*)\1/g)
+  return Array.from(found, ([, , name = '']) => name.replaceAll(/\\(.)/g, '$1'))
 }

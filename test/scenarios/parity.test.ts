@@ -23,7 +23,7 @@ describe('scenario parity', () => {
 
   it('every test cited in the scenario coverage table (PARITY.md) exists', () => {
     const complaints = rows.flatMap(({ name, verdict }) => {
-      const found = verdict.type === 'tests' ? verdict.tests.map((test) => complaintAbout(test, root)) : []
+      const found = verdict.type === 'tests' ? verdict.tests.map((test) => complaintAbout(test, name, root)) : []
       return found.filter((complaint) => complaint !== null).map((complaint) => `${name}: ${complaint}`)
     })
     expect(complaints).toEqual([])
@@ -49,44 +49,50 @@ describe('the PARITY.md parser', () => {
     },
   )
 
-  it('the parser of the scenario coverage table (PARITY.md) reads several test citations from one cell, including a file with no test title', () => {
+  it('the parser of the scenario coverage table (PARITY.md) reads several test citations from one cell, with their numbers of tests and names of cases', () => {
     const tests = [
-      { file: 'a.test.ts', name: 'one, and `another`' },
-      { file: 'b.txt', name: '' },
+      { file: 'a.ts', testCount: 1, caseName: 'one, and `another`' },
+      { file: 'b.txt', testCount: 1, caseName: '' },
+      { file: 'c.test.ts', testCount: 2, caseName: '' },
     ]
-    expect(verdictOf('`a.test.ts` one, and `another`<br>`b.txt`')).toEqual({ type: 'tests', tests })
+    expect(verdictOf('`a.ts` one, and `another`<br>`b.txt`<br>`c.test.ts` (2 tests)')).toEqual({ type: 'tests', tests })
   })
 
   it('"as above" in the scenario coverage table (PARITY.md) repeats the previous row, but only within a group', () => {
     const repeated = '| E | Second | asserts | as above |'
     const table = ['## G', '| E | First | asserts | `a.txt` |', repeated, '## H', repeated].join('\n')
-    const cited = { type: 'tests', tests: [{ file: 'a.txt', name: '' }] }
+    const cited = { type: 'tests', tests: [{ file: 'a.txt', testCount: 1, caseName: '' }] }
     expect(parseTable(table).map(({ verdict }) => verdict)).toEqual([cited, cited, { type: 'unreadable' }])
   })
 
   it.each([
-    { file: 'test/scenarios/election.txt', name: '', complaint: null },
-    { file: 'test/scenarios/no-such-story.txt', name: '', complaint: 'there is no test/scenarios/no-such-story.txt' },
+    { file: 'test/scenarios/election.txt', caseName: '', complaint: null },
+    {
+      file: 'test/scenarios/no-such-story.txt',
+      caseName: '',
+      complaint: 'there is no test/scenarios/no-such-story.txt',
+    },
     {
       file: 'test/scenarios/election.txt',
-      name: 'x',
-      complaint: 'test/scenarios/election.txt is a script and has one story',
+      caseName: 'x',
+      complaint: 'test/scenarios/election.txt is cited with a title',
     },
+    { file: 'test/paper/section-5.2.test.ts', caseName: '', complaint: null },
     {
-      file: 'test/paper/section-5.2.test.ts',
-      name: 'each of five nodes can be elected leader in turn',
-      complaint: null,
+      file: 'test/paper/section-5.1.test.ts',
+      caseName: '',
+      complaint: 'test/paper/section-5.1.test.ts has 0 tests below "// Parity: E LeaderCycle", not 1',
     },
+    { file: 'src/testing/suites/log-store-cases.ts', caseName: 'close is idempotent', complaint: null },
     {
-      file: 'test/paper/section-5.2.test.ts',
-      name: 'each node',
-      complaint: "test/paper/section-5.2.test.ts has no test 'each node'",
+      file: 'src/testing/suites/log-store-cases.ts',
+      caseName: 'close is',
+      complaint: "src/testing/suites/log-store-cases.ts has no case 'close is'",
     },
-    { file: 'src/testing/suites/log-store-cases.ts', name: 'close is idempotent', complaint: null },
   ])(
-    'the check that tests cited in PARITY.md exist returns $complaint for the test "$name" in $file (null means no problem)',
+    'the check that tests cited in PARITY.md exist returns $complaint for $file and the case "$caseName" (null means no problem)',
     ({ complaint, ...reference }) => {
-      expect(complaintAbout(reference, root)).toBe(complaint)
+      expect(complaintAbout({ ...reference, testCount: 1 }, 'E LeaderCycle', root)).toBe(complaint)
     },
   )
 })

@@ -19,6 +19,7 @@ async function started(size: number): Promise<{ stage: ScriptedCluster; leader: 
 }
 
 describe.each(SIZES)('a cluster of %i', (size) => {
+  // Parity: C fuzzy election.win
   it('the cluster elects one leader, and all nodes follow it', async () => {
     const { stage: sim, leader } = await started(size)
     await sim.run(2 * ELECTION_TIMEOUT_MS)
@@ -26,6 +27,7 @@ describe.each(SIZES)('a cluster of %i', (size) => {
     for (const { current } of sim.cluster.processes) expect(current?.node.status().leader?.id).toBe(leader.id)
   })
 
+  // Parity: C fuzzy election.change
   it('the cluster elects a new leader when the leader crashes, and keeps it when the old one restarts', async () => {
     const { stage: sim, leader } = await started(size)
     leader.crash()
@@ -36,6 +38,7 @@ describe.each(SIZES)('a cluster of %i', (size) => {
     expect(sim.cluster.leader?.id).toBe(next.id)
   })
 
+  // Parity: C fuzzy election.noQuorum
   it('the cluster elects no leader while less than a majority is running', async () => {
     const sim = new ScriptedCluster(size, BigInt(size))
     const few = sim.cluster.processes.slice(0, Math.floor(size / 2))
@@ -45,6 +48,7 @@ describe.each(SIZES)('a cluster of %i', (size) => {
     expect(sim.senders.size).toBe(0)
   })
 
+  // Parity: C fuzzy replication.appendEntries
   it('the leader replicates entries to all nodes', async () => {
     const { stage: sim, leader } = await started(size)
     const commands = [await sim.commit(leader), await sim.commit(leader), await sim.commit(leader)]
@@ -52,6 +56,7 @@ describe.each(SIZES)('a cluster of %i', (size) => {
     for (const id of sim.ids) expect(sim.commands(id), id).toEqual(commands)
   })
 
+  // Parity: C fuzzy replication.availability
   it('the cluster keeps committing after the largest tolerable minority of nodes, including the leader, has crashed', async () => {
     const { stage: sim, leader } = await started(size)
     const first = await sim.commit(leader)
@@ -64,6 +69,7 @@ describe.each(SIZES)('a cluster of %i', (size) => {
     await sim.converge()
   })
 
+  // Parity: C fuzzy replication.noQuorum; M MajorityFailure
   it('the cluster commits nothing without a quorum, and all nodes converge once they restart', async () => {
     const { stage: sim, leader } = await started(size)
     await sim.commit(leader)
@@ -77,6 +83,7 @@ describe.each(SIZES)('a cluster of %i', (size) => {
     await sim.converge()
   })
 
+  // Parity: C fuzzy replication.partitioned
   it('a leader in a minority partition commits nothing and steps down', async () => {
     const { stage: sim, leader } = await started(size)
     const companions = othersThan(sim, leader, sim.minority - 1).map(({ id }) => id)
@@ -94,6 +101,7 @@ describe.each(SIZES)('a cluster of %i', (size) => {
     expect(sim.commands(leader.id)).not.toContain(command)
   })
 
+  // Parity: C fuzzy liveness.networkDisconnect
   it('the cluster makes progress while links fail and recover', async () => {
     const { stage: sim } = await started(size)
     for (let round = 0; round < 8; round++) {

@@ -11,6 +11,7 @@ const text = readFileSync(new URL('corpus.txt', import.meta.url), 'utf8')
 const renew = 'if the simulator changed: npm run sim -- --seeds 1000 --corpus test/simulation/corpus.txt'
 
 describe('the corpus', () => {
+  // Parity: M NetworkPartition
   it('every saved simulation seed runs without an invariant violation, and together the seeds reach every required coverage point', async () => {
     const hit = new Set<string>()
     for (const seed of parseCorpus(text).keys()) {

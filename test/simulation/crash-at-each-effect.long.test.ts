@@ -51,6 +51,7 @@ describe('a process that crashes between two effects', () => {
     360_000,
   )
 
+  // Parity: E robustness panic save snap; E robustness panic compact
   it.each([1, 3])(
     'a cluster of %d voters keeps all acknowledged writes when a node crashes at any step of snapshotting or compaction',
     async (voters) => {

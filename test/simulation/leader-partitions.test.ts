@@ -7,6 +7,7 @@ import { ELECTION_TIMEOUT_MS, ScriptedCluster } from './scripted-cluster.js'
 const SEEDS = bySize({ quick: [1n], full: [1n, 2n, 3n, 4n] })
 
 describe('a cluster of five whose leader is repeatedly partitioned', () => {
+  // Parity: H fuzzy LeaderPartitions
   it.each(SEEDS)(
     'repeated leader partitions end with identical logs, one command order and one leader per term (seed %i)',
     async (seed) => {
@@ -36,6 +37,7 @@ describe('a cluster of five whose leader is repeatedly partitioned', () => {
 })
 
 describe('a cluster of five without faults', () => {
+  // Parity: H fuzzy NoIssueSanity
   it.each(SEEDS.slice(0, 2))(
     'a cluster without faults holds one election and applies every command on every node (seed %i)',
     { tags: 'slow' },

@@ -15,6 +15,7 @@ class Sum {
 }
 
 describe('leadership transfers in the simulator', () => {
+  // Parity: H fuzzy transfer
   it('simulated leadership transfers under client load violate no invariant, whether they complete or time out', async () => {
     const counts: Record<string, number> = {}
     for (let seed = 1n; seed <= 6n; seed++) {

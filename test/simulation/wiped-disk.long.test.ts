@@ -8,6 +8,7 @@ const clusterOf = (voters: number): SimulatedCluster<number, number> =>
   new SimulatedCluster<number, number>({ stateMachine: () => new Counter(), cluster: { voters, options: {} }, seed: 1 })
 
 describe('a member whose disk was wiped', () => {
+  // Parity: O t62 follower cleared and restarted
   it.each(['n1', 'n2'])(
     'a member whose disk was wiped (%s) is refused by its peers and casts no votes until it is removed from the cluster and re-added',
     async (wiped) => {

@@ -33,6 +33,7 @@ it.each([
   300_000,
 )
 
+// Feature pair: feeds, burst
 it('a batch that exceeds the heap ends a waiting feed, but neither its process nor a narrower feed', async () => {
   expect(await run(64, 'follow', tempDirectory(), 'records')).toEqual({ all: GAP, one: [1], feedGaps: 1 })
 }, 300_000)

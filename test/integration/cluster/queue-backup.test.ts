@@ -15,6 +15,7 @@ async function open(network: MemoryNetwork, options: ClusterOptions & { readonly
   return cluster
 }
 
+// Feature pair: queues, restored backup
 it('a cluster restored from a backup runs the queue jobs that were waiting or running when the backup was taken', {
   tags: 'slow',
 }, async () => {

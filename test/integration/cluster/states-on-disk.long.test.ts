@@ -58,6 +58,7 @@ async function threeProcesses() {
   return { directory, start, c: all[2] }
 }
 
+// Parity: H NoRestoreOnStart
 it('a restarted process reopens its on-disk state machine from its own folder, without restoring a snapshot or replaying entries', async () => {
   const { directory, start, c } = await threeProcesses()
   await c.cluster.close()

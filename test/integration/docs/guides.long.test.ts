@@ -24,6 +24,7 @@ describe('documentation samples', () => {
     expect(await run(copyOfExamples('expiry'), ['offers.mjs'])).toEqual({ code: 0, printed: "[ 'bolts' ]\n[]\n" })
   })
 
+  // Hazard: H77
   it('the lock sample rejects a write with a stale token, and the scheduler sample never runs a job twice', async () => {
     const expected = 'bob writes: true\nann writes: false\n'
     const directory = copyOfExamples('scheduler', { into: copyOfExamples('lock') })

@@ -56,6 +56,7 @@ class Cluster {
 }
 
 describe('membership changes', () => {
+  // Parity: M Singleton expanded by learner, follower or promotion; H JoinNode
   it('a cluster grows from one node to three, and every node has the full state', async () => {
     const cluster = new Cluster()
     const first = await cluster.bootstrap('a')
@@ -77,6 +78,7 @@ describe('membership changes', () => {
     expect([...cluster.machines.values()].map(({ total }) => total)).toEqual([3, 3, 3])
   })
 
+  // Parity: H AddRemoveNodesNotLeader
   it('membership changes can be requested on a follower, and resolve once they have taken effect', async () => {
     const cluster = new Cluster()
     const leader = await cluster.bootstrap('a', 'b', 'c')
@@ -106,6 +108,7 @@ describe('membership changes', () => {
     }
   })
 
+  // Parity: H RemoveLeader
   it('a leader that removes itself transfers leadership, and no write is lost', async () => {
     const cluster = new Cluster()
     const leader = await cluster.bootstrap('a', 'b', 'c')
@@ -118,6 +121,7 @@ describe('membership changes', () => {
     expect((await left.propose(1)).result).toBe(51)
   })
 
+  // Parity: H fuzzy AddMembership; H ReplaceUpgrade
   it('changeMembership replaces all members during writes without losing an acknowledged one', async () => {
     const cluster = new Cluster()
     const leader = await cluster.bootstrap('a', 'b', 'c')

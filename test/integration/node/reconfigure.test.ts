@@ -80,6 +80,7 @@ function writing(nodes: readonly RaftNode<number, number>[]): Load {
 }
 
 describe('reconfigure on three nodes over TCP', () => {
+  // Parity: H ReloadConfig
   it('switching from lan to wan timings and back under load causes at most one election and loses no write', {
     tags: 'slow',
     timeout: 180_000,

@@ -117,6 +117,7 @@ describe('recoverCluster', () => {
     },
   )
 
+  // Parity: H RecoverCluster
   it('recoverCluster makes the survivor the only voter; the old majority can neither disrupt it nor join until wiped', async () => {
     const directory = tempDirectory('helios-recover-')
     const ids = ['a', 'b', 'c']
@@ -172,6 +173,7 @@ describe('recoverCluster', () => {
     expect(back.status().leader).toBeNull()
   })
 
+  // Parity: H RecoverCluster_NoState
   it('recoverCluster rejects stores that are empty, locked or from another node, and a learner as the survivor', async () => {
     await expect(recoverCluster({ ...memoryStorage(), member: member('a') })).rejects.toMatchObject({
       code: 'RAFT_IDENTITY',

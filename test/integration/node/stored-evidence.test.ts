@@ -84,6 +84,7 @@ const COVERED: readonly (readonly [string, Make, (directory: string) => void])[]
 ]
 
 describe('damage at startup', () => {
+  // Parity: C load.* non-contiguous
   test.each(COVERED)(
     'a node that finds %s starts and logs the repair, if its snapshot covers the damaged entries',
     async (_, make, damage) => {

@@ -61,6 +61,7 @@ test.each([
 )
 
 // Fifteen rounds are enough to reach every kill point.
+// Parity: E robustness panic commit
 test('when nodes with on-disk states are killed around commits and restores, each command is applied once, and each retry gets the original answer', async () => {
   const { code, stdout, stderr } = await crash('--state-kills', '15')
   expect(stdout, stderr).toMatch(

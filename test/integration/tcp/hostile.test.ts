@@ -51,6 +51,7 @@ afterEach(async () => {
 })
 
 describe('TcpTransport and unknown clients', () => {
+  // Parity: C recv.badProtocol
   it.each([
     ['HTTP', Buffer.from('GET / HTTP/1.1\r\nHost: x\r\n\r\n'), /it begins with 0x4745, which is not ours/],
     ['the beginning of TLS', Buffer.from([0x16, 3, 1, ...Buffer.alloc(20)]), /this node has neither tls nor a secret/],
@@ -78,6 +79,7 @@ describe('TcpTransport and unknown clients', () => {
     expect(a.warnings).toEqual([expect.stringMatching(/it claims 513 bytes, 512 are allowed here/)])
   })
 
+  // Parity: C recv.badSize
   it("TcpTransport closes a peer's connection as soon as a frame header announces a size above maxFrameBytes (H91)", async () => {
     const a = await started('a', { maxFrameBytes: 4096 })
     const peer = await accepted(a, 'b')
@@ -89,6 +91,7 @@ describe('TcpTransport and unknown clients', () => {
     expect(a.statuses).toEqual(['b up', 'b closed'])
   })
 
+  // Parity: C recv.badType
   it("an undecodable message closes only its sender's connection (H103)", async () => {
     const a = await started('a')
     const broken = await accepted(a, 'constructor')
@@ -147,6 +150,7 @@ describe('TcpTransport and unknown clients', () => {
     expect(a.statuses).toEqual(['b up', 'c up'])
   })
 
+  // Parity: C tcp_listen.peerAbort
   it('TcpTransport still accepts a peer after many clients have disconnected mid-handshake, as their handshake slots are freed', async () => {
     const a = await started('a')
     const whole = hello('b')

@@ -84,6 +84,7 @@ describe('TcpTransport, listening', () => {
     await expect(a.transport.start(a)).rejects.toThrow(/started twice/)
   })
 
+  // Parity: C tcp_connect.closeDuringDial
   it('calling TcpTransport.stop() during start() makes the pending start(), and any later start() or listen(), reject with RAFT_STOPPED', async () => {
     const a = new Node('a')
     const starting = a.transport.start(a)
@@ -92,6 +93,7 @@ describe('TcpTransport, listening', () => {
     await expect(a.transport.listen()).rejects.toMatchObject({ code: 'RAFT_STOPPED' })
   })
 
+  // Parity: H CloseStreams; C tcp_listen.closeBeforeHandshake
   it('stop() frees the port and closes every socket, including those still in the handshake', async () => {
     const a = await started('a')
     const { address } = a
@@ -104,6 +106,7 @@ describe('TcpTransport, listening', () => {
     expect(next.address).toBe(address)
   })
 
+  // Parity: C tcp_connect.closeDuringHandshake
   it('TcpTransport.stop() closes an outgoing connection whose peer never answered the handshake', async () => {
     const server = await RawServer.listen()
     const a = await started('a')
@@ -118,6 +121,7 @@ describe('TcpTransport, listening', () => {
 })
 
 describe('TcpTransport, connections', () => {
+  // Parity: C send.reconnectAfterWriteError
   it('TcpTransport dials again after a connection is reset during writes', async () => {
     const server = await RawServer.answering('b')
     const a = await started('a')
@@ -136,6 +140,7 @@ describe('TcpTransport, connections', () => {
     expect(a.statuses.slice(0, 3)).toEqual(['b up', 'b reset', 'b up'])
   })
 
+  // Parity: H PooledConn
   it('TcpTransport connects to a peer on demand, opening one connection for control messages and one for bulk messages', async () => {
     const server = await RawServer.answering('b')
     const a = await started('a')
@@ -250,6 +255,7 @@ describe('TcpTransport, connections', () => {
     expect(a.transport.counters.droppedMessages).toBe(1002)
   })
 
+  // Parity: C send.evictOldPending
   it('while TcpTransport is still connecting, it drops new entries once maxQueuedBytes is reached, but still queues control messages', async () => {
     const a = await started('a', { maxFrameBytes: 1024 * 1024, maxQueuedBytes: 1024 * 1024 })
     const b = await started('b')
@@ -265,6 +271,7 @@ describe('TcpTransport, connections', () => {
     expect(a.transport.counters.droppedMessages).toBe(10)
   })
 
+  // Parity: C send.closeDuringWrite
   it('messages sent just before stop() are still delivered', async () => {
     const a = await started('a')
     const b = await started('b')

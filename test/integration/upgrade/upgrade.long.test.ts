@@ -17,6 +17,7 @@ async function release(revision: string): Promise<{ directory: string; earlier: 
 
 // A shallow clone doesn't have the first release.
 describe.runIf(has('gitHistory'))('a cluster on the first release', { timeout: 360_000 }, () => {
+  // Parity: E robustness downgrade and upgrade
   test("a rolling upgrade from the library's first release (leader first or last), followed by a rollback, loses and duplicates no write", async () => {
     const run = await upgrade({ ...(await release(FIRST_RELEASE)), secondsEach: 0.5 })
     expect(run.writes).toBeGreaterThan(100)

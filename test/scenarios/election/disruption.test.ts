@@ -5,6 +5,7 @@ import { CoreCluster, diskOf } from '../../support/core-cluster.js'
 import { preVote, requestVote } from '../../support/solo-core.js'
 
 describe('a disruptive candidate', () => {
+  // Parity: E DisruptiveFollower
   it('repeated RequestVotes with ever higher terms disturb neither the leader nor its followers', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
@@ -17,6 +18,7 @@ describe('a disruptive candidate', () => {
     expect(cluster.node('a').roles.filter(({ previous }) => previous === 'leader')).toEqual([])
   })
 
+  // Parity: E DisruptiveFollowerPreVote
   it("repeated pre-votes are rejected while the leader is healthy, however long the candidate's log is", () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
@@ -37,6 +39,7 @@ describe('a disruptive candidate', () => {
 })
 
 describe('a follower whose term is ahead', () => {
+  // Parity: E DisruptiveFollower
   it.each([1, 2, 3, 4, 5])(
     'a follower that rejoins with a higher term deposes the leader, and the next leader is stable (seed %d)',
     (seed) => {
@@ -57,6 +60,7 @@ describe('a follower whose term is ahead', () => {
 })
 
 describe('a learner whose term is ahead', () => {
+  // Parity: H ClusterCanRegainStability_WhenNonVoterWithHigherTermJoin; E LearnerLogReplication
   it('when a learner rejoins with a higher term, a voter is elected above that term and keeps committing without further elections', () => {
     const cluster = new CoreCluster({ learners: ['l'], disks: { l: diskOf([], 21, 'l') } })
     cluster.crash('l')
@@ -76,6 +80,7 @@ describe('a learner whose term is ahead', () => {
 })
 
 describe('endless pre-votes', () => {
+  // Parity: H PreVote_LeaderSpam
   it("followers elect a new leader when the old leader's heartbeats are lost, even if its pre-vote requests keep arriving", () => {
     const cluster = new CoreCluster()
     cluster.elect('a')

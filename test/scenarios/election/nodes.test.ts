@@ -13,6 +13,7 @@ const ELECTION_TIMEOUT_MS = 150
 const HEARTBEAT_INTERVAL_MS = 50
 
 describe('a leader that lost its only follower', () => {
+  // Parity: H LeaderLeaseExpire
   test('a leader that loses its only follower steps down after an election timeout, and both nodes report no leader', async () => {
     cluster = await new TestCluster({ ids: ['a', 'b'] }).start()
     const { leader, network, clock } = cluster
@@ -40,6 +41,7 @@ describe('a leader that lost its only follower', () => {
 })
 
 describe('leadership change events', () => {
+  // Parity: H NotifyCh
   test('every node emits leader events in term order, and the latest event matches status()', {
     tags: 'slow',
   }, async () => {
@@ -89,6 +91,7 @@ describe('delayed vote messages', () => {
     },
   ]
 
+  // Parity: H SlowSendVote; H SlowRecvVote
   test.each(rows)(
     'the cluster elects leaders and loses no write across repeated failovers, despite delayed vote $what',
     { tags: 'slow' },
@@ -136,6 +139,8 @@ describe('delayed vote messages', () => {
 })
 
 describe('a single-node cluster', () => {
+  // Parity: M Singleton multiple log entries are committed; M Singleton linearizable query
+  // Parity: M Singleton leader lease query; M Singleton eventually consistent query
   test('a single node applies concurrent and sequential proposals in order, and serves reads at every consistency level', async () => {
     cluster = await new TestCluster({ ids: ['a'] }).start()
     const { leader, clock } = cluster

@@ -16,6 +16,7 @@ const BECOME: Readonly<Record<Role, (node: SoloCore) => void>> = {
 }
 
 describe('role transitions', () => {
+  // Parity: E StateTransition
   it('under partitions and message loss, nodes change roles only as figure 4 of the Raft paper allows, extended by the pre-candidate role', {
     tags: 'slow',
   }, () => {
@@ -48,6 +49,7 @@ describe('role transitions', () => {
     }
   })
 
+  // Parity: E StateTransition
   it.each([
     { from: 'follower', by: 'a timeout', to: 'preCandidate', term: 2, leaderId: null },
     { from: 'preCandidate', by: 'a timeout', to: 'preCandidate', term: 2, leaderId: null },
@@ -82,6 +84,7 @@ describe('a higher term', () => {
   ]
   const rows = messages.flatMap((row) => (Object.keys(BECOME) as Role[]).map((role) => ({ ...row, role })))
 
+  // Parity: E CandidateResetTermMsgHeartbeat; E CandidateResetTermMsgApp; E AllServerStepdown
   it.each(rows)(
     'on receiving $message.type with a higher term, a $role becomes a follower with leaderId $leaderId and keeps its log unchanged',
     (row) => {
@@ -99,6 +102,7 @@ describe('a higher term', () => {
 })
 
 describe('a leader', () => {
+  // Parity: E CampaignWhileLeader; E PreCampaignWhileLeader; O t13_elect_while_leader
   it('a leader never campaigns, however long ago its election timer expired', () => {
     const node = new SoloCore()
     node.becomeLeader()
@@ -113,12 +117,14 @@ describe('a leader', () => {
     expect(node.take('preVote')).toHaveLength(2)
   })
 
+  // Parity: O t13_elect_while_leader
   it('the leader of a single-voter cluster never campaigns again', () => {
     const node = new SoloCore({ voters: ['a'] })
     node.tick(5_000)
     expect(node.state).toMatchObject({ role: 'leader', currentTerm: 1, preVoteRound: 1 })
   })
 
+  // Parity: E LeaderMsgAppSelfAckAfterTermChange
   it('a deposed leader does not advance commitIndex when its pending write becomes durable', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c'] })
     node.becomeLeader()
@@ -131,6 +137,7 @@ describe('a leader', () => {
     expect(node.state).toMatchObject({ role: 'follower', leaderId: 'c', commitIndex: 1, persistedIndex: 2 })
   })
 
+  // Parity: E LeaderMsgAppSelfAckAfterTermChange
   it("when a deposed leader's disk write completes after the new leader has overwritten that entry, the entry is not counted as persisted", () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c'] })
     node.becomeLeader()
@@ -144,6 +151,7 @@ describe('a leader', () => {
 })
 
 describe('an abandoned election', () => {
+  // Parity: E CandidateSelfVoteAfterLostElection
   it.each([
     { what: 'the leader of its term', message: heartbeat({ term: 1 }), votedFor: 'a' },
     { what: 'a higher term', message: heartbeat({ term: 2 }), votedFor: 'b' },
@@ -162,6 +170,7 @@ describe('an abandoned election', () => {
     },
   )
 
+  // Parity: E CandidateSelfVoteAfterLostElectionPreVote
   it('a pre-candidate that became a follower again ignores late pre-vote grants', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c'], currentTerm: 1 })
     node.timeOut()
@@ -173,6 +182,7 @@ describe('an abandoned election', () => {
 })
 
 describe('a node outside its own configuration', () => {
+  // Parity: E NonPromotableVoterWithCheckQuorum
   it('a node outside its own configuration follows the leader and stores entries, but never campaigns', () => {
     const node = new SoloCore({ id: 'x', voters: ['a', 'b', 'c'], currentTerm: 1 })
     const entries = [{ index: 1, term: 1, type: 'noop', timestamp: 0, data: new Uint8Array() }] as const

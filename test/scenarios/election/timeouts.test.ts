@@ -13,6 +13,7 @@ function candidateTimeoutMs(node: SoloCore): number {
 }
 
 describe('followers with 500 different seeds', () => {
+  // Parity: E PastElectionTimeout
   it.each([
     { elapsedMs: 50, share: 0 },
     { elapsedMs: 99, share: 0 },
@@ -37,6 +38,7 @@ describe('followers with 500 different seeds', () => {
 })
 
 describe('candidates', () => {
+  // Parity: E paper CandidateElectionTimeoutRandomized
   it('a candidate draws a new timeout uniformly from [t, 2t) for every election', () => {
     const node = new SoloCore()
     const timeouts = SEEDS.map(() => candidateTimeoutMs(node))
@@ -48,6 +50,7 @@ describe('candidates', () => {
     }
   })
 
+  // Parity: E paper CandidatesElectionTimeoutNonconflict
   it('candidates that start at the same time rarely time out within 5 ms of each other', { tags: 'slow' }, () => {
     const timeouts = SEEDS.map((seed) => candidateTimeoutMs(new SoloCore({ seed })))
     const pairs = SEEDS.filter((seed) => seed % 2 === 0)

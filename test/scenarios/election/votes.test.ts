@@ -20,6 +20,8 @@ function nodeAs(role: Role, options: SoloOptions = {}): SoloCore {
 }
 
 describe('RequestVote with a higher term', () => {
+  // Parity: E VoteFromAnyState; W recv_requestvote_reply_true_if_term_greater_than_or_equal_to_current_term
+  // Parity: W recv_requestvote_candidate_step_down_if_term_is_higher_than_current_term
   it.each(['follower', 'preCandidate', 'candidate'] as const)(
     'a %s grants a RequestVote with a higher term, and becomes a follower in that term',
     (role) => {
@@ -31,6 +33,7 @@ describe('RequestVote with a higher term', () => {
     },
   )
 
+  // Parity: E VoteFromAnyState
   it('a leader ignores a higher-term RequestVote while it has a quorum, and grants it after losing the quorum', () => {
     const node = nodeAs('leader')
     const request = requestVote({ term: 9, lastLogIndex: 9, lastLogTerm: 8 })
@@ -59,6 +62,7 @@ describe('RequestVote with a higher term', () => {
 })
 
 describe('RequestVote in the current term', () => {
+  // Parity: E RecvMsgVote
   it.each([
     { log: [1, 2], votedFor: null, last: '2/2', granted: true },
     { log: [1, 2], votedFor: 'b', last: '2/2', granted: true },
@@ -81,6 +85,8 @@ describe('RequestVote in the current term', () => {
     },
   )
 
+  // Parity: E RecvMsgVote; W leader_recv_requestvote_does_not_step_down
+  // Parity: W leader_recv_requestvote_responds_without_granting
   it.each(['candidate', 'leader'] as const)(
     'a %s rejects a RequestVote in its own term, because it has voted for itself',
     (role) => {
@@ -94,6 +100,7 @@ describe('RequestVote in the current term', () => {
 })
 
 describe('a pre-vote', () => {
+  // Parity: E PreVoteFromAnyState
   it.each(ROLES)('a %s keeps its role, term and vote when it receives a pre-vote request', (role) => {
     const node = nodeAs(role)
     const { currentTerm, votedFor } = node.state
@@ -113,6 +120,7 @@ describe('a pre-vote', () => {
 })
 
 describe('unsolicited votes', () => {
+  // Parity: W recv_requestvote_response_must_be_candidate_to_receive
   it('a follower ignores votes it did not request', () => {
     const node = new SoloCore({ currentTerm: 2, votedFor: 'a' })
     for (const from of ['b', 'c']) {
@@ -132,6 +140,7 @@ describe('unsolicited votes', () => {
 })
 
 describe('a learner that is unaware of its promotion', () => {
+  // Parity: E data campaign_learner_must_vote
   it('a learner that has not yet heard of its promotion to voter casts the deciding vote in an election, and follows the new leader', () => {
     // a is down. b knows that c was promoted, but c does not.
     const candidate = new SoloCore({ id: 'b', terms: [1, 1], currentTerm: 1 })
@@ -151,6 +160,7 @@ describe('a learner that is unaware of its promotion', () => {
     expect(learner.log).toEqual(candidate.log)
   })
 
+  // Parity: C start.SingleVotingNotUs
   it('a learner never campaigns, however long the leader is silent', () => {
     const learner = new SoloCore({ id: 'c', voters: ['a', 'b'], learners: ['c'], currentTerm: 1 })
     learner.receive('b', heartbeat({ term: 1 }))

@@ -32,6 +32,7 @@ const ELECTION_CASES: readonly ElectionCase[] = [
 ]
 
 describe('an election', () => {
+  // Parity: E LeaderElection; E LeaderElectionPreVote
   it.each(ELECTION_CASES)(
     'a candidate with an empty log campaigns against peers that are up, down or hold the listed log terms, $peers (expected to win: $wins)',
     ({ peers, wins }) => {
@@ -56,6 +57,7 @@ describe('an election', () => {
     },
   )
 
+  // Parity: E paper LeaderElectionInOneRoundRPC
   it.each([
     { size: 1, answers: '', role: 'leader' },
     { size: 3, answers: '++', role: 'leader' },
@@ -86,6 +88,7 @@ describe('an election', () => {
 })
 
 describe('after an election', () => {
+  // Parity: C election.change
   it.each([3, 4, 5, 6, 7])(
     'when the leader of %d nodes crashes, the others elect a new leader in a higher term',
     (size) => {
@@ -100,6 +103,7 @@ describe('after an election', () => {
     },
   )
 
+  // Parity: C election.changeReviveOutdated
   it.each([3, 5, 7])(
     'a cluster of %d elects a leader when an outdated node restarts just as the second leader crashes',
     (size) => {
@@ -121,6 +125,7 @@ describe('after an election', () => {
     },
   )
 
+  // Parity: E NodeWithSmallerTermCanCompleteElection
   it('a node that missed two elections while partitioned can still cast the deciding vote', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')

@@ -20,6 +20,8 @@ beforeEach(async () => {
 afterEach(() => sim.cluster.release())
 
 describe('a fault of one node', { tags: 'slow' }, () => {
+  // Parity: E robustness panic before save; E robustness panic after save; E robustness panic before leader send
+  // Parity: E robustness panic before follower send
   it.each(forBothRoles([...WRITE_FAILPOINTS, 'before it sends or acknowledges entries']))(
     'a cluster stays linearizable and recovers when a %s crashes %s',
     async (role, failpoint) => {
@@ -31,6 +33,7 @@ describe('a fault of one node', { tags: 'slow' }, () => {
     },
   )
 
+  // Parity: E robustness sleep before save; E robustness sleep after save
   it.each(forBothRoles(WRITE_FAILPOINTS))(
     "a cluster stays linearizable and recovers when a %s's store stalls %s",
     async (role, failpoint) => {
@@ -42,6 +45,7 @@ describe('a fault of one node', { tags: 'slow' }, () => {
     },
   )
 
+  // Parity: E robustness blackhole
   it.each(ROLES)('a cluster stays linearizable and recovers when all traffic of a %s is dropped', async (role) => {
     const node = sim.idOf(role)
     const others = sim.cluster.ids.filter((id) => id !== node)
@@ -53,6 +57,7 @@ describe('a fault of one node', { tags: 'slow' }, () => {
 })
 
 describe('a fault of every link', { tags: 'slow' }, () => {
+  // Parity: E robustness delay 75+-50 ms; E robustness drop 50 %
   it.each([
     ['delay messages by 25 to 125 ms', { latencyMs: [25, 125] }],
     ['lose half of the messages', { lossRatio: 0.5 }],

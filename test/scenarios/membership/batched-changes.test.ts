@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest'
 import { CoreCluster } from '../../support/core-cluster.js'
 
+// Parity: M several changes appended at once
 it('a follower that catches up on two membership changes records both, and uses the later one', () => {
   const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['d', 'e'] })
   const leader = cluster.elect('a')

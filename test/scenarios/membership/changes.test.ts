@@ -13,6 +13,7 @@ const idsOf = (node: SimulatedNode): string =>
   (node.state.log.configurations.at(-1)?.configuration.members ?? []).map(({ id }) => id).join('')
 
 describe('adding a member', () => {
+  // Parity: M Singleton expanded by learner, follower or promotion; E AddNode; M promotion updates the majority
   it('an added voter counts toward the quorum, so commits can depend on it', () => {
     const cluster = new CoreCluster({ voters: ['a'], joiners: ['b'] })
     const leader = cluster.elect('a')
@@ -25,6 +26,7 @@ describe('adding a member', () => {
     expect(leader.state.commitIndex).toBe(leader.state.log.lastIndex - 1)
   })
 
+  // Parity: E AddLearner
   it('an added learner receives all entries, but does not count toward commits', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'], joiners: ['c'] })
     const leader = cluster.elect('a')
@@ -38,6 +40,7 @@ describe('adding a member', () => {
     expect(leader.changes).toMatchObject([{ type: 'done', index: 2 }])
   })
 
+  // Parity: E AddNodeCheckQuorum
   it('after promoting a learner to voter, the leader waits a full election timeout to hear from it before stepping down for lack of a quorum', () => {
     const cluster = new CoreCluster({ voters: ['a'], learners: ['b'] })
     const leader = cluster.elect('a')
@@ -51,6 +54,7 @@ describe('adding a member', () => {
     expect(leader.state.role).toBe('follower')
   })
 
+  // Parity: E LearnerPromotion
   it('after a learner is promoted, any two of the three voters can elect a leader', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'], learners: ['c'] })
     cluster.elect('a').change('promote', ['c'])
@@ -69,6 +73,7 @@ describe('adding a member', () => {
     expect(['b', 'c']).toContain(leaderOf(cluster).id)
   })
 
+  // Parity: E RaftNodes
   it('the configuration lists added members sorted by id', () => {
     const cluster = new CoreCluster({ voters: ['b', 'd'], joiners: ['a', 'c'] })
     const leader = cluster.elect('b')
@@ -79,6 +84,8 @@ describe('adding a member', () => {
     expect(idsOf(leader)).toBe('abcd')
   })
 
+  // Parity: C fuzzy membership.addNonVoting; C fuzzy membership.addVoting; C fuzzy membership.removeVoting
+  // Parity: O concurrent write and add learner
   it('a member can be added as a learner, promoted and removed while writes are in flight', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'] })
     const leader = cluster.elect('a')
@@ -101,6 +108,7 @@ describe('adding a member', () => {
 })
 
 describe('removing a member', () => {
+  // Parity: E CommitAfterRemoveNode
   it('removing a voter shrinks the quorum, which can commit pending entries', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd'] })
     const leader = cluster.elect('a')
@@ -114,6 +122,7 @@ describe('removing a member', () => {
     expect(leader.state.commitIndex).toBe(3)
   })
 
+  // Parity: H VoteNotGranted_WhenNodeNotInCluster; E RemoveNode; O t51_remove_unreachable_follower
   it('the removal of a partitioned member commits without it, and that member cannot win a later election', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
@@ -131,6 +140,7 @@ describe('removing a member', () => {
     expect(cluster.node('c').state).toMatchObject({ role: 'preCandidate', currentTerm })
   })
 
+  // Parity: H FollowerRemovalNoElection
   it('a removed member that restarts, unaware that its removal is committed, cannot trigger an election', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
@@ -143,6 +153,7 @@ describe('removing a member', () => {
     expect(cluster.node('c').state).toMatchObject({ leaderId: null, currentTerm: 1 })
   })
 
+  // Parity: M Singleton left over by a leave; M 2->1 shrink
   it('after one of two voters is removed, the other commits alone and cannot be removed', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'] })
     const leader = cluster.elect('a')
@@ -156,6 +167,7 @@ describe('removing a member', () => {
     expect(leader.changes.at(-1)).toMatchObject({ type: 'refused', reason: 'invalid' })
   })
 
+  // Parity: E RemoveLearner
   it('the removal of a crashed learner commits, and the leader stops tracking its progress', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['d'] })
     const leader = cluster.elect('a')
@@ -167,6 +179,7 @@ describe('removing a member', () => {
     expect([...leader.state.progress.keys()].sort()).toEqual(['b', 'c'])
   })
 
+  // Parity: R read_when_quorum_becomes_less
   it('a pending read is confirmed by the remaining voters once an unreachable voter is removed', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd'] })
     const leader = cluster.elect('a')
@@ -179,6 +192,7 @@ describe('removing a member', () => {
     expect(leader.reads).toMatchObject([{ type: 'ready', id }])
   })
 
+  // Parity: O t51_hung_follower_blocks_loop
   it('a member with a stalled disk blocks neither its own removal nor other writes', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
@@ -193,6 +207,7 @@ describe('removing a member', () => {
 })
 
 describe('an unfinished change from an earlier leader', () => {
+  // Parity: O t30_elect_with_new_config
   it('an election uses the latest configuration in the log, and the new leader completes the joint change', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['d', 'e'] })
     const leader = cluster.elect('a')
@@ -211,6 +226,8 @@ describe('an unfinished change from an earlier leader', () => {
     expect(cluster.node('b').voters).toBe('abcde/')
   })
 
+  // Parity: M replicated change reverted then committed; C RollbackConfigurationToPrevious
+  // Hazard: H43
   it("an isolated leader's uncommitted membership change is undone if the other nodes elect a new leader, and commits later if they cannot", () => {
     for (const first of ['abc', 'ab']) {
       const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
@@ -239,6 +256,7 @@ describe('an unfinished change from an earlier leader', () => {
     }
   })
 
+  // Parity: C RollbackConfigurationToSnapshot
   it("truncating the only configuration entry after a snapshot restores the snapshot's configuration", () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd', 'e'] })
     const leader = cluster.elect('a')
@@ -258,6 +276,7 @@ describe('an unfinished change from an earlier leader', () => {
 })
 
 describe('leadership transfer during a membership change', () => {
+  // Parity: E LeaderTransferRemoveNode; E LeaderTransferDemoteNode
   it.each(['set', 'demote'] as const)(
     "a leadership transfer is aborted with 'notVoter' when a membership change (%s) leaves the target no longer a voter",
     (type) => {
@@ -316,6 +335,7 @@ describe('leadership transfer during a membership change', () => {
     expect(leaderOf(cluster).id).toBe('c')
   })
 
+  // Parity: M transfer fails during membership change
   it('after a leadership transfer in the middle of a joint-consensus membership change, the new leader completes the change', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['d', 'e'] })
     const leader = cluster.elect('a')
@@ -326,6 +346,7 @@ describe('leadership transfer during a membership change', () => {
     expect(leaderOf(cluster).voters).toBe('abcde/')
   })
 
+  // Parity: M transfer fails during membership change
   it('a membership change is rejected while a leadership transfer is in progress', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')

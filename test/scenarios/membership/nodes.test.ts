@@ -52,6 +52,7 @@ const idsOf = ({ members }: Configuration): string => members.map(({ id }) => id
 const followsLeader = ({ leader }: { leader: unknown }): boolean => leader !== null
 
 describe('adding and removing members', () => {
+  // Parity: H RollingUpgrade; E robustness member replace
   it('a rolling replacement of all members loses no write, and new members catch up from a snapshot', {
     tags: 'slow',
   }, async () => {
@@ -85,6 +86,7 @@ describe('adding and removing members', () => {
     }
   })
 
+  // Parity: M Persistence: member list and promotion
   it('members keep their suffrage and metadata when the whole cluster restarts', { tags: 'slow' }, async () => {
     const network = new MemoryNetwork({ seed: 4 })
     const start = clusterOn(network)
@@ -117,6 +119,7 @@ describe('adding and removing members', () => {
     }
   })
 
+  // Parity: H RemoveLeader_NoShutdown
   it('removeMember() called on a follower can remove the leader, and the removed node rejects proposals with RAFT_NOT_MEMBER', async () => {
     const start = clusterOn(new MemoryNetwork({ seed: 5 }))
     const running = await Promise.all(['a', 'b', 'c'].map((id) => start(id, ['a', 'b', 'c'])))
@@ -132,6 +135,7 @@ describe('adding and removing members', () => {
     expect(idsOf(others[1]!.node.status().configuration)).toBe(others.map(({ node }) => node.id).join(''))
   })
 
+  // Parity: H RemoveFollower_SplitCluster; H RemovePartitionedNode
   it('the majority can remove a partitioned member and keep writing', async () => {
     const network = new MemoryNetwork({ seed: 6 })
     const start = clusterOn(network)

@@ -14,6 +14,7 @@ const total = (id: string) => () => cluster.machine(id).total
 const LOCAL = { consistency: 'local' } as const
 
 describe('leadership confirmation', () => {
+  // Parity: H VerifyLeader
   it('a linearizable read confirms leadership with one round of heartbeats', async () => {
     await begin()
     await cluster.clock.run(5)
@@ -26,6 +27,7 @@ describe('leadership confirmation', () => {
     expect(await cluster.settled(read)).toMatchObject({ value: 0 })
   })
 
+  // Parity: H VerifyLeader_Single
   it('a single voter serves a linearizable read without sending messages', async () => {
     await begin({ ids: ['a'] })
     const { leader, network } = cluster
@@ -34,6 +36,7 @@ describe('leadership confirmation', () => {
     expect(network.sent).toEqual([])
   })
 
+  // Parity: E ReadOnlyOptionLease; R lease_without_check_quorum
   it("lease reads send no messages, and an isolated leader's lease expires before another leader is elected", async () => {
     await begin()
     const { leader, network, clock } = cluster
@@ -58,6 +61,7 @@ describe('leadership confirmation', () => {
     await cluster.runUntil(() => cluster.ids.some((id) => id !== leader.id && cluster.nodes.get(id)?.isLeader))
   })
 
+  // Parity: H VerifyLeader_Fail
   it('if a follower responds with a higher term, the leader steps down and its pending read fails with RAFT_NO_LEADER', async () => {
     await begin({ ids: ['a', 'b'] })
     const { leader, network } = cluster
@@ -78,6 +82,7 @@ describe('leadership confirmation', () => {
     expect(ran).toBe(false)
   })
 
+  // Parity: H VerifyLeader_PartialConnect
   it('a linearizable read succeeds with one of three nodes isolated, and times out with two', async () => {
     await begin()
     const { leader, network } = cluster
@@ -91,6 +96,7 @@ describe('leadership confirmation', () => {
 })
 
 describe('a local read', () => {
+  // Parity: M local: stale from slow follower
   it("a local read on a follower with a stalled disk returns stale data, but waits for the newer write if minIndex names that write's log index", async () => {
     await begin()
     const [slow] = cluster.followers
@@ -104,6 +110,7 @@ describe('a local read', () => {
     expect(await cluster.settled(waits)).toMatchObject({ value: 5 })
   })
 
+  // Parity: M local: stale from split leader
   it('a leader unaware that it was deposed serves stale local reads, but no linearizable reads', async () => {
     await begin()
     const old = cluster.leader
@@ -123,6 +130,7 @@ describe('a local read', () => {
 })
 
 describe('a read with a future minIndex', () => {
+  // Parity: M timeouts: future index waits
   it.each(['local', 'linearizable'] as const)(
     'a %s read with the minIndex option waits until the node has applied that log index',
     async (consistency) => {
@@ -143,6 +151,7 @@ describe('a read with a future minIndex', () => {
     },
   )
 
+  // Parity: M linearizable: future commit index fails; M timeouts: future index times out
   it.each(['local', 'linearizable'] as const)(
     'a %s read fails with RAFT_TIMEOUT at its deadline if the node never applies the log index given as minIndex',
     async (consistency) => {
@@ -160,6 +169,7 @@ describe('a read with a future minIndex', () => {
     },
   )
 
+  // Parity: M timeouts: fails on terminate
   it.each(['local', 'linearizable'] as const)(
     'a %s read that is waiting for a log index (minIndex) to be applied fails with RAFT_STOPPED when the node stops',
     async (consistency) => {

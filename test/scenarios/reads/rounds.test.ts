@@ -7,6 +7,7 @@ import { heartbeatResponse, SoloCore } from '../../support/solo-core.js'
 const READS = ofType('readIndexRequest', 'readIndexResponse', 'heartbeat', 'heartbeatResponse')
 
 describe('a read', () => {
+  // Parity: E ReadOnlyOptionSafe; E ReadOnlyWithLearner
   it.each([
     { on: 'a', proposals: 10 },
     { on: 'b', proposals: 10 },
@@ -31,6 +32,7 @@ describe('a read', () => {
     },
   )
 
+  // Parity: E ReadOnlyWithLearner
   it("a read on a learner must be confirmed by voters, and learners' responses do not count", () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['l', 'm'] })
     cluster.elect('a')
@@ -41,6 +43,7 @@ describe('a read', () => {
     expect(cluster.node('l').reads).toEqual([{ type: 'ready', id, readIndex: 1 }])
   })
 
+  // Parity: E ReadOnlyDuplicateRequest
   it("a follower's read resolves once, even if its request and response are duplicated", () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
@@ -53,6 +56,7 @@ describe('a read', () => {
     expect(cluster.node('a').state.reads).toEqual([])
   })
 
+  // Parity: E RaftFreesReadOnlyMem
   it('reads leave no state on the leader or followers, whether they succeed or time out', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
@@ -70,6 +74,7 @@ describe('a read', () => {
     for (const node of cluster.up) expect(node.reads.at(-1)?.type).toBe('retry')
   })
 
+  // Parity: E NodeReadIndexToOldLeader
   it('a follower that forwards a read to a former leader is told to retry, and the retry succeeds through the new leader', () => {
     // Given: b still follows a, while a already knows that c is leader.
     const cluster = new CoreCluster({ checkFreshness: false })
@@ -112,6 +117,7 @@ describe('heartbeat responses that confirm a read', () => {
     return { leader, round: leader.last('heartbeat').round }
   }
 
+  // Parity: M linearizable: snapshot and append-failure responses count as acks
   it("a heartbeat response confirms a read even if the follower's log lags or does not match", () => {
     const { leader, round } = reading()
     leader.receive('d', heartbeatResponse({ term: 2, round, index: -1 }))
@@ -139,6 +145,7 @@ describe('heartbeat responses that confirm a read', () => {
 })
 
 describe('a new leader', () => {
+  // Parity: E ReadOnlyForNewLeader
   it.each([
     { terms: [], acknowledged: 1 },
     { terms: [1], acknowledged: 2 },

@@ -16,6 +16,7 @@ const applied = (cluster: CoreCluster, id: string): string[] => {
 }
 
 describe('a cluster', () => {
+  // Parity: E LogReplication
   it('every node applies the same commands, from both before and after a leader change', () => {
     const cluster = new CoreCluster()
     cluster.elect('a').propose('x')
@@ -29,6 +30,7 @@ describe('a cluster', () => {
     for (const id of ['a', 'b', 'c']) expect(applied(cluster, id), id).toEqual(['x', 'y'])
   })
 
+  // Parity: E SingleNodeCommit
   it('a single voter commits an entry exactly when it is durable on its own disk', () => {
     const alone = new SoloCore({ voters: ['a'] })
     alone.persistence = 'later'
@@ -77,6 +79,7 @@ describe("the leader's commitIndex", () => {
     { match: [3, 3, 3, 3, 0, 0, 0], terms: [1, 2, 2], term: 2, commits: 3 },
   ]
 
+  // Parity: E Commit; E paper LeaderOnlyCommitsLogFromCurrentTerm
   it.each(table)(
     "a leader in term $term with log terms $terms advances commitIndex to $commits when the voters' matchIndex values are $match",
     ({ match, terms, term, commits }) => {
@@ -101,6 +104,8 @@ describe("the leader's commitIndex", () => {
     },
   )
 
+  // Parity: E paper LeaderAcknowledgeCommit n=1; E paper LeaderAcknowledgeCommit n=3
+  // Parity: E paper LeaderAcknowledgeCommit n=5; M quorum of even groups
   it.each([
     [1, []],
     [2, ['b']],
@@ -123,6 +128,7 @@ describe("the leader's commitIndex", () => {
     expect(leader.state.commitIndex).toBe(2)
   })
 
+  // Parity: E CommitWithoutNewTermEntry; E paper LeaderCommitPrecedingEntries
   it('a leader commits entries from earlier terms only together with an entry of its own term', () => {
     for (const earlier of [[1], [1, 1], [1, 2, 3], [3, 3]] as const) {
       const leader = new SoloCore({ terms: earlier, currentTerm: 3 })
@@ -135,6 +141,7 @@ describe("the leader's commitIndex", () => {
     }
   })
 
+  // Parity: E CannotCommitWithoutNewTermEntry
   it("a new leader's commitIndex does not advance until its no-op reaches a majority", () => {
     // Given: of five nodes, only a and b have entries 2..4 of term 1. Then b becomes leader, and its no-op is delayed.
     const cluster = new CoreCluster({ voters: VOTERS.slice(0, 5), appendEntries: 1, inflightMessages: 1 })
@@ -161,6 +168,7 @@ describe("the leader's commitIndex", () => {
     for (const id of ['b', 'c', 'd', 'e']) expect(applied(cluster, id), id).toEqual(['x', 'y', 'z'])
   })
 
+  // Parity: E log CommitTo
   it("a stale acknowledgement does not lower the leader's commitIndex", () => {
     const leader = new SoloCore()
     leader.becomeLeader()
@@ -174,6 +182,7 @@ describe("the leader's commitIndex", () => {
 })
 
 describe("a follower's commitIndex", () => {
+  // Parity: E paper FollowerCommitEntry; E log CommitTo
   it.each([
     { entries: ['x'], leaderCommit: 1, applies: 1 },
     { entries: ['x', 'y'], leaderCommit: 2, applies: 2 },

@@ -6,6 +6,7 @@ import { appendResponse, SoloCore } from '../../support/solo-core.js'
 import { answerHeartbeat, leaderOf, progressOf, sentTo, streaming } from './leaders.js'
 
 describe('a probe', () => {
+  // Parity: E SendAppendForProgressProbe
   it("while probing for a follower's log position, a leader resends an unanswered AppendEntries only after a later heartbeat is answered", () => {
     const leader = leaderOf()
     for (let round = 0; round < 3; round++) {
@@ -24,6 +25,7 @@ describe('a probe', () => {
     }
   })
 
+  // Parity: E LeaderIncreaseNext
   it("proposals advance a follower's nextIndex during normal replication, but not while the leader is still probing for its log position", () => {
     const leader = leaderOf({ terms: [1, 1] })
     expect(progressOf(leader)?.nextIndex).toBe(3)
@@ -36,6 +38,7 @@ describe('a probe', () => {
     expect(progressOf(leader)?.nextIndex).toBe(7)
   })
 
+  // Parity: E MsgAppRespWaitReset
   it('a leader keeps replicating to one follower while another follower has not answered its first AppendEntries', () => {
     const leader = leaderOf()
     leader.acknowledge('b', 1)
@@ -69,6 +72,7 @@ describe("a follower's response", () => {
     { what: 'a busy response', answer: { outcome: 'busy', index: 2 }, match: 0, next: 3, sends: [], commits: 0 },
   ] as const
 
+  // Parity: E LeaderAppResp
   it.each(table)(
     'when a follower answers a log probe with $what, the leader has matchIndex $match, nextIndex $next, commitIndex $commits and sends $sends',
     (row) => {
@@ -81,6 +85,7 @@ describe("a follower's response", () => {
     },
   )
 
+  // Parity: E HandleHeartbeatResp
   it('heartbeat responses make the leader resend missing entries until they are acknowledged', () => {
     const leader = streaming()
     leader.propose('x')
@@ -103,6 +108,7 @@ describe("a follower's response", () => {
     }
   })
 
+  // Parity: W duplicate_does_not_decrement_match_idx
   it("duplicate or reordered acknowledgements do not move a follower's progress backwards", () => {
     const leader = streaming()
     for (const command of ['x', 'y', 'z']) leader.propose(command)
@@ -113,6 +119,7 @@ describe("a follower's response", () => {
 })
 
 describe('heartbeats', () => {
+  // Parity: E RecvMsgBeat
   it('only a leader sends heartbeats', () => {
     const roles = {
       follower: () => {},
@@ -138,6 +145,7 @@ describe('heartbeats', () => {
     }
   })
 
+  // Parity: E BcastBeat
   it("a heartbeat does not advance a follower's commitIndex past the entries that the leader knows the follower has", () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
@@ -154,6 +162,7 @@ describe('heartbeats', () => {
 })
 
 describe('reordered replication messages', () => {
+  // Parity: E LogReplicationWithReorderedMessage
   it('logs converge when AppendEntries and their responses arrive in reverse order', () => {
     const cluster = new CoreCluster({ inflightMessages: 8, appendEntries: 1 })
     cluster.elect('a')

@@ -8,6 +8,7 @@ import { append, entriesOf, heartbeat, SoloCore } from '../../support/solo-core.
 const termsOf = (log: readonly LogEntry[]) => log.map(({ term }) => term)
 
 describe('the consistency check', () => {
+  // Parity: E paper FollowerCheckMsgApp; C PrevLogTermMismatch; E log LogMaybeAppend
   it.each([
     { prev: [0, 0], fits: true },
     { prev: [1, 1], fits: true },
@@ -50,6 +51,8 @@ describe('entries', () => {
     { log: [1, 2, 3], prev: 2, entries: [], becomes: [1, 2, 3], writes: 0 },
   ]
 
+  // Parity: E paper FollowerAppendEntries; E HandleMsgApp; C SkipExistingEntries; E log Append; E log LogMaybeAppend
+  // Parity: H AppendEntry
   it.each(table)(
     'a follower with log terms $log that receives entries with terms $entries after index $prev ends with log $becomes, writing $writes entries',
     ({ log, prev, entries, becomes, writes }) => {
@@ -66,6 +69,7 @@ describe('entries', () => {
     },
   )
 
+  // Parity: E log FindConflict
   it.each([
     { entries: [], first: -1 },
     { entries: [[1, 1]], first: -1 },
@@ -125,6 +129,7 @@ describe('entries', () => {
     },
   )
 
+  // Parity: C ReceiveSameEntryTwice
   it('entries received twice before they are durable are written once, and both messages are then acknowledged', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'
@@ -138,6 +143,7 @@ describe('entries', () => {
     expect(node.state).toMatchObject({ persistedIndex: 2, epoch: 0 })
   })
 
+  // Parity: W does_not_deleted_commited_entries
   it('a stale AppendEntries leaves committed entries alone, and one that conflicts with them fails an assertion', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', append({ term: 1, entries: entriesOf(1, 1, 1, 1), leaderCommit: 3 }))
@@ -150,6 +156,7 @@ describe('entries', () => {
     }).toThrow(/committed/)
   })
 
+  // Parity: E HandleMsgApp; E log LogMaybeAppend
   it("a follower commits up to leaderCommit, but never beyond the last index that the AppendEntries showed to match the leader's log", () => {
     for (const { prev, entries, leaderCommit, commits } of [
       { prev: 1, entries: [], leaderCommit: 3, commits: 1 },
@@ -169,6 +176,7 @@ describe('entries', () => {
 })
 
 describe('a heartbeat', () => {
+  // Parity: E HandleHeartbeat
   it("a heartbeat raises a follower's commitIndex at most to the index known to match the leader's log, and never lowers it", () => {
     const node = new SoloCore({ terms: [1, 1, 1], currentTerm: 1 })
     const beat = { term: 1, prevLogIndex: 3, prevLogTerm: 1 }
@@ -179,6 +187,7 @@ describe('a heartbeat', () => {
     expect(seen).toEqual([2, 3, 3, 3, 3])
   })
 
+  // Parity: W heartbeat_does_not_overwrite_logs
   it('a heartbeat never truncates the log, whatever its prevLogIndex and prevLogTerm', () => {
     const node = new SoloCore({ terms: [1, 2, 2, 3], currentTerm: 3 })
     for (const [prevLogIndex, prevLogTerm] of [
@@ -211,6 +220,7 @@ describe('a heartbeat', () => {
 })
 
 describe('a follower with a slow disk', () => {
+  // Parity: C LastStoredLaggingBehindCommitIndex
   it('a follower applies committed entries only once they are durable locally', () => {
     // The node was leader with a slow disk, and the other two nodes committed its entry.
     const node = new SoloCore()
@@ -233,6 +243,7 @@ describe('a follower with a slow disk', () => {
     expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'success', index: 3 })
   })
 
+  // Parity: C LastStoredAheadOfPrevLogIndex
   it("a follower acknowledges only up to the index that the leader's message showed to match, even if the follower's log is longer", () => {
     // Entry 2 is from another leader, so a message that verifies index 1 must be answered with index 1.
     const node = new SoloCore({ terms: [1, 2], currentTerm: 2 })
@@ -243,6 +254,7 @@ describe('a follower with a slow disk', () => {
     expect(node.state.commitIndex).toBe(1)
   })
 
+  // Parity: C LastStoredAheadOfLastMatched
   it('if the leader changes while a follower is writing entries to disk, the follower acknowledges them to the old leader, not the new leader', () => {
     const node = new SoloCore({ terms: [1], currentTerm: 1 })
     node.persistence = 'later'
@@ -259,6 +271,7 @@ describe('a follower with a slow disk', () => {
     expect(node.state.persistedIndex).toBe(3)
   })
 
+  // Parity: C NoLeaderAfterPersistingEntries
   it('a follower whose election timeout fires during a disk write still acknowledges the entries, only to the leader that sent them', () => {
     const node = new SoloCore({ terms: [1], currentTerm: 1 })
     node.persistence = 'later'

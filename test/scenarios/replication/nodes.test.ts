@@ -15,6 +15,7 @@ const proposeMany = async (values: readonly number[]) => {
 }
 
 describe('a cluster', () => {
+  // Parity: H SingleNode; H TripleNode
   it.each([
     ['one', ['a']],
     ['three', ['a', 'b', 'c']],
@@ -26,6 +27,7 @@ describe('a cluster', () => {
     for (const id of ids) expect(valuesOf(id)).toEqual([9])
   })
 
+  // Parity: H LeaderFail
   it('an isolated leader is replaced, then follows the new leader and discards its uncommitted entry', async () => {
     await begin()
     await proposeMany([1])
@@ -46,6 +48,7 @@ describe('a cluster', () => {
 })
 
 describe('a lagging follower', () => {
+  // Parity: H BehindFollower
   it('a reconnected follower catches up on 400 entries without causing an election', async () => {
     await begin()
     const [behind] = cluster.followers
@@ -60,6 +63,7 @@ describe('a lagging follower', () => {
     expect(cluster.leader.status().currentTerm).toBe(currentTerm)
   })
 
+  // Parity: O replication backoff; O replication rejoin
   it('a leader sends at most one AppendEntries to a disconnected follower, and resumes normal replication when the follower reconnects', {
     tags: 'slow',
   }, async () => {
@@ -87,6 +91,7 @@ describe('a lagging follower', () => {
     expect(toBehind().length - streamed).toBe(10)
   })
 
+  // Parity: M followerSlowsDown catches up
   it('a follower with a stalled disk does not delay commits, and catches up afterwards', async () => {
     await begin()
     const [slow] = cluster.followers
@@ -102,6 +107,7 @@ describe('a lagging follower', () => {
 })
 
 describe('a leader under load', () => {
+  // Parity: H saturation test
   it('a leader under load keeps sending heartbeats and stays leader', { tags: 'slow' }, async () => {
     await begin({ options: { limits: { inflightMessages: 4, appendEntries: 8 } } })
     const { leader, clock, network } = cluster
@@ -122,6 +128,7 @@ describe('a leader under load', () => {
 })
 
 describe('writes while the leader stops', () => {
+  // Parity: O t51_write_when_leader_quit
   it('when the leader stops, acknowledged writes are applied once, rejected writes never, and writes with an unknown outcome at most once', async () => {
     await begin()
     const { leader } = cluster

@@ -15,6 +15,7 @@ const applied = (cluster: CoreCluster, id: string): string[] => {
 }
 
 describe('a deposed leader', () => {
+  // Parity: E OldMessages
   it('followers of the new leader ignore a delayed AppendEntries from the deposed leader', () => {
     const cluster = new CoreCluster({ checkFreshness: false })
     cluster.elect('a').propose('x')
@@ -34,6 +35,7 @@ describe('a deposed leader', () => {
     for (const id of ['a', 'b', 'c']) expect(applied(cluster, id), id).toEqual(['x', 'y'])
   })
 
+  // Parity: M cannot commit on own append only; M split: minority merges back
   it('an entry that only an isolated leader has is never committed, and is overwritten when the partition heals', () => {
     const cluster = new CoreCluster({ voters: FIVE, checkFreshness: false })
     cluster.elect('a').propose('x')
@@ -72,6 +74,7 @@ describe('a deposed leader', () => {
 })
 
 describe('the longest log', () => {
+  // Parity: M longest log becomes leader only if on a majority
   it('the node with the longest log cannot win without a majority, and its extra entry is overwritten', () => {
     const disks = { a: diskOf([1, 1, 1]), b: diskOf([1, 1]), c: diskOf([1, 1]), d: diskOf([1]), e: diskOf([1]) }
     const cluster = new CoreCluster({ voters: FIVE, disks })

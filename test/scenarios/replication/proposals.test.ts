@@ -15,6 +15,7 @@ const valuesOf = (id: string) => cluster.machine(id).calls.map(({ value }) => va
 const sizeOf = (entries: readonly { data: Uint8Array }[]) => entries.reduce((sum, { data }) => sum + data.length, 0)
 
 describe('a proposal', () => {
+  // Parity: E Proposal
   it.each([
     { ids: ['a'], down: 0, commits: true },
     { ids: ['a', 'b', 'c'], down: 0, commits: true },
@@ -39,6 +40,7 @@ describe('a proposal', () => {
     },
   )
 
+  // Parity: E ProposalByProxy; M sequential, concurrent and parallel replicate; H ApplyConcurrent
   it('sequential and concurrent proposals to any node are applied by all nodes in the same order', async () => {
     await begin()
     const everybody = [...cluster.nodes.values()]
@@ -53,6 +55,7 @@ describe('a proposal', () => {
     for (const id of cluster.ids) expect(valuesOf(id), id).toEqual(expected)
   })
 
+  // Parity: E ProposalByProxy
   it('a proposal to a follower commits while the other follower is down', async () => {
     await begin()
     const [follower, other] = cluster.followers
@@ -62,6 +65,7 @@ describe('a proposal', () => {
 })
 
 describe('a leader without a quorum', () => {
+  // Parity: E RawNodeBoundedLogGrowthWithPartition; M HighLoad
   it('an isolated leader rejects proposals over its uncommitted bytes limit, and commits the accepted proposals if it reconnects in time', async () => {
     await begin({ options: { limits: { uncommittedBytes: 64, commandBytes: 16 } } })
     const { leader, network, clock } = cluster
@@ -87,6 +91,7 @@ describe('a leader without a quorum', () => {
 })
 
 describe('a long log', () => {
+  // Parity: E AppendPagination
   it('a leader catches up a lagging follower with AppendEntries messages that fill, but never exceed, the appendBytes size limit', async () => {
     const limits = { appendBytes: 100, commandBytes: 40 }
     await begin({ options: { limits } })
@@ -106,6 +111,7 @@ describe('a long log', () => {
     expect(sizes.filter((size) => size === 100).length).toBeGreaterThanOrEqual(60 / 5 - 1)
   })
 
+  // Parity: E CommitPaginationAfterRestart
   it('a restarted follower applies a long log in order, reading it in pages while the leader keeps writing', {
     tags: 'slow',
   }, async () => {
@@ -128,6 +134,7 @@ describe('a long log', () => {
     expect(pages.length).toBeGreaterThan(2)
   })
 
+  // Parity: E CommitPaginationWithAsyncStorageWrites
   it('a leader with a slow disk applies each committed entry once, as it becomes durable locally', async () => {
     await begin()
     const { leader } = cluster

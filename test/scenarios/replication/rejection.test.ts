@@ -87,6 +87,7 @@ function pair(leader: readonly Term[], follower: readonly Term[]): CoreCluster {
 }
 
 describe('divergent logs', () => {
+  // Parity: E FastLogRejection; R fast_log_rejection; C PrevLogTermMismatch; C FollowerHasMissingEntries
   it.each(PAIRS)(
     'the leader with log $leader repairs a follower with log $follower ($what)',
     ({ leader, follower, hints, meet }) => {
@@ -140,6 +141,7 @@ describe('an AppendEntries rejection', () => {
   }
   const nextIndex = (leader: SoloCore) => leader.state.progress.get('b')?.nextIndex
 
+  // Parity: W jumps_to_lower_next_idx
   it("the leader moves nextIndex straight to a rejection's hint, instead of back one entry at a time", () => {
     for (const [hint, next] of [
       [[4, 4], 5],
@@ -164,6 +166,7 @@ describe('an AppendEntries rejection', () => {
     expect(nextIndex(leader)).toBe(5)
   })
 
+  // Parity: O t90 stale last log id
   it('the leader ignores an AppendEntries rejection that is a duplicate, or that does not answer the request currently in flight', () => {
     const leader = probing()
     refuse(leader, 5, [0, 0])
@@ -174,6 +177,7 @@ describe('an AppendEntries rejection', () => {
     expect([nextIndex(leader), leader.sent]).toEqual([5, []])
   })
 
+  // Parity: C PipelineStaleRejectedIndex
   it("the leader ignores AppendEntries rejections at or below a follower's matchIndex, but probes for a log match again after a rejection above it", () => {
     const leader = probing()
     leader.acknowledge('b', 7)
@@ -198,6 +202,7 @@ describe('an AppendEntries rejection', () => {
 })
 
 describe('an empty AppendEntries', () => {
+  // Parity: O append_entries t10 conflict with empty entries
   it('an empty AppendEntries that fails the consistency check is rejected, and truncates nothing', () => {
     for (const [prevLogIndex, prevLogTerm] of [
       [5, 2],

@@ -31,6 +31,7 @@ describe('a leader with several writes in flight', () => {
     ])
   })
 
+  // Parity: R async_ready_leader
   it('a leader commits with whichever quorum is durable first: itself and one follower, or both followers', () => {
     const leader = writing()
     leader.acknowledge('b', 4)
@@ -48,6 +49,7 @@ describe('a leader with several writes in flight', () => {
     expect(other.state).toMatchObject({ commitIndex: 3, persistedIndex: 2, lastApplied: 2 })
   })
 
+  // Parity: R raw_node_overwrite_entries
   it("when a deposed leader's disk writes complete after the new leader has overwritten those entries, they are not counted as persisted", () => {
     const leader = writing()
     leader.receive('c', append({ term: 2, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 2), leaderCommit: 2 }))
@@ -63,6 +65,7 @@ describe('a leader with several writes in flight', () => {
 })
 
 describe('a follower with several writes in flight', () => {
+  // Parity: R async_ready_follower
   it('a follower acknowledges each AppendEntries in order, and only once it is durable', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'
@@ -86,6 +89,7 @@ describe('a follower with several writes in flight', () => {
     expect(node.last('heartbeatResponse')).toMatchObject({ index: 0, round: 4 })
   })
 
+  // Parity: R raw_node_overwrite_entries
   it('a follower whose not yet persisted entries are overwritten twice keeps the newest, and acknowledges each AppendEntries in its own term', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'
@@ -109,6 +113,7 @@ describe('a follower with several writes in flight', () => {
 })
 
 describe('a candidate with writes in flight', () => {
+  // Parity: R async_ready_become_leader
   it('a candidate requests votes only after its pending writes are durable, and rejects other candidates meanwhile', () => {
     const node = new SoloCore({ currentTerm: 1, votedFor: 'b' })
     node.persistence = 'later'
@@ -131,6 +136,7 @@ describe('a candidate with writes in flight', () => {
     expect(node.durable.hardState).toEqual({ currentTerm: 2, votedFor: 'a' })
   })
 
+  // Parity: R async_ready_become_leader
   it('a newly elected leader sends its no-op immediately, before it is durable locally', () => {
     const node = new SoloCore({ terms: [1, 1], currentTerm: 1 })
     node.becomeCandidate()
@@ -150,6 +156,7 @@ describe('a candidate with writes in flight', () => {
 })
 
 describe('a lagging state machine', () => {
+  // Parity: R raw_node_with_async_apply
   it('a leader keeps accepting and committing proposals while its state machine lags, and the applied index may advance by any step size', () => {
     const leader = new SoloCore()
     leader.becomeLeader()

@@ -19,6 +19,7 @@ describe('the in-flight window', () => {
     return leader
   }
 
+  // Parity: E SendAppendForProgressReplicate
   it('the leader sends each proposal immediately in its own message while the in-flight window has capacity', () => {
     const leader = streaming()
     for (let index = 2; index < 12; index++) {
@@ -28,6 +29,7 @@ describe('the in-flight window', () => {
     }
   })
 
+  // Parity: E MsgAppFlowControlFull
   it('the leader sends no entries while the in-flight window is full', () => {
     const leader = full()
     for (let count = 0; count < 10; count++) {
@@ -37,6 +39,7 @@ describe('the in-flight window', () => {
     expect(progressOf(leader)?.inflight).toEqual([2, 3, 4, 5])
   })
 
+  // Parity: E MsgAppFlowControlMoveForward
   it('an acknowledgement frees the in-flight messages that it covers, and a stale one frees none', () => {
     const leader = full()
     for (const command of ['w', 'x', 'y', 'z']) leader.propose(command)
@@ -54,6 +57,7 @@ describe('the in-flight window', () => {
     expect(progressOf(leader)?.inflight).toEqual([5, 9, 10])
   })
 
+  // Parity: E MsgAppFlowControlRecvHeartbeat
   it("when a follower's in-flight window is full, the leader sends it one empty AppendEntries per heartbeat interval and no new entries", () => {
     const leader = full()
     leader.propose('waits')
@@ -70,6 +74,7 @@ describe('the in-flight window', () => {
     expect(sentTo(leader)).toEqual([[5, 6]])
   })
 
+  // Parity: E RecvMsgUnreachable
   it("when a follower's connection closes, the leader forgets the messages in flight to it and resets nextIndex to matchIndex + 1", () => {
     const leader = full()
     leader.acknowledge('b', 3)
@@ -171,12 +176,14 @@ describe('Progress.inflight', () => {
     return progress
   }
 
+  // Parity: E inflights unit tests
   it("the leader's flow control check (maySend) blocks sending to a follower exactly when the limit on in-flight messages is reached", () => {
     expect(hasRoom(window(3, 1, 2), 3)).toBe(true)
     expect(hasRoom(window(3, 1, 2, 3), 3)).toBe(false)
     expect(hasRoom(window(1, 9), 1)).toBe(false)
   })
 
+  // Parity: E inflights unit tests
   it.each([
     { acknowledged: 0, left: [2, 5, 7, 9] },
     { acknowledged: 1, left: [2, 5, 7, 9] },
@@ -195,6 +202,7 @@ describe('Progress.inflight', () => {
     },
   )
 
+  // Parity: E inflights unit tests
   it('entries that are merged into the previous AppendEntries take no additional slot in the in-flight window', () => {
     const progress = window(2, 3)
     sentRange(progress, 6, true)

@@ -24,6 +24,7 @@ const valuesOf = (all: TestCluster, id: string) =>
     .map(({ data }) => data[0])
 
 describe('an uncommitted entry across restarts', () => {
+  // Parity: M Persistence: uncommitted entries
   test('after all nodes restart, the next leader commits an uncommitted entry that a majority had written', async () => {
     cluster = await new TestCluster().start()
     const { leader, network } = cluster
@@ -41,6 +42,7 @@ describe('an uncommitted entry across restarts', () => {
     expect(await cluster.settled(cluster.leader.propose(bytes(1)))).toMatchObject({ result: 6 })
   })
 
+  // Parity: M Persistence: uncommitted entries
   test('an entry that only the old leader had written is overwritten when that node restarts', async () => {
     cluster = await new TestCluster().start()
     const { leader, network, clock } = cluster
@@ -65,6 +67,7 @@ describe('an uncommitted entry across restarts', () => {
 })
 
 describe('an entry whose write failed', () => {
+  // Parity: H CacheLogWithStoreError
   test('an entry whose write failed is gone after a restart, and its index is reused', async () => {
     cluster = await new TestCluster({ ids: ['a'] }).start()
     const { leader } = cluster

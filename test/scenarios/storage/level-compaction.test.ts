@@ -35,6 +35,7 @@ describe('an interrupted LevelDB table compaction', { tags: 'slow' }, () => {
     await store.close()
   })
 
+  // Parity: E robustness panic defrag
   test.each([
     ['writes the new table', { isTableTorn: true, isManifestTorn: false }],
     ['updates the manifest', { isTableTorn: false, isManifestTorn: true }],

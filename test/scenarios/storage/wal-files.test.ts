@@ -37,6 +37,7 @@ describe('segment files at startup', { tags: 'slow' }, () => {
     await store.close()
   })
 
+  // Parity: C load.* zero-filled
   test.each([segmentName(4), UNFINISHED])(
     'the WAL keeps its entries and accepts more if the preallocated file %s holds only zeros',
     async (name) => {
@@ -52,6 +53,8 @@ describe('segment files at startup', { tags: 'slow' }, () => {
     },
   )
 
+  // Parity: C load.* incomplete format; C load.* incomplete preamble; C load.* incomplete batch header
+  // Parity: C load.* incomplete batch data
   test.each([
     ['the segment header', 4],
     ["a batch's length field", SEGMENT_HEADER_BYTES + 6],
@@ -65,6 +68,7 @@ describe('segment files at startup', { tags: 'slow' }, () => {
     expect(await readFile(pathOf(3))).toHaveLength(sizeBytes)
   })
 
+  // Parity: C load.* bad index
   test("the WAL refuses to open if a segment file holds another segment's entries", async () => {
     await writeFile(pathOf(1), await readFile(pathOf(2)))
 
@@ -74,6 +78,7 @@ describe('segment files at startup', { tags: 'slow' }, () => {
 })
 
 describe('overlapping calls', { tags: 'slow' }, () => {
+  // Parity: C append.* cancel
   test('closing the WAL completes a pending write, and rejects a later write without storing it', async () => {
     const store = createStore()
     await store.open()
@@ -90,6 +95,7 @@ describe('overlapping calls', { tags: 'slow' }, () => {
     expect(await store.read(1, ALL, ALL)).toEqual(ENTRIES)
   })
 
+  // Parity: C append.* barrier; C truncate.*
   test('the WAL performs overlapping appends, compactions and truncations in call order', async () => {
     const store = createStore()
     await store.open()

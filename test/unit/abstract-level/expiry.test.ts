@@ -134,6 +134,7 @@ describe('keys that expire', () => {
     expect(await db.get('a', { snapshot: db.snapshot({ track: true }) })).toBeUndefined()
   })
 
+  // Feature pair: expiry, burst
   it.each(['keys', 'clear'])(
     '%s with a limit of 1 passes 1,000 expired keys in a few pages',
     { tags: 'slow' },
@@ -194,6 +195,7 @@ describe('keys that expire', () => {
     },
   )
 
+  // Feature pair: expiry, burst
   it('a write of one expiring key does not wait for a backlog of expired keys to be deleted', async () => {
     const driver = await smallDriver()
     const db = driver.level()

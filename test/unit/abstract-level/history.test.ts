@@ -149,6 +149,7 @@ describe('feeds with a history', () => {
     }
   })
 
+  // Feature pair: feeds, full budget
   it('a history keeps at least retentionBytes, shrinks when that is lowered, and is deleted at 0', async () => {
     const driver = await smallDriver(new LevelState({ feedBytes: 0 }))
     const cursors = [await cursorOf(driver, 2_000)]

@@ -122,6 +122,7 @@ describe('large writes', () => {
     expect([(await driver.level().keys().all()).length, await driver.systemKeys()]).toEqual([20, []])
   })
 
+  // Feature pair: large writes, full budget
   it('a large write that runs out of space is aborted immediately, and later writes succeed', async () => {
     const driver = await smallDriver()
     driver.beforeProposal = () => {

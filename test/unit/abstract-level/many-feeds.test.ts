@@ -63,6 +63,7 @@ describe('many change feeds', () => {
     expect(indexes.size).toBe(30)
   })
 
+  // Feature pair: feeds, burst
   it('feeds that resume together read the changes in memory in separate event loop turns', async () => {
     lower('feedTurnBytes', 1_000)
     const { db, after } = await watchedDatabase()
@@ -89,6 +90,7 @@ describe('many change feeds', () => {
     expect(Math.max(...openViews)).toBe(1)
   })
 
+  // Feature pair: feeds, burst
   it('a batch that many feeds wait for is passed to them over several event loop turns', { tags: 'slow' }, async () => {
     const { db } = await watchedDatabase()
     const changes = Promise.all(Array.from({ length: 128 }, () => db.changes().next()))

@@ -79,6 +79,7 @@ describe('message codec', () => {
     expect(decodeMessage(Buffer.from(GOLDEN[message.type], 'hex'))).toEqual(message)
   })
 
+  // Parity: H EncodeDecode
   it('every message round-trips, and its length equals encodedSize', () => {
     fc.assert(
       fc.property(arbMessage, (message) => {
@@ -274,6 +275,7 @@ describe('message codec, snapshots', () => {
   const { meta } = installSnapshot
   const [voter] = meta.configuration.members
 
+  // Parity: W load refused if term 0
   it.each([
     ['a chunk beyond the end', { sizeBytes: 18 }, /ends at 19 of 18 bytes/],
     ['an offset beyond the end', { offset: 2 ** 50, chunk: new Uint8Array(0) }, /of 20 bytes/],

@@ -113,6 +113,7 @@ describe('the commit broadcast', () => {
     },
   )
 
+  // Parity: R skip_bcast_commit
   it.each([
     ['a caller that writes in a loop', 1, 4 * 3],
     ['64 callers', 64, 0],

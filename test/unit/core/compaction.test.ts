@@ -36,6 +36,7 @@ describe('compaction', () => {
     expect(node.step({ type: 'tick', now: node.clock }).compactTo).toBeUndefined()
   })
 
+  // Parity: W snapshot end legality
   it('the core ignores a snapshot that is older than its latest one (H119)', () => {
     const node = new SoloCore({ voters: ['a'] })
     node.tick(1)
@@ -45,6 +46,7 @@ describe('compaction', () => {
     expect(node.state).toMatchObject({ snapshotIndex: 3, compactableIndex: 3 })
   })
 
+  // Parity: W snapshot end legality
   it('snapshotting uncommitted entries or compacting beyond the snapshot fails an assertion (H53)', () => {
     const taken = { type: 'snapshotTaken', now: 1_000 } as const
     const node = new SoloCore({ terms: [1, 1, 1] })

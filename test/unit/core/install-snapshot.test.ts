@@ -48,6 +48,7 @@ describe('receiving a snapshot', () => {
     expect(node.state.leaderId).toBeNull()
   })
 
+  // Parity: H InstallSnapshot_InvalidPeers
   it('a follower rejects a snapshot with an invalid configuration, but still accepts the sender as leader', () => {
     const node = follower()
     for (const voters of [[], ['b', 'b']]) {
@@ -65,6 +66,7 @@ describe('receiving a snapshot', () => {
     expect(node.state).toMatchObject({ role: 'follower', currentTerm: term + 1, leaderId: 'b' })
   })
 
+  // Parity: E RestoreIgnoreSnapshot
   it("a follower skips a snapshot at or below its commitIndex, and responds 'installed' (H54)", () => {
     const node = follower([1, 1, 1, 2, 2, 3])
     node.receive('b', append({ term: 3, prevLogIndex: 6, prevLogTerm: 3, leaderCommit: 6 }))
@@ -74,6 +76,7 @@ describe('receiving a snapshot', () => {
     expect(node.state.installing).toBeNull()
   })
 
+  // Parity: W load refused if log newer
   it("a follower that has a snapshot's last entry commits up to it, and keeps the entries that follow (H54)", () => {
     const node = follower([1, 1, 1, 2, 2, 3])
     node.receive('b', chunk())
@@ -110,6 +113,7 @@ describe('receiving a snapshot', () => {
     expect(node.state.installing).toBeNull()
   })
 
+  // Parity: R snapshot_with_min_term
   it('a follower installs a received snapshot even after a leader change, but does not respond to the old leader', () => {
     const node = follower()
     const source = { from: 'b', term: 3, addedAt: 0, transfer: 1 }
@@ -123,6 +127,7 @@ describe('receiving a snapshot', () => {
 })
 
 describe('during a snapshot install', () => {
+  // Parity: C snapshot.ReceiveAppendEntriesWhileInstalling
   it("a follower that is installing a snapshot answers AppendEntries with 'busy' and leaves its log unchanged, but notes that the leader is alive", () => {
     const node = installing()
     node.tick(50)
@@ -140,6 +145,7 @@ describe('during a snapshot install', () => {
     expect(node.state.commitIndex).toBe(0)
   })
 
+  // Parity: C election.StayFollowerIfInstallingSnapshot
   it('during a snapshot install, a follower does not campaign, even on TimeoutNow', () => {
     const node = installing()
     node.tick(1_000)
@@ -157,6 +163,7 @@ describe('during a snapshot install', () => {
     expect(node.state.commitIndex).toBe(0)
   })
 
+  // Parity: E log TermWithUnstableSnapshot; C snapshot.NewTermWhileInstalling
   it('during a snapshot install, a follower adopts a new term and votes based on its current log', () => {
     const node = installing()
     node.tick(200)
@@ -179,6 +186,7 @@ describe('during a snapshot install', () => {
     expect(node.state).toMatchObject({ snapshotIndex: 5, compactableIndex: 5 })
   })
 
+  // Parity: R async_ready_multiple_snapshot; E log StableToWithSnap; C snapshot.InstallDuringEntriesWrite
   it("a log write that started before a snapshot install and completes after it does not advance the follower's last durable index", () => {
     const node = follower([])
     node.persistence = 'later'
@@ -192,6 +200,7 @@ describe('during a snapshot install', () => {
 })
 
 describe('after a snapshot install', () => {
+  // Parity: E Restore; C snapshot.Install
   it('a snapshot install empties the log, advances all indexes to the snapshot, and notifies the leader', () => {
     const node = installing()
     node.sent = []
@@ -211,6 +220,7 @@ describe('after a snapshot install', () => {
     expect(node.last('installSnapshotResponse')).toMatchObject(answer)
   })
 
+  // Parity: M membership change inside snapshot
   it("an installed snapshot's configuration takes effect at its original log index (H59)", () => {
     const node = installing()
     node.completeInstall()
@@ -218,6 +228,7 @@ describe('after a snapshot install', () => {
     expect(node.state.quorum.incoming).toEqual(['a', 'b', 'c', 'd'])
   })
 
+  // Parity: E RestoreWithLearner; E RestoreWithVotersOutgoing
   it("an installed snapshot's joint configuration keeps its learners and outgoing voters", () => {
     const node = follower()
     const joint = { ...configurationOf(['a', 'b'], ['d']), votersOutgoing: configurationOf(['b', 'c']).members }
@@ -227,6 +238,7 @@ describe('after a snapshot install', () => {
     expect(node.state.log.configurations.at(-1)?.configuration).toEqual(joint)
   })
 
+  // Parity: E RestoreVoterToLearner; E RestoreLearnerPromotion
   it('a voter that an installed snapshot demotes to learner stops starting elections, and a learner that a snapshot promotes can start them', () => {
     const voter = follower()
     voter.receive('b', chunk({ meta: { ...META, configuration: configurationOf(['b', 'c'], ['a']) } }))
@@ -239,6 +251,7 @@ describe('after a snapshot install', () => {
     expect(learner.state.role).toBe('preCandidate')
   })
 
+  // Parity: W AE ok when prev == snapshot last; O t33 snapshot deletes conflict logs
   it('a snapshot install discards conflicting entries, and replication continues after the snapshot', () => {
     const node = follower([1, 1, 1, 1, 1, 1])
     node.receive('b', chunk())
@@ -255,6 +268,7 @@ describe('after a snapshot install', () => {
     expect(node.state.electionDeadline).toBeGreaterThanOrEqual(600)
   })
 
+  // Parity: H SnapshotRestore_PeerChange
   it('a follower restarts from the index and configuration of an installed snapshot', () => {
     const node = installing()
     node.completeInstall()

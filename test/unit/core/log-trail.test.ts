@@ -42,6 +42,7 @@ function termOf({ baseIndex, baseTerm, terms }: Model, index: number): number | 
 }
 
 describe('LogTrail', () => {
+  // Parity: E log FindConflictByTerm; E log Term
   it('the in-memory index of log terms (LogTrail) matches a plain array of terms after random appends, truncations and compactions', () => {
     const property = fc.property(bases, steps, ([baseIndex, baseTerm], sequence) => {
       const trail = emptyTrail(baseIndex, baseTerm)
@@ -82,6 +83,7 @@ describe('LogTrail', () => {
     ])
   })
 
+  // Parity: E log IsOutOfBounds
   it('LogTrail rejects gaps, overlaps, decreasing terms, and truncation outside the log', () => {
     const trail = emptyTrail(5, 2)
     appendRun(trail, { first: 6, last: 8, term: 3, timestamp: 0 })

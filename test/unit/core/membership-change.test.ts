@@ -72,6 +72,7 @@ describe('withNewLearners', () => {
 })
 
 describe('wantedMembers', () => {
+  // Parity: E confchange simple_promote_demote; H nextConfiguration table; C assign.*
   it.each([
     ['a b c', 'add d', 'a b c d'],
     ['a b c', 'add d?', 'a b c d?'],
@@ -90,6 +91,7 @@ describe('wantedMembers', () => {
     expect('members' in wanted ? textOf(wanted.members) : wanted.problem).toBe(expected)
   })
 
+  // Parity: E confchange joint_idempotency; E confchange zero; C raft_add.DuplicateId
   it.each([
     ['a', 'remove a', "'a' is the last voter: add another one first"],
     ['a b?', 'demote a', "'a' is the last voter: add another one first"],
@@ -108,6 +110,7 @@ describe('wantedMembers', () => {
     },
   )
 
+  // Parity: E confchange update; H AddKnownPeer
   it("wantedMembers rejects re-adding a member at another address, and an update keeps the member's other fields", () => {
     const [held] = membersOf('a')
     const current = simple('a b')
@@ -124,6 +127,7 @@ describe('wantedMembers', () => {
     expect(wantedMembers(known, facts)).toMatchObject({ members: [{ address: 'a:1', metadata: { zone: 'y' } }] })
   })
 
+  // Parity: E confchange quick: joint equals simple
   it('no sequence of changes yields an invalid configuration or lets a client set addedAt or storeId (H48)', () => {
     const id = fc.constantFrom('a', 'b', 'c', 'd', 'e')
     const member: fc.Arbitrary<Member> = fc.record({
@@ -160,6 +164,7 @@ describe('wantedMembers', () => {
 })
 
 describe('intermediate configurations', () => {
+  // Parity: E confchange simple_safety
   it.each([
     ['a b c', 'a b c', 0],
     ['a b c', 'a b c d', 1],
@@ -178,6 +183,7 @@ describe('intermediate configurations', () => {
     expect(withNewLearners(simple('a b c d?'), membersOf('a d'), 9)).toBeNull()
   })
 
+  // Parity: E confchange joint_learners_next
   it('a joint configuration keeps the outgoing voters with their addresses (H126)', () => {
     const current = simple('a b c d?!4')
     const joint = nextConfiguration(current, { wanted: membersOf('d e?'), index: 12, isJoint: true })

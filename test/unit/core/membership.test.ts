@@ -7,6 +7,7 @@ import { CoreCluster, ofType, type Packet, to } from '../../support/core-cluster
 import type { SimulatedNode } from '../../support/core-node.js'
 
 describe('validating a membership change', () => {
+  // Parity: M last voter not removable
   it('the leader rejects invalid changes, such as removing the last voter or promoting a non-member', () => {
     const cluster = new CoreCluster({ voters: ['a'], learners: ['b'] })
     const leader = cluster.elect('a')
@@ -48,6 +49,7 @@ describe('validating a membership change', () => {
     expect(leader.voters).toBe('ac/')
   })
 
+  // Parity: E ProposeAddDuplicateNode; E confchange simple_idempotency; H RemoveUnknownPeer
   it('a no-op membership change completes immediately and appends no entry', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['d'] })
     const leader = cluster.elect('a')

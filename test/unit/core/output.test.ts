@@ -205,6 +205,7 @@ describe('Output', () => {
     expect(() => output.setCommitIndex(5)).toThrow('commitIndex never falls')
   })
 
+  // Parity: R batch_msg_append
   it('a batch of Raft core output merges consecutive AppendEntries to one follower up to a size limit, but never across followers or terms', () => {
     const range = (first: number, last: number, extra = {}) => {
       const place = { prevLogIndex: first - 1, prevLogTerm: 1, first, last, leaderCommit: first }

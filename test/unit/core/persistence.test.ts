@@ -13,6 +13,7 @@ describe('two overlapping appends in flight', () => {
     return node
   }
 
+  // Parity: E log StableTo
   it('H26: completing a write whose entries were overwritten does not advance persistedIndex', () => {
     const node = overlapping()
     node.persist(1)
@@ -37,6 +38,7 @@ describe('two overlapping appends in flight', () => {
     expect(node.state.persistedIndex).toBe(3)
   })
 
+  // Parity: E data async_storage_writes_append_aba_race
   it('H26: when the same log indexes are overwritten twice while writes are pending, only the last write makes them count as durable (ABA problem)', () => {
     const node = overlapping()
     node.receive('b', append({ term: 3, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 3, 3) }))

@@ -30,6 +30,7 @@ function bestValue(quorum: Quorum, values: ReadonlyMap<NodeId, number>): number 
 }
 
 describe('Quorum', () => {
+  // Parity: E quorum majority_vote
   it('hasQuorum matches a brute-force count for every set of supporters of 1 to 7 voters', () => {
     for (let size = 1; size <= 7; size++) {
       const quorum = { incoming: IDS.slice(0, size), outgoing: [] }
@@ -37,6 +38,7 @@ describe('Quorum', () => {
     }
   })
 
+  // Parity: E quorum joint_vote
   it('hasQuorum requires a majority in both halves of joint configurations of up to 7 nodes', { tags: 'slow' }, () => {
     for (const incoming of subsets(IDS)) {
       // Disjoint, overlapping and equal halves of every size. Only a sample, to keep the test fast.
@@ -52,6 +54,7 @@ describe('Quorum', () => {
     }
   })
 
+  // Parity: E quorum majority_commit; E quorum joint_commit
   it('quorumValue returns the largest value that a quorum has reached', () => {
     const halves = fc.tuple(fc.subarray(IDS, { minLength: 1 }), fc.subarray(IDS))
     const property = fc.property(halves, fc.array(fc.nat(9), { minLength: 7, maxLength: 7 }), (voters, numbers) => {
@@ -77,6 +80,7 @@ describe('Quorum', () => {
     }
   })
 
+  // Parity: M quorum of even groups
   it('H32: exactly half of an even number of voters is not a quorum', () => {
     const two = { incoming: ['a', 'b'], outgoing: [] }
     expect(hasQuorum(two, new Set(['a']))).toBe(false)
@@ -85,6 +89,7 @@ describe('Quorum', () => {
     expect(hasQuorum(four, new Set(['a', 'b', 'c']))).toBe(true)
   })
 
+  // Parity: E LearnerLogReplication
   it('there is no quorum without a configuration, and learners and non-members never count', () => {
     const nobody = quorumOf(null)
     expect(hasQuorum(nobody, new Set(IDS))).toBe(false)

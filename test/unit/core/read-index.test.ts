@@ -19,6 +19,7 @@ const answer = (leader: SoloCore, from: string, round: number) =>
   leader.receive(from, heartbeatResponse({ term: leader.state.currentTerm, round, echoMs: leader.clock }))
 
 describe('a linearizable read on the leader', () => {
+  // Parity: E RawNodeReadIndex
   it('H62: the leader serves a read only after a quorum has answered a heartbeat', () => {
     const leader = settledLeader()
     const id = leader.read()
@@ -56,6 +57,7 @@ describe('a linearizable read on the leader', () => {
     expect(leader.reads.map((read) => read.id)).toEqual([first, second])
   })
 
+  // Parity: M linearizable: learner ignored
   it('H64: heartbeat responses from learners do not confirm a read', () => {
     const leader = settledLeader({ learners: ['l', 'm'] })
     leader.read()
@@ -95,6 +97,7 @@ describe('a linearizable read on the leader', () => {
     expect(leader.reads).toHaveLength(2)
   })
 
+  // Parity: M linearizable: leader demotes, queries fail
   it('H65: a pending linearizable read fails as retryable when the leader steps down, and late heartbeat responses do not complete the read', () => {
     const leader = settledLeader()
     const id = leader.read()
@@ -106,6 +109,7 @@ describe('a linearizable read on the leader', () => {
     expect(leader.reads).toHaveLength(1)
   })
 
+  // Parity: M Singleton linearizable query
   it('a sole voter serves a read without a heartbeat round', () => {
     const alone = new SoloCore({ voters: ['a'], learners: ['l'] })
     alone.tick()
@@ -113,6 +117,7 @@ describe('a linearizable read on the leader', () => {
     expect(alone.reads).toEqual([{ type: 'ready', id, readIndex: 1 }])
   })
 
+  // Parity: M linearizable: limit reached is rejected
   it('the leader queues MAX_PENDING_READS reads, and asks further ones to retry', { tags: 'slow' }, () => {
     const leader = settledLeader()
     for (let count = 0; count < MAX_PENDING_READS; count++) leader.read()

@@ -33,6 +33,7 @@ const appendsTo = (leader: SoloCore, peer: string): AppendEntries[] =>
     .map((sent) => sent.message)
 
 describe('probe', () => {
+  // Parity: E ProgressPaused
   it('the leader sends a follower one AppendEntries at a time until the follower accepts one, and only afterwards streams further entries', () => {
     const leader = leaderOf({ terms: [1, 1] })
     leader.propose('x')
@@ -43,6 +44,7 @@ describe('probe', () => {
     expect(appendsTo(leader, 'b')).toMatchObject([{ prevLogIndex: 3, entries: [{ index: 4 }, { index: 5 }] }])
   })
 
+  // Parity: E ProgressResumeByHeartbeatResp
   it('H29: the leader resends an unanswered probe after a heartbeat interval, and not before', () => {
     const leader = leaderOf()
     leader.tick(29)
@@ -53,6 +55,7 @@ describe('probe', () => {
     expect(appendsTo(leader, 'b')).toMatchObject([{ prevLogIndex: 0, entries: [{ index: 1 }] }])
   })
 
+  // Parity: C Disconnect
   it("when a follower's connection closes and reopens, the leader resumes probing its log at nextIndex, not at the first entry", () => {
     const leader = leaderOf({ terms: [1, 1, 1, 2, 2] })
     leader.peerStatus('b', 'closed')
@@ -86,6 +89,7 @@ describe('replicate', () => {
     return leader
   }
 
+  // Parity: E ProgressFlowControl; C PipelineMaxInflight; H Pipeline_MaxRPCsInFlight
   it('the leader pipelines up to inflightMessages appends without waiting for responses', () => {
     for (const inflightMessages of [1, 2, 3]) {
       const leader = streaming({ inflightMessages })
@@ -114,6 +118,7 @@ describe('replicate', () => {
     expect(appendsTo(leader, 'b')).toMatchObject([{ prevLogIndex: 1 }])
   })
 
+  // Parity: O t90 stale last log id
   it('H24: a stale acknowledgement or one from another term does not change matchIndex', () => {
     const leader = streaming()
     leader.propose('x')
@@ -144,6 +149,7 @@ describe('replicate', () => {
     expect(leader.state.commitIndex).toBe(1)
   })
 
+  // Parity: E RecvMsgUnreachable; C PipelineDisconnect
   it('the leader falls back to probing from matchIndex when the connection resets', () => {
     const leader = streaming()
     leader.propose('x')
@@ -169,6 +175,7 @@ describe('replicate', () => {
 })
 
 describe('heartbeats', () => {
+  // Parity: E BcastBeat
   it('H129: a heartbeat carries matchIndex, not nextIndex - 1, so overtaking an append causes no conflict', () => {
     const leader = leaderOf({ terms: [1, 1] })
     leader.acknowledge('b', 3)
@@ -238,6 +245,8 @@ describe('backtracking', () => {
 })
 
 describe("the leader's own log", () => {
+  // Parity: E ProgressLeader
+  // Hazard: H27
   it('the leader sends an entry before it is durable locally, but counts its own copy only afterwards', () => {
     const leader = leaderOf({ voters: ['a', 'b'] })
     leader.acknowledge('b', 1)

@@ -57,6 +57,7 @@ function compactWhileSilent(node: SoloCore, expendableIndex: number): void {
 }
 
 describe('a peer that needs a snapshot', () => {
+  // Parity: E ProvideSnap; E snap SendingSnapshotSetPending
   it('the leader starts a single snapshot transfer as soon as a peer turns out to need one', () => {
     const node = leader()
     const { sendSnapshots } = node.receive('b', BEHIND)
@@ -66,6 +67,7 @@ describe('a peer that needs a snapshot', () => {
     expect(receiveHeartbeatResponse(node, 'b').sendSnapshots).toEqual([])
   })
 
+  // Parity: E SendAppendForProgressSnapshot; E snap PendingSnapshotPauseReplication
   it('the leader sends a peer no entries during a snapshot transfer', () => {
     const node = leader()
     node.receive('b', BEHIND)
@@ -84,6 +86,7 @@ describe('a peer that needs a snapshot', () => {
     expect(node.receive('b', answer({ addedAt: 2 })).snapshotAnswers).toEqual([])
   })
 
+  // Parity: E snap SnapshotSucceed
   it('after a peer installs a snapshot, it gets the following entries and counts toward commits', () => {
     const node = leader()
     node.receive('b', BEHIND)
@@ -96,6 +99,7 @@ describe('a peer that needs a snapshot', () => {
     expect(node.state.commitIndex).toBe(7)
   })
 
+  // Parity: E snap SnapshotAbort; M leader misses install response
   it('a successful append ends a snapshot transfer whose final response was lost', () => {
     const node = leader()
     node.receive('b', BEHIND)
@@ -103,6 +107,7 @@ describe('a peer that needs a snapshot', () => {
     expect(node.state.progress.get('b')).toMatchObject({ state: 'replicate', transfer: 0 })
   })
 
+  // Parity: E data snapshot_succeed_via_app_resp_behind
   it('the leader immediately sends a follower another snapshot if the entries after the snapshot just installed have already been compacted', () => {
     const node = leader()
     node.receive('b', BEHIND)
@@ -113,6 +118,7 @@ describe('a peer that needs a snapshot', () => {
     expect(node.receive('b', answer({ outcome: 'installed', index: 4 })).sendSnapshots).toEqual([])
   })
 
+  // Parity: E snap SnapshotFailure; C snapshot.AbortIfRejected
   it('the leader retries a snapshot after a pause if the peer refused it or the driver could not send it (H57)', () => {
     for (const fail of ['refused', 'unsent'] as const) {
       const node = leader()
@@ -204,6 +210,7 @@ describe('a peer that needs a snapshot', () => {
     expect(node.state.log.baseIndex).toBe(10)
   })
 
+  // Parity: E IgnoreProvidingSnap; O t808 unreachable target must not block; E robustness blackhole until snapshot
   it('the leader abandons a snapshot transfer to an unresponsive peer once the log after it is compacted, and starts another when the peer responds', () => {
     const node = leader()
     node.receive('b', BEHIND)

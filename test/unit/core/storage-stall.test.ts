@@ -180,6 +180,7 @@ describe('a non-leader with a stalled disk', () => {
     return node
   }
 
+  // Parity: C election.StayFollowerIfPersistingEntries
   it('a follower does not campaign while its disk is stalled, but does once the write completes', () => {
     const node = writingFollower()
     stallStorage(node, LIMIT_MS)

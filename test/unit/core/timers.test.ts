@@ -35,6 +35,7 @@ describe('nextRandom', () => {
 })
 
 describe('election timeouts', () => {
+  // Parity: E paper FollowerElectionTimeoutRandomized; R election_tick_range
   it('H8: every timer reset draws a new election timeout from the whole range [t, 2t)', () => {
     const node = new SoloCore({ currentTerm: 1 })
     const timeouts = Array.from({ length: 500 }, () => {
@@ -48,6 +49,7 @@ describe('election timeouts', () => {
     expect(new Set(timeouts).size).toBeGreaterThan(490)
   })
 
+  // Parity: E paper FollowersElectionTimeoutNonconflict
   it('H8: the election timeouts of different nodes rarely fall within 5 ms of each other', () => {
     const timeouts = Array.from({ length: 200 }, (_, seed) => new SoloCore({ seed }).state.electionDeadline)
     let close = 0

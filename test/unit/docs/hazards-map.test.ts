@@ -1,7 +1,8 @@
 // Checks the hazards map against the code: every hazard has a row, and no row names a missing file, function or test.
 // Reads sources as text, as links.test.ts does.
 import { describe, expect, it } from 'vitest'
-import { brokenReferencesIn, declares, filesIn, isSimulatorName, read, textOf } from './references.js'
+import { citationsIn, countTagged } from '../../support/test-tags.js'
+import { brokenReferencesIn, declares, filesIn, isSimulatorName, read, sourceOf, textOf } from './references.js'
 
 const PAGE = 'test/hazards-map.md'
 /** Hazards are numbered consecutively from H1. Raise this when adding one. */
@@ -11,7 +12,7 @@ interface Row {
   readonly hazard: number
   /** Where the hazard is prevented: files, each followed by its relevant functions, methods or constants. */
   readonly prevention: string
-  /** Test files, each followed by test titles, and names used by the simulator. */
+  /** Test files, and names used by the simulator. */
   readonly proof: string
 }
 
@@ -44,7 +45,7 @@ describe('hazards map checker', () => {
   }
 
   it('the docs check for the table of Raft hazards accepts a row whose cited files, functions and tests all exist', () => {
-    const proof = '`paper/figure-2.test.ts` "1. replies false if term < currentTerm"; seeded bug `two-votes-a-term`'
+    const proof = '`paper/section-5.2.test.ts`, all of `unit/core/quorum.test.ts`; seeded bug `two-votes-a-term`'
     expect(complaints('`core/rules.ts` `RULES`, `isUpToDate`; all of `core/`', proof)).toEqual([])
   })
 
@@ -53,8 +54,9 @@ describe('hazards map checker', () => {
     ['`core/rules.ts` `isDownToDate`', '', 'H1: core/rules.ts declares no isDownToDate'],
     ['`core/election.ts` `resetElectionTimer`', '', 'H1: core/election.ts declares no resetElectionTimer'],
     ['`isUpToDate`', '', 'H1: no file stands before isUpToDate'],
-    ['', '`paper/figure-2.test.ts` "no such title"', 'H1: paper/figure-2.test.ts has no test "no such title"'],
-    ['', '"a title"', 'H1: no file stands before "a title"'],
+    ['', '`unit/core/quorum.test.ts`', 'H1: unit/core/quorum.test.ts has 0 tests of this hazard, not 1'],
+    ['', '`paper/section-5.2.test.ts` (9 tests)', 'H1: paper/section-5.2.test.ts has 1 tests of this hazard, not 9'],
+    ['', '"a title"', 'H1: cite only the file of "a title"'],
     ['', 'seeded bug `no-such-bug`', 'H1: the simulator knows no no-such-bug'],
   ])(
     'the docs check for the table of Raft hazards reports a row that cites code or a test that cannot be found: %s%s',
@@ -79,6 +81,16 @@ function problemsOf({ hazard, prevention, proof }: Row): readonly string[] {
       return declares(textOf(file), name) ? null : `${file} declares no ${name}`
     }),
     ...brokenReferencesIn(proof, (name) => (isSimulatorName(name) ? null : `the simulator knows no ${name}`)),
+    ...missingTestsOf(`H${hazard}`, proof),
   ]
   return found.map((complaint) => `H${hazard}: ${complaint}`)
+}
+
+/** A test names its hazard in its title or in a tag. A file that is cited as a whole needs neither. */
+function missingTestsOf(name: string, proof: string): readonly string[] {
+  return citationsIn(proof.replaceAll(/all of `[^`]+`/g, '')).flatMap(({ file, testCount }) => {
+    const titles = textOf(file).match(new RegExp(`\\b${name}\\b`, 'g')) ?? []
+    const found = titles.length + countTagged(sourceOf(file), { label: 'Hazard', name })
+    return found >= testCount ? [] : [`${file} has ${found} tests of this hazard, not ${testCount}`]
+  })
 }

@@ -1,5 +1,5 @@
-// Checks that the names in documentation tables exist: files, their functions, test titles, and names used by the
-// simulator. Reads sources as text.
+// Checks that the names in documentation tables exist: files, their functions, and names used by the simulator.
+// Reads sources as text.
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -14,29 +14,23 @@ const simulator = ['src/testing', 'test/tools/src/bugs']
 
 /**
  * Returns the broken references in a table cell. `checkName` is called for each backticked name that is not a path, with
- * the file that precedes it. `isExact` requires whole test titles; otherwise a substring is enough.
+ * the file that precedes it. A quoted test title is reported, because renaming the test would make it false.
  */
 export function brokenReferencesIn(
   cell: string,
   checkName: (name: string, file: string | null) => string | null,
-  { isExact = false }: { readonly isExact?: boolean } = {},
 ): readonly string[] {
   const complaints: (string | null)[] = []
   let file: string | null = null
   for (const [, code, title] of cell.matchAll(/`([^`]+)`|"([^"]+)"/g)) {
     if (title !== undefined) {
-      if (file === null) complaints.push(`no file stands before "${title}"`)
-      else if (!hasTitle(textOf(file), title, isExact)) complaints.push(`${file} has no test "${title}"`)
+      complaints.push(`cite only the file of "${title}"`)
     } else if (code?.includes('/') === true) {
       file = resolvePath(code) === null ? null : code
       if (file === null) complaints.push(`there is no ${code}`)
     } else complaints.push(checkName(code ?? '', file))
   }
   return complaints.filter((complaint) => complaint !== null)
-}
-
-function hasTitle(source: string, title: string, isExact: boolean): boolean {
-  return isExact ? ["'", '"', '`'].some((quote) => source.includes(`${quote}${title}${quote}`)) : source.includes(title)
 }
 
 /** Resolves a path from the docs, which omit the prefixes `src/`, `test/` and `examples/`. */
@@ -47,11 +41,15 @@ function resolvePath(path: string): string | null {
   )
 }
 
-/** Returns a file's text without comments, or an empty string for a folder. */
-export function textOf(path: string): string {
+/** Returns a file's text, or an empty string for a folder or a missing file. */
+export function sourceOf(path: string): string {
   const place = resolvePath(path)
-  if (place === null || statSync(join(root, place)).isDirectory()) return ''
-  return read(place)
+  return place === null || statSync(join(root, place)).isDirectory() ? '' : read(place)
+}
+
+/** Returns `sourceOf(path)` without comments. */
+export function textOf(path: string): string {
+  return sourceOf(path)
     .replace(/^\s*(\/\/|\/?\*).*$/gm, '')
     .replaceAll("\\'", "'")
 }

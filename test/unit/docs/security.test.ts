@@ -19,10 +19,8 @@ describe('security guarantees', () => {
     expect(rows.filter(([, , proof = '']) => !/^`[^`]+\.ts`/.test(proof)).map(([, promise]) => promise)).toEqual([])
   })
 
-  it("in exact mode, the docs check for broken references reports a citation that gives only part of a test's title", () => {
-    const cell =
-      '`unit/docs/failure-map.test.ts` "every failure", "every failure in failure-map.md names a test or a seeded bug"'
-    const complaint = 'unit/docs/failure-map.test.ts has no test "every failure"'
-    expect(brokenReferencesIn(cell, () => null, { isExact: true })).toEqual([complaint])
+  it("the docs check for broken references reports a citation that copies a test's title", () => {
+    const cell = '`unit/docs/failure-map.test.ts` "every failure"'
+    expect(brokenReferencesIn(cell, () => null)).toEqual(['cite only the file of "every failure"'])
   })
 })

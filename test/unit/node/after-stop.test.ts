@@ -21,6 +21,7 @@ const CALLS: readonly [string, (node: TestNode) => Promise<unknown>][] = [
 ]
 
 describe('after stop', () => {
+  // Parity: H AfterShutdown
   it.each(CALLS)("%s on a stopped node fails immediately with RAFT_STOPPED and outcome 'rejected'", async (_, call) => {
     const cluster = await new TestCluster({ ids: ['a'] }).start()
     const { leader, clock } = cluster

@@ -87,6 +87,7 @@ describe('unapplied entries on a leader', () => {
       return { index: first + at, term: 1, type: 'command', timestamp: 0, data: new Uint8Array(0) }
     })
 
+  // Parity: E UncommittedEntryLimit
   test("a leader's backpressure accounting admits no more proposals once MAX_UNAPPLIED_ENTRIES entries await apply, even if all are empty (H33)", () => {
     const budget = new LogBudget({ limits: { uncommittedBytes: 100 } })
     const first = 1_000

@@ -16,6 +16,7 @@ afterEach(async () => {
 const SILENT = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined }
 
 describe('start', () => {
+  // Parity: M Singleton leader is elected
   test('a single voter becomes leader as soon as its vote is durable, without an election timeout (H7)', async () => {
     const { node, clock, logStore } = createSingleVoter()
     await node.start()
@@ -32,6 +33,7 @@ describe('start', () => {
     await node.stop()
   })
 
+  // Parity: M Singleton log entry is committed, with and without a store
   test('a single voter does not acknowledge a write before it is durable (H7)', async () => {
     const { node, clock, logStore } = createSingleVoter()
     await node.start()
@@ -61,6 +63,8 @@ describe('start', () => {
     await node.stop()
   })
 
+  // Parity: M Singleton restarted; E RawNode Restart; E Node Restart; M Persistence: committed entries
+  // Parity: O t607 single restart; O t881 transient state machine
   test('a restarted node replays its committed entries and accepts new proposals', async () => {
     const { logStore } = await (async () => {
       const parts = createSingleVoter()
@@ -228,6 +232,8 @@ describe('start', () => {
 })
 
 describe('failures', () => {
+  // Parity: W partial_failures; O t1795 storage error stops replication; H CacheLogWithStoreError
+  // Hazard: H86
   test('a failed log write is fatal: nothing is sent, written or acknowledged afterwards (H78)', async () => {
     const { leader, network } = await begin()
     const store = cluster!.store(leader.id)

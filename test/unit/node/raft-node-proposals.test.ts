@@ -19,6 +19,7 @@ describe('propose on the leader', () => {
     for (const id of cluster.ids) expect(cluster.machine(id).total).toBe(7)
   })
 
+  // Parity: R batch_msg_append
   test('a leader batches all proposals of one turn into one write and one message per peer', async () => {
     await begin()
     const store = cluster.store(cluster.leader.id)
@@ -39,6 +40,7 @@ describe('propose on the leader', () => {
     expect(cluster.machine(leader.id).total).toBe(0)
   })
 
+  // Parity: H Barrier
   test('proposals are appended in call order, on the leader and on a follower', async () => {
     await begin()
     for (const node of [cluster.leader, cluster.followers[0]!]) {
@@ -85,6 +87,7 @@ describe('outcomes of failed proposals', () => {
     expect(error).toMatchObject({ code: 'RAFT_TOO_LARGE', outcome: 'rejected', retryable: false })
   })
 
+  // Parity: E UncommittedEntryLimit; M tooManyInflight rejected
   test('beyond limits.uncommittedBytes, propose fails with retryable RAFT_OVERLOADED until entries are applied (H33)', async () => {
     await begin({ options: { limits: { uncommittedBytes: 20, commandBytes: 10 } } })
     cluster.network.isolate(...cluster.ids)
@@ -103,6 +106,7 @@ describe('outcomes of failed proposals', () => {
     await cluster.settled(leader.propose(new Uint8Array(1)))
   })
 
+  // Parity: H ApplyConcurrent_Timeout
   test("a proposal that times out after being appended has outcome 'unknown', and the error gives its index (H36)", async () => {
     await begin()
     const { leader } = cluster
@@ -121,6 +125,7 @@ describe('outcomes of failed proposals', () => {
     expect(error.message).toContain('does not lead')
   })
 
+  // Parity: H ApplyConcurrent_Timeout
   test('a proposal that times out without a leader is rejected with RAFT_NO_LEADER', async () => {
     cluster = new TestCluster()
     await cluster.node('a').start()
@@ -128,6 +133,7 @@ describe('outcomes of failed proposals', () => {
     expect(error).toMatchObject({ code: 'RAFT_NO_LEADER', outcome: 'rejected', retryable: true })
   })
 
+  // Parity: E BlockProposal
   test('proposals made without a leader wait for one and keep their order', async () => {
     cluster = new TestCluster()
     await cluster.node('a').start()
@@ -188,6 +194,7 @@ describe('outcomes of failed proposals', () => {
     expect(cluster.leader.status().lastIndex).toBe(lastIndex)
   })
 
+  // Parity: M terminate leads to IndeterminateState
   test("on stop(), appended proposals have outcome 'unknown' and queued ones 'rejected' (H101)", async () => {
     await begin()
     const { leader } = cluster
@@ -208,6 +215,7 @@ describe('outcomes of failed proposals', () => {
 })
 
 describe('propose on a follower', () => {
+  // Parity: H ApplyNonLeader
   test("propose on a follower resolves with the result of the follower's own apply", async () => {
     await begin()
     const [follower] = cluster.followers
@@ -216,6 +224,7 @@ describe('propose on a follower', () => {
     expect(cluster.machine(follower!.id).calls.at(-1)).toMatchObject({ index: proposed.index, value: 4 })
   })
 
+  // Parity: E DisableProposalForwarding; H ApplyNonLeader
   test('with forwardProposals off, a follower rejects a proposal immediately and names the leader', async () => {
     await begin({ options: { forwardProposals: false } })
     const error = await errorOf(cluster.followers[0]!.propose(bytes(1)))
@@ -296,6 +305,7 @@ describe('propose on a follower', () => {
     expect(proposed.term).toBeGreaterThan(old.status().currentTerm)
   })
 
+  // Parity: E NodeProposeWaitDropped
   test("a forwarded proposal is rejected when the leader responds 'reordered', 'overloaded' or 'tooLarge'", async () => {
     await begin()
     const [follower] = cluster.followers

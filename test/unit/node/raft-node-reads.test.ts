@@ -9,6 +9,7 @@ const begin = async (options: TestClusterOptions = {}) => {
 afterEach(() => cluster.stop())
 
 describe('a linearizable read', () => {
+  // Parity: H Barrier; O client_api t11
   test('a linearizable read on any node sees every write acknowledged before it began', async () => {
     await begin()
     for (let value = 1; value <= 5; value++) {
@@ -21,6 +22,7 @@ describe('a linearizable read', () => {
     }
   })
 
+  // Parity: M linearizable: batch of queries executes at once
   test('linearizable reads in the same turn share one heartbeat round or readIndexRequest', async () => {
     await begin()
     await cluster.clock.run(5)
@@ -55,6 +57,7 @@ describe('a linearizable read', () => {
     expect(ran).toBe(false)
   })
 
+  // Parity: M linearizable: leader demotes, queries fail
   test('a linearizable read on a deposed leader is retried with the new leader and sees its writes (H65, H121)', async () => {
     await begin()
     const old = cluster.leader
@@ -143,6 +146,8 @@ describe('a local read', () => {
     expect(read).toEqual({ value: 3, index })
   })
 
+  // Parity: M timeouts: future index waits
+  // Hazard: H70
   test('a local read waits for minIndex, which gives read-your-writes on another node', async () => {
     await begin()
     const [follower] = cluster.followers

@@ -55,6 +55,7 @@ describe('reconfigure', () => {
     await node.stop()
   })
 
+  // Parity: H ReloadConfigValidates
   test('reconfigure applies no change if any of them is invalid', async () => {
     const { node, clock } = await running({ codec: { encode: (value) => value, decode: (data) => data } })
     const wrong = { limits: { commandBytes: 4 }, snapshot: { everyEntries: 1 }, heartbeatIntervalMs: 10_000 }

@@ -27,6 +27,7 @@ async function isUntouched({ logStore, snapshotStore }: RaftStorage): Promise<bo
 }
 
 describe('restoreBackup', () => {
+  // Parity: H UserRestore
   it("restoreBackup creates a single voter that has the backup's state and continues from its index", async () => {
     const held = stores()
     const meta = await restoreBackup({ ...held, member, backup: stream(backup) })

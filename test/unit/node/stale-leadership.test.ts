@@ -10,6 +10,7 @@ afterEach(async () => {
 })
 
 describe('a leader deposed in the turn in which it probes a peer', () => {
+  // Parity: R raw_node_async_entries_with_leader_change
   test("a deposed leader does not send the new term's commit index in a message of its old term (H128)", async () => {
     cluster = await new TestCluster({ options: { limits: { inflightBytes: 1 } } }).start()
     const { leader, network, clock } = cluster

@@ -6,6 +6,7 @@ import { bytes, errorOf, settle } from '../../support/test-cluster.js'
 import { createSingleVoter } from './single-voter.js'
 
 describe('stop', () => {
+  // Parity: H StartStop
   test('stop() is idempotent, and harmless before start()', async () => {
     const { node, logStore } = createSingleVoter()
     await Promise.all([node.stop(), node.stop()])
@@ -13,6 +14,7 @@ describe('stop', () => {
     expect(node.status().role).toBe('stopped')
   })
 
+  // Parity: M LifecycleAware: start and terminate order, also if start fails
   test('stop() at any point during start() ends the start and closes the log store (H109)', async () => {
     for (let turns = 0; turns < 12; turns++) {
       const { node, logStore } = createSingleVoter()

@@ -20,6 +20,7 @@ const loseTimeoutNow = () => {
 }
 
 describe('transferLeadership', () => {
+  // Parity: H WithWrites
   test('transferLeadership resolves when the target is leader, within a few round trips', async () => {
     const { leader, clock } = await begin()
     await cluster.settled(leader.propose(bytes(1)))
@@ -33,6 +34,7 @@ describe('transferLeadership', () => {
     expect(cluster.leader.status().currentTerm).toBe(2)
   })
 
+  // Parity: C transfer AutoSelect
   test('transferLeadership without a target resolves when any other voter is leader', async () => {
     const { leader } = await begin()
     await cluster.settled(leader.transferLeadership())
@@ -40,12 +42,14 @@ describe('transferLeadership', () => {
     expect(leader.leader?.id).not.toBe(leader.id)
   })
 
+  // Parity: E LeaderTransferToSelf
   test('transferLeadership to the leader itself is a no-op', async () => {
     const { leader } = await begin()
     await cluster.settled(leader.transferLeadership(leader.id))
     expect(leader.isLeader).toBe(true)
   })
 
+  // Parity: E LeaderTransferToUpToDateNodeFromFollower; H ToInvalidID
   test('transferLeadership rejects on a follower, for an unknown target and for invalid options', async () => {
     const { leader } = await begin()
     const [follower] = cluster.followers
@@ -72,6 +76,7 @@ describe('transferLeadership', () => {
     expect(message).toMatch(/there is no other voter, add one first$/)
   })
 
+  // Parity: H InProgress; C transfer Twice
   test('transferLeadership fails with RAFT_TRANSFERRING while another leadership transfer is in progress, and the earlier transfer completes', async () => {
     const { leader } = await begin()
     const first = leader.transferLeadership('b' === leader.id ? 'c' : 'b')
@@ -80,6 +85,7 @@ describe('transferLeadership', () => {
     await cluster.settled(first)
   })
 
+  // Parity: C transfer Expire
   test("a leadership transfer whose TimeoutNow message is lost fails after an election timeout with outcome 'unknown'", async () => {
     const { leader, clock } = await begin()
     loseTimeoutNow()
@@ -89,6 +95,7 @@ describe('transferLeadership', () => {
     expect(leader.isLeader).toBe(true)
   })
 
+  // Parity: H LeaderReplicationTimeout
   test("a leadership transfer to a follower that does not catch up times out with outcome 'rejected', and no TimeoutNow is sent", async () => {
     const { leader, network } = await begin()
     const [behind] = cluster.followers
@@ -103,6 +110,7 @@ describe('transferLeadership', () => {
     expect(network.sent.filter(({ message }) => message.type === 'timeoutNow')).toEqual([])
   })
 
+  // Parity: H StopRightAway
   test('transferLeadership rejects on abort, on timeout and when the node stops immediately', async () => {
     const { leader } = await begin()
     loseTimeoutNow()
@@ -123,6 +131,7 @@ describe('transferLeadership', () => {
 })
 
 describe('proposals during a transfer', () => {
+  // Parity: E LeaderTransferIgnoreProposal; H WithWrites
   test('proposals made on the leader during a leadership transfer are held and forwarded to the new leader in order', async () => {
     const { leader } = await begin()
     const transfer = leader.transferLeadership()
@@ -146,6 +155,7 @@ describe('proposals during a transfer', () => {
     expect(await transfer).toMatchObject({ code: 'RAFT_TIMEOUT' })
   })
 
+  // Parity: H LeaderRejectsClientRequests
   test("a proposal that times out during a leadership transfer has outcome 'rejected' and is never applied", async () => {
     const { leader } = await begin()
     loseTimeoutNow()

@@ -18,6 +18,7 @@ async function countRuns(app: Application, key: string): Promise<number> {
   return (await Promise.all(IDS.map((id) => fire(app.of(id), key)))).filter(Boolean).length
 }
 
+// Feature pair: cron, skewed clock
 it.each([HOUR_MS, -HOUR_MS])(
   'a schedule runs on time if the clock of the process that computes its dates is off by %i ms',
   { tags: 'slow' },
@@ -33,6 +34,7 @@ it.each([HOUR_MS, -HOUR_MS])(
   },
 )
 
+// Feature pair: cron, skewed clock
 it('a node-cron run is not repeated by a process whose clock is late by more than the lease', {
   tags: 'slow',
 }, async () => {
@@ -44,12 +46,14 @@ it('a node-cron run is not repeated by a process whose clock is late by more tha
   expect(await app.settled(fire(app.of('b'), key))).toBe(false)
 })
 
+// Feature pair: cron, burst
 it('200 node-cron tasks that are due together in every process run once each', { tags: 'slow' }, async () => {
   const app = await Application.start()
   const counts = range(200).map((at) => countRuns(app, keyOf(`tenant ${at}`, app.clock.wallTime())))
   expect(await app.settled(Promise.all(counts))).toEqual(Array(200).fill(1))
 })
 
+// Feature pair: cron, restored backup
 it('after a restore, each schedule catches up with one run, and then continues', { tags: 'slow' }, async () => {
   const app = await Application.start()
   const runs: string[] = []
@@ -68,6 +72,7 @@ it('after a restore, each schedule catches up with one run, and then continues',
   expect(runs.sort()).toEqual(['interval', 'rule'])
 })
 
+// Feature pair: cron, restored backup
 it('after a restore, a finished once job is not repeated, and an unfinished node-cron run is reported as broken', async () => {
   const app = await Application.start()
   const bill = (cluster: Cluster) => app.settled(cluster.once('bill', { forMs: 24 * HOUR_MS }, () => {}))
@@ -82,6 +87,7 @@ it('after a restore, a finished once job is not repeated, and an unfinished node
   expect(lost).toEqual([{ name: 'report', date: new Date(dueAt), reason: 'broken' }])
 })
 
+// Feature pair: cron, full budget
 it('once, node-cron and a schedule all run while the memory budget and the disks are full', {
   tags: 'slow',
 }, async () => {

@@ -15,6 +15,7 @@ async function readBoth(app: Application, key: string, id = 'a'): Promise<unknow
   return [app.of(id).map('codes').get(key), await app.settled((await app.level(id)).get(key))]
 }
 
+// Feature pair: expiry, deployment
 it('a deployment neither shortens nor extends the ttlMs of a key', { tags: 'slow' }, async () => {
   const app = await Application.start()
   const endsAt = app.clock.now() + 20_000
@@ -26,6 +27,7 @@ it('a deployment neither shortens nor extends the ttlMs of a key', { tags: 'slow
   for (const id of IDS) expect(await readBoth(app, 'ada', id)).toEqual(EXPIRED)
 })
 
+// Feature pair: expiry, failing task
 it('an update whose function throws leaves a key its value and its expiry', { tags: 'slow' }, async () => {
   const app = await Application.start()
   await putInBoth(app, 'ada', 3_000)
@@ -42,6 +44,7 @@ it('an update whose function throws leaves a key its value and its expiry', { ta
   expect(await readBoth(app, 'ada')).toEqual(EXPIRED)
 })
 
+// Feature pair: expiry, restored backup
 it('after a restore, the first read omits a key that has expired since the backup, and another key keeps its deadline', async () => {
   const app = await Application.start()
   const endsAt = app.clock.now() + HOUR_MS + 10_000
@@ -55,6 +58,7 @@ it('after a restore, the first read omits a key that has expired since the backu
   expect(await readBoth(app, 'long')).toEqual(EXPIRED)
 })
 
+// Feature pair: expiry, full budget
 it('keys expire on time while the memory budget and the disks are full', { tags: 'slow' }, async () => {
   const app = await Application.start({ memoryBytes: 200_000 })
   const endsAt = app.clock.now() + 10_000

@@ -17,6 +17,7 @@ async function cursorOf(db: ReplicatedLevel): Promise<string> {
   return snapshot.cursor().finally(() => snapshot.close())
 }
 
+// Feature pair: feeds, deployment
 it('a feed continues while other processes are redeployed, and resumes from its cursor after its own restart', {
   tags: 'slow',
 }, async () => {
@@ -33,6 +34,7 @@ it('a feed continues while other processes are redeployed, and resumes from its 
   expect(await app.settled(resumed)).toEqual(['put c', 'del a'])
 })
 
+// Feature pair: feeds, failing task
 it('a feed whose consumer throws disturbs no other feed, and repeats the failed change from the last cursor', async () => {
   const app = await Application.start()
   const db = await app.level('b')
@@ -50,6 +52,7 @@ it('a feed whose consumer throws disturbs no other feed, and repeats the failed 
   expect(await app.settled(take(db.changes({ after }), 2))).toEqual(['put 1', 'put 2'])
 })
 
+// Feature pair: feeds, skewed clock; expiry, skewed clock
 it.each([HOUR_MS, -HOUR_MS])(
   'a feed in a process whose clock is off by %i ms outlasts a quiet period, and reports an expiry on time',
   { tags: 'slow' },
@@ -65,6 +68,7 @@ it.each([HOUR_MS, -HOUR_MS])(
   },
 )
 
+// Feature pair: feeds, restored backup
 it('after a restore, a cursor from before the backup resumes, and one from the lost writes reports a gap', {
   tags: 'slow',
 }, async () => {
@@ -86,6 +90,7 @@ it('after a restore, a cursor from before the backup resumes, and one from the l
   expect(await app.settled(take(restored.changes({ after: kept }), 3))).toEqual(['put kept', 'put new', 'put newer'])
 })
 
+// Feature pair: feeds, full budget
 it('a feed starts inside the disk reserve, and reports deletions but no refused put', { tags: 'slow' }, async () => {
   const app = await Application.start()
   const db = await app.level('b')
@@ -98,6 +103,7 @@ it('a feed starts inside the disk reserve, and reports deletions but no refused 
   expect(await app.settled(take((await app.level('c')).changes({ after }), 1))).toEqual(['del old'])
 })
 
+// Feature pair: feeds, full budget
 it('a waiting feed receives a write that is larger than retentionBytes, and the write after it', {
   tags: 'slow',
 }, async () => {

@@ -23,6 +23,7 @@ async function fillDisksDuringMerge(app: Application): Promise<void> {
   await app.run(3_000)
 }
 
+// Feature pair: large writes, deployment
 it('a large write succeeds although the leader is redeployed between its parts', { tags: 'slow' }, async () => {
   const app = await Application.start()
   const db = await app.level('b')
@@ -31,6 +32,7 @@ it('a large write succeeds although the leader is redeployed between its parts',
   for (const id of IDS) expect(await valuesIn(app, id)).toEqual(whole())
 })
 
+// Feature pair: large writes, deployment
 it('a large write whose own process closes between its parts is applied whole or rejected, and leaves no parts', {
   tags: 'slow',
 }, async () => {
@@ -52,6 +54,7 @@ it('a large write whose own process closes between its parts is applied whole or
   expect(app.state('a').stats().uploads).toBe(0)
 })
 
+// Feature pair: large writes, failing task
 it('a large batch whose prewrite hook throws at the last operation writes nothing, and can be repeated', {
   tags: 'slow',
 }, async () => {
@@ -69,6 +72,7 @@ it('a large batch whose prewrite hook throws at the last operation writes nothin
   expect(await valuesIn(app, 'a')).toEqual(whole())
 })
 
+// Feature pair: large writes, skewed clock
 it("a large write succeeds although its writer's clock is an hour slow, and a leader with a fast clock takes over", {
   tags: 'slow',
 }, async () => {
@@ -83,6 +87,7 @@ it("a large write succeeds although its writer's clock is an hour slow, and a le
   expect(await valuesIn(app, 'b')).toEqual([])
 })
 
+// Feature pair: large writes, burst
 it('a burst of large writes to the same keys from every process succeeds, and no read sees a mixture', {
   tags: 'slow',
 }, async () => {
@@ -96,6 +101,7 @@ it('a burst of large writes to the same keys from every process succeeds, and no
   expect([whole('0/2'), whole('1/2'), whole('2/2')]).toContainEqual(await valuesIn(app, 'a'))
 })
 
+// Feature pair: large writes, restored backup
 it('a backup that was taken between the parts of a large write restores none of it, and the parts are deleted', {
   tags: 'slow',
 }, async () => {
@@ -110,6 +116,7 @@ it('a backup that was taken between the parts of a large write restores none of 
   expect([await valuesIn(app, 'a'), app.state('a').stats().uploads]).toEqual([[], 0])
 })
 
+// Feature pair: large writes, full budget
 it('a large write that fills the disks stays readable, and is merged once there is space', {
   tags: 'slow',
 }, async () => {
@@ -121,6 +128,7 @@ it('a large write that fills the disks stays readable, and is merged once there 
   expect([await valuesIn(app, 'c'), app.state('c').stats().uploads]).toEqual([whole(), 0])
 })
 
+// Feature pair: large writes, full budget
 it("clear frees the space of a large write that can't be merged because the disks are full", {
   tags: 'slow',
 }, async () => {
@@ -132,6 +140,7 @@ it("clear frees the space of a large write that can't be merged because the disk
   expect((await app.backUp()).length).toBeLessThan(before.length / 10)
 })
 
+// Feature pair: large writes, full budget
 it('consecutive large batches of deletions succeed while the disks are full', { tags: 'slow' }, async () => {
   const app = await Application.start()
   const db = await app.level('b')
@@ -144,6 +153,7 @@ it('consecutive large batches of deletions succeed while the disks are full', { 
   expect(await valuesIn(app, 'c')).toEqual([])
 })
 
+// Feature pair: large writes, full budget
 it("a large batch of deletions that follows a write which can't be merged is refused with the way out", async () => {
   const app = await Application.start()
   await fillDisksDuringMerge(app)

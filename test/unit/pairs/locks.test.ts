@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest'
 import { ALIVE_MS, Application, IDS, range } from './application.js'
 
+// Feature pair: locks, burst
 it('a burst of 300 calls for one lock runs each task alone, with rising tokens, and costs no other holder its lock', {
   tags: 'slow',
 }, async () => {
@@ -20,6 +21,7 @@ it('a burst of 300 calls for one lock runs each task alone, with rising tokens, 
   expect([new Set(steps).size, other?.signal.aborted]).toEqual([300, false])
 })
 
+// Feature pair: locks, restored backup
 it('a lock that was held in a backup becomes free after the restore, with a token above those that were lost', async () => {
   const app = await Application.start()
   const held = await app.settled(app.of('b').lock('door').tryAcquire())
@@ -30,6 +32,7 @@ it('a lock that was held in a backup becomes free after the restore, with a toke
   expect(await app.settled(restored.lock('door').run(({ token }) => token))).toBeGreaterThan(lost!.token)
 })
 
+// Feature pair: locks, full budget
 it('a lock is acquired and passed on while the memory budget and the disks are full', { tags: 'slow' }, async () => {
   const app = await Application.start({ memoryBytes: 200_000 })
   await app.fillMemory()

@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest'
 import { Application, HOUR_MS, untilAborted } from './application.js'
 
+// Feature pair: locks, skewed clock; roles, skewed clock; queues, skewed clock
 it('a lock, a role, a once job and a queue job keep running when log time jumps past their time limits', async () => {
   const app = await Application.start()
   const cluster = app.of('b')

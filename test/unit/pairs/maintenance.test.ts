@@ -11,6 +11,7 @@ function spyOnTicks() {
   return ticks
 }
 
+// Feature pair: expiry, skewed clock
 it.each([
   { since: 'its start', atStartMs: HOUR_MS, count: 0 },
   { since: 'its first tick', atStartMs: 0, count: 1 },
@@ -32,6 +33,7 @@ it.each([
   },
 )
 
+// Feature pair: expiry, skewed clock
 it.each([-HOUR_MS, 0])(
   'after a full outage, a member whose clock is off by %i ms reads no expired key',
   { tags: 'slow' },
@@ -53,6 +55,7 @@ it.each([-HOUR_MS, 0])(
   },
 )
 
+// Feature pair: expiry, burst
 it('while slow members delete many expired keys, followers tick once each, and the leader pauses between ticks', {
   tags: 'slow',
 }, async () => {

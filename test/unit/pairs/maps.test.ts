@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest'
 import { Application, HOUR_MS, IDS, range } from './application.js'
 
+// Feature pair: maps, deployment
 it('map updates that are in flight while the leader is redeployed apply once each, and a watcher sees them all', {
   tags: 'slow',
 }, async () => {
@@ -21,6 +22,7 @@ it('map updates that are in flight while the leader is redeployed apply once eac
   expect(IDS.map((id) => app.of(id).map('counters').get('visits'))).toEqual([100, 100, 100])
 })
 
+// Feature pair: maps, skewed clock
 it('a map key expires at the same time in processes whose clocks are an hour fast and an hour slow', {
   tags: 'slow',
 }, async () => {
@@ -35,6 +37,7 @@ it('a map key expires at the same time in processes whose clocks are an hour fas
   expect(values()).toEqual([undefined, undefined, undefined])
 })
 
+// Feature pair: maps, full budget
 it('a full map refuses a new key, still accepts an update of the same size, and accepts the key after a deletion', {
   tags: 'slow',
 }, async () => {
@@ -52,6 +55,7 @@ it('a full map refuses a new key, still accepts an update of the same size, and 
   expect([map.get('mode'), map.size]).toEqual(['off', 2])
 })
 
+// Feature pair: maps, skewed clock
 it('after sync, a process that has just restarted with a fast clock reads a map key whose ttlMs has not passed', async () => {
   const app = await Application.start()
   app.skewMs.b = 60_000

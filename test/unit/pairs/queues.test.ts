@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest'
 import { Application, HOUR_MS, range } from './application.js'
 
+// Feature pair: queues, skewed clock
 it.each([HOUR_MS, -HOUR_MS])(
   'a delayed job starts on time if the clock of its producer, worker and new leader is off by %i ms',
   { tags: 'slow' },
@@ -17,6 +18,7 @@ it.each([HOUR_MS, -HOUR_MS])(
   },
 )
 
+// Feature pair: queues, full budget
 it('the workers empty a queue that is at its limit, retries included, while the disks are full', async () => {
   const app = await Application.start({ jobs: 2 })
   const queue = app.of('b').queue<number, number>('mails')
@@ -30,6 +32,7 @@ it('the workers empty a queue that is at its limit, retries included, while the 
   expect((await app.settled(queue.add(3))).added).toBe(true)
 })
 
+// Feature pair: queues, full budget
 it('a deployment redeclares its schedule and starts its workers although the queue and the memory budget are full', {
   tags: 'slow',
 }, async () => {

@@ -22,6 +22,7 @@ async function leadEverywhere(app: Application): Promise<Run[]> {
 
 const activeIn = (runs: readonly Run[]): number => runs.filter(({ signal }) => !signal.aborted).length
 
+// Feature pair: roles, deployment
 it('during a deployment, a role moves without waiting for aliveMs, and never runs in two processes', async () => {
   const app = await Application.start()
   const runs = await leadEverywhere(app)
@@ -30,6 +31,7 @@ it('during a deployment, a role moves without waiting for aliveMs, and never run
   expect(runs.filter(({ isAlone }) => !isAlone)).toEqual([])
 })
 
+// Feature pair: roles, skewed clock
 it('a role stays with its holder under a leader with a fast clock, and moves to a slow clock with a higher token', {
   tags: 'slow',
 }, async () => {
@@ -45,6 +47,7 @@ it('a role stays with its holder under a leader with a fast clock, and moves to 
   expect(runs[1]!.token).toBeGreaterThan(runs[0]!.token)
 })
 
+// Feature pair: roles, restored backup
 it('a role whose holder and candidates were lost runs again after a restore, with a token above those that were lost', {
   tags: 'slow',
 }, async () => {
@@ -60,6 +63,7 @@ it('a role whose holder and candidates were lost runs again after a restore, wit
   expect(runs.at(-1)!.token).toBeGreaterThan(lost.token)
 })
 
+// Feature pair: roles, full budget
 it('a role starts, and survives a deployment, while the memory budget and the disks are full', {
   tags: 'slow',
 }, async () => {

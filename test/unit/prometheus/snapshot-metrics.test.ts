@@ -63,6 +63,7 @@ describe('metrics of states on disk and snapshots', () => {
     })
   })
 
+  // Parity: H SnapshotRestore_Progress
   test('the metrics report the progress of a snapshot restore during start()', { tags: 'slow' }, async () => {
     const { cluster, read } = await watched()
     await cluster.restartHalfway()

@@ -92,6 +92,7 @@ describe('status page content', () => {
 describe('escaping untrusted text', () => {
   const EVIL = `<script>alert(1)</script><img src=x onerror='alert("2")'>\u202e&amp;`
 
+  // Atlas KV promise: escaped status page
   test('the status page escapes HTML in node ids, addresses, metadata and explanatory text', async () => {
     const cluster = await startCluster()
     const status = cluster.node('a').status()

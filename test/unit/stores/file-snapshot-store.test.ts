@@ -38,6 +38,7 @@ async function commit(store: FileSnapshotStore, index: number, content: Uint8Arr
 }
 
 describe('FileSnapshotStore directory', () => {
+  // Parity: H FileSS_Retention; H FileSS_Cancel
   test('after commits and aborts, the snapshot directory contains only the latest snapshot', async () => {
     const store = make()
     await commit(store, 5, contentOf(100, 1))
@@ -62,6 +63,7 @@ describe('FileSnapshotStore directory', () => {
     expect(error).toMatchObject({ code: 'RAFT_STALE', retryable: true })
   })
 
+  // Parity: H FileSS_Ordering
   test('of two snapshots at the same index, the one committed later is the latest, even after a restart', async () => {
     const store = make()
     const source = { digest: sha256(contentOf(50, 2)), sizeBytes: 50 }

@@ -114,6 +114,7 @@ describe('levelStorage', () => {
     expect(String(error)).toContain(directory)
   })
 
+  // Parity: H FileSS_BadPerm
   test('a directory that is a file or cannot be created fails with RAFT_STORAGE and its path', async () => {
     const file = join(root, 'file')
     await writeFile(file, '')

@@ -41,6 +41,7 @@ describe('log shape', () => {
     ['a reset to the maximum index', { resetTo: { index: 2 ** 53 - 1, term: 0 } }, '9007199254740991'],
     ['a reset to a non-integer term', { resetTo: { index: 1, term: 0.5 } }, 'term: 0.5'],
   ]
+  // Parity: E storage Append
   test.each(refused)("the log store's validation rejects a write that contains %s", (_, batch, message) => {
     expect(() => shapeAfter(shape, batch)).toThrow(message)
     expect(() => shapeAfter(shape, batch)).toThrow(expect.objectContaining({ code: 'RAFT_INVARIANT' }))

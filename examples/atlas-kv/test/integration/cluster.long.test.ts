@@ -45,6 +45,7 @@ describe('a cluster of three processes', () => {
     }
   })
 
+  // Parity: M LeaderFailure; M RestoreCrashedNode
   it('after the leader is killed, no acknowledged INCR is lost or duplicated, and the node catches up on restart', async () => {
     const cluster = await AtlasCluster.start()
     const leader = await cluster.leader()

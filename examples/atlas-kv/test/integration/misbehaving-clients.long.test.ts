@@ -25,6 +25,7 @@ function command(...args: readonly string[]): string {
   return `*${args.length}\r\n${args.map((arg) => `$${arg.length}\r\n${arg}\r\n`).join('')}`
 }
 
+// Atlas KV promise: heartbeats in time
 it('a leader keeps its term and serves writes while misbehaving clients flood all its ports', async () => {
   const cluster = await AtlasCluster.start(['--election-timeout=2s', '--heartbeat-interval=100ms'])
   const leader = cluster.node(await cluster.leader())

@@ -100,6 +100,7 @@ describe('a cluster with passwords', () => {
   })
 })
 
+// Atlas KV promise: password as a flag
 it('a server warns that --requirepass is visible in the process list, and exits on an unreadable password file', async () => {
   const [resp = 0, raft = 0] = await freePorts(2)
   const own = [`--listen=127.0.0.1:${resp}`, `--raft-addr=127.0.0.1:${raft}`, `--data-dir=${tempDirectory()}`]

@@ -36,6 +36,7 @@ async function serialAt(port: number, { ca }: SecuritySettings): Promise<string>
 }
 
 describe('a cluster with TLS on every port and a password', () => {
+  // Atlas KV promise: clients with TLS
   it('ioredis, node-redis, redis-cli and curl work with TLS and a password', { timeout: 180_000 }, async () => {
     const by = await createSecuritySettings()
     const cluster = await AtlasCluster.start([], by)
@@ -60,6 +61,7 @@ describe('a cluster with TLS on every port and a password', () => {
     expect(curl(`http://${address}`)).toContain('takes TLS only')
   })
 
+  // Atlas KV promise: refusals are logged
   it('a plaintext connection to the Raft port is refused, and the reason is logged', async () => {
     const cluster = await AtlasCluster.start([], await createSecuritySettings())
     const { id, raft } = cluster.node('node-1')
@@ -68,6 +70,7 @@ describe('a cluster with TLS on every port and a password', () => {
     stranger.destroy()
   })
 
+  // Atlas KV promise: switch to TLS
   it('a plaintext cluster migrates to TLS node by node, and every node accepts writes at each step', {
     timeout: 360_000,
   }, async () => {
@@ -90,6 +93,7 @@ describe('a cluster with TLS on every port and a password', () => {
     expect(count).toBe(18)
   })
 
+  // Atlas KV promise: clients with TLS
   it('certificates are rotated during writes without losing a connection', { timeout: 180_000 }, async () => {
     const by = await createSecuritySettings()
     const cluster = await AtlasCluster.start([], by)

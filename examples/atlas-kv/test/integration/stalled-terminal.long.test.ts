@@ -13,6 +13,7 @@ const CTRL_S = '\u0013'
 
 afterEach(cleanUp)
 
+// Atlas KV promise: unread log output
 it.runIf(has('script'))('a server keeps serving and exits on SIGTERM while its terminal is stalled', async () => {
   const [resp = 0, raft = 0] = await freePorts(2)
   const addresses = `--listen=127.0.0.1:${resp} --raft-addr=127.0.0.1:${raft}`

@@ -130,6 +130,7 @@ describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, (
   })
 })
 
+// Atlas KV promise: separate starts
 it('RAFT ADD adds a running standalone server only if it was never written to', { timeout: 180_000 }, async () => {
   const first = await startStandalone('node-1', '--election-timeout=2s')
   expect(await ask(first.resp, 'SET', 'k', 'v')).toBe('OK')

@@ -6,6 +6,7 @@ import { AtlasCluster, cleanUp } from './atlas-process.js'
 
 afterEach(cleanUp)
 
+// Atlas KV promise: resumed watch
 it('GET /watch resumes on another node from Last-Event-ID, with no gap or duplicate', {
   timeout: 180_000,
 }, async () => {

@@ -83,6 +83,7 @@ describe('passwords', () => {
     await expect(accessOf({ passwordFile: directory })).rejects.toThrow(`cannot read --requirepass-file`)
   })
 
+  // Atlas KV promise: changed password file
   it('reloading the password file applies changes, ignores an empty file, and revokes logins made with a removed password', async () => {
     const access = await accessOf({ passwordFile: file('old\n') }, logger)
     const old = access.check(null, Buffer.from('old'))
@@ -120,6 +121,7 @@ describe('passwords', () => {
 describe('wrong passwords', () => {
   const digest = (text: string) => Buffer.from(text)
 
+  // Atlas KV promise: password guessing
   it('an address is throttled after 16 distinct wrong passwords, and repeats of one password count once', async () => {
     const guesses = new LoginThrottle(0)
     const over: Promise<void>[] = []
@@ -134,6 +136,7 @@ describe('wrong passwords', () => {
     expect(guesses.isThrottled('10.0.0.1')).toBe(false)
   })
 
+  // Atlas KV promise: password guessing
   it('an IP address throttled for failed logins can still log in with a password that previously worked from that address', async () => {
     const access = await accessOf({ password: 'right' })
     const show = (address: string, password: string) =>
@@ -154,6 +157,7 @@ describe('wrong passwords', () => {
     expect(guesses.isThrottled('::1')).toBe(false)
   })
 
+  // Atlas KV promise: passwords stay hidden
   it('wrong passwords are logged once, without the user name or password', async () => {
     const access = await accessOf({ password: 'right' }, logger)
     for (const name of ['hunter2', 'default']) {

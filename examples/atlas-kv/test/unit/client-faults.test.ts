@@ -58,6 +58,7 @@ async function speakTls(port: number): Promise<void> {
   await once(socket, 'error')
 }
 
+// Atlas KV promise: wrong port
 it('HTTP requests, TLS handshakes and invalid data sent to the Redis protocol port are each logged and counted as protocol errors', async () => {
   expect(await say(resp.port, 'GET / HTTP/1.1\r\nHost: x\r\n\r\n')).toBe(
     '-ERR Protocol error: this port speaks RESP, not HTTP\r\n',

@@ -6,6 +6,7 @@ describe('ClientMemory', () => {
   const evicted: string[] = []
   const client = (name: string, waitingMs: number): MemoryHolder => ({ waitingMs, evict: () => evicted.push(name) })
 
+  // Atlas KV promise: client memory
   it('when client connections exceed their shared memory limit, stalled clients are evicted before active clients, largest memory user first', () => {
     const memory = new ClientMemory(100)
     memory.hold(client('fast', 0), 60)

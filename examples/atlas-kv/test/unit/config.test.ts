@@ -12,6 +12,7 @@ const resolve = (line: string, environment: Record<string, string> = {}) => {
 }
 
 describe('resolveAtlasOptions', () => {
+  // Atlas KV promise: loopback by default
   it('without flags, the server defaults to a single-node cluster that listens only on the loopback interface', () => {
     const options = resolve('')
     expect(options).toMatchObject({
@@ -117,6 +118,7 @@ describe('resolveAtlasOptions', () => {
     expect(resolve('', { ...environment, ATLAS_RAFT: 'false' }).clusterSettings).toEqual([])
   })
 
+  // Atlas KV promise: misspelt variable
   it('unknown ATLAS_ environment variables that look like settings produce warnings', () => {
     const environment = { ATLAS_REQUIREPAS: 'x', ATLAS_PASSWORD: 'x', ATLAS_PORT_6379_TCP: 'x', ATLAS_HTTP: 'off' }
     expect(resolve('', environment).warnings).toEqual([
@@ -201,6 +203,7 @@ describe('resolveAtlasOptions', () => {
     },
   )
 
+  // Atlas KV promise: loopback by default
   it('listening on a non-loopback address produces a warning', () => {
     expect(resolve('-listen :6379').warnings).toEqual([
       '--listen :6379 is open to all interfaces without password or encryption',
@@ -208,6 +211,7 @@ describe('resolveAtlasOptions', () => {
     expect(resolve('--http 10.0.0.1:80').warnings[0]).toContain('open to the network')
   })
 
+  // Atlas KV promise: loopback by default
   it.each([
     ['--lisen :1', 'unknown flag --lisen: did you mean --listen?'],
     ['--store wall', '--store is "wall", but it must be one of wal, level: did you mean wal?'],

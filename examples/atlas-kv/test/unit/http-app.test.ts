@@ -195,6 +195,7 @@ describe('HTTP', () => {
     expect(answer.headers.get('Retry-After')).toBe(status === 503 || status === 429 ? '1' : null)
   })
 
+  // Atlas KV promise: unexpected error
   it('an unexpected error is reported internally and returns 500 without details', async () => {
     node.error = new Error('secret path')
     const answer = await send('/kv/a')
@@ -216,6 +217,7 @@ describe('HTTP', () => {
     expect(await send('/readyz?verbose')).toMatchObject({ status: 503, body: { explanation: 'the disk is gone' } })
   })
 
+  // Atlas KV promise: other origins
   it('on loopback, a request with a foreign Host or Origin header returns 403', async () => {
     expect((await send('/kv/a', { headers: { Host: 'evil.example' } })).status).toBe(403)
     expect((await send('/kv/a', { headers: { Host: '127.0.0.1.evil.example:8080' } })).status).toBe(403)

@@ -96,6 +96,7 @@ describe('the HTTP server', () => {
     return response.status
   }
 
+  // Atlas KV promise: unfinished requests
   it('the HTTP server stays responsive when clients send incomplete requests on more connections than its connection limit allows', async () => {
     const half = 'PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\n\r\n{'
     for (let i = 0; i < 3 * SLOTS; i++) await connect(i % 2 === 0 ? half : 'GET /')
@@ -103,6 +104,7 @@ describe('the HTTP server', () => {
     expect(reported).toEqual([])
   })
 
+  // Atlas KV promise: unfinished requests
   it('at its connection limit, the HTTP server still responds to health checks and returns 503 to other requests', async () => {
     let open = (): void => {}
     node.gate = new Promise((resolve) => {
@@ -145,6 +147,7 @@ describe('the HTTP server', () => {
     expect(reported).toEqual([])
   })
 
+  // Atlas KV promise: unfinished requests
   it('at the limit of concurrent backups, a new backup request replaces a download whose client has stopped reading', async () => {
     const request = 'GET /admin/backup HTTP/1.1\r\nHost: localhost\r\n\r\n'
     for (let i = 0; i < MAX_BACKUPS; i++) (await connect(request)).pause()

@@ -28,6 +28,7 @@ describe('HTTP with a password', () => {
     app = httpAppOf(node, (error) => expect(error).toBeUndefined(), await accessOf({ password: 'geh:eim' }))
   })
 
+  // Atlas KV promise: no password
   it('with a password set, only /healthz, /readyz and /version are accessible without authentication', async () => {
     for (const path of ['/healthz', '/readyz', '/version']) expect(await statusOf('GET', path)).toBe(200)
     for (const path of [
@@ -76,6 +77,7 @@ describe('HTTP with a password', () => {
     }
   })
 
+  // Atlas KV promise: rights
   it('each user can make only the HTTP requests allowed by their permission level (read, write or admin)', async () => {
     app = httpAppOf(node, (error) => expect(error).toBeUndefined(), await accessOfUsers('ann read a', 'bob write b'))
     const requests = [

@@ -182,6 +182,7 @@ describe('JoinLoop', () => {
     expect(lines[1]).toMatch(/^Not joined yet no answer \(ECONNREFUSED\)/)
   })
 
+  // Atlas KV promise: hung member
   it('a joining node also sends its join request to a second member when the first member is slow to respond', async () => {
     const hung = await listen(createServer((socket) => void socket.on('error', () => {}).resume()))
     const member = await listen(httpMember([], [[201, {}]]))

@@ -93,6 +93,7 @@ describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
     }
   })
 
+  // Atlas KV promise: log dump
   it('log dump prints one line per entry, with values only on request', async () => {
     await write(store)
     const { lines } = await dump({ from: 1, to: 2 })

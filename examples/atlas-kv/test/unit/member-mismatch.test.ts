@@ -16,6 +16,7 @@ function observed(followerWrites: 'forward' | 'moved') {
   return { lines, see: (...members: readonly Member[]) => observe({ members, votersOutgoing: [] }) }
 }
 
+// Atlas KV promise: mixed passwords
 it('one warning is logged when some members require a client password and another member does not', () => {
   const { lines, see } = observed('forward')
   const a = member('a', { login: 'password' })

@@ -68,6 +68,7 @@ describe('HTTP request bodies', () => {
     expect((await send('POST', '/admin/transfer', chunked, ['x'.repeat(4096), 'x']))[0]).toBe(413)
   })
 
+  // Atlas KV promise: long body
   it('a request whose Content-Length exceeds the limit gets 413 before its body is read', async () => {
     const length = { 'Content-Length': '4097' }
     expect((await send('POST', '/admin/snapshot', length, ['x'.repeat(4097)]))[0]).toBe(413)

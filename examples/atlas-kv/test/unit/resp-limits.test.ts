@@ -37,6 +37,7 @@ describe('the RESP server', () => {
     await server.close()
   })
 
+  // Atlas KV promise: long pipeline
   it('the server processes a long pipeline of Redis commands in batches, and yields to the event loop between batches', {
     tags: 'slow',
   }, async () => {
@@ -93,6 +94,7 @@ describe('the RESP server', () => {
     expect(await client.exchange('CONFIG GET proto-max-bulk-len\n', `${commandBytes}\r\n`)).toContain('$7')
   })
 
+  // Atlas KV promise: unread replies
   it('a client that stops reading its replies is disconnected exactly when the timeout for stalled clients expires', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
     try {
@@ -150,6 +152,7 @@ describe('the RESP server', () => {
     expect(descriptors.refusals).toEqual({ count: 30, sinceLastMs: 500 })
   })
 
+  // Atlas KV promise: silent connections
   it('at the connection limit, the server makes room for a new client by disconnecting an idle client that has never sent a command', async () => {
     let clock = 0
     await listen({ maxConnections: 2, now: () => clock })

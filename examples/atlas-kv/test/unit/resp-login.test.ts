@@ -52,6 +52,7 @@ async function exchange(...lines: readonly string[]): Promise<string> {
 describe('a server with passwords', () => {
   beforeEach(async () => listen(await accessOfUsers('ann read a', 'bob write b')))
 
+  // Atlas KV promise: no password
   it('an unauthenticated client can run only AUTH, HELLO, RESET and QUIT', async () => {
     expect(await exchange('PING', 'GET a', 'SET a 1', 'RAFT STATUS', 'INFO', 'BGSAVE', 'COMMAND')).toBe(
       NOAUTH.repeat(7),
@@ -78,6 +79,7 @@ describe('a server with passwords', () => {
     expect(await exchange('AUTH ann a', 'AUTH x', 'GET a')).toBe(`+OK\r\n${WRONGPASS}$-1\r\n`)
   })
 
+  // Atlas KV promise: rights
   it('each user can run only the commands allowed by their permission level (read, write or admin)', async () => {
     const reads = ['GET a', 'PING', 'CLIENT ID', 'RAFT CONSISTENCY']
     const read = '$-1\r\n+PONG\r\n:1\r\n$12\r\nlinearizable\r\n'
@@ -126,6 +128,7 @@ describe('a server with passwords', () => {
     user?.destroy()
   })
 
+  // Atlas KV promise: passwords stay hidden
   it('passwords never appear in CLIENT LIST, CONFIG GET or error replies', async () => {
     const text = await exchange(
       'AUHT secret',
@@ -145,6 +148,7 @@ describe('a server with passwords', () => {
   })
 })
 
+// Atlas KV promise: changed password file
 it('a connection is closed when the password it authenticated with is revoked', async () => {
   const access = await accessOf({ usersFile: usersFile('ann admin old\nops admin o\n') })
   await listen(access)

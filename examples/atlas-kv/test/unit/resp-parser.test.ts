@@ -177,6 +177,7 @@ describe('RespParser', () => {
     expect(parser.next()).toEqual([Buffer.from('PING')])
   })
 
+  // Atlas KV promise: announced length
   it('RespParser buffers only the bytes received, whatever length was declared (H91)', () => {
     const parser = new RespParser()
     const before = process.memoryUsage().arrayBuffers

@@ -268,6 +268,7 @@ describe('RespServer', () => {
     expect(await client.until(() => false)).toBe(Array.from({ length: count }, (_, at) => `:${at + 1}\r\n`).join(''))
   })
 
+  // Atlas KV promise: unread replies
   it('the server stops processing commands from a client that is not reading its replies, and resumes once the client reads again (H93)', {
     tags: 'slow',
   }, async () => {

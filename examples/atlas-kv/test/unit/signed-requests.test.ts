@@ -79,6 +79,7 @@ describe('a signed request', () => {
     expect(node.adminCalls.map(([wish]) => wish)).toEqual(['snapshot', 'add'])
   })
 
+  // Atlas KV promise: signed requests
   it('a signed request is rejected by a node that has a different password or is not the intended recipient', {
     tags: 'slow',
   }, async () => {
@@ -91,6 +92,7 @@ describe('a signed request', () => {
     expect(node.adminCalls).toEqual([])
   })
 
+  // Atlas KV promise: signed requests
   it('a signed HTTP request between nodes is rejected with 401 if its path or body is altered, or if it is replayed', {
     tags: 'slow',
   }, async () => {
@@ -112,6 +114,7 @@ describe('a signed request', () => {
     expect(node.adminCalls).toEqual([['transfer', 'node-2']])
   })
 
+  // Atlas KV promise: signed requests
   it('a signed request does not reveal the password, and an unsigned response is rejected', async () => {
     const seen: string[] = []
     const port = await mock((request, response) => {

@@ -38,6 +38,7 @@ describe('textLogger', () => {
     expect(written).toEqual([expect.stringMatching(/\[DEBUG\] raft: b\n$/)])
   })
 
+  // Atlas KV promise: forged lines
   it('textLogger escapes line breaks and terminal control sequences', () => {
     const [line] = lines('info', (logger) =>
       logger.info({ a: 'x\n2026/01/15 [INFO] forged', b: '\u001b[31m', c: 'say "hi"', d: '' }, 'two\r\nlines'),

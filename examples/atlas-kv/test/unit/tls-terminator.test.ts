@@ -125,6 +125,7 @@ function digestOf(text: string) {
 }
 
 describe('Door', () => {
+  // Atlas KV promise: plain client on a TLS port
   it('the TLS listener accepts TLS connections, answers plaintext clients with an error message, and rejects TLS 1.1', {
     tags: 'slow',
   }, async () => {
@@ -152,6 +153,7 @@ describe('Door', () => {
     expect(await echo(silent, '\x16PING')).toBe('\x16PING')
   })
 
+  // Atlas KV promise: stalled handshake
   it('the TLS listener closes a connection that stays silent or stalls mid-handshake once the handshake timeout (handshakeMs) expires', async () => {
     const { port } = await open({ handshakeMs: 20 })
     for (const sent of ['', '\x16\x03\x01']) {
@@ -179,6 +181,7 @@ describe('Door', () => {
     expect(await new Promise((resolve) => socket.once('data', (data) => resolve(String(data))))).toBe('PING')
   })
 
+  // Atlas KV promise: stalled handshake
   it('the TLS listener closes the oldest connection awaiting a handshake when more than maxWaiting such connections are open', async () => {
     const { port } = await open({ maxWaiting: 2 })
     const oldest = [plain(port), plain(port), plain(port)][0]
@@ -230,6 +233,7 @@ describe('Door', () => {
 })
 
 describe('Certificates', () => {
+  // Atlas KV promise: new certificate
   it('changed TLS certificate files are reloaded only once they form a valid certificate and key pair, and open connections stay up', {
     tags: 'slow',
   }, async () => {

@@ -30,6 +30,7 @@ async function printed(line: string, answer: string): Promise<string> {
 }
 
 describe('untrusted text', () => {
+  // Atlas KV promise: forged lines
   it("a member's address cannot inject lines or fields into RAFT NODES, RAFT STATUS or INFO", async () => {
     const runner = new CommandRunner({ ...STATUS, configuration, leader: member, explanation: FORGED })
     const nodes = await runner.ask('RAFT', 'NODES')
@@ -70,6 +71,7 @@ describe('untrusted text', () => {
     },
   )
 
+  // Atlas KV promise: forged lines
   it("untrusted text stays on one line in atlasctl's tables", async () => {
     const row = { ...member, change: null, isLeader: true, http: null, resp: FORGED, replication: null, lag: 0 }
     const answer = { leader: FORGED, term: 1, commitIndex: 1, seenBy: 'node-1', isJoint: false }
@@ -82,6 +84,7 @@ describe('untrusted text', () => {
     }
   })
 
+  // Atlas KV promise: forged lines
   it('a dump of the Raft log prints a configuration entry on one line, even if the entry contains newlines or terminal control characters', () => {
     const entry = { index: 1, term: 1, type: 'configuration' as const, timestamp: 1e300 }
     const line = entryLine({ ...entry, data: encodeConfiguration(configuration) }, false)

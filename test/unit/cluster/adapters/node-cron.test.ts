@@ -360,6 +360,7 @@ describe('lost runs', () => {
     expect([await other.run(2), lost]).toEqual([true, []])
   })
 
+  // Feature pair: cron, deployment
   it('a cron run that completed just before its process closed is not reported as interrupted or missed', async () => {
     const [one, other] = servers()
     await one.begin(1)

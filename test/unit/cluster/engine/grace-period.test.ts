@@ -24,6 +24,7 @@ async function startOnce(): Promise<{ signal: AbortSignal; finish: () => void }>
   )
 }
 
+// Feature pair: cron, deployment
 it.each([100, 4_900])(
   'a once job that ends %i ms into close is recorded as done, and close then continues',
   async (ms) => {
@@ -57,6 +58,7 @@ it('a process that waits for a once job before closing starts no other job', asy
   expect([started, sim.leader.cluster.queue('mails').counts.waiting]).toEqual([[], 1])
 })
 
+// Feature pair: cron, deployment
 it('a node-cron run finishes although its process begins to close right after claiming it', async () => {
   const key = `billing:${new Date(0).toISOString()}`
   const coordinator = runCoordinator(closing.cluster)

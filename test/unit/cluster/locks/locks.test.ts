@@ -61,6 +61,7 @@ describe('locks', () => {
     expect([a!, b!, c!].map(({ cluster }) => cluster.lock('door').holder)).toEqual([null, null, null])
   })
 
+  // Feature pair: locks, failing task
   it("lock.run passes on the task's result or error, and releases the lock in both cases", async () => {
     const lock = a!.cluster.lock('door')
     expect(await sim.settled(lock.run(() => 7))).toBe(7)
@@ -93,6 +94,7 @@ describe('locks', () => {
     expect(await sim.settled(last)).toBeGreaterThan(held.token)
   })
 
+  // Feature pair: locks, deployment
   it('a lock passes to the next waiter promptly once its holder closes and the task has ended', async () => {
     const { held } = await hold(a!)
     const next = b!.cluster.lock('door').run({}, () => held.signal.aborted)
@@ -128,6 +130,7 @@ describe('locks', () => {
     expect(await sim.settled(again)).toBeGreaterThan(next.token)
   })
 
+  // Feature pair: locks, skewed clock
   it("a lock stays with its holder when the leader changes and the new leader's clock is a year ahead", {
     tags: 'slow',
   }, async () => {

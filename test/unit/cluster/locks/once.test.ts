@@ -46,6 +46,7 @@ describe('once', () => {
       expect(all[0]!.cluster.deleteRuns(options as never)).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' }),
   )
 
+  // Feature pair: cron, failing task
   it("cluster.once() rethrows the job's error, and no other process reruns the job", async () => {
     const failed = all[0]!.cluster.once('report', { forMs: 5_000 }, () => Promise.reject(new Error('of the job')))
     await expect(sim.settled(failed)).rejects.toThrow('of the job')
@@ -139,6 +140,7 @@ describe('once, when log time jumps', () => {
     return [await sim.start(leader.id), survivor]
   }
 
+  // Feature pair: cron, skewed clock
   it('cluster.once() does not rerun a job early when a node restarts with its clock ahead', {
     tags: 'slow',
   }, async () => {

@@ -20,6 +20,7 @@ function lead({ cluster }: Process, count: number, options?: LeadOptions): void 
 const counts = (): number[] =>
   all.map(({ state, engine }) => state.parts.roles.countHeldBy(engine.liveness.registration!.process))
 
+// Feature pair: roles, burst
 it('300 roles that processes request 100 ms apart start within a second, once each and evenly spread', {
   tags: 'slow',
 }, async () => {
@@ -97,6 +98,7 @@ it.each([
   expect(() => lead(all[0]!, 1, options as never)).toThrow(text)
 })
 
+// Feature pair: roles, failing task
 it('rebalance backs off from a process whose tasks fail, and gives it roles again once they work', {
   tags: 'slow',
 }, async () => {

@@ -45,6 +45,7 @@ describe('lead', () => {
     expect(new Set(holders(all[0]!))).toEqual(new Set(['a', 'b', 'c']))
   })
 
+  // Feature pair: roles, failing task
   it('a process keeps its cluster.lead() role when the task returns, and releases the role when the task throws', {
     tags: 'slow',
   }, async () => {

@@ -16,6 +16,7 @@ beforeEach(async () => {
 })
 afterEach(() => sim.stop())
 
+// Feature pair: maps, burst
 it.each(['map', 'cache'])(
   'a long burst of writes to a %s succeeds in order, and a login overtakes it',
   { tags: 'slow' },
@@ -47,6 +48,7 @@ it("an update, a job and a newly opened cache don't overtake an earlier burst of
   expect([map.get('18'), map.get('19')]).toEqual(['newer', true])
 })
 
+// Feature pair: cron, burst
 it('during a long burst of map writes, once runs at its time and tryAcquire waits instead of timing out', {
   tags: 'slow',
 }, async () => {

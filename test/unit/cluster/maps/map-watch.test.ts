@@ -187,6 +187,7 @@ describe('watch', () => {
     ])
   })
 
+  // Feature pair: maps, restored backup
   it("after a restore from backup, map.watch yields a 'reset' event with the whole map if asked to resume from a version that the backup lacks", async () => {
     const { process, map } = await one()
     await map.set('in the backup', 1)

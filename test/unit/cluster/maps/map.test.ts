@@ -74,6 +74,7 @@ describe('a replicated map', () => {
     expect(a.get('visits')).toEqual({ count: 300 })
   })
 
+  // Feature pair: maps, failing task
   it('of several concurrent updates, only those that throw or return an unsupported value are rejected', async () => {
     const { a } = await three<unknown>()
     const results = await Promise.allSettled([

@@ -91,6 +91,7 @@ describe('a change during a run', () => {
 })
 
 describe('failed jobs', () => {
+  // Feature pair: queues, full budget
   it('a queue that is full of failed jobs refuses add and cluster.write, with an error that suggests retryFailed and deleteFailed', async () => {
     await failJobs(3)
     limit({ jobs: 3 })
@@ -108,6 +109,7 @@ describe('failed jobs', () => {
     await expect(sim.settled(queue.add(1))).rejects.toThrow(/1000 bytes of heap.*--max-old-space-size/)
   })
 
+  // Feature pair: queues, failing task
   it.each([2, 6])(
     'under state version %i, retryFailed runs each failed job only once, even if the jobs fail again',
     async (version) => {
@@ -298,6 +300,7 @@ describe('schedules', () => {
     },
   )
 
+  // Feature pair: cron, full budget
   it('a warning is logged when a scheduled run is skipped because its queue is full', async () => {
     await failJobs(1)
     limit({ jobs: 1 })

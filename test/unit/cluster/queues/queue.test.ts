@@ -216,6 +216,7 @@ describe('workers', () => {
 })
 
 describe('when a worker process stops', () => {
+  // Feature pair: queues, deployment
   it("cluster.close() waits up to the worker's closeMs timeout for running jobs, and requeues unfinished jobs without counting them as stalled", {
     tags: 'slow',
   }, async () => {

@@ -18,6 +18,7 @@ function runIntervals(q: QueueReplica, count: number, how: string): void {
   }
 }
 
+// Feature pair: cron, failing task
 it.each([
   { version: 5, done: 0 },
   { version: 6, done: 5 },
@@ -68,6 +69,7 @@ it.each([
   },
 )
 
+// Feature pair: queues, failing task
 it('a change runs while an earlier job with its key waits for a retry, and the retry waits for that run', () => {
   const q = new QueueReplica(6)
   q.room(2)

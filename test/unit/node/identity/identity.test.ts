@@ -56,6 +56,7 @@ const refusal = (own: Identity, said: Hello) => {
 describe('Identity.accept (H47, H49)', () => {
   const own = identityOf(waitingIdentity)
 
+  // Hazard: H122
   test("the handshake check accepts any node of the same cluster, whether or not it is a member, and returns that node's id", () => {
     expect(hears(own, hello)).toBe('b')
     expect(hears(own, { ...hello, nodeId: 'stranger' })).toBe('stranger')

@@ -83,6 +83,7 @@ describe('Applier', () => {
     expect(log.slice(4)).toEqual(['entry 3/1 undefined', 'batch 3'])
   })
 
+  // Parity: E CommitPagination
   test("Applier yields to the event loop when its time slice is used up, whether the state machine's apply() is sync or async (H16)", async () => {
     for (const isAsync of [false, true]) {
       const { applier, clock, log } = await makeApplier(() => {
@@ -113,6 +114,7 @@ describe('Applier', () => {
     expect([applied(908), applied(908), applied(908)]).toEqual([901, 902, 903])
   })
 
+  // Parity: E CommitPagination; E log Scan
   test('Applier reads committed entries that are not in the in-memory cache from the log store in pages, and the remaining entries from the cache', async () => {
     const { applier, store, log } = await makeApplier(() => undefined, 31)
     store.read = async (first, last) => store.entries.slice(first - 1, Math.min(last, first + 9))

@@ -10,6 +10,7 @@ const run = (first: number, last: number, term = 1) =>
   Array.from({ length: last - first + 1 }, (_, at) => entry(first + at, term))
 
 describe('EntryCache', () => {
+  // Parity: E unstable TruncateAndAppend
   test('EntryCache drops the suffix that a conflicting append replaces', () => {
     const cache = new EntryCache()
     cache.append(run(1, 5))
@@ -27,6 +28,7 @@ describe('EntryCache', () => {
     expect(cache.get(10)?.term).toBe(2)
   })
 
+  // Parity: E unstable StableTo
   test('trimming the log entry cache evicts the oldest persisted entries, and keeps unpersisted entries even above the size limit', () => {
     const cache = new EntryCache(138 * 3)
     cache.append(run(1, 10))
@@ -47,6 +49,7 @@ describe('EntryCache', () => {
     expect([cache.firstIndex, cache.sizeBytes]).toEqual([7, 138 * 2])
   })
 
+  // Parity: E log Slice
   test('EntryCache.slice returns entries up to a byte limit, but at least one', () => {
     const cache = new EntryCache()
     cache.append(run(1, 10))
@@ -56,6 +59,7 @@ describe('EntryCache', () => {
     expect(cache.slice({ first: 11, last: 12 }, 100)).toEqual([])
   })
 
+  // Parity: E unstable MaybeFirstIndex; E unstable TruncateAndAppend
   test('EntryCache matches a simple model under random appends, truncations and trims', () => {
     const step = fc.record({
       back: fc.nat(6),

@@ -147,6 +147,7 @@ describe('resolveOptions', () => {
     expect(messageOf(changes)).toMatch(message)
   })
 
+  // Parity: R election_tick_range
   test('resolveOptions requires electionTimeoutMs to be at least 3 × heartbeatIntervalMs', () => {
     expect(messageOf({ electionTimeoutMs: 300, heartbeatIntervalMs: 100 })).toBe('accepted')
     expect(messageOf({ electionTimeoutMs: 301, heartbeatIntervalMs: 100 })).toBe('accepted')

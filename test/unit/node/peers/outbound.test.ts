@@ -28,6 +28,8 @@ describe('Outbound', () => {
     expect(looks).not.toHaveBeenCalled()
   })
 
+  // Parity: E AppendPagination
+  // Hazard: H34
   test('the leader splits a run of entries into AppendEntries messages by size and entry count, each with its own prevLogIndex and prevLogTerm', async () => {
     const byBytes = await leader({ appendBytes: 30 })
     byBytes.outbound.send([{ to: 'b', message: range(1, 8) }])
@@ -60,6 +62,7 @@ describe('Outbound', () => {
     ])
   })
 
+  // Parity: E ProgressFlowControl
   test("the leader holds back entries that exceed a follower's in-flight limit (inflightBytes), and sends them all as acknowledgements arrive", async () => {
     const { outbound, spans, acknowledge, dropped } = await leader({ appendBytes: 20, inflightBytes: 4 * SENT_BYTES })
     outbound.send([{ to: 'b', message: range(1, 12) }])
@@ -108,6 +111,7 @@ describe('Outbound', () => {
     ])
   })
 
+  // Parity: R raw_node_with_async_entries
   test('the leader reads uncached entries from the log store and sends them to a follower in log order, ahead of the later cached entries', async () => {
     const { outbound, spans } = await leader({}, 11)
     outbound.send([
@@ -154,6 +158,7 @@ describe('Outbound', () => {
     ])
   })
 
+  // Parity: H Heartbeat_FastPath
   test("a message without log entries, such as RequestVote, is sent immediately instead of waiting for an earlier message's disk read", async () => {
     const { outbound, sent } = await leader({}, 11)
     outbound.send([
@@ -195,6 +200,8 @@ describe('Outbound', () => {
     expect(dropped).toEqual([])
   })
 
+  // Parity: R raw_node_with_async_entries_to_removed_node; R raw_node_with_async_entries_on_follower
+  // Parity: R raw_node_async_entries_with_leader_change
   test('the leader does not send entries that it was reading from disk if its role or term changed, or the follower was removed, during the read (H98, H128)', async () => {
     for (const change of [
       (state: CoreState) => void (state.role = 'follower'),
@@ -221,6 +228,7 @@ describe('Outbound', () => {
     expect([sent, dropped]).toEqual([[], [['b', 1]]])
   })
 
+  // Parity: O t1795 storage error stops replication
   test('the node fails when a log read throws or returns the wrong entries', async () => {
     const failing = await leader({}, 11)
     failing.store.readFailure = new Error('EIO')

@@ -172,6 +172,7 @@ describe('SessionTable limits', () => {
     expect([log.table.size, log.table.bytes]).toEqual([0, 0])
   })
 
+  // Hazard: H71
   it('a client session table restored from a snapshot accepts and rejects the same commands as the original table', () => {
     const whole = new Log()
     const restored = new Log()

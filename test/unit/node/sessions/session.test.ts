@@ -90,6 +90,7 @@ describe('session.propose', () => {
     expect(cluster.leader.status().lastIndex).toBeGreaterThan(index)
   })
 
+  // Hazard: H114
   it("a session call that times out has outcome 'unknown' and gives the sequence number to retry with", async () => {
     await started()
     const { leader } = cluster
@@ -174,6 +175,7 @@ describe('session.propose', () => {
     await expectTotal(5)
   })
 
+  // Hazard: H73
   it('a session keeps the response of a command with an unknown outcome, even after later commands complete', async () => {
     await started()
     const { leader } = cluster

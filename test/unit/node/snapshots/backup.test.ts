@@ -30,6 +30,7 @@ async function watched(...values: number[]): Promise<{ server: SingleNodeServer;
 }
 
 describe('backup', () => {
+  // Parity: H UserSnapshot
   it('a backup contains the current state, and takes a new snapshot only if the latest one is outdated', async () => {
     const server = await startServerWith(1, 2, 3)
     const first = joined(await server.settled(collect(server.node.backup())))

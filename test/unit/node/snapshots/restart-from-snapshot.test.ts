@@ -58,6 +58,7 @@ class DamagedStore extends MemorySnapshotStore {
 }
 
 describe('restarting from a snapshot', () => {
+  // Parity: E Node RestartFromSnapshot; M Persistence: snapshot; H RestoreCommittedLogs
   it('a restart restores the snapshot, then applies only the entries after it', async () => {
     const server = await new SingleNodeServer({ snapshot: ALL }).start()
     await server.propose(1, 2)
@@ -82,6 +83,7 @@ describe('restarting from a snapshot', () => {
     await server.node.stop()
   })
 
+  // Parity: H SnapshotRestore; O t20_startup_snapshot
   it('a node restarts repeatedly from a snapshot with a fully compacted log', async () => {
     const server = await new SingleNodeServer({ snapshot: ALL }).start()
     await server.propose(1, 2)
@@ -163,6 +165,7 @@ describe('reconciling log and snapshot at startup', () => {
     await server.node.stop()
   })
 
+  // Parity: H RestoreSnapshotOnStartup_Monotonic; C load.* overlapping snapshot
   it("startup keeps a log that contains the snapshot's last entry, including the entries after it", async () => {
     const logStore = new RecordingLogStore()
     const server = await new SingleNodeServer({ snapshot: KEEP }, { logStore }).start()
@@ -178,6 +181,7 @@ describe('reconciling log and snapshot at startup', () => {
     await server.node.stop()
   })
 
+  // Parity: C load.* bad index
   it.each(['none', 'an older one'])(
     'startup fails with RAFT_CORRUPTION on a gap between the snapshot (%s) and the log',
     async (which) => {

@@ -6,6 +6,7 @@ import { expect, it } from 'vitest'
 
 const PROGRAM = fileURLToPath(new URL('./live-chunks.mjs', import.meta.url))
 
+// Hazard: H61
 it('a node that writes a snapshot keeps only its first and its latest chunk alive', () => {
   // With V8's optimizing compilers, one further chunk occasionally survives, depending on what the process ran before.
   const flags = ['--expose-gc', '--no-opt', '--no-maglev']

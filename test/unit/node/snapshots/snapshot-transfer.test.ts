@@ -8,6 +8,7 @@ import type { FarCluster } from '../../../support/far-cluster.js'
 import { SnapshotTransferCluster } from '../snapshot-transfer-cluster.js'
 
 describe('a follower that needs compacted entries', () => {
+  // Parity: E SlowNodeRestore; H SendSnapshotFollower; H SendSnapshotAndLogsFollower
   it('a follower catches up from a snapshot and the entries after it while writes continue', {
     tags: 'slow',
   }, async () => {
@@ -37,6 +38,7 @@ describe('a follower that needs compacted entries', () => {
     await cluster.converge()
   })
 
+  // Parity: E robustness panic after apply snap
   it('a follower restarts from the snapshot that it installed', { tags: 'slow' }, async () => {
     const cluster = await new SnapshotTransferCluster().start()
     const id = await cluster.compactPastFollower()
@@ -49,6 +51,7 @@ describe('a follower that needs compacted entries', () => {
     expect(installed).toEqual([])
   })
 
+  // Hazard: H61
   it.each([
     { inflightBytes: 1_000, chunkCount: MAX_WAITING_CHUNKS },
     { inflightBytes: 6, chunkCount: 6 },
@@ -78,6 +81,7 @@ describe('a follower that needs compacted entries', () => {
 })
 
 describe('a snapshot transfer', () => {
+  // Parity: C snapshot.InstallTimeout
   it('a snapshot transfer resumes at its offset after a period of message loss', async () => {
     const cluster = await new SnapshotTransferCluster({ everyEntries: 25 }).start()
     const id = await cluster.compactPastFollower()
@@ -135,6 +139,7 @@ describe('a snapshot transfer', () => {
     expect(machine.values).toHaveLength(30)
   })
 
+  // Parity: M leader fails in mid transfer, continue from new leader
   it('a new leader restarts a snapshot transfer, and late chunks from the old leader have no effect (H56)', async () => {
     const cluster = await new SnapshotTransferCluster({ everyEntries: 25 }).start()
     const id = await cluster.compactPastFollower()
@@ -212,6 +217,7 @@ describe('a snapshot transfer', () => {
     expect(installed).toHaveLength(1)
   })
 
+  // Parity: W snapshot cancel legality
   it('the leader stops a snapshot transfer to an unreachable follower, which catches up after reconnecting', async () => {
     const cluster = await new SnapshotTransferCluster({ everyEntries: 25 }).start()
     const id = await cluster.compactPastFollower()
@@ -227,6 +233,7 @@ describe('a snapshot transfer', () => {
   })
 })
 
+// Hazard: H60
 describe('a corrupt snapshot in a transfer', () => {
   it('a chunk corrupted in transit is dropped and resent without restarting the transfer', {
     tags: 'slow',
@@ -298,7 +305,9 @@ describe('a corrupt snapshot in a transfer', () => {
   })
 })
 
+// Hazard: H55
 describe('a receiver that crashes', () => {
+  // Parity: E robustness panic before apply snap; E robustness panic WAL release
   it.each(['between commit and reset', 'between reset and restore'])(
     'a follower that crashes while installing a received snapshot (%s) recovers from that snapshot on restart',
     async (when) => {
@@ -326,6 +335,7 @@ describe('a receiver that crashes', () => {
 })
 
 describe('pending calls when a snapshot is installed', () => {
+  // Parity: M isolated leader's pending ops failed by snapshot
   it("a former leader's proposal has outcome 'unknown' when an installed snapshot covers its index", async () => {
     const cluster = await new SnapshotTransferCluster().start()
     const { id, node } = cluster.leader
@@ -346,6 +356,7 @@ describe('pending calls when a snapshot is installed', () => {
     expect(cluster.member(id).installed).toHaveLength(1)
   })
 
+  // Parity: M timeouts: satisfied through an installed snapshot
   it('a read waits for a running restore and sees the restored state', async () => {
     const cluster = await new SnapshotTransferCluster().start()
     const id = await cluster.compactPastFollower()

@@ -56,6 +56,7 @@ describe('takeSnapshot', () => {
     await server.node.stop()
   })
 
+  // Parity: H UserSnapshot
   it("takeSnapshot resolves with the snapshot's metadata once it is durable", async () => {
     const server = await new SingleNodeServer({ snapshot: NEVER }).start()
     await server.propose(1, 2, 3)
@@ -77,6 +78,7 @@ describe('takeSnapshot', () => {
     await server.node.stop()
   })
 
+  // Parity: M manual snapshot rules
   it('takeSnapshot returns the existing snapshot if nothing was applied since', async () => {
     const server = await new SingleNodeServer({ snapshot: NEVER }).start()
     await server.propose(1)
@@ -86,6 +88,7 @@ describe('takeSnapshot', () => {
     await server.node.stop()
   })
 
+  // Parity: M manual snapshot rules; W snapshot begin legality
   it('takeSnapshot joins a snapshot in progress, or takes another if entries were applied since it began', async () => {
     const server = await new SingleNodeServer({ snapshot: NEVER }).start()
     await server.propose(1)
@@ -105,6 +108,7 @@ describe('takeSnapshot', () => {
     await server.node.stop()
   })
 
+  // Parity: W snapshot begin legality
   it('takeSnapshot on a node that has applied no entry yet keeps waiting, and fails when it times out or the node stops', async () => {
     const server = new SingleNodeServer({ snapshot: NEVER, bootstrap: undefined })
     await server.start()
@@ -137,6 +141,7 @@ describe('takeSnapshot', () => {
 })
 
 describe('a snapshot in progress', () => {
+  // Parity: O snapshot builds must not block append; O snapshot builds must not block apply
   it('a snapshot captures the state when its first chunk is requested, and applying continues while the rest is read (H52)', async () => {
     const server = await new SingleNodeServer({ snapshot: NEVER }).start()
     await server.propose(1, 2)
@@ -176,6 +181,7 @@ describe('a snapshot in progress', () => {
     await server.node.stop()
   })
 
+  // Parity: W snapshot begin legality
   it('a snapshot does not begin while an entry is being applied', async () => {
     class SlowList extends ByteList {
       gate = gate()
@@ -219,6 +225,7 @@ describe('a snapshot in progress', () => {
 })
 
 describe('the snapshot policy', () => {
+  // Parity: H AutoSnapshot
   it('snapshot.everyEntries triggers a snapshot, and trailingEntries entries stay in the log', async () => {
     const server = await new SingleNodeServer({ snapshot: { everyEntries: 4, trailingEntries: 2 } }).start()
     await server.propose(1, 2)
