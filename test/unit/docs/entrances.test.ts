@@ -3,10 +3,10 @@ import { readdirSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { read } from './references.js'
 
-it("CONTRIBUTING.md's table of scripts names exactly the scripts in package.json", () => {
+it('the table in scripts/README.md names exactly the scripts in package.json', () => {
   const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> }
   const names = Object.keys(scripts).map((name) => name.replace(/^example:.*/, 'example:*'))
-  const [table = ''] = /^\| group \| script [^]*?\n\n/m.exec(read('CONTRIBUTING.md')) ?? []
+  const [table = ''] = /^\| group \| script [^]*?\n\n/m.exec(read('scripts/README.md')) ?? []
   const listed = table.split('\n').flatMap((row) => row.split('|')[2]?.match(/(?<=`)[\w:*-]+(?=`)/g) ?? [])
   expect(listed.sort()).toEqual([...new Set(names)].sort())
 })

@@ -4,12 +4,14 @@ import { filesIn, read } from './references.js'
 export const pages: readonly string[] = [
   'README.md',
   'CONTRIBUTING.md',
+  'STYLE.md',
   'CHANGELOG.md',
   'UPGRADING.md',
   'SECURITY.md',
   'benchmarks/README.md',
   'benchmarks/measurements.md',
   'examples/README.md',
+  'scripts/README.md',
   'scripts/compat/README.md',
   'src/core/README.md',
   'src/node/README.md',
@@ -33,7 +35,7 @@ export const pages: readonly string[] = [
 
 /** The hand-written pages for users of the package, as opposed to contributors. */
 export const userPages: readonly string[] = pages.filter(
-  (page) => !/^(CONTRIBUTING|benchmarks|scripts|src|test|docs\/reference\/api)\b/.test(page),
+  (page) => !/^(CONTRIBUTING|STYLE|benchmarks|scripts|src|test|docs\/reference\/api)\b/.test(page),
 )
 
 /** Returns the location of `part` as `page:line`, which editors and terminals can open. */
