@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { writeOrCheck } from './docs/write-or-check.mjs'
 
 const RESULTS = 'benchmarks/measurements.jsonl'
+const FURTHER_RUNS = 'benchmarks/further-runs.json'
 const BLOCK = /(<!-- figures: node scripts\/readme-figures\.mjs -->\n)[^]*?(<!-- end of figures -->)/
 
 /** The fastest other Raft libraries that write durably. Here and below, the keys are the systems' names in the results. */
@@ -50,8 +51,8 @@ const TIMES = [
     'median',
     'ms',
   ],
-  ['Opening a log of a million entries', 'restart', [1_000_000], 'open s', 's'],
-  ['Opening and replaying that log', 'restart', [1_000_000], 'open and replay s', 's'],
+  ['Starting a node with a log of a million entries, until it listens', 'restart', [1_000_000], 'open s', 's'],
+  ['The same, until it has replayed the log', 'restart', [1_000_000], 'open and replay s', 's'],
 ]
 
 const RATES = 'lowest..highest operations/s'
@@ -61,29 +62,43 @@ const PAGES = { 'README.md': headlines, 'docs/reference/benchmark-results.md': s
 export function withFigures(root, page) {
   const lines = readFileSync(join(root, RESULTS), 'utf8').trimEnd().split('\n')
   const reports = lines.map((line) => JSON.parse(line))
-  const figures = PAGES[page](Object.fromEntries(reports.map((report) => [report.benchmark, report])))
+  const furtherRuns = JSON.parse(readFileSync(join(root, FURTHER_RUNS), 'utf8'))
+  const figures = PAGES[page](Object.fromEntries(reports.map((report) => [report.benchmark, report])), furtherRuns)
   return readFileSync(join(root, page), 'utf8').replace(BLOCK, (_, head, tail) => `${head}\n${figures}\n\n${tail}`)
 }
 
-/** Compares both stores with the fastest peer, for 64 callers and for one, and adds our worst concurrent load. */
-function headlines({ peers }) {
+/** Compares both stores with the fastest peer, for 64 callers and for one, and adds the other loads that we lose. */
+function headlines({ peers }, furtherRuns) {
   const [, cores, processor] = /^(\d+) × ([^,]+)/.exec(peers.conditions.machine.replace(/\((?:R|TM)\)| Processor/g, ''))
+  const furtherRatios = furtherRuns.publishedCommit === peers.conditions.commit ? furtherRuns.ratios : {}
+  const overRuns = ({ key, ratio }) => {
+    const runs = [ratio, ...(furtherRatios[key] ?? [])]
+    const range = rangeOf([Math.min(...runs), Math.max(...runs)])
+    return runs.length === 1 ? range : `${range} over ${runs.length} runs`
+  }
   const ratios = (load) => {
     const [first, ...others] = againstFastest(peers, load)
-    const rest = others.map(({ store, ratio }) => `, and ${store} ${rounded(ratio)}`)
-    return `${first.store} reaches ${rounded(first.ratio)} times ${first.peer}'s throughput${rest.join('')}`
+    const rest = others.map((other) => `, and ${other.store} ${overRuns(other)}`)
+    return `${first.store} reaches ${overRuns(first)} times ${first.peer}'s throughput${rest.join('')}`
   }
-  const [worst] = writeLoads(peers)
+  const losses = writeLoads(peers)
     .filter((load) => load !== 'propose-at-1' && load !== 'propose-at-64')
     .flatMap((load) => againstFastest(peers, load))
-    .toSorted((one, other) => one.ratio - other.ratio)
-  const { callers, size } = partsOf(worst.load)
+    .filter(({ ratio }) => ratio < 1)
+    .toSorted((one, other) => one.lowest - other.lowest)
   return [
     `Measured with three processes and the default codec on ${cores} cores (${processor}); slower cores narrow any lead.`,
     `With 64 callers, ${ratios('propose-at-64')}.`,
     `With one caller, ${ratios('propose-at-1')}.`,
-    `With ${callers} callers and ${size} commands, ${worst.store} reaches ${rounded(worst.ratio)} times ${worst.peer}'s.`,
+    ...losses.map((loss, at) => describeLoss(loss, { isWorst: at === 0 })),
   ].join('\n')
+}
+
+function describeLoss({ load, store, peer, ratio, lowest }, { isWorst }) {
+  const { callers, size } = partsOf(load)
+  const commands = load.endsWith('KiB') ? ` and ${size} commands` : ''
+  const worstRound = isWorst ? `, and ${rounded(lowest)} at worst` : ''
+  return `With ${callers} callers${commands}, ${store} reaches ${rounded(ratio)} times ${peer}'s${worstRound}.`
 }
 
 /** Returns the ratio of each store, with the default codec, to the peer that is fastest under the load. */
@@ -92,8 +107,11 @@ function againstFastest(peers, load) {
   const [peer] = measuredWith(peers, load, PEERS).toSorted((one, other) => rate(other) - rate(one))
   return measuredWith(peers, load, DEFAULT_CODEC).map((system) => {
     // A ratio within the rounds is better than one of medians, because the machine's speed drifts.
-    const ratio = findRow(peers, [system, peer, load], 'throughput')?.throughput ?? rate(system) / rate(peer)
-    return { load, store: DEFAULT_CODEC[system], peer: PEERS[peer], ratio }
+    const key = [system, peer, load]
+    const row = findRow(peers, key, 'throughput')
+    const ratio = row?.throughput ?? rate(system) / rate(peer)
+    const lowest = row?.lowest ?? ratio
+    return { key: key.join(' '), load, store: DEFAULT_CODEC[system], peer: PEERS[peer], ratio, lowest }
   })
 }
 

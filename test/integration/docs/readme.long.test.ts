@@ -47,7 +47,7 @@ it("the README's test fails with the README's message if the counter reads the c
   const shapeOf = (text: string) => text.replaceAll(/\d+/g, '0').replaceAll(/\s+/g, ' ').trim()
   expect(code).toBe(1)
   expect(message).toContain('Date.now')
-  expect(shapeOf(printed.replace(/file:\S*\//g, ''))).toContain(shapeOf(message))
+  expect(shapeOf(printed.replace(/file:\S*\//g, ''))).toContain(shapeOf(message.replace('.mts', '.mjs')))
 }, 180_000)
 
 it("the guide's custom state machine counts on from its snapshot in LevelDB at each run", async () => {

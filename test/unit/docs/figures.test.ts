@@ -40,7 +40,7 @@ it('every section with a performance figure names the command that measures it',
   expectNoFaults('figures name their command', found.length, faults)
 })
 
-it('the README compares both stores with the fastest peer of each load, and shows the load under which helios-raft does worst', () => {
+it('the README compares both stores with the fastest peer of each load, and shows the loads that helios-raft loses, the worst first', () => {
   const rates = [
     ['helios-wal', 'propose-at-64', 9_000],
     ['helios-wal-msgpack', 'propose-at-64', 6_000],
@@ -61,24 +61,45 @@ it('the README compares both stores with the fastest peer of each load, and show
   const tables = [
     { columns: ['system', 'load', 'operations/s', 'lowest..highest operations/s'], rows: rates },
     {
-      columns: ['ours', 'divided by', 'load', 'throughput'],
-      rows: [['helios-wal-msgpack', 'dragonboat', 'propose-at-64', 1.4]],
+      columns: ['ours', 'divided by', 'load', 'throughput', 'lowest'],
+      rows: [
+        ['helios-wal-msgpack', 'dragonboat', 'propose-at-64', 1.4, 1.3],
+        ['helios-wal-msgpack', 'dragonboat', 'propose-at-1024', 0.9, 0.5],
+      ],
     },
   ]
   const peers = {
     benchmark: 'peers',
-    conditions: { machine: '2 × Intel(R) Xeon(R) Processor @ 2.00GHz, 8 GiB' },
+    conditions: { machine: '2 × Intel(R) Xeon(R) Processor @ 2.00GHz, 8 GiB', commit: 'abc' },
     tables,
   }
   const root = tempDirectory('helios-figures-')
   mkdirSync(join(root, 'benchmarks'))
   writeFileSync(join(root, 'benchmarks/measurements.jsonl'), JSON.stringify(peers))
   writeFileSync(join(root, 'README.md'), read('README.md'))
-  const page = withFigures(root, 'README.md')
+  const pageWithFurtherRunsOf = (publishedCommit: string) => {
+    const ratios = { 'helios-level-msgpack dragonboat propose-at-64': [0.8, 0.7] }
+    writeFileSync(join(root, 'benchmarks/further-runs.json'), JSON.stringify({ publishedCommit, ratios }))
+    return withFigures(root, 'README.md')
+  }
+  expect(pageWithFurtherRunsOf('abc')).toContain('throughput, and `levelStorage` 0.7–0.8 over 3 runs.')
+  const page = pageWithFurtherRunsOf('an older commit')
   expect(page).toContain('2 cores (Intel Xeon @ 2.00GHz); slower cores narrow')
   expect(page).toContain("64 callers, `walStorage` reaches 1.4 times dragonboat's throughput, and `levelStorage` 0.75.")
   expect(page).toContain(
     "one caller, `walStorage` reaches 0.8 times hashicorp/raft's throughput, and `levelStorage` 0.4.",
   )
-  expect(page).toContain("1,024 callers and 16 KiB commands, `walStorage` reaches 0.6 times dragonboat's.")
+  expect(page).toContain(
+    "With 1,024 callers, `walStorage` reaches 0.9 times dragonboat's, and 0.5 at worst.\n" +
+      "With 1,024 callers and 16 KiB commands, `walStorage` reaches 0.6 times dragonboat's.",
+  )
+})
+
+it('the manual quotes the latest results of the soak test and of the seeded bugs', () => {
+  const manual = read('docs/explanation/how-it-is-tested.md')
+  const [, runs, hours] =
+    /^\| .+ \| (\S+) \| (\S+) \| \S+ \| \S+ \| 0 \|\n<!-- end/m.exec(read('test/tools/soak.md')) ?? []
+  expect(manual).toContain(`no violation in ${runs} runs, which simulated ${hours} hours`)
+  const [, bugs, date] = /^Found (\d+ of \d+ bugs)\..* ([\d-]+)\.$/m.exec(read('test/tools/seeded-bugs.md')) ?? []
+  expect(manual).toContain(`found ${bugs} (${date})`)
 })

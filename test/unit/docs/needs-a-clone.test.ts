@@ -38,7 +38,7 @@ it("a page that starts an example's program with npx states where the program co
     })),
   )
   const uses = userPages.flatMap((page) => {
-    const sections = sectionsOf(page)
+    const sections = sectionsOf(page).map((section) => section.replaceAll('npx --no -- ', 'npx '))
     return programs.flatMap(({ command, notice }) => {
       const first = sections.findIndex((section) => section.includes(command))
       return first === -1 ? [] : [{ page, command, notice, context: sections.slice(0, first + 1).join('') }]
@@ -51,4 +51,9 @@ it("a page that starts an example's program with npx states where the program co
     )
   expect(uses.map(({ command }) => command)).toContain('npx raft-example')
   expectNoFaults('commands exist', uses.length, faults)
+})
+
+it("the README's npx commands can download no package but tsx, which it tells the reader to install", () => {
+  const commands = read('README.md').match(/\bnpx \S+/g)
+  expect(new Set(commands)).toEqual(new Set(['npx tsx', 'npx --no']))
 })

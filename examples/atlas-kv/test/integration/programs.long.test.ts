@@ -41,7 +41,7 @@ describe('the demo', () => {
 describe('raft-example', () => {
   it("the README's three raft-example commands elect a leader, which writes the sample keys once, also across a restart", async () => {
     const readme = readFileSync(new URL('../../../../README.md', import.meta.url), 'utf8')
-    const commands = [...readme.matchAll(/^npx raft-example (.+)$/gm)].map(([, args = '']) => args.split(' '))
+    const commands = [...readme.matchAll(/^npx --no -- raft-example (.+)$/gm)].map(([, args = '']) => args.split(' '))
     expect(commands).toHaveLength(3)
     const cwd = tempDirectory()
     const start = (): AtlasProcess[] => commands.map((args) => new AtlasProcess('raft-example.js', args, { cwd }))

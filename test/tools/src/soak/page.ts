@@ -1,5 +1,5 @@
 // The table on the results page of `npm run soak`: one row for each separately run share (part) of the soak test, and a
-// total. Rows from other machines are kept even though their result files aren't present.
+// total if there are several. Rows from other machines are kept even though their result files aren't present.
 import { UsageError } from '../base/command-line.js'
 import type { Part } from './part.js'
 
@@ -105,6 +105,6 @@ function tableOf(lines: readonly Line[]): string {
   return [
     ...HEAD,
     ...lines.map(({ number, commit, figures }) => row(`${number} | \`${commit}\``, figures)),
-    row('all |', sums),
+    ...(lines.length > 1 ? [row('all |', sums)] : []),
   ].join('\n')
 }

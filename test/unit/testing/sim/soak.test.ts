@@ -133,6 +133,11 @@ describe('soak.md', () => {
     expect(withParts(page, [after(1, fresh(1))])).toBe(page)
   })
 
+  it("the soak test's results table has no total for a single shard", () => {
+    const page = withParts(EMPTY, [after(1, fresh(1))])
+    expect(page).toContain('| 1 | `abc` | 64 | 64 | 1,280 | 19,200 | 0 |\n<!-- end')
+  })
+
   it('the soak test refuses to repeat runs that its results table (soak.md) already counts, or to update a table with a malformed row', () => {
     const page = withParts(EMPTY, [after(1, fresh(1))])
     checkContinues(page, after(1, fresh(1)))
