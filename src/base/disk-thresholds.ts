@@ -1,5 +1,5 @@
 // The free space at which a node pauses, refuses or stops accepting work, derived from its reserve and from the sizes of
-// its databases and write buffers. docs/how-to/find-what-is-wrong.md explains the rule.
+// its databases and write buffers. docs/reference/disk-space.md explains the rule.
 import {
   COMPACTION_VOLUME_SHARE,
   defaultReserveBytes,
