@@ -20,6 +20,15 @@ type Options = Partial<RaftNodeOptions<number, unknown>>
 
 export const membersOf = (...ids: string[]): MemberSpec[] => ids.map((id) => ({ id, address: id }))
 
+/** A state machine that takes 6 s of virtual time to restore a snapshot, whose data it ignores. */
+export function slowToRestore(clock: ManualClock): RaftNodeOptions<number, unknown>['stateMachine'] {
+  return {
+    apply: () => 0,
+    snapshot: () => new Uint8Array(1),
+    restore: () => new Promise<void>((resolve) => clock.schedule(clock.now() + 6_000, resolve)),
+  }
+}
+
 export class SupervisedCluster {
   readonly clock = new ManualClock()
   readonly network = new MemoryNetwork()

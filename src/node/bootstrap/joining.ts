@@ -4,7 +4,7 @@
 // that has a configuration sends no request unless the program calls `rejoin`, because it may have been removed on
 // purpose.
 import type { MembershipChange } from '../../core/membership-change.js'
-import type { MembershipRequest, MembershipResponse, Message } from '../../core/messages.js'
+import type { MembershipResponse, Message } from '../../core/messages.js'
 import type { Member, Term } from '../../core/types.js'
 import { findMember } from '../../core/configuration.js'
 import type { Timer } from '../../interfaces/clock.js'
@@ -346,11 +346,12 @@ export class Joining {
     let target = first
     let own = given
     let term: Term = 0
+    let isUnlisted = false
     // The contacted node redirects only non-members to the leader. A node that has a configuration finds the leader
     // itself.
     let hasRoute = this.#runtime.configuration !== null
     for (let hop = 0; hop < MAX_HOPS && this.#shouldContinue; hop++) {
-      const answer = await this.#request(target, term, own)
+      const answer = await this.#request(target, term, own, isUnlisted)
       if (answer === null) return failure('member', `'${target.id}' at ${target.address} does not answer`)
       // Adding an existing member succeeds, even if that member is this id's previous store.
       const storeId = findMember(answer.configuration, this.#runtime.options.id)?.storeId
@@ -377,8 +378,11 @@ export class Joining {
         )
       }
       own = await this.#addressFor(answer, own)
+      // The leader names itself only to a non-member. A follower's members may be outdated, so a node with metadata to
+      // inherit asks the leader in term 0 too, which changes nothing.
+      isUnlisted = leader?.id === target.id
+      term = leader && !isUnlisted && this.#initial?.metadata ? 0 : answer.term
       target = leader ?? target
-      term = answer.term
     }
     return failure('member', 'the leader changes: asking again')
   }
@@ -395,18 +399,21 @@ export class Joining {
   }
 
   /** Retransmits the join request until it is answered. Resolves with the final response, or null on timeout. */
-  #request({ id, address }: Endpoint, term: Term, own: string): Promise<MembershipResponse | null> {
-    const { options, settings, clock } = this.#runtime
+  #request(
+    { id, address }: Endpoint,
+    term: Term,
+    own: string,
+    isUnlisted: boolean,
+  ): Promise<MembershipResponse | null> {
+    const { options, settings, clock, state } = this.#runtime
     const boot = this.#boot
     this.#lastNumber = this.#numberAsMember?.() ?? this.#lastNumber + 1
     const number = this.#lastNumber
-    const change: MembershipChange = { type: 'add', members: [this.#wantedMember(own)] }
-    const request: MembershipRequest = { type: 'membershipRequest', term, boot, number, change, force: false }
     const sentAt = clock.now()
     let answeredAt: number | null = null
     const isOverdue = (): boolean => {
       // A leader that has accepted the request starts to replicate to this node.
-      const hasArrived = answeredAt !== null || this.#runtime.state.leaderContactAt >= sentAt
+      const hasArrived = answeredAt !== null || state.leaderContactAt >= sentAt
       const timeouts = hasArrived ? REQUEST_TIMEOUTS : FIRST_SIGN_TIMEOUTS
       return clock.now() - (answeredAt ?? sentAt) > timeouts * settings.electionTimeoutMs
     }
@@ -423,7 +430,10 @@ export class Joining {
       const repeat = async (): Promise<void> => {
         while (this.#open?.number === number) {
           if (!this.#shouldContinue || isOverdue()) return end(null)
-          sendOrLog(options, { id, address }, request)
+          // A leader that has contacted this node meanwhile lists it, perhaps because an operator has added it.
+          const member = this.#wantedMember(own, isUnlisted && state.leaderContactAt <= sentAt)
+          const change: MembershipChange = { type: 'add', members: [member] }
+          sendOrLog(options, { id, address }, { type: 'membershipRequest', term, boot, number, change, force: false })
           await this.#pause(settings.electionTimeoutMs)
         }
       }
@@ -431,18 +441,24 @@ export class Joining {
     })
   }
 
-  /** Returns the membership that this node asks for. */
-  #wantedMember(address: string): Member {
-    const { id, joinAs, bootstrap, logger } = this.#runtime.options
-    const initial = findMember(bootstrap, id)
+  /** Returns the membership that this node asks for. Only a node that the leader doesn't list inherits metadata. */
+  #wantedMember(address: string, isUnlisted: boolean): Member {
+    const { id, joinAs, logger } = this.#runtime.options
+    const initial = this.#initial
     const current = findMember(this.#runtime.configuration, id)
     // The request replaces a member's metadata, so keep whatever was set after it joined.
-    const inherited = initial?.metadata && (current ?? initial).metadata
+    const inherited = isUnlisted && initial?.metadata && (current ?? initial).metadata
     const metadata = joinAs.metadata ? { ...current?.metadata, ...joinAs.metadata } : inherited
     if (initial?.suffrage === 'learner' && joinAs.suffrage === undefined) {
       reportMistakeOnce(logger, { node: id }, LEARNER_JOINS_AS_VOTER_TEXT)
     }
     return { id, address, suffrage: joinAs.suffrage ?? 'voter', ...(metadata && { metadata }) }
+  }
+
+  /** This node's entry in `bootstrap`, or null. */
+  get #initial(): Member | null {
+    const { id, bootstrap } = this.#runtime.options
+    return findMember(bootstrap, id)
   }
 
   /** The leader's id and address, if it has contacted this node within an election timeout; otherwise null. */

@@ -1,7 +1,7 @@
 // What an initial member inherits from its entry in `bootstrap` when it joins again.
 import type { JoinAs, Member, MemberSpec } from 'helios-raft'
 import { expect, test } from 'vitest'
-import { membersOf, SupervisedCluster } from '../../../support/supervised-cluster.js'
+import { membersOf, slowToRestore, SupervisedCluster } from '../../../support/supervised-cluster.js'
 
 const metadata = { http: 'd:8080' }
 
@@ -10,7 +10,7 @@ async function withEntry(entry: Partial<MemberSpec>) {
   const warn = (_: object, line: string): void => void (line.includes('joinAs.suffrage') && warnings.push(line))
   const logger = { debug() {}, info() {}, warn, error() {} }
   const bootstrap = [...membersOf('a', 'b', 'c'), { id: 'd', address: 'd', ...entry }]
-  const cluster = await new SupervisedCluster(bootstrap, () => ({ logger })).create()
+  const cluster = await new SupervisedCluster(bootstrap, () => ({ logger, snapshot: { trailingEntries: 0 } })).create()
   const member = (): Member | undefined => cluster.leader.status().configuration.members.find(({ id }) => id === 'd')
   const replace = async (joinAs?: JoinAs): Promise<void> => {
     await cluster.wipe('d')
@@ -70,4 +70,68 @@ test('rejoin() does not reset updated metadata to that of the bootstrap entry', 
   cluster.node('d').rejoin()
   await cluster.pass(15_000)
   expect(member()?.metadata).toEqual(updated)
+})
+
+const given = { http: 'd:9090' }
+
+/** A cluster that has lost and removed 'd', and an operator who adds it again with other metadata. */
+async function afterRemoval() {
+  const { cluster, member } = await withEntry({ metadata })
+  await cluster.wipe('d')
+  await cluster.clock.settle(cluster.leader.removeMember('d'))
+  await cluster.pass(1_000)
+  for (const node of cluster.nodes.values()) await cluster.clock.settle(node.takeSnapshot())
+  const add = () =>
+    cluster.clock.settle(cluster.leader.addMember({ id: 'd', address: 'd', suffrage: 'learner', metadata: given }))
+  return { cluster, member, add }
+}
+
+test('a replaced initial member keeps the metadata from addMember while its first snapshot is slow to install', async () => {
+  const { cluster, member, add } = await afterRemoval()
+  await add()
+  await cluster.start('d', { stateMachine: slowToRestore(cluster.clock) })
+  await cluster.pass(30_000)
+  expect([member()?.suffrage, member()?.metadata]).toEqual(['voter', given])
+})
+
+test('a join request that is retransmitted after addMember does not replace the metadata given there', async () => {
+  const { cluster, member, add } = await afterRemoval()
+  const transport = cluster.network.transport('d')
+  const send = transport.send.bind(transport)
+  let isLosing = true
+  let lostCount = 0
+  transport.send = (to, message) => {
+    if (isLosing && message.type === 'membershipRequest' && message.term > 0) lostCount++
+    else send(to, message)
+  }
+  await cluster.start('d', { transport })
+  for (let step = 0; step < 200 && lostCount === 0; step++) await cluster.pass(50)
+  expect(lostCount).toBe(1)
+  await add()
+  await cluster.pass(100)
+  isLosing = false
+  await cluster.pass(15_000)
+  expect([member()?.suffrage, member()?.metadata]).toEqual(['voter', given])
+})
+
+test.each([
+  ['its bootstrap entry', false, metadata],
+  ['an addMember that overtakes its request', true, given],
+])('a replaced initial member that a follower redirects has the metadata of %s', async (_, isAdded, expected) => {
+  const { cluster, member, add } = await afterRemoval()
+  const leader = cluster.leader.id
+  const transport = cluster.network.transport('d')
+  const send = transport.send.bind(transport)
+  const delayed: (() => void)[] = []
+  transport.send = (to, message) => {
+    const isFirst = delayed.length === 0 && message.type === 'membershipRequest' && to.id === leader
+    if (isFirst) delayed.push(() => send(to, message))
+    else send(to, message)
+  }
+  await cluster.start('d', { transport, join: ['a', 'b', 'c'].find((id) => id !== leader) })
+  for (let step = 0; step < 200 && delayed.length === 0; step++) await cluster.pass(50)
+  if (isAdded) await add()
+  delayed[0]!()
+  await cluster.pass(15_000)
+  expect([member()?.suffrage, member()?.metadata]).toEqual(['voter', expected])
 })
