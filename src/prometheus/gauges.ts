@@ -95,7 +95,7 @@ export const NODE_READINGS: readonly Reading<[RaftStatus, NodeParts]>[] = [
   },
   {
     name: 'raft_session_table_used_ratio',
-    help: 'Share of the session table that unexpired sessions use; at 1, writes through sessions are refused',
+    help: 'Share of the session table in use; at 1, writes through sessions are refused',
     read: ({ sessionTable }) => (sessionTable ? sessionTable.usedBytes / sessionTable.limitBytes : null),
   },
   {

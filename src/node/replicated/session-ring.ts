@@ -71,9 +71,22 @@ export class SessionRing {
     return first.session
   }
 
-  /** Calls `visit` for each session, in no particular order. */
-  forEach(visit: (session: SessionRecord) => void): void {
-    for (const { session } of this.#links.values()) visit(session)
+  /**
+   * Sums `sizeOf` over at most `count` sessions in ring order, starting at the id `from` or at the first. Also returns
+   * the id to continue at, which is undefined after the last session.
+   */
+  sum(
+    sizeOf: (session: SessionRecord) => number,
+    count: number,
+    from?: string,
+  ): { bytes: number; next?: string | undefined } {
+    let link = from === undefined ? this.#first : this.#links.get(from)
+    let bytes = 0
+    for (let visited = 0; link && visited < count; visited++) {
+      bytes += sizeOf(link.session)
+      link = link.next === this.#first ? null : link.next
+    }
+    return { bytes, next: link?.session.id }
   }
 
   /** Returns all sessions in ring order, unaffected by later changes. */

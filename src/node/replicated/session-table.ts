@@ -22,6 +22,8 @@ export const MAX_TABLE_BYTES: number = 64 * 1024 * 1024
  */
 const SWEPT_PER_ENTRY = 2
 const SWEPT_WHEN_FULL = 64
+/** Number of sessions that one status checks for expiry, besides those of the next sweep. */
+const SCANNED_PER_STATUS = 1_024
 
 /**
  * Why an entry of a session had no effect. `expired`: the session has ended, or never existed. `overtaken`: a later sequence ran
@@ -57,8 +59,11 @@ export class SessionTable {
   readonly #rules: SessionTableRules
   #sessions = new SessionRing()
   #bytes = 0
-  /** The size of the expired sessions, and the second of log time in which it was measured. Not replicated. */
-  #expired = { second: Number.NaN, bytes: 0 }
+  /**
+   * The progress of `usedBytes` through the table that `key` identifies: the size of the expired sessions found in this
+   * pass and in the last, and the id to continue at. Not replicated.
+   */
+  #scan?: { readonly key: string; bytes: number; lastPassBytes: number; next?: string | undefined }
 
   constructor(rules: SessionTableRules) {
     this.#rules = rules
@@ -73,19 +78,27 @@ export class SessionTable {
   }
 
   /**
-   * Returns the size of the sessions that are alive at `logTime`, for the status. Expired ones are deleted only by later
-   * session entries, so an idle table would look full forever. They are counted at most once a second, because that
-   * visits every session.
+   * Returns the size in use at `logTime`, for the status. It reaches the limit only if the next entry would be refused,
+   * and is never less than the size of the unexpired sessions. Only session entries delete expired ones, so an idle
+   * table would look full forever: each call checks a few more, and leaves out those that have expired.
    */
-  liveBytes(logTime: number): number {
-    const second = Math.floor(logTime / 1_000)
-    if (second !== this.#expired.second) {
-      this.#expired = { second, bytes: 0 }
-      this.#sessions.forEach((session) => {
-        if (this.#isExpired(session, logTime)) this.#expired.bytes += recordBytes(session)
-      })
+  usedBytes(logTime: number): number {
+    const expiredBytes = (session: SessionRecord): number =>
+      this.#isExpired(session, logTime) ? recordBytes(session) : 0
+    const swept = this.#sessions.sum(expiredBytes, SWEPT_PER_ENTRY + SWEPT_WHEN_FULL)
+    if (this.#bytes - swept.bytes >= MAX_TABLE_BYTES) return this.#bytes
+    // Every session entry rotates the ring, and may delete sessions that the scan has counted.
+    const key = `${this.#bytes} ${swept.next}`
+    if (key !== this.#scan?.key) this.#scan = { key, bytes: 0, lastPassBytes: 0 }
+    const scan = this.#scan
+    const { bytes, next } = this.#sessions.sum(expiredBytes, SCANNED_PER_STATUS, scan.next)
+    scan.bytes += bytes
+    scan.next = next
+    if (next === undefined) {
+      scan.lastPassBytes = scan.bytes
+      scan.bytes = 0
     }
-    return Math.max(0, this.#bytes - this.#expired.bytes)
+    return this.#bytes - Math.max(scan.bytes, scan.lastPassBytes)
   }
 
   open(

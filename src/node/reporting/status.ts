@@ -151,8 +151,8 @@ export interface RaftStatus {
   /** The state machine version in force, and who holds an upgrade back. Absent if the node isn't running. */
   readonly stateVersion?: StateVersionStatus | undefined
   /**
-   * The size of the cluster's unexpired sessions with their results, and the limit at which `openSession` and writes
-   * through sessions fail with RAFT_OVERLOADED. Absent if the node isn't running.
+   * The size of the cluster's sessions with their results, and the limit at which `openSession` and writes through
+   * sessions fail with RAFT_OVERLOADED. A large or full table may still count expired sessions. Absent if the node isn't running.
    */
   readonly sessionTable?: { readonly usedBytes: number; readonly limitBytes: number } | undefined
   /** Why the node stopped, if its `role` is `failed`. */

@@ -232,5 +232,5 @@ const REFUSALS: Readonly<Record<SessionRefusal, string>> = {
   acknowledged: 'its sequence was acknowledged, so its answer is not kept any more; nothing ran now',
   overtaken: 'a later sequence of the session ran first, so this one never will; propose it with a new sequence',
   answersFull: 'the session keeps too many answers: acknowledge those that you no longer need',
-  tableFull: `the cluster has reached its session limit: ${SESSION_LIMIT_ADVICE}`,
+  tableFull: `the cluster has reached its session limit: retry, since each attempt clears some expired sessions. To free more, ${SESSION_LIMIT_ADVICE}`,
 }

@@ -11,7 +11,14 @@ import {
 } from '../../../../src/node/replicated/session-table.js'
 
 class Log {
-  readonly table = new SessionTable(NODE_RULES)
+  expiryChecks = 0
+  readonly table = new SessionTable({
+    ...NODE_RULES,
+    isSessionExpired: (idleMs, ttlMs) => {
+      this.expiryChecks++
+      return NODE_RULES.isSessionExpired(idleMs, ttlMs)
+    },
+  })
   readonly ran: string[] = []
   time = 1_000
   #index = 0
@@ -214,5 +221,64 @@ describe('SessionTable limits', () => {
     // This entry sweeps the first two sessions.
     log.open('c')
     expect(order()).toEqual(['c', 'a', 'e', 'b', 'd'])
+  })
+})
+
+describe('SessionTable.usedBytes', () => {
+  const SESSION_BYTES = 256
+  const HOUR_MS = 3_600_000
+
+  function withSessions(count: number, ttlMs: number): Log {
+    const log = new Log()
+    for (let added = 0; added < count; added++) log.open(`s${added}`, ttlMs)
+    return log
+  }
+
+  it('one reading checks no more sessions in a table of 20,000 than in one of 2,000, and leaves the table as it is', () => {
+    const [small, large] = [2_000, 20_000].map((count) => {
+      const log = withSessions(count, 100)
+      const before = log.table.capture()
+      log.expiryChecks = 0
+      log.table.usedBytes(HOUR_MS)
+      expect(log.table.capture()).toEqual(before)
+      return log.expiryChecks
+    })
+    expect(large).toBe(small)
+  })
+
+  it.each([1_023, 1_024, 1_025, 5_000])(
+    'readings of an idle table of %i expired sessions fall to 0 and stay there',
+    (count) => {
+      const { table } = withSessions(count, 100)
+      expect(table.usedBytes(1_000)).toBe(count * SESSION_BYTES)
+      const readings = Array.from({ length: 20 }, () => table.usedBytes(HOUR_MS))
+      expect(readings).toEqual(readings.toSorted((a, b) => b - a))
+      expect(readings.slice(10)).toEqual(Array(10).fill(0))
+    },
+  )
+
+  it.each([10, 3_000])('a reading does not subtract any of %i expired sessions again after their deletion', (count) => {
+    const log = withSessions(count, 100)
+    log.time += 1_000
+    for (let added = 1; added <= count; added++) {
+      log.open(`live${added}`, HOUR_MS)
+      for (let call = 0; call < 4; call++) {
+        expect(log.table.usedBytes(log.time)).toBeGreaterThanOrEqual(added * SESSION_BYTES)
+      }
+      expect(log.table.usedBytes(log.time)).toBe(added * SESSION_BYTES)
+    }
+  })
+
+  it('a reading is at the limit exactly as long as retries are refused before they reach the expired sessions', () => {
+    const log = withSessions(500, HOUR_MS)
+    log.open('large', 100)
+    log.command(1, { id: 'large', openedAt: 501, bytes: MAX_TABLE_BYTES })
+    log.time += 1_000
+    const attempts = Array.from({ length: 10 }, (_, attempt) => ({
+      readsFull: log.table.usedBytes(log.time) >= MAX_TABLE_BYTES,
+      isRefused: log.open(`new${attempt}`).type === 'refused',
+    }))
+    expect([attempts[0]!.isRefused, attempts[9]!.isRefused]).toEqual([true, false])
+    expect(attempts.filter(({ readsFull, isRefused }) => readsFull !== isRefused)).toEqual([])
   })
 })

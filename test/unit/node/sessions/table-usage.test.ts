@@ -49,7 +49,9 @@ test('a filling session table is a warning before it refuses writes, and an erro
 
   await addKeys(1, 8)
   const errors = [await errorOf(open('late')), await cluster.clock.settle(errorOf(early.propose(0)))]
-  const message = expect.stringMatching(/shorter ttlMs .* close a session only if it isn't an idempotency key/)
+  const message = expect.stringMatching(
+    /retry, since each attempt clears .* shorter ttlMs .* close a session only if it isn't an idempotency key/,
+  )
   expect(errors).toMatchObject(Array(2).fill({ code: 'RAFT_OVERLOADED', message }))
   expect(await sample('raft_proposals_failed_total{code="RAFT_OVERLOADED",node="a"}')).toBe(2)
   expect(cluster.findings).toMatchObject([{ kind: 'sessionLimit', severity: 'error' }])
