@@ -197,6 +197,57 @@ tests:
       - eval_time: 8m
         alertname: RaftSeveralTerms
         exp_alerts: []
+  # RaftSeveralTerms: fires for a node that the leader never reached, and for one that is cut off while another is refused.
+  - interval: 1m
+    input_series:
+      - { series: 'raft_state{job="unreached",node="a"}', values: "2x5" }
+      - { series: 'raft_term_current{job="unreached",node="a"}', values: "5x5" }
+      - { series: 'raft_state{job="unreached",node="b"}', values: "0x5" }
+      - { series: 'raft_term_current{job="unreached",node="b"}', values: "0x5" }
+      - { series: 'raft_state{job="both",node="a"}', values: "2x5" }
+      - { series: 'raft_term_current{job="both",node="a"}', values: "5x5" }
+      - { series: 'raft_state{job="both",node="b"}', values: "1x5" }
+      - { series: 'raft_term_current{job="both",node="b"}', values: "3x5" }
+      - { series: 'raft_state{job="both",node="c"}', values: "0x5" }
+      - { series: 'raft_term_current{job="both",node="c"}', values: "0x5" }
+      - { series: 'raft_peer_refused{job="both",node="a",peer="c"}', values: "1x5" }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: RaftSeveralTerms
+        exp_alerts:
+          - exp_labels: { job: unreached, severity: warning }
+            exp_annotations:
+              summary: "Nodes of unreached are in different terms, up to 5: some receive no heartbeats from the leader."
+              fix: "Check firewalls and routes between the Raft ports, in both directions. 'helios-raft status' (Atlas KV: 'atlasctl doctor') names the nodes that are cut off."
+              page: docs/how-to/find-what-is-wrong.md#by-cause
+          - exp_labels: { job: both, severity: warning }
+            exp_annotations:
+              summary: "Nodes of both are in different terms, up to 5: some receive no heartbeats from the leader."
+              fix: "Check firewalls and routes between the Raft ports, in both directions. 'helios-raft status' (Atlas KV: 'atlasctl doctor') names the nodes that are cut off."
+              page: docs/how-to/find-what-is-wrong.md#by-cause
+  # RaftSeveralTerms: stays silent for a wiped disk, a wiped majority, and a refused node of another cluster in a higher term.
+  - interval: 1m
+    input_series:
+      - { series: 'raft_state{job="disk",node="a"}', values: "2x5" }
+      - { series: 'raft_term_current{job="disk",node="a"}', values: "5x5" }
+      - { series: 'raft_state{job="disk",node="c"}', values: "0x5" }
+      - { series: 'raft_term_current{job="disk",node="c"}', values: "0x5" }
+      - { series: 'raft_peer_refused{job="disk",node="a",peer="c"}', values: "1x5" }
+      - { series: 'raft_state{job="majority",node="a"}', values: "1x5" }
+      - { series: 'raft_term_current{job="majority",node="a"}', values: "5x5" }
+      - { series: 'raft_state{job="majority",node="b"}', values: "0x5" }
+      - { series: 'raft_term_current{job="majority",node="b"}', values: "0x5" }
+      - { series: 'raft_state{job="majority",node="c"}', values: "0x5" }
+      - { series: 'raft_term_current{job="majority",node="c"}', values: "0x5" }
+      - { series: 'raft_state{job="foreign",node="a"}', values: "2x5" }
+      - { series: 'raft_term_current{job="foreign",node="a"}', values: "5x5" }
+      - { series: 'raft_state{job="foreign",node="c"}', values: "2x5" }
+      - { series: 'raft_term_current{job="foreign",node="c"}', values: "9x5" }
+      - { series: 'raft_peer_refused{job="foreign",node="a",peer="c"}', values: "1x5" }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: RaftSeveralTerms
+        exp_alerts: []
   # RaftVoterMissing: one of five voters restarts at 1m; from 4m to 9m one is away, and the leader changes meanwhile.
   - interval: 1m
     input_series:

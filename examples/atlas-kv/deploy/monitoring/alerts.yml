@@ -60,11 +60,15 @@ groups:
           page: docs/how-to/find-what-is-wrong.md#by-symptom
 
       - alert: RaftSeveralTerms
-        # A node in term 0 has no data, and a refused one has the next alert.
+        # A refused node has the next alert. Only a leader reports refusals, so without one, a node in term 0 counts as wiped.
         expr: >-
-          max by (job) (raft_term_current and raft_state >= 0)
-          > min by (job) (raft_term_current > 0 and raft_state >= 0)
-          unless on (job) raft_peer_refused == 1
+          max by (job) (
+            raft_term_current and raft_state >= 0
+            unless on (job, node) label_replace(max by (job, peer) (raft_peer_refused) == 1, "node", "$1", "peer", "(.*)")
+          ) > min by (job) (
+            (raft_term_current > 0 or raft_term_current and on (job) raft_state == 2) and raft_state >= 0
+            unless on (job, node) label_replace(max by (job, peer) (raft_peer_refused) == 1, "node", "$1", "peer", "(.*)")
+          )
         for: 1m
         labels: { severity: warning }
         annotations:
