@@ -46,17 +46,12 @@ export function isRunning(status: RaftStatus | undefined): status is RaftStatus 
   return status !== undefined && status.role !== 'stopped' && status.role !== 'failed'
 }
 
-/** Whether a running node knows no members: it is new, or its data is gone. */
-export function hasNoMembers(status: RaftStatus): boolean {
-  return isRunning(status) && status.configuration.members.length === 0
-}
-
 /**
  * Whether a node runs without data, so that it can't vote even if the members list it as a voter. A node that has heard
- * a leader is only waiting for its first entries.
+ * a leader is only waiting for its first entries or snapshot.
  */
 export function isEmpty(status: RaftStatus | undefined): boolean {
-  return status?.leaderContactMs === null && hasNoMembers(status)
+  return isRunning(status) && status.leaderContactMs === null && status.configuration.members.length === 0
 }
 
 /**

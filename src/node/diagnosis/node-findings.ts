@@ -4,7 +4,7 @@ import { bootstrapIdOf } from '../reporting/deprecated.js'
 import { divergenceText } from '../reporting/divergence-text.js'
 import { KEEP_COPIES_ADVICE, SESSION_LIMIT_ADVICE } from '../failures/advice.js'
 import { RETRY_ADVICE, spaceText } from '../free-space/space-status.js'
-import { type Evidence, hasNoMembers } from './evidence.js'
+import { type Evidence, isEmpty } from './evidence.js'
 import { duration, type CurrentFinding, finding, hasOtherAddress, formatIds, wrongAddress } from './finding.js'
 import { ownSnapshotFinding } from './snapshot-findings.js'
 import { hasAutopilot, isAbsenceHarmless } from './votes.js'
@@ -168,30 +168,42 @@ export function sessionLimitFindings({ reference, nodes }: Evidence): readonly C
   const percent = table ? Math.round((100 * table.usedBytes) / table.limitBytes) : 0
   if (!(percent >= SESSION_TABLE_PERCENT)) return []
   const cause = `The session table is ${percent}% full: at 100%, openSession and writes through sessions are refused.`
-  const fix = `To free space, ${SESSION_LIMIT_ADVICE}.`
+  const fix = `To free space, ${SESSION_LIMIT_ADVICE}. Each write through a session, even a refused one, clears some expired sessions.`
   return [finding('sessionLimit', percent < 100 ? 'warning' : 'error', { cause, fix, members: [] })]
 }
 
 /** Reports a node's own `explanation` when no other finding covers that node. */
 export function waitingFindings(evidence: Evidence, isExplained: (id: string) => boolean): readonly CurrentFinding[] {
   const isManaged = hasAutopilot(evidence)
-  return [...evidence.nodes.values()].flatMap((status) => {
+  const statuses = [...evidence.nodes.values()]
+  const hasReadyMember = statuses.some(({ ready }) => ready)
+  return statuses.flatMap((status) => {
     const { id, role, explanation, divergence, configuration } = status
     if (explanation === null || isExplained(id)) return []
     // That explanation is the divergence, which has its own finding.
     if (divergence && !divergence.fields) return []
     const snapshot = ownSnapshotFinding(status)
     if (snapshot !== null) return snapshot
-    const isRemoved = isManaged && !evidence.members.some((member) => member.id === id)
-    if (role === 'stopped' && (isRemoved || isAbsenceHarmless(id, evidence))) return []
+    const isUnlisted = !evidence.members.some((member) => member.id === id)
+    if (role === 'stopped' && ((isManaged && isUnlisted) || isAbsenceHarmless(id, evidence))) return []
     const members = [id]
+    // A node that hears a leader may be replaying the entries from before it was added, which only a ready member can tell.
+    if (isUnlisted && configuration.members.length > 0 && (hasReadyMember || !status.quorumOk)) {
+      return finding('waiting', 'warning', {
+        cause: `'${id}' is not a member: it was removed or excluded.`,
+        fix: isManaged
+          ? `Stop '${id}' and drop its endpoint, or readmit it. Unless it is excluded, it joins again by itself once it reaches the leader.`
+          : `Stop '${id}' and drop its endpoint, or add it again.`,
+        members,
+      })
+    }
     const fix =
-      configuration.members.length === 0 && !isManaged
+      configuration.members.length === 0 && status.leaderContactMs === null && !isManaged
         ? `If it is creating a cluster, start the nodes that it waits for, with the same list. If '${id}' belongs to a running cluster, any member of it can add it.`
         : `Ask again in a few seconds: an election or a start takes no longer, unless it needs a large snapshot. If this persists, the log of '${id}' says more.`
     const state = status.ready ? 'waiting' : 'not ready'
     return finding('waiting', 'warning', {
-      cause: `'${id}' is ${hasNoMembers(status) ? 'not in a cluster' : state}. ${explanation}`,
+      cause: `'${id}' is ${isEmpty(status) ? 'not in a cluster' : state}. ${explanation}`,
       fix,
       members,
     })

@@ -1,5 +1,5 @@
 // The top of the page: whether the cluster works, and what is wrong with it.
-import { hasNoMembers } from '../../node/diagnosis/evidence.js'
+import { isEmpty } from '../../node/diagnosis/evidence.js'
 import type { Overview } from '../overview.js'
 import type { PageFinding } from '../write-refusals.js'
 import { html, type Markup } from './markup.js'
@@ -18,7 +18,11 @@ interface Verdict {
 
 export function verdictOf({ self, isWorking, findings, leader }: Overview): Verdict {
   // Such a node hears no leader, however well the cluster works.
-  if (hasNoMembers(self)) return { tone: 'bad', title: 'This node is not in a cluster' }
+  if (isEmpty(self)) return { tone: 'bad', title: 'This node is not in a cluster' }
+  // A new member knows the members, and so its leader, only after it has installed its first snapshot.
+  if (self.configuration.members.length === 0 && self.leaderContactMs !== null) {
+    return { tone: 'warn', title: 'This node is joining the cluster' }
+  }
   if (!isWorking) return { tone: 'bad', title: 'No leader: writes have to wait' }
   const wrong = findings.filter(({ severity }) => severity !== 'advice')
   // Say "healthy" only if the leader's status is available, because only the leader knows whether a member is down.

@@ -1,5 +1,5 @@
 // Tests `cluster.exclude`, which keeps a process out of the cluster, and `cluster.readmit`, which lets it return.
-import { memoryStorage } from 'helios-raft'
+import { diagnose, memoryStorage } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ALIVE_MS, GONE_MS, ProcessCluster } from '../process-cluster.js'
 
@@ -13,6 +13,19 @@ beforeEach(async () => {
 afterEach(() => sim.stop())
 
 describe('exclude', () => {
+  it('diagnose says to stop or readmit an excluded process that still runs', async () => {
+    await sim.settled(sim.of('a').exclude('c'))
+    await sim.run(GONE_MS)
+
+    const findings = diagnose(['a', 'b', 'c'].map((id) => sim.of(id).node.status()))
+    expect(findings.filter(({ members }) => members.includes('c'))).toMatchObject([
+      {
+        cause: "'c' is not a member: it was removed or excluded.",
+        fix: expect.stringMatching(/^Stop 'c' and drop its endpoint, or readmit it\./),
+      },
+    ])
+  })
+
   it('concurrent exclude calls for all three voters leave one member, which can readmit the others', async () => {
     const calls = ['a', 'b', 'c'].map((id) => sim.of('a').exclude(id === 'a' ? 'b' : id === 'b' ? 'c' : 'a'))
     const outcomes = await sim.settled(Promise.allSettled(calls))

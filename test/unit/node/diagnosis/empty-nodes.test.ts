@@ -1,7 +1,7 @@
 // What `diagnose`, the status page and the membership calls say when nodes have come back without their data.
 import { diagnose, type RaftStatus } from 'helios-raft'
 import { expect, test } from 'vitest'
-import { membersOf, SupervisedCluster } from '../../../support/supervised-cluster.js'
+import { membersOf, slowToRestore, SupervisedCluster } from '../../../support/supervised-cluster.js'
 import { errorOf } from '../../../support/test-cluster.js'
 import { renderPage } from '../../status-page/page-client.js'
 
@@ -89,6 +89,23 @@ test('the status page of a wiped node says that it is not in a cluster, and does
     expect(words).not.toMatch(/recover|No leader:/)
   }
   expect(diagnose([cluster.node('c').status()])[0]!.cause).toMatch(/^'c' is not in a cluster\./)
+})
+
+test('the status page and diagnose do not say that a member installing its first snapshot is not in a cluster', async () => {
+  const cluster = await new SupervisedCluster(undefined, () => ({ snapshot: { trailingEntries: 0 } })).create()
+  await cluster.clock.settle(cluster.leader.takeSnapshot())
+  const node = await cluster.start('d', { bootstrap: undefined, stateMachine: slowToRestore(cluster.clock) })
+  await cluster.pass(2_000)
+  const status = node.status()
+  expect(status).toMatchObject({ configuration: { members: [] }, snapshotProgress: { activity: 'restoring' } })
+  const { words } = await renderPage(node)
+  expect(words).toMatch(/This node is joining the cluster .* 'd' is catching up/)
+  expect(words).not.toMatch(/not in a cluster|No leader/)
+  // Before the snapshot arrives, the node has only heard the leader.
+  expect(diagnose([{ ...status, snapshotProgress: null }])).toMatchObject([
+    { cause: expect.stringMatching(/^'d' is not ready\./), fix: expect.stringMatching(/^Ask again/) },
+  ])
+  await cluster.pass(10_000)
 })
 
 test('a membership call that times out without a leader says so, and keeps its code and outcome', async () => {
