@@ -24,6 +24,10 @@ const BEHIND_MS = 30_000
 /** Upper bound on a round trip within one region, in ms. */
 const DISTANT_MS = 10
 
+/** A leader that stops for a divergence takes the report with it, and its restart can destroy the right state. */
+const READ_LOG_ADVICE =
+  "If its log says that the others had a different state, don't start or replace it, but follow docs/reference/state-machine.md#detect-divergence."
+
 const RECOVER_ADVICE =
   'If a majority is permanently lost, use helios-raft recover on one survivor. That loses every write that only the lost nodes had, even acknowledged ones: see docs/how-to/back-up-and-restore.md#recover-from-a-lost-quorum.'
 
@@ -140,12 +144,13 @@ function down(evidence: Evidence, silent: SeenPeer): CurrentFinding {
   const { state, doubt, condition } = absenceOf([id], evidence)
   const fix =
     suffrage === 'voter' && hasAutopilot(evidence)
-      ? `${successionText(id, evidence)} ${reach}`
-      : `Start '${id}'${condition}: if it stopped by itself, its log says why. ${reach} If it is permanently lost, remove it and add another one.`
+      ? `${successionText(id, evidence)} ${READ_LOG_ADVICE} ${reach}`
+      : `Start '${id}'${condition}: if it stopped by itself, its log says why. ${READ_LOG_ADVICE} ${reach} If it is permanently lost, remove it and add another one.`
+  const isDiverged = [...evidence.nodes.values()].some(({ divergence }) => divergence)
   return finding('down', 'warning', {
     cause: `'${id}' ${state}: '${leader.id}' leads and has not heard from it ${since}.${doubt}`,
     // Starting or replacing a member is a step of the repair of a divergence, and comes late in it.
-    fix: (leader.divergence ? `${KEEP_COPIES_ADVICE}.` : fix) + marginText(silent),
+    fix: (isDiverged ? `${KEEP_COPIES_ADVICE}.` : fix) + marginText(silent),
     members: [id],
   })
 }

@@ -267,7 +267,7 @@ tests:
           - exp_labels: { job: atlas, severity: warning }
             exp_annotations:
               summary: "The leader of atlas has lost contact with some voters: 1 more may fail without losing the quorum."
-              fix: "'helios-raft status' (Atlas KV: 'atlasctl doctor') and the status page name those that are missing. Start them, or replace those that are lost."
+              fix: "'helios-raft status' (Atlas KV: 'atlasctl doctor') and the status page name those that are missing. Start them, or replace those that are lost, unless a member's log says that the others had a different state."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 11m
         alertname: RaftVoterMissing
@@ -464,7 +464,7 @@ tests:
           - exp_labels: { instance: "10.0.0.1:8080", job: atlas, severity: warning }
             exp_annotations:
               summary: "10.0.0.1:8080 returns no metrics: it is down, or Prometheus cannot reach it or has the wrong password."
-              fix: "Start it; if it stopped by itself, its log says why. If it is running, the Targets page of Prometheus shows the error."
+              fix: "Start it, unless its log says that the others had a different state; if it stopped by itself, its log says why. If it is running, the Targets page of Prometheus shows the error."
               page: examples/atlas-kv/docs/metrics.md#prometheus
       - eval_time: 7m
         alertname: AtlasNodeAway

@@ -93,7 +93,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The leader of {{ $labels.job }} has lost contact with some voters: {{ $value }} more may fail without losing the quorum."
-          fix: "'helios-raft status' (Atlas KV: 'atlasctl doctor') and the status page name those that are missing. Start them, or replace those that are lost."
+          fix: "'helios-raft status' (Atlas KV: 'atlasctl doctor') and the status page name those that are missing. Start them, or replace those that are lost, unless a member's log says that the others had a different state."
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
       - alert: RaftMemberBehind
@@ -224,7 +224,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} returns no metrics: it is down, or Prometheus cannot reach it or has the wrong password."
-          fix: "Start it; if it stopped by itself, its log says why. If it is running, the Targets page of Prometheus shows the error."
+          fix: "Start it, unless its log says that the others had a different state; if it stopped by itself, its log says why. If it is running, the Targets page of Prometheus shows the error."
           page: examples/atlas-kv/docs/metrics.md#prometheus
 
       - alert: AtlasCertificateEnds

@@ -1,5 +1,5 @@
 // No short text gives repair steps for a divergence: a restart before the manual's snapshot destroys the right state.
-import { createStateMachine, type RaftError } from 'helios-raft'
+import { createStateMachine, diagnose, type RaftError } from 'helios-raft'
 import { expect, test } from 'vitest'
 import { SupervisedCluster } from '../../../support/supervised-cluster.js'
 import { read } from '../../docs/references.js'
@@ -45,6 +45,15 @@ test("the error of onDivergence: 'stop' gives no repair steps, and the finding f
     cause: expect.stringContaining('restart nothing'),
     fix: "Do what the error says before you start 'c' again.",
   })
+})
+
+test("the finding for a member that has stopped unseen by the new leader says not to start it after the error of 'stop'", async () => {
+  const { cluster, errors } = await diverge('stop')
+  const others = ['a', 'b'].map((id) => ({ ...cluster.node(id).status(), divergence: null }))
+  expect(errors[0]?.message).toContain('had a different state')
+  expect(diagnose(others).find(({ kind }) => kind === 'down')?.fix).toMatch(
+    /had a different state, don't start or replace it.*#detect-divergence/,
+  )
 })
 
 test('the troubleshooting table and the alert for a divergence give no repair steps', () => {
