@@ -59,6 +59,7 @@ function campaign(core: Core): void {
   }
 }
 
+/** Becomes a candidate and asks for votes. `send` holds the requests back until this node's own vote is durable. */
 function requestVotes(core: Core, leadershipTransfer: boolean): void {
   const { state } = core
   becomeCandidate(core, leadershipTransfer)
@@ -104,6 +105,7 @@ export function handlePreVote(core: Core, from: NodeId, message: PreVote): void 
 function breakPreVoteTie({ state, options }: Core, rival: NodeId): void {
   if (rival > options.id || state.yieldedTerm === state.currentTerm) return
   state.yieldedTerm = state.currentTerm
+  // Grants for the abandoned round no longer match, so they aren't counted.
   state.preVoteRound += 1
 }
 
@@ -165,10 +167,11 @@ export function onLeaderConnectionReset(core: Core, peer: NodeId): void {
   const { state, options } = core
   if (state.role !== 'follower' || state.leaderId !== peer) return
   state.leaderContactAt = Number.NEGATIVE_INFINITY
-  const from = isBoundByLease(core) ? state.promisedUntil : state.now
-  const turn = votersExcept(core, peer).toSorted().indexOf(options.id)
-  const soon = from + ((Math.max(turn, 0) + nextRandom(state) / 2) * options.heartbeatIntervalMs) / 2
-  state.electionDeadline = Math.min(state.electionDeadline, soon)
+  const earliestAt = isBoundByLease(core) ? state.promisedUntil : state.now
+  const rank = votersExcept(core, peer).toSorted().indexOf(options.id)
+  // Each voter has a slot of half a heartbeat interval, and campaigns at a random time in its first half.
+  const campaignAt = earliestAt + ((Math.max(rank, 0) + nextRandom(state) / 2) * options.heartbeatIntervalMs) / 2
+  state.electionDeadline = Math.min(state.electionDeadline, campaignAt)
 }
 
 /**
@@ -208,12 +211,13 @@ function countVote(core: Core, from: NodeId): void {
   const { state, options, rules } = core
   if (state.role !== 'candidate' && state.role !== 'preCandidate') return
   if (state.votedFor !== options.id || state.currentTerm <= Math.max(state.ledTerm, state.forgottenTerm)) return
+  // `grants` decides the election. A pre-candidate's `votes` holds pre-votes for the next term, so it stays as it is.
   state.grants.add(from)
   if (state.role === 'candidate') state.votes.add(from)
   if (rules.hasWon(state.quorum, state.grants) && isTermDurable(state)) becomeLeader(core)
 }
 
-function votersExcept({ state }: Core, left: NodeId): readonly NodeId[] {
+function votersExcept({ state }: Core, excludedId: NodeId): readonly NodeId[] {
   const voters = new Set([...state.quorum.incoming, ...state.quorum.outgoing])
-  return [...voters].filter((id) => id !== left)
+  return [...voters].filter((id) => id !== excludedId)
 }

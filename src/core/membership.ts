@@ -135,7 +135,9 @@ export function continueMembership(core: Core): boolean {
   // Record each member's store id (the identity of its disk) in the configuration before any further membership change
   // relies on that member. A leader that is being removed leaves this to its successor, because appending an entry
   // would leave the target of its leadership transfer behind.
-  if (!isLeaving && boundToStores(core, configuration) !== configuration) appendConfiguration(core, configuration)
+  const hasNewStoreIds = !isLeaving && boundToStores(core, configuration) !== configuration
+  // `appendConfiguration` fills the store ids in.
+  if (hasNewStoreIds) appendConfiguration(core, configuration)
   else if (state.change !== null) continueChange(core, state.change, configuration)
   else if (!isLeaving && state.departingSince === null) recordSupport(core, configuration)
   if (state.log.configurations.at(-1) !== held) return false
@@ -251,6 +253,7 @@ function startCatchUp(core: Core, change: Change, current: Configuration): void 
   catchUp(core, started, current)
 }
 
+/** Advances the learners' catch-up rounds. Once all have caught up (round 0), appends the new voters or fails. */
 function catchUp(core: Core, change: Change, current: Configuration): void {
   const { state, options } = core
   for (const { id, round, startedAt } of change.catchUps) {
@@ -265,9 +268,13 @@ function catchUp(core: Core, change: Change, current: Configuration): void {
   if (catchUps.some(({ round }) => round > 0)) return
   const changesVoters = votersThatDiffer(current.members, change.wanted) > 0
   const mustConfirm = options.confirmsVoterChanges && changesVoters && !change.force
-  const hasQuorum = mustConfirm ? confirmVoters(core, caughtUp) : hasReachableQuorum(core, change, current)
-  if (hasQuorum === null) return
-  if (hasQuorum) return appendWanted(core, caughtUp, current)
+  if (mustConfirm) {
+    const verdict = confirmVoters(core, caughtUp)
+    if (verdict === 'waiting') return
+    if (verdict === 'confirmed') return appendWanted(core, caughtUp, current)
+  } else if (hasReachableQuorum(core, change, current)) {
+    return appendWanted(core, caughtUp, current)
+  }
   const fullVoter = votersOf(change.wanted).find((id) => hasFullDisk(core, id))
   endChange(core, 'noQuorum', fullVoter)
 }

@@ -28,8 +28,8 @@ export function replicateTo(core: Core, peer: NodeId, progress: Progress): void 
   while (progress.nextIndex <= lastSendable && maySend(progress, state.now, options)) {
     if (progress.inflight.length === 0) progress.waitingSince = state.now
     const last = Math.min(lastSendable, progress.nextIndex + options.appendEntries - 1)
-    const joined = sendAppend(core, peer, progress, last)
-    sentRange(progress, last, joined)
+    const wasMerged = sendAppend(core, peer, progress, last)
+    sentRange(progress, last, wasMerged)
   }
 }
 
@@ -42,6 +42,10 @@ function firstToSend({ state }: Core, progress: Progress): LogIndex {
   return progress.state === 'snapshot' ? state.log.baseIndex + 1 : progress.nextIndex
 }
 
+/**
+ * Queues the entries up to `last` as a range of indexes, because the core keeps no payloads: the driver turns it into
+ * AppendEntries messages. Returns whether the range was merged into the previous one.
+ */
 function sendAppend(core: Core, peer: NodeId, progress: Progress, last: LogIndex): boolean {
   const { state } = core
   const first = firstToSend(core, progress)

@@ -9,6 +9,7 @@ import type { Change } from './state.js'
 import type { LogIndex, NodeId } from './types.js'
 
 type Confirmation = NonNullable<Change['confirmation']>
+type Verdict = 'confirmed' | 'failed' | 'waiting'
 
 /** Number of election timeouts within which the future voters must confirm a heartbeat round. */
 const CONFIRMATION_TIMEOUTS = 2
@@ -24,11 +25,11 @@ const MAX_STEADY_ROUNDS = 10
 export const EXPIRY_TIMEOUTS = 4
 
 /**
- * Returns whether a majority of the future voters has confirmed a new heartbeat round, or null to keep waiting. The
+ * Checks whether a majority of the future voters has confirmed a new heartbeat round, which the first call starts. The
  * arrival of a response is no proof, because its sender may have died before the change was requested. A voter must
  * also have the committed entries and disk space, because one with a full or hung disk still answers heartbeats.
  */
-export function confirmVoters(core: Core, change: Change): boolean | null {
+export function confirmVoters(core: Core, change: Change): Verdict {
   const { state, options } = core
   const voters = votersOf(change.wanted)
   const confirmation = change.confirmation ?? startRound(core, change, { index: state.commitIndex })
@@ -41,26 +42,26 @@ export function confirmVoters(core: Core, change: Change): boolean | null {
   })
   if (confirmedVoters.length > voters.length / 2) return confirmBacklog(core, change, confirmation, confirmedVoters)
   const waitedMs = state.now - Math.max(sentAt, state.quorumCheckSince)
-  if (waitedMs < CONFIRMATION_TIMEOUTS * options.electionTimeoutMs) return null
-  const isGaining = (id: NodeId, at: number): boolean => {
+  if (waitedMs < CONFIRMATION_TIMEOUTS * options.electionTimeoutMs) return 'waiting'
+  const isCatchingUp = (id: NodeId, at: number): boolean => {
     const progress = state.progress.get(id)
     // A peer that is restoring a snapshot acknowledges nothing, and responds with `busy`.
     if (progress?.state === 'snapshot' && progress.busyAt > sentAt) return true
     return matchIndexOf(core, id) < index && positionOf(core, id) !== positions?.[at]
   }
-  if (!voters.some(isGaining)) return false
+  if (!voters.some(isCatchingUp)) return 'failed'
   // The others must confirm again, because they may die during a long wait. The index stays, so that the wait ends.
   const awaited = voters.filter((id) => !confirmedVoters.includes(id))
   startRound(core, change, { ...confirmation, isRepeat: true, awaited })
-  return null
+  return 'waiting'
 }
 
 /**
  * After a long wait, the voters must also store the entries that were committed meanwhile, or all writes would stall
  * until they have them (H46). That backlog shrinks each time, unless writes outrun a voter or keep it at a steady lag.
  */
-function confirmBacklog(core: Core, change: Change, last: Confirmation, voters: readonly NodeId[]): boolean | null {
-  if (!last.isRepeat) return true
+function confirmBacklog(core: Core, change: Change, last: Confirmation, voters: readonly NodeId[]): Verdict {
+  if (!last.isRepeat) return 'confirmed'
   const index = core.state.commitIndex
   const backlog = index - last.index
   const { firstBacklog = backlog, lowMark: mark } = last
@@ -68,9 +69,9 @@ function confirmBacklog(core: Core, change: Change, last: Confirmation, voters: 
   const lag = index - Math.min(...voters.map((id) => matchIndexOf(core, id)))
   const hasShrunk = mark === undefined || lag < SHRUNK_SHARE * mark.lag
   const lowMark = hasShrunk ? { lag, roundsSince: 0 } : { ...mark, roundsSince: mark.roundsSince + 1 }
-  if (backlog > MAX_BACKLOG_GROWTH * firstBacklog || lowMark.roundsSince >= MAX_STEADY_ROUNDS) return false
+  if (backlog > MAX_BACKLOG_GROWTH * firstBacklog || lowMark.roundsSince >= MAX_STEADY_ROUNDS) return 'failed'
   startRound(core, change, { ...last, index, firstBacklog, lowMark, isRepeat: false })
-  return null
+  return 'waiting'
 }
 
 function startRound(core: Core, change: Change, target: Omit<Confirmation, 'round' | 'sentAt'>): Confirmation {

@@ -59,12 +59,13 @@ export class EventLoop implements Component {
   /** Clock readings for the current turn. */
   #now = 0
   #wallTime = 0
-  #hasTurn = false
+  #isTurnScheduled = false
   #isRunning = false
   #isInTurn = false
   #isDraining = false
   /** Whether this turn has passed messages to the transport, or entries to the log store. */
   #hasStartedIo = false
+  /** Whether the inbox has been drained, and `#endTurn` has yet to run. */
   #isEndDue = false
 
   constructor(runtime: NodeRuntime, context: EventLoopContext) {
@@ -123,7 +124,10 @@ export class EventLoop implements Component {
     this.wake()
   }
 
-  /** Tells the core of applied entries. A turn that has applied all of them needs no further one for that. */
+  /**
+   * Reports applied entries to the core. If the turn is ending and has applied all committed entries, it steps the core
+   * immediately, which saves a turn.
+   */
   applied(index: LogIndex): void {
     const isLastEvent = this.#isInTurn && !this.#isDraining && this.#inbox.length === 0
     if (!isLastEvent || index < this.#runtime.state.commitIndex) return this.push({ type: 'applied', index })
@@ -134,8 +138,8 @@ export class EventLoop implements Component {
 
   /** Schedules a turn, even if the inbox is empty. */
   wake(): void {
-    if (this.#hasTurn || !this.#isRunning) return
-    this.#hasTurn = true
+    if (this.#isTurnScheduled || !this.#isRunning) return
+    this.#isTurnScheduled = true
     this.#scheduleTurn(this.#turn)
   }
 
@@ -171,7 +175,7 @@ export class EventLoop implements Component {
    * async context of `start`, which creates the loop, so that no turn inherits that of the request that woke it.
    */
   readonly #turn: () => void = inCurrentContext(() => {
-    this.#hasTurn = false
+    this.#isTurnScheduled = false
     // A test's clock may run the next turn before any microtask.
     this.#endTurn()
     if (!this.#isRunning || this.#isInTurn) return
@@ -225,7 +229,7 @@ export class EventLoop implements Component {
     this.#readClocks()
     for (const item of items) {
       if (!this.#isRunning) return
-      if (item.type !== 'tick') this.#take(item)
+      if (item.type !== 'tick') this.#stepItem(item)
     }
     this.#tickIfDue(hasTick)
     this.#flush()
@@ -248,7 +252,8 @@ export class EventLoop implements Component {
     this.#wallTime = clock.wallTime()
   }
 
-  #take(item: InboxItem): void {
+  /** Turns an item of the inbox into events for the core. `proposals` and `reads` stand for all that are queued. */
+  #stepItem(item: InboxItem): void {
     const now = this.#now
     const wallTime = this.#wallTime
     switch (item.type) {
@@ -333,6 +338,7 @@ export class EventLoop implements Component {
     }
   }
 
+  /** Passes the Output that the steps have filled to the driver, and begins a new one. */
   #flush(): void {
     const output = this.#output
     const { isEmpty } = output

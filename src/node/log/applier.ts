@@ -135,6 +135,10 @@ export class Applier {
     this.#notifyPaused()
   }
 
+  /**
+   * Applies entries for the rest of the time slice.
+   * @param done - the async `apply` that has just finished, if the slice continues after one
+   */
   #runSlice(done?: { readonly entry: LogEntry; readonly result: unknown }): void {
     this.#isInSlice = true
     try {
@@ -144,7 +148,9 @@ export class Applier {
       // Read the clock for every entry, although that may cost as much as applying a small one. We can't predict which
       // entries are slow, and a few slow ones in a row would delay a leader's heartbeats past its followers' election
       // timeout.
-      while (this.#mayApply() && this.#sliceClock.now() < this.#sliceEndsAt && this.#step());
+      while (this.#mayApply() && this.#sliceClock.now() < this.#sliceEndsAt) {
+        if (!this.#applyNext()) break
+      }
     } catch (error) {
       this.#fail(error)
     }
@@ -191,8 +197,8 @@ export class Applier {
   }
 
   /** Applies the next entry, or asks the store for it. Returns whether another entry may follow in this turn. */
-  #step(): boolean {
-    const entry = this.#next()
+  #applyNext(): boolean {
+    const entry = this.#nextEntry()
     if (entry === undefined) {
       this.#fetch()
       return false
@@ -218,7 +224,7 @@ export class Applier {
     return !this.#work.isApplying
   }
 
-  #next(): LogEntry | undefined {
+  #nextEntry(): LogEntry | undefined {
     const index = this.#appliedIndex + 1
     const cached = this.#context.cache.get(index)
     if (cached !== undefined) return cached

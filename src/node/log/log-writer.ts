@@ -108,15 +108,15 @@ export class LogWriter {
     const writes = append !== undefined || hardState !== undefined
     const hasEarlierWrites = this.#running !== null || this.#waiting.length > 0
     // The term goes first, because a stored entry must never have a higher term than the stored hard state.
-    if (hardState !== undefined) this.#open().hardState = hardState
-    if (append !== undefined) for (let at = 0; at < append.entries.length; ) at = this.#open().add(append, at)
+    if (hardState !== undefined) this.#openBatch().hardState = hardState
+    if (append !== undefined) for (let at = 0; at < append.entries.length; ) at = this.#openBatch().add(append, at)
     if (output.messagesAfterPersist.length > 0) {
-      const behind = this.#waiting.at(-1) ?? this.#running
-      if (behind === null || !this.#answersWait({ writes, hasEarlierWrites })) {
+      const lastBatch = this.#waiting.at(-1) ?? this.#running
+      if (lastBatch === null || !this.#answersWait({ writes, hasEarlierWrites })) {
         this.#runtime.sendAll(output.messagesAfterPersist)
       } else {
-        const room = MAX_WAITING_RESPONSES - behind.envelopes.length
-        for (const envelope of output.messagesAfterPersist.slice(0, room)) behind.envelopes.push(envelope)
+        const capacity = MAX_WAITING_RESPONSES - lastBatch.envelopes.length
+        for (const envelope of output.messagesAfterPersist.slice(0, capacity)) lastBatch.envelopes.push(envelope)
       }
     }
     if (this.#waiting.length > 0) this.#beginIfFree()
@@ -125,7 +125,7 @@ export class LogWriter {
   /** Persists a changed identity: a new cluster or a lease promise. No response is sent until it is durable. */
   writeIdentity(identity: StoreIdentity): void {
     if (this.#isClosed) return
-    this.#open().identity = identity
+    this.#openBatch().identity = identity
     this.#beginIfFree()
   }
 
@@ -135,7 +135,7 @@ export class LogWriter {
    */
   async reset(position: NonNullable<LogWrite['resetTo']>): Promise<void> {
     if (this.#isClosed) return
-    this.#open().reset(position)
+    this.#openBatch().reset(position)
     this.#beginIfFree()
     await this.idle()
   }
@@ -153,7 +153,7 @@ export class LogWriter {
   }
 
   /** Returns the batch that new writes are added to. */
-  #open(): Batch {
+  #openBatch(): Batch {
     const last = this.#waiting.at(-1)
     if (last !== undefined && !last.isFull) return last
     const batch = new Batch()
