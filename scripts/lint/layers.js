@@ -5,7 +5,7 @@
 import { basename, dirname, relative, resolve, sep } from 'node:path'
 import { TREES } from './import-rules/index.js'
 
-/** `node/inbox.ts` is in zone `node`; `stores/shape.ts` is in `stores/*.ts`, but `stores/memory/log.ts` is not. */
+/** `node/lifecycle.ts` is in zone `node`; `stores/serial.ts` is in `stores/*.ts`, but `stores/memory/index.ts` is not. */
 function liesIn(path, zone) {
   if (basename(zone) === '*.ts') return dirname(path) === dirname(zone)
   return path === zone || path.startsWith(`${zone}/`)

@@ -9,13 +9,8 @@ import { fileURLToPath } from 'node:url'
 import { commandLine } from '../build/programs.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const {
-  workspaces: _,
-  devDependencies: __,
-  overrides: ___,
-  scripts: ____,
-  ...manifest
-} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+for (const field of ['workspaces', 'devDependencies', 'overrides', 'scripts']) delete manifest[field]
 // Drop this project's npm_* variables, so that they don't affect npm in another folder.
 const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_')))
 const temporary = mkdtempSync(join(tmpdir(), 'helios-raft-sbom-'))

@@ -49,6 +49,7 @@ export class MsgpackWriter {
     if (value === null) this.#reserve().uint8(NIL)
     else if (typeof value === 'boolean') this.#reserve().uint8(value ? TRUE : FALSE)
     else if (typeof value !== 'number') return false
+    // Only a 32-bit integer survives the conversion. `Object.is` makes -0 a float, which keeps its sign.
     else if (Object.is(value, value < 0 ? value | 0 : value >>> 0)) this.int(value)
     else {
       const piece = this.#reserve()
@@ -95,14 +96,17 @@ function writeWide(piece: ByteWriter, type: number, value: number): void {
   else piece.uint32(value)
 }
 
+/** Writes a string as UTF-8. Returns false, and leaves the offset unchanged, if the codec must write it instead. */
 function tryShortString(piece: ByteWriter, text: string): boolean {
   if (text.length > MAX_STRING_LENGTH) return false
   const { bytes, offset } = piece
+  // The size isn't known yet, so leave space for a header of one byte, and move the text if it needs two.
   let end = offset + 1
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
     // Surrogates and U+FEFF need further checks.
     if (code >= 0xd800) return false
+    // UTF-8 is 0xxxxxxx below U+0080, 110xxxxx 10xxxxxx below U+0800, and otherwise 1110xxxx 10xxxxxx 10xxxxxx.
     if (code >= 0x800) bytes[end++] = 0xe0 | (code >> 12)
     if (code >= 0x80) bytes[end++] = (code < 0x800 ? 0xc0 : 0x80) | ((code >> 6) & 0x3f)
     bytes[end++] = code < 0x80 ? code : 0x80 | (code & 0x3f)

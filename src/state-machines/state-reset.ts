@@ -55,7 +55,10 @@ export function captureState(state: object): Reset | null {
   }
 }
 
-/** Returns null for a state that only a copy can bring back. */
+/**
+ * Captures a large state by encoding it. Returns null if it can't be encoded, or its fields can't be replaced; the
+ * caller then continues to copy it.
+ */
 function captureEncoded(state: object): Reset | null {
   if (!Object.isExtensible(state)) return null
   try {
@@ -72,7 +75,10 @@ function captureEncoded(state: object): Reset | null {
   }
 }
 
-/** Only an object that can't be refilled is compared, because a frozen constant is no obstacle. */
+/**
+ * An extensible object counts as changed, and is refilled. A sealed or frozen one can't be refilled, so it is compared:
+ * an unchanged one, such as a constant, must not fail the reset.
+ */
 function mayHaveChanged({ value, kind, contents }: Copy): boolean {
   if (Object.isExtensible(value)) return true
   const current = contentsOf(value, kind)

@@ -28,20 +28,20 @@ export const RUNTIMES = [
  * Two consecutive processes on the same store. Each has its arguments (`DIRECTORY` stands for an initially empty
  * directory) and the signal, if any, that it must exit with.
  */
-const lives = (store) => [
+const killAndRestart = (store) => [
   { args: ['durable.mjs', store, 'DIRECTORY', '0', 'kill'], signal: 'SIGKILL' },
   { args: ['durable.mjs', store, 'DIRECTORY', '1'] },
 ]
 
 export const FEATURES = [
-  { name: 'nodes in memory', lives: [{ args: ['memory.mjs'] }] },
-  { name: 'append-only files', lives: lives('wal') },
-  { name: 'a blocked thread pool', lives: [{ args: ['busy-pool.mjs', 'DIRECTORY'] }] },
-  { name: 'LevelDB', lives: lives('level') },
-  { name: 'TCP with certificates', lives: [{ args: ['tcp.mjs', 'certificates'] }] },
-  { name: 'TCP with a secret', lives: [{ args: ['tcp.mjs', 'secret'] }] },
-  { name: '`openCluster`', lives: [{ args: ['cluster.mjs', 'DIRECTORY'] }] },
-  { name: '`helios-raft/testing`', lives: [{ args: ['testing.mjs'] }] },
-  { name: '`require`', lives: [{ args: ['require.cjs'] }] },
+  { name: 'nodes in memory', processes: [{ args: ['memory.mjs'] }] },
+  { name: 'append-only files', processes: killAndRestart('wal') },
+  { name: 'a blocked thread pool', processes: [{ args: ['busy-pool.mjs', 'DIRECTORY'] }] },
+  { name: 'LevelDB', processes: killAndRestart('level') },
+  { name: 'TCP with certificates', processes: [{ args: ['tcp.mjs', 'certificates'] }] },
+  { name: 'TCP with a secret', processes: [{ args: ['tcp.mjs', 'secret'] }] },
+  { name: '`openCluster`', processes: [{ args: ['cluster.mjs', 'DIRECTORY'] }] },
+  { name: '`helios-raft/testing`', processes: [{ args: ['testing.mjs'] }] },
+  { name: '`require`', processes: [{ args: ['require.cjs'] }] },
   { name: '`raft-example`', isExample: true },
 ]

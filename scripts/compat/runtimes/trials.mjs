@@ -17,7 +17,7 @@ export async function problemOf(feature, program, folder) {
   const directory = mkdtempSync(join(folder, 'data-'))
   const inFolder = (problem) => problem?.replaceAll(`${folder}${sep}`, '') ?? null
   if (feature.isExample) return inFolder(await problemOfExample(program, folder, directory))
-  for (const { args, signal = null } of feature.lives) {
+  for (const { args, signal = null } of feature.processes) {
     const known = args.map((word) => (word === 'DIRECTORY' ? directory : word))
     const problem = await problemOfProcess(program, known, { folder, signal })
     if (problem !== null) return inFolder(problem)

@@ -5,7 +5,7 @@ import { LevelError } from '../errors.js'
 import type { Conflict } from './write-queue.js'
 
 /** The retries that conflicted on one key. */
-interface Line {
+interface KeyQueue {
   /** Resolves when the last queued retry has finished. */
   last: Promise<void>
   /** Total duration of the retries that succeeded. */
@@ -15,7 +15,7 @@ interface Line {
 export class ConflictRetries {
   readonly #clock: Clock
   readonly #timeoutMs: number
-  readonly #lines = new Map<string, Line>()
+  readonly #queues = new Map<string, KeyQueue>()
 
   constructor(clock: Clock, timeoutMs: number) {
     this.#clock = clock
@@ -32,13 +32,13 @@ export class ConflictRetries {
     let conflict = await attempt()
     let deadline = this.#clock.now() + this.#timeoutMs
     for (let count = 1; conflict !== null; count += 1) {
-      const { line, previous, end } = this.#queueFor(conflict.storedKey)
+      const { queue, previous, end } = this.#enqueue(conflict.storedKey)
       try {
-        deadline = await awaitTurn(this.#clock, line, previous, deadline)
+        deadline = await awaitTurn(this.#clock, queue, previous, deadline)
         const startMs = this.#clock.now()
         if (startMs >= deadline) throw this.#contentionError(count, conflict)
         conflict = await attempt()
-        if (conflict === null) line.successMs += this.#clock.now() - startMs
+        if (conflict === null) queue.successMs += this.#clock.now() - startMs
       } finally {
         end()
       }
@@ -46,18 +46,18 @@ export class ConflictRetries {
   }
 
   /** Queues a retry after earlier retries of the same key. */
-  #queueFor(key: string): { readonly line: Line; readonly previous: Promise<void>; readonly end: () => void } {
-    const line = this.#lines.get(key) ?? { last: Promise.resolve(), successMs: 0 }
-    const previous = line.last
+  #enqueue(key: string): { readonly queue: KeyQueue; readonly previous: Promise<void>; readonly end: () => void } {
+    const queue = this.#queues.get(key) ?? { last: Promise.resolve(), successMs: 0 }
+    const previous = queue.last
     let resolveTurn: () => void
     const turn = new Promise<void>((resolve) => (resolveTurn = resolve))
-    line.last = turn
-    this.#lines.set(key, line)
+    queue.last = turn
+    this.#queues.set(key, queue)
     const end = (): void => {
-      if (line.last === turn) this.#lines.delete(key)
+      if (queue.last === turn) this.#queues.delete(key)
       resolveTurn()
     }
-    return { line, previous, end }
+    return { queue, previous, end }
   }
 
   #contentionError(count: number, cause: Conflict): LevelError {
@@ -79,10 +79,10 @@ export function until(clock: Clock, deadline: number, promise: Promise<unknown>)
  * Waits for the previous retry, and returns the deadline, postponed by the retries that succeeded in the meantime. The
  * wait ends at that deadline, because an earlier retry may hang.
  */
-async function awaitTurn(clock: Clock, line: Line, previous: Promise<void>, deadline: number): Promise<number> {
-  const base = deadline - line.successMs
+async function awaitTurn(clock: Clock, queue: KeyQueue, previous: Promise<void>, deadline: number): Promise<number> {
+  const base = deadline - queue.successMs
   let hasTurn = false
   const turn = previous.then(() => (hasTurn = true))
-  while (!hasTurn && clock.now() < base + line.successMs) await until(clock, base + line.successMs, turn)
-  return base + line.successMs
+  while (!hasTurn && clock.now() < base + queue.successMs) await until(clock, base + queue.successMs, turn)
+  return base + queue.successMs
 }

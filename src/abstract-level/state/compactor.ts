@@ -257,7 +257,10 @@ export class Compactor {
   #compactPiece({ first, last }: Span): Promise<void> {
     return piecesOfProcess.run(async () => {
       let done: Promise<void> | undefined
-      await this.#write(async () => void ({ done } = await this.#tables.startCompaction(first, last)))
+      await this.#write(async () => {
+        const compaction = await this.#tables.startCompaction(first, last)
+        done = compaction.done
+      })
       this.#writesDuringPiece = 0
       await done?.finally(() => (this.#writesDuringPiece = null))
     })

@@ -73,7 +73,10 @@ export function abortMismatched(draft: Draft, database: string): void {
   }
 }
 
-/** Returns the upload that a tick works on. Committed uploads are merged in order. @param merges - as in `Action` */
+/**
+ * Returns the upload that a tick works on. Committed uploads are merged in order.
+ * @param merges - whether the tick may merge puts, which take disk space. Any tick merges an upload that only deletes
+ */
 export function nextUpload({ header: { uploads } }: Draft, merges: boolean): Upload | undefined {
   const committed = uploads.find(({ stage }) => stage === 'committed')
   return (

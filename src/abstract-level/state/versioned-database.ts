@@ -82,7 +82,9 @@ export class VersionedDatabase implements Lookups {
       new Compactor(database, database.tables, {
         asWrite: (work) => this.#asWrite(work, []),
         pinsTables: () => this.#pinningScans().length > 0,
-        releaseTables: async (error) => void (await Promise.all(this.#pinningScans().map((scan) => scan.abort(error)))),
+        releaseTables: async (error) => {
+          await Promise.all(this.#pinningScans().map((scan) => scan.abort(error)))
+        },
         throughFirstKey: async (range) => (await this.page(range, 1)).range,
         log,
       })

@@ -90,7 +90,8 @@ export class ServerDiscovery {
         cancel()
         const missing = this.#missing(asker, ping)
         if (missing.length > 0 && monotonicNow() - askedAt < this.#options.timeoutMs) {
-          return void (cancel = after(CHECK_MS, check))
+          cancel = after(CHECK_MS, check)
+          return
         }
         // Stop waiting for a server that sends messages but ignores pings: it has been rolled back to an older release.
         for (const process of missing) this.#servers.delete(process)

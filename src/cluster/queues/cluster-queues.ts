@@ -102,7 +102,9 @@ export class ClusterQueues {
       work: threads?.run ?? this.#blocks.around(queue, inCurrentContext(run as RunJob<unknown, unknown>)),
       threads,
       closeMs,
-      onGone: () => void (engine.liveness.isClosed || this.#workers.delete(number)),
+      onGone: () => {
+        if (!engine.liveness.isClosed) this.#workers.delete(number)
+      },
     })
     this.#workers.set(number, worker)
     return workerHandleOf(() => worker.stop())

@@ -99,7 +99,10 @@ export class JobEvents {
   watch(queue: string, signal: AbortSignal | undefined): AsyncIterable<Info> {
     const { closeSignal } = this.#engine.liveness
     const all = this.#watchers.get(queue) ?? new Set()
-    const leave = (): void => void (all.delete(watcher) && all.size === 0 && this.#watchers.delete(queue))
+    const leave = (): void => {
+      const wasWatching = all.delete(watcher)
+      if (wasWatching && all.size === 0) this.#watchers.delete(queue)
+    }
     const watcher = new QueueWatcher(queue, (job, isCancelled) => this.infoOf(job, isCancelled), leave)
     this.#watchers.set(queue, all.add(watcher))
     if (closeSignal.aborted) watcher.end(failureOfClose(closeSignal))

@@ -103,7 +103,10 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
     const everyMs = intervalOf(rule)
     const template = templateOf(this.name, data, options)
     const declare = () => this.#propose({ type: 'schedule', queue: this.name, name, everyMs, ...template })
-    if (everyMs !== undefined || !('next' in rule)) return void (await declare())
+    if (everyMs !== undefined || !('next' in rule)) {
+      await declare()
+      return
+    }
     const next = inCurrentContext((after: Date) => rule.next(after))
     checkRule(next, Math.floor(this.#queues.link.engine.clock.wallTime()))
     await this.#queues.rules.register({ queue: this.name, name }, next, declare)

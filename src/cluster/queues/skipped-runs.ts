@@ -26,7 +26,7 @@ export function countSkippedRuns({ node, logger, clock, state, liveness }: Engin
     if (clock.now() < dueAt && !liveness.isClosed) return
     if (count === 0) return void tallies.delete(name)
     Object.assign(tally, { count: 0, dueAt: clock.now() + LOG_INTERVAL_MS })
-    const running = state.parts.queues.table(queue)?.scheduledRuns.of(schedule)
+    const running = state.parts.queues.table(queue)?.scheduledRuns.runningCount(schedule)
     const fields = { node: node.id, queue, schedule, running, count }
     logger.warn(fields, `A scheduled run was skipped, because ${CAUSES[reason]}`)
   }

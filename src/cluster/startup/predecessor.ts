@@ -82,7 +82,9 @@ export class Predecessor {
     // Check the status on demand. Subscribing with `waitFor` would make the node recompute its status continually.
     const isOpen = (): boolean => node.status().role !== 'stopped'
     openFolders.set(folder, isOpen)
-    over.addEventListener('abort', () => void (openFolders.get(folder) === isOpen && openFolders.delete(folder)))
+    over.addEventListener('abort', () => {
+      if (openFolders.get(folder) === isOpen) openFolders.delete(folder)
+    })
   }
 
   async #waitAfter(error: unknown): Promise<void> {

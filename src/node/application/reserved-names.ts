@@ -10,7 +10,8 @@ export function reservedAdvice(field: string): string {
 }
 
 /**
- * Returns what `beforePropose` makes of a command. Only a proposal checks it, because a node that proposes nothing works.
+ * Returns what `beforePropose` makes of a command. Its type is checked here and not at startup, so that a node that
+ * never proposes still runs if its state machine uses the name for something else.
  * @param name - what an error calls the state machine
  * @throws RaftError RAFT_INVALID_OPTION if it is no function, or what it throws
  */

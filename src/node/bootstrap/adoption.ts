@@ -61,7 +61,7 @@ export class Adoption {
 
   /**
    * Fallback when the handshake can't be repeated: returns the cluster nonce on which the initial members agree. If
-   * none of them has a cluster, returns the nonce with which the leader or the bootstrapping node offered to create
+   * none of them has a cluster, returns the nonce with which the leader or the bootstrap node offered to create
    * one.
    */
   #nonceOfInitialMembers({ offeredNonce }: PeerHello): string {

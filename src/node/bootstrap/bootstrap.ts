@@ -1,5 +1,5 @@
 // Bootstraps a cluster. Every listed node connects to the others until all are present with empty stores. Then one of
-// them, the bootstrapping node, creates the cluster unless an earlier one may exist, and the others wait to be added.
+// them, the bootstrap node, creates the cluster unless an earlier one may exist, and the others wait to be added.
 // Ends when this node has a configuration, from any source.
 import { findMember } from '../../core/configuration.js'
 import { votersOf } from '../../core/membership-change.js'
@@ -37,7 +37,7 @@ export interface Agreement {
 export interface Negotiation {
   /** Returns what the initial members agree on; or null, after asking those that haven't answered. */
   agreeWith(members: readonly Member[]): Agreement | null
-  /** Answers the bootstrapping node, or records a peer's answer. Returns whether that answer is now complete. */
+  /** Answers the bootstrap node, or records a peer's answer. Returns whether that answer is now complete. */
   onMessage(from: NodeId, message: Message): boolean
   /** Discards a peer's answer when its connection changes, because it may have restarted with another program. */
   discard(peer: NodeId): void
@@ -52,7 +52,10 @@ interface Context {
   readonly negotiation: Negotiation
 }
 
-/** A no-op message whose only purpose is to make the transport dial the peer. */
+/**
+ * Makes the transport dial the peer, which it does only when it has something to send. A rejected pre-vote of term 0
+ * serves as the no-op, because every release can decode it, and the core ignores it.
+ */
 const CONNECT_PROBE: PreVoteResponse = { type: 'preVoteResponse', term: 0, round: 0, voteGranted: false }
 /** The reply to repeated `CONNECT_PROBE` messages. Only `round` distinguishes the two, and the core ignores both. */
 const PROBE_RESPONSE: PreVoteResponse = { ...CONNECT_PROBE, round: 1 }
@@ -147,7 +150,7 @@ export class Bootstrap {
     const { members, redirect } = this.#context.earlier
     const bootstrapNode = bootstrapNodeOf({ members: list })
     if (members.length > 0) {
-      // If those peers belong to the very cluster that the bootstrapping node is creating with this node, the bootstrap
+      // If those peers belong to the very cluster that the bootstrap node is creating with this node, the bootstrap
       // is still in progress and they were just added first.
       const offered = this.#isPresentAndEmpty(bootstrapNode)
         ? this.#identity.heardOf(bootstrapNode)?.offeredNonce
@@ -207,8 +210,9 @@ export class Bootstrap {
   }
 
   /**
-   * Whether the bootstrapping node is still the only voter in the committed configuration. Until the cluster matches
-   * the bootstrap list, no leader is announced, because an operator might stop it.
+   * Whether the bootstrap node is still the only voter in the committed configuration. Until the cluster matches
+   * the bootstrap list, no leader is announced, because an operator might stop it. The getter caches the end of the
+   * bootstrap in `#isDone`, because it is permanent.
    */
   get isBootstrapping(): boolean {
     const { state } = this.#runtime

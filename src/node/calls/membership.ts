@@ -86,7 +86,7 @@ export class Membership {
 
   /** Resolves with the configuration that was committed. @throws RaftError when too many calls are pending */
   change(change: MembershipChange, options: ResolvedMembershipOptions): Promise<Configuration> {
-    if (this.#open.size + this.#waiting >= MAX_PENDING_CHANGES) throw refusalOf('pending', '')
+    if (this.#open.size + this.#waiting >= MAX_PENDING_CHANGES) throw refusedChangeError('pending', '')
     this.#checkStores(change)
     this.#checkAddresses(change)
     const { force } = options
@@ -125,7 +125,7 @@ export class Membership {
       this.#warnIfNoneRemoved(call.parts, outcome)
       call.resolve(structuredClone(outcome.configuration))
     } else if (outcome.type === 'retry') this.#retryLater(call)
-    else if (outcome.type === 'refused') call.reject(refusalOf(outcome.reason, outcome.problem))
+    else if (outcome.type === 'refused') call.reject(refusedChangeError(outcome.reason, outcome.problem))
     else if (outcome.reason === 'steppedDown') this.#retryLater(call)
     else call.reject(this.#endError(call, outcome.reason, outcome.member))
   }
@@ -146,7 +146,7 @@ export class Membership {
     if (state.role !== 'leader' || (type !== 'add' && type !== 'promote')) return
     for (const { id } of members) {
       const storeId = findMember(configuration, id)?.storeId
-      const refusal = this.#refusalOf(id)
+      const refusal = this.#refusedHandshakeOf(id)
       if (storeId === undefined || refusal === null || refusal.storeId === storeId) continue
       // The real member is responding, so the refused node is a different one configured with the same id.
       if (this.#isResponsive(id)) continue
@@ -188,7 +188,7 @@ export class Membership {
     return isResponsive({ state, options: settings }, state.progress.get(id))
   }
 
-  #refusalOf(id: NodeId): RefusedHello | null {
+  #refusedHandshakeOf(id: NodeId): RefusedHello | null {
     return this.#runtime.refusalOf(id, SILENT_TIMEOUTS * this.#runtime.settings.electionTimeoutMs)
   }
 
@@ -235,7 +235,7 @@ export class Membership {
   }
 
   #unreachableError(member: NodeId): RaftError {
-    const refusal = this.#refusalOf(member)
+    const refusal = this.#refusedHandshakeOf(member)
     const problem = `'${member}' was not heard from for ${SILENT_TIMEOUTS * this.#runtime.settings.electionTimeoutMs} ms: it stays a learner`
     if (refusal === null) {
       return new RaftError(
@@ -282,7 +282,7 @@ export class Membership {
   }
 }
 
-function refusalOf(reason: ChangeRefusal, problem: string): RaftError {
+function refusedChangeError(reason: ChangeRefusal, problem: string): RaftError {
   switch (reason) {
     case 'invalid':
       return new RaftError('RAFT_INVALID_CONFIGURATION', problem)

@@ -72,7 +72,9 @@ export class StructuralHash {
     }
     const costBefore = this.cost
     const revisitsBefore = this.#revisitCount
-    this.#charge(ancestors.push(value) > MAX_DEPTH ? this.#maxCost : OBJECT_COST)
+    ancestors.push(value)
+    // A value that is nested too deeply uses up the whole budget, so that it throws, and callers treat it as too large.
+    this.#charge(ancestors.length > MAX_DEPTH ? this.#maxCost : OBJECT_COST)
     const hash = this.#ofContents(value)
     ancestors.pop()
     // The hash of an object on a cycle depends on the path to it. So it is cached whatever it has cost, because costs

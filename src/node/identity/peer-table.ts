@@ -30,7 +30,7 @@ export interface PeerHello extends Run, PeerTraits {
   readonly clusterId: string
   /** The bootstrap nonce of the peer's cluster; '' if it has none. */
   readonly nonce: string
-  /** The nonce of the cluster that the peer will create; '' unless it is the bootstrapping node. */
+  /** The nonce of the cluster that the peer will create; '' unless it is the bootstrap node. */
   readonly offeredNonce: string
   /** Whether the peer was started with a bootstrap list and doesn't belong to a cluster yet. */
   readonly hasList: boolean

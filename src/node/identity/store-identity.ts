@@ -174,7 +174,7 @@ interface StoredIdentity {
 }
 
 /**
- * Returns the bootstrapping node, which creates the cluster once all are present: the listed voter with the smallest
+ * Returns the bootstrap node, which creates the cluster once all are present: the listed voter with the smallest
  * id.
  */
 export function bootstrapNodeOf({ members }: Pick<Configuration, 'members'>): NodeId {

@@ -5,5 +5,5 @@ export function divergenceText({ index, agreedIndex, groups, fields }: Divergenc
   const where = fields ? ` in '${fields.join("', '")}'` : ''
   const agreed = agreedIndex === 0 ? '' : `, and agreed at index ${agreedIndex}`
   const members = groups.map((group) => group.join(', ')).join(' | ')
-  return `The states of members differ${where} at index ${index}${agreed}: ${members}. Some program applies the same commands in another way.`
+  return `The states of members differ${where} at index ${index}${agreed}: ${members}. The members run different code, or the state machine is not deterministic.`
 }

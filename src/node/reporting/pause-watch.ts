@@ -20,19 +20,21 @@ export class PauseWatch {
 
   /** Records a turn. The core schedules at least two turns per election timeout. */
   onTurn(nowMs: number): void {
-    this.awakeMs(nowMs)
+    if (nowMs - this.#dueAt >= LONG_PAUSE_MS) this.#recordPause(nowMs)
     this.#expectTurn(Math.max(nowMs, this.#wokeAt))
   }
 
-  /** Time since the last pause, in ms; Infinity if there was none. */
+  /** Time since the last pause, in ms; Infinity if there was none. Also detects a pause that no turn has seen yet. */
   awakeMs(nowMs: number): number {
-    const pausedMs = nowMs - this.#dueAt
-    if (pausedMs >= LONG_PAUSE_MS) {
-      this.#wokeAt = nowMs
-      this.#expectTurn(nowMs)
-      this.#onPause(pausedMs)
-    }
+    if (nowMs - this.#dueAt >= LONG_PAUSE_MS) this.#recordPause(nowMs)
     return nowMs - this.#wokeAt
+  }
+
+  #recordPause(nowMs: number): void {
+    const pausedMs = nowMs - this.#dueAt
+    this.#wokeAt = nowMs
+    this.#expectTurn(nowMs)
+    this.#onPause(pausedMs)
   }
 
   #expectTurn(nowMs: number): void {

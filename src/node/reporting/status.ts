@@ -200,7 +200,7 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
     id: options.id,
     clusterId: facts.clusterId,
     bootstrapId: facts.bootstrapId,
-    // Until the bootstrap completes, the bootstrapping node isn't really the cluster's leader.
+    // Until the bootstrap completes, the bootstrap node isn't really the cluster's leader.
     role: facts.hidesLeader && state.role === 'leader' ? 'candidate' : state.role,
     suffrage: findMember(configuration, options.id)?.suffrage ?? 'none',
     ready: facts.isReady && facts.applyStall === null,
@@ -444,7 +444,7 @@ function explainDivergence({ digests: { divergence, outvotedAt }, options }: Sta
   // Applications may treat an explanation as ill health, which only their own digest should cause.
   if (divergence !== null && divergence.fields === undefined) return divergenceText(divergence)
   if (outvotedAt === 0) return null
-  return `At index ${outvotedAt} a majority had a different state from '${options.id}': some program applies the same commands in another way.`
+  return `At index ${outvotedAt} a majority had a different state from '${options.id}': the members run different code, or the state machine is not deterministic.`
 }
 
 /** Explains how this node responds to a stalled apply; null if there is no stall. */

@@ -110,7 +110,7 @@ export class LogCompactor {
   get #sizes(): StateSizes {
     const { full, progress } = this.#snapshots
     const stateBytes = this.#stateBytes
-    // States on disk get no room in advance. Their files may be twice as large as their snapshot, and giving up the log
+    // States on disk get no space in advance. Their files may be twice as large as their snapshot, and giving up the log
     // for that estimate would cause the very snapshot that the log avoids.
     const ownBytes = full.hasDiskStates ? 0 : stateBytes
     const snapshotBytes = Math.max(ownBytes, this.#runtime.diskSpace.refusedSnapshotBytes)

@@ -1,5 +1,5 @@
 // Finds what the programs of a new cluster's members support: their newest common state machine version and, if they
-// differ, their parts and commands. The bootstrapping node asks before it writes the first entry, so that no command
+// differ, their parts and commands. The bootstrap node asks before it writes the first entry, so that no command
 // precedes that knowledge.
 import { withMemberTag } from '../../core/member-tags.js'
 import type { Message, StateVersionRequest, SupportReport } from '../../core/messages.js'

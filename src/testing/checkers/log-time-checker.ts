@@ -38,7 +38,7 @@ export class LogTimeChecker {
     if (role !== 'leader' || event === null || entry?.term !== currentTerm) return null
     const behindMs = event.now + this.#wallAheadMs - entry.timestamp
     if (isFirst && behindMs > ROUNDED_MS) {
-      return `log time stood still while it was down: its first entry is ${Math.round(behindMs)} ms old` // H127
+      return `log time did not advance while the node was down: its first entry is ${Math.round(behindMs)} ms old` // H127
     }
     if (currentTerm !== this.#term) {
       this.#term = currentTerm
@@ -56,6 +56,6 @@ export class LogTimeChecker {
     const isSound = loggedMs >= SLOWEST * passedMs - ROUNDED_MS && loggedMs <= FASTEST * passedMs + ROUNDED_MS
     return isSound
       ? null
-      : `in ${passedMs} ms of its clock log time went on by ${loggedMs} ms, up to entry ${entry.index}` // H127
+      : `in ${passedMs} ms of the leader's clock, log time advanced by ${loggedMs} ms, up to entry ${entry.index}` // H127
   }
 }

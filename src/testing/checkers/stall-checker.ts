@@ -34,7 +34,7 @@ export class StallChecker {
       return null
     }
     const what = campaigns ? 'campaigned' : 'gave its leadership up'
-    return `it ${what} ${Math.round(sinceMs)} ms after it had stood still, on what its late timers said` // H105
+    return `it ${what} ${Math.round(sinceMs)} ms after a process pause, although only its own timers were late` // H105
   }
 }
 

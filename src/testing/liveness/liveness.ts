@@ -141,7 +141,7 @@ export async function expectSettledMembership<Command, Result, SM extends StateM
   cluster.invariants.fail('liveness', `no liveness: a change of the membership does not end: ${states}`)
 }
 
-/** Checks that the bootstrapping node adds every listed node, however often it crashed along the way. */
+/** Checks that the bootstrap node adds every listed node, however often it crashed along the way. */
 async function expectBootstrapped<Command, Result, SM extends StateMachine<Command, Result>>(
   cluster: Cluster<Command, Result, SM>,
   electionTimeoutMs: number,

@@ -76,8 +76,8 @@ export class ClusterChecks {
     }
   }
 
-  #checked(facts: readonly NodeFacts[], number: number, step: StepDone, packets: readonly number[]): number | null {
-    const before = this.#tables.histories[number] as History
+  #checked(facts: readonly NodeFacts[], historyId: number, step: StepDone, packets: readonly number[]): number | null {
+    const before = this.#tables.histories[historyId] as History
     const stepped = facts[step.node] as NodeFacts
     const leaders = leadersAfter(before, stepped, step.node)
     // An old leader may commit using an acknowledgement sent before a disk rollback, after a newer leader has committed
@@ -100,7 +100,7 @@ export class ClusterChecks {
       asked === before.asked &&
       crashes === before.crashes &&
       changes === before.changes
-    return isSame ? number : this.#tables.history({ crashes, changes, leaders, committed, asked })
+    return isSame ? historyId : this.#tables.history({ crashes, changes, leaders, committed, asked })
   }
 
   /**
@@ -172,11 +172,11 @@ export class ClusterChecks {
   #checkPreVotes(candidate: NodeFacts, node: number, packets: readonly number[]): void {
     if (!this.#tables.hasPreVotes || candidate.state.core.persistedHardState.currentTerm === candidate.term) return
     // A node that received TimeoutNow needs no pre-votes.
-    const isTold = ({ to, message }: Packet): boolean => to === node && message.type === 'timeoutNow'
-    if (packets.some((number) => isTold(this.#tables.packets[number] as Packet))) return
+    const isTimeoutNow = ({ to, message }: Packet): boolean => to === node && message.type === 'timeoutNow'
+    if (packets.some((packetId) => isTimeoutNow(this.#tables.packets[packetId] as Packet))) return
     const granted = new Set([nodeId(node)])
-    for (const number of packets) {
-      const packet = this.#tables.packets[number]
+    for (const packetId of packets) {
+      const packet = this.#tables.packets[packetId]
       if (packet?.message.type !== 'preVoteResponse' || packet.to !== node) continue
       if (packet.message.voteGranted && packet.message.term === candidate.term) granted.add(nodeId(packet.from))
     }
@@ -235,13 +235,13 @@ function askedAfter({ asked, committed }: History, { read, transition }: StepDon
   const after = asked.slice()
   if (read > 0) after.push(committed.length)
   for (const outcome of transition.reads) {
-    const isAtOnce = outcome.id === LEASED_READ
-    const mustSee = isAtOnce ? committed.length : (after[outcome.id - 1] ?? -1)
+    const isLeaseRead = outcome.id === LEASED_READ
+    const mustSee = isLeaseRead ? committed.length : (after[outcome.id - 1] ?? -1)
     if (outcome.type === 'ready' && outcome.readIndex < mustSee) {
       const detail = `read ${outcome.id} is answered with ${outcome.readIndex}, and ${mustSee} was committed when it was asked`
       throw new Violation('reads are linearizable', detail)
     }
-    if (!isAtOnce) after[outcome.id - 1] = -1
+    if (!isLeaseRead) after[outcome.id - 1] = -1
   }
   return after
 }

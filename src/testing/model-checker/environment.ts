@@ -160,8 +160,8 @@ export class Environment {
   #withGhostState(before: NodeState, action: Action, stepped: StepResult): StepResult {
     const { state: after, sent, broken } = stepped
     const received = action.type === 'deliver' ? action.packet : null
-    const mayGoBack = this.model.oldDisks.includes(before.node)
-    const state = { ...after, ghost: ghostAfterStep(before.ghost, { before, after, received, sent, mayGoBack }) }
+    const mayRollBack = this.model.oldDisks.includes(before.node)
+    const state = { ...after, ghost: ghostAfterStep(before.ghost, { before, after, received, sent, mayRollBack }) }
     const failure = broken === null ? secondFailureOfStep(state, sent) : null
     return failure === null || failure === this.#guard.admits ? { ...stepped, state } : silentStep(before)
   }
@@ -197,8 +197,8 @@ export class Environment {
    */
   #rollBack({ node, boot, disk, ghost, core: { now } }: NodeState, moment: number): StepResult {
     const earlier = recovered(ghost.earlierDisks[moment] as disks.Disk)
-    const life = { node, boot: this.#bootAfter(boot), now }
-    return silentStep(this.#restart({ ...life, disk: earlier, ghost: ghostAfterRollback(ghost, disk) }))
+    const incarnation = { node, boot: this.#bootAfter(boot), now }
+    return silentStep(this.#restart({ ...incarnation, disk: earlier, ghost: ghostAfterRollback(ghost, disk) }))
   }
 
   #bootAfter(boot: number): number {
@@ -235,7 +235,7 @@ export class Environment {
     return { hardState, leasePromiseMs, ...log, lastIncludedIndex, configuration, configurationEntries, founding }
   }
 
-  /** Returns whether bootstrap is incomplete: the bootstrapping node's disk still lists it as the only member. */
+  /** Returns whether bootstrap is incomplete: the bootstrap node's disk still lists it as the only member. */
   #isStillBootstrapping(held: readonly HeldConfiguration[]): boolean {
     return this.#configuration === null && held.length === 1 && this.model.voters > 1
   }

@@ -23,7 +23,7 @@ export interface Vote {
   readonly candidate: number
   readonly reported: ReportedCommit
   /** Whether the vote was cast after the disk was rolled back. */
-  readonly isOfOldDisk: boolean
+  readonly isAfterRollback: boolean
 }
 
 /** A term that a node leads or led. */
@@ -62,7 +62,8 @@ interface Observed {
   readonly after: { readonly core: CoreState; readonly disk: Disk }
   readonly received: Packet | null
   readonly sent: readonly Packet[]
-  readonly mayGoBack: boolean
+  /** Whether the model allows this node's disk to be rolled back. */
+  readonly mayRollBack: boolean
 }
 
 const NO_REPORTED_COMMIT: ReportedCommit = { index: 0, term: 0 }
@@ -78,9 +79,12 @@ export const EMPTY_GHOST_STATE: GhostState = {
 }
 
 /** Returns the ghost state after a step of the core. */
-export function ghostAfterStep(ghost: GhostState, { before, after, received, sent, mayGoBack }: Observed): GhostState {
+export function ghostAfterStep(
+  ghost: GhostState,
+  { before, after, received, sent, mayRollBack }: Observed,
+): GhostState {
   const heard = received === null ? ghost : withReceived(ghost, received, before.core)
-  const isEarlier = mayGoBack && ghost.termBefore === null && isWritten(before.disk, after.disk)
+  const isEarlier = mayRollBack && ghost.termBefore === null && isWritten(before.disk, after.disk)
   const { role, currentTerm: term } = after.core
   const isElected = role === 'leader' && before.core.role !== 'leader'
   return {
@@ -109,7 +113,7 @@ export function ghostAfterRollback(ghost: GhostState, disk: Disk): GhostState {
 export function ghostText(ghost: GhostState, name: NameOf, diskText: (disk: Disk) => string): string {
   const { earlierDisks, termBefore, heardTerm, reported, denier } = ghost
   const votes = ghost.votes.map((vote) => {
-    return `${vote.term}${name(nodeId(vote.candidate))} ${vote.reported.index}:${vote.reported.term} ${vote.isOfOldDisk}`
+    return `${vote.term}${name(nodeId(vote.candidate))} ${vote.reported.index}:${vote.reported.term} ${vote.isAfterRollback}`
   })
   const led = ghost.led.map(({ term, terms }) => `${term}:${terms.join(' ')}`)
   const heard = `${heardTerm} ${reported.index}:${reported.term} ${denier === null ? '-' : name(nodeId(denier))}`
@@ -137,10 +141,10 @@ function withVote(votes: readonly Vote[], { from, to, message }: Packet, ghost: 
   if (!isGrant && message.type !== 'requestVote') return votes
   const { term } = message
   const candidate = isGrant ? to : from
-  const isOfOldDisk = ghost.termBefore !== null
+  const isAfterRollback = ghost.termBefore !== null
   const isCopy = (vote: Vote): boolean =>
-    vote.term === term && vote.candidate === candidate && vote.isOfOldDisk === isOfOldDisk
-  return votes.some(isCopy) ? votes : [...votes, { term, candidate, reported: ghost.reported, isOfOldDisk }]
+    vote.term === term && vote.candidate === candidate && vote.isAfterRollback === isAfterRollback
+  return votes.some(isCopy) ? votes : [...votes, { term, candidate, reported: ghost.reported, isAfterRollback }]
 }
 
 function isWritten(before: Disk, after: Disk): boolean {

@@ -36,11 +36,12 @@ export function secondFailureOfStep(after: NodeState, sent: readonly Packet[]): 
   const { node, core, ghost } = after
   const { termBefore, votes, heardTerm } = ghost
   if (termBefore === null) return null
-  const forgotten = votes.filter(({ isOfOldDisk }) => !isOfOldDisk)
+  const forgotten = votes.filter(({ isAfterRollback }) => !isAfterRollback)
   // Repeating a vote that the disk rollback erased is harmless if it is for the same candidate. A repeated vote for the
   // node itself is not, because the rollback changed its log.
-  const isGivenAgain = ({ term, candidate, isOfOldDisk }: Vote): boolean =>
-    isOfOldDisk && forgotten.some((vote) => vote.term === term && (vote.candidate !== candidate || candidate === node))
+  const isGivenAgain = ({ term, candidate, isAfterRollback }: Vote): boolean =>
+    isAfterRollback &&
+    forgotten.some((vote) => vote.term === term && (vote.candidate !== candidate || candidate === node))
   if (votes.some((vote) => isGivenAgain(vote) && vote.term > heardTerm)) return 'vote given again'
   const acknowledges = sent.some(
     ({ message }) => message.type === 'appendEntriesResponse' && message.outcome === 'success',
@@ -101,7 +102,7 @@ function isElectedByRolledBackDisk(nodes: readonly Holder[], leader: Holder, cou
     for (const vote of state.ghost.votes) {
       if (vote.term !== leader.term || vote.candidate !== node || !counts(vote)) continue
       voters.add(nodeId(state.node))
-      hasOldDisk ||= vote.isOfOldDisk
+      hasOldDisk ||= vote.isAfterRollback
     }
   }
   return hasOldDisk && hasQuorum(core.quorum, voters)

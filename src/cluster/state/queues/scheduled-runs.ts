@@ -15,17 +15,17 @@ export class ScheduledRuns {
   readonly #retrying = new Map<string, number>()
 
   /** Returns how many jobs of the named schedule are running. */
-  of(name: string): number {
+  runningCount(name: string): number {
     return this.#running.get(name) ?? 0
   }
 
   /** Returns how many jobs of the named schedule wait for a retry. */
-  retryingOf(name: string): number {
+  retryingCount(name: string): number {
     return this.#retrying.get(name) ?? 0
   }
 
   /** Adds a job that is running or waits for a retry (`by` is 1), or removes it (-1). */
-  count({ id, state }: Job, by: 1 | -1): void {
+  adjustCount({ id, state }: Job, by: 1 | -1): void {
     if (!id.includes('@') || !DUE_TIME.test(id)) return
     const name = id.slice(0, id.lastIndexOf('@'))
     const counts = state === 'running' ? this.#running : this.#retrying
@@ -41,7 +41,7 @@ export class ScheduledRuns {
   hasUsedShare({ slots, schedules }: Queue, name: string): boolean {
     let left = slots
     for (const [other, count] of this.#running) if (schedules.has(other)) left -= count
-    return slots > 1 && this.of(name) >= left
+    return slots > 1 && this.runningCount(name) >= left
   }
 }
 

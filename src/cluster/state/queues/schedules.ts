@@ -80,12 +80,12 @@ export class Schedules {
   skipReasonOf(table: QueueTable, { name, lastJob }: Schedule, { version }: PartContext): SkipReason | null {
     const { scheduledRuns: runs, jobs } = table
     const last = jobs.get(lastJob)
-    const isRunning = runs.of(name) > 0
+    const isRunning = runs.runningCount(name) > 0
     const isQueued = last?.state === 'waiting' || last?.state === 'delayed'
     if (isRunning && version >= FEATURES.scheduleShares.version && runs.hasUsedShare(table, name)) return 'running'
     if (isQueued && last.failures === 0) return isRunning ? 'running' : 'waiting'
     const isHeld =
-      version < FEATURES.separateRetries.version ? isQueued : runs.retryingOf(name) >= QUEUE_LIMITS.retryingRuns
+      version < FEATURES.separateRetries.version ? isQueued : runs.retryingCount(name) >= QUEUE_LIMITS.retryingRuns
     return isHeld ? 'retrying' : null
   }
 

@@ -23,8 +23,8 @@ describe('LogTimeChecker', () => {
   })
 
   it("LogTimeChecker flags log entry timestamps that jump ahead or stand still relative to the leader's clock", () => {
-    expect(verdictOn([10, 0], [20, HOUR])).toMatch(/in 10 ms of its clock log time went on by 3600000 ms/)
-    expect(verdictOn([10, HOUR], [1_010, HOUR])).toMatch(/in 1000 ms of its clock log time went on by 0 ms/)
+    expect(verdictOn([10, 0], [20, HOUR])).toMatch(/in 10 ms of the leader's clock, log time advanced by 3600000 ms/)
+    expect(verdictOn([10, HOUR], [1_010, HOUR])).toMatch(/in 1000 ms of the leader's clock, log time advanced by 0 ms/)
   })
 
   it("LogTimeChecker lets entry timestamps jump ahead to the leader's wall clock only after five minutes of leadership", () => {

@@ -48,7 +48,10 @@ function finishNext(more: object): void {
 describe('failed jobs', () => {
   it('failed BullMQ jobs count toward the limits, and can be retried or removed while new jobs are refused', () => {
     q.limits = { jobs: 3, doneJobBytes: 1 }
-    for (const id of 'abc') [q.begin(id), q.fail(id)]
+    for (const id of 'abc') {
+      q.begin(id)
+      q.fail(id)
+    }
     expect([q.put('d'), q.ids('failed'), pressure()]).toEqual([refused('jobs'), 'a,b,c', ['q: refused 1 bullmqJobs']])
     expect(q.state.usage()).toContainEqual(expect.objectContaining({ name: 'bullmqJobs', items: 3, maxItems: 3 }))
     expect([q.do('reviveAll', { stage: 'failed', until: q.now }), q.ids('wait')]).toEqual([0, 'a,b,c'])
@@ -67,7 +70,10 @@ describe('failed jobs', () => {
   it('evictions of failed BullMQ jobs are reported under state version 3, and after an upgrade to version 4 the remaining failed jobs are kept even above the job limit', async () => {
     q.version = 3
     withLimits(BULL_LIMITS, { endedSize: 1_000 }, () => {
-      for (const id of 'abc') [q.begin(id), q.fail(id)]
+      for (const id of 'abc') {
+        q.begin(id)
+        q.fail(id)
+      }
       q.advance(1)
     })
     expect(pressure()).toEqual(['q: evicted 1 bullmqJobs'])
@@ -88,7 +94,10 @@ describe('completed jobs', () => {
     q.complete('old', { queue: 'small' })
     q.put('p', { hasChildren: true })
     q.put('open', childOf('p'))
-    for (const id of 'abc') [q.begin(id, id === 'a' ? childOf('p') : {}), q.complete(id, { value: KB })]
+    for (const id of 'abc') {
+      q.begin(id, id === 'a' ? childOf('p') : {})
+      q.complete(id, { value: KB })
+    }
     expect([q.ids('completed'), q.job('old', 'small')?.stage]).toEqual(['b,c', 'completed'])
     expect([q.job('p')?.stage, q.family('p')]).toEqual(['waiting-children', ['unprocessed open=', `processed a=${KB}`]])
     expect(pressure()).toEqual(['q: evicted 1 bullmqDoneJobs'])
@@ -96,7 +105,10 @@ describe('completed jobs', () => {
 
   it('completed BullMQ jobs are evicted before a new job is refused for lack of memory', () => {
     q.limits = { memoryBytes: 100_000 }
-    for (let at = 0; at < 20; at++) [q.begin(`c${at}`), q.complete(`c${at}`, { value: KB })]
+    for (let at = 0; at < 20; at++) {
+      q.begin(`c${at}`)
+      q.complete(`c${at}`, { value: KB })
+    }
     expect(pressure()).toEqual([])
     expect([fill('q', KB)[1], q.ids('completed')]).toEqual(['memory', ''])
     expect(new Set(pressure())).toEqual(new Set(['q: evicted 1 memory', 'q: refused 1 memory']))
@@ -197,7 +209,10 @@ describe('schedulers', () => {
     q.do('schedule', SCHEDULE)
     for (let at = 0; at < 9; at++) {
       q.take()
-      if (q.ids('active') !== '') [repeat(), q.fail(q.ids('active'))]
+      if (q.ids('active') !== '') {
+        repeat()
+        q.fail(q.ids('active'))
+      }
       q.advance(BULL_LIMITS.postponedMs)
     }
     expect([q.table.jobs.size, details().at(-1)]).toEqual([3, expect.stringContaining('postponed')])

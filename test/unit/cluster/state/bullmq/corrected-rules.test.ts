@@ -40,7 +40,11 @@ describe('trimming', () => {
 
   it("BullMQ's removeOnComplete with an age and a limit removes the newest of the expired jobs first, and then trims by count", () => {
     const q = new BullReplica(4)
-    for (const id of 'abcd') [q.begin(id), q.complete(id), q.advance(10)]
+    for (const id of 'abcd') {
+      q.begin(id)
+      q.complete(id)
+      q.advance(10)
+    }
     q.begin('e')
     q.complete('e', { keepMs: 15, keepLimit: 1, keepCount: 3 })
     expect(q.ids('completed')).toBe('b,d,e')
@@ -59,7 +63,8 @@ describe('the global rate limit', () => {
       unset: [],
     })
     for (const id of 'ab') q.put(id)
-    return [q.take({ client: 2 }), q.take({ client: 2 })][1]
+    q.take({ client: 2 })
+    return q.take({ client: 2 })
   }
 
   it("a BullMQ queue's rate-limit window overrides the worker's under state version 4, but not under version 3", () => {
