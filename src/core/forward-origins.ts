@@ -3,7 +3,7 @@
 import type { Core } from './core.js'
 import { recordOf } from './incarnations.js'
 import type { ProposeResponse } from './messages.js'
-import type { ForwardOrigin } from './state.js'
+import type { CoreState, ForwardOrigin } from './state.js'
 import type { NodeId } from './types.js'
 
 /**
@@ -78,7 +78,7 @@ export function resetForwardOrigins({ state }: Core): void {
  * Drops the cached responses for a peer that was removed from the cluster or whose disk was rolled back. Delayed
  * duplicates of its requests are then ignored.
  */
-export function dropCachedResponses({ state }: Pick<Core, 'state'>, peer: NodeId): void {
+export function dropCachedResponses({ state }: { readonly state: CoreState }, peer: NodeId): void {
   const origin = state.forwardOrigins.get(peer)
   if (origin === undefined) return
   dropResponses(origin)
