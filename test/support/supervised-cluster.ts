@@ -24,7 +24,9 @@ export const membersOf = (...ids: string[]): MemberSpec[] => ids.map((id) => ({ 
 export function slowToRestore(clock: ManualClock): RaftNodeOptions<number, unknown>['stateMachine'] {
   return {
     apply: () => 0,
-    snapshot: () => new Uint8Array(1),
+    async *snapshot() {
+      yield new Uint8Array(1)
+    },
     restore: () => new Promise<void>((resolve) => clock.schedule(clock.now() + 6_000, resolve)),
   }
 }

@@ -102,7 +102,7 @@ test('the status page and diagnose do not say that a member installing its first
   expect(words).toMatch(/This node is joining the cluster .* 'd' is catching up/)
   expect(words).not.toMatch(/not in a cluster|No leader/)
   // Before the snapshot arrives, the node has only heard the leader.
-  expect(diagnose([{ ...status, snapshotProgress: null }])).toMatchObject([
+  expect(diagnose([{ ...status, snapshotProgress: undefined }])).toMatchObject([
     { cause: expect.stringMatching(/^'d' is not ready\./), fix: expect.stringMatching(/^Ask again/) },
   ])
   await cluster.pass(10_000)
