@@ -48,8 +48,9 @@ export function removeLeftOvers() {
 export function writeBuildId() {
   const file = at(BUILD_ID_FILE)
   // Without an id, any two builds in one process would share their internals.
-  if (!existsSync(file))
+  if (!existsSync(file)) {
     throw new Error(`${file} is missing: if its source has moved, correct BUILD_ID_FILE in scripts/build/compiler.mjs`)
+  }
   const code = readFileSync(file, 'utf8')
   if (!BUILD_ID.test(code)) throw new Error(`${file} declares no BUILD_ID: restore it in src/base/process-wide.ts`)
   const stamped = code.replace(BUILD_ID, `const BUILD_ID = '${digestOfSources()}'`)

@@ -113,9 +113,9 @@ export class Exchange {
     if (!(error instanceof EndpointError)) {
       const [, advice = ''] = ADVICE.find(([pattern]) => pattern.test(String(code))) ?? []
       if (this.#silence.signal.aborted) problem = `no answer for ${timeoutMs} ms`
-      else if (this.isAnswered && code === 'ECONNRESET')
+      else if (this.isAnswered && code === 'ECONNRESET') {
         problem = "the connection broke during the answer: see the node's log"
-      else problem += advice
+      } else problem += advice
       if (call && route !== 'backup') problem += ". The call may have taken effect: see 'helios-raft status'"
     }
     // A server that isn't ours may echo the request.
