@@ -19,6 +19,7 @@ jobs:
           - tests --shard=2/4
           - tests --shard=3/4
           - tests --shard=4/4
+          - mutation
           - verify
           - bugs
           - fresh-seeds

@@ -33,7 +33,7 @@ it('the rule tables of the core, the node, the cluster layer and the TCP transpo
   const constant = [RULES, NODE_RULES, clusterRules, TCP_RULES].flatMap(constantRulesOf)
   expect(
     constant.filter((name) => !TOLERATED.includes(name)),
-    'remove this constant rule, and seed its bug through a wrapper (src/testing/cluster/process-wrappers.ts) or test/mutation',
+    'remove this constant rule, and seed its bug through a wrapper (src/testing/cluster/process-wrappers.ts)',
   ).toEqual([])
 })
 

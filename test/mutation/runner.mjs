@@ -8,7 +8,9 @@ import { Script } from 'node:vm'
 import { AREAS } from './areas.mjs'
 import { isChosen } from './choice.mjs'
 import * as mutants from './mutants.mjs'
+import { ENDLESS_LOOP } from './score.mjs'
 import { loadSourcesOf } from './sources.mjs'
+import { finishTest, load, tests as loadedTests } from './vitest.mjs'
 
 /**
  * A test that executes more mutable expressions than this runs only against its own file's mutants: `X.test.ts` against those of
@@ -43,13 +45,14 @@ class Runner {
   async init() {
     const folder = process.cwd()
     loadSourcesOf(folder)
-    const { load, tests } = await import('vitest')
     mutants.count()
     await import(pathToFileURL(resolve(folder, 'test/support/same-inputs.ts')))
+    const stale = [...this.#area.judges, ...this.#area.leftOut].find((pattern) => globSync(pattern).length === 0)
+    if (stale !== undefined) throw new Error(`no test file matches '${stale}': update test/mutation/areas.mjs`)
     for (const file of globSync(this.#area.judges, { exclude: this.#area.leftOut }).sort()) {
       await load(pathToFileURL(join(folder, file)).href, file)
     }
-    this.#tests = tests
+    this.#tests = loadedTests
     this.#static = mutants.counted()
   }
 
@@ -89,7 +92,7 @@ class Runner {
     if (this.#judged++ > 0 && (await run(killer, MINUTE_MS)) !== undefined) {
       throw new Error('an earlier mutant corrupted shared state')
     }
-    if (mutants.isEndless() || failure.code === ENDLESS) return { status: 'timeout', reason: String(failure) }
+    if (mutants.isEndless() || failure.code === ENDLESS) return { status: 'timeout', reason: ENDLESS_LOOP }
     killer.kills = (killer.kills ?? 0) + 1
     return { status: 'killed', killedBy: [killer.id], failureMessage: String(failure), nrOfTests }
   }
@@ -102,21 +105,21 @@ function judgedBy({ fileName }, counted) {
   return Object.fromEntries(runs.filter(([id]) => mutants.places.get(id) === basename(fileName, '.test.ts')))
 }
 
-/** Runs the tests until one fails. A test counts as endless after 300 ms plus twenty times its normal duration. */
+/** Runs the tests until one fails. A test counts as endless if it twice needs over twenty times its normal CPU time. */
 async function judge(tests, activate) {
   activate()
   for (const [passed, test] of tests.entries()) {
     const before = process.cpuUsage()
     let failure = await run(test, 300 + 20 * (test.ms ?? 0))
     test.lastMs = msSince(before)
-    if (failure?.code === ENDLESS && test.ms === undefined) {
-      // Only the process of the dry run knows how long each test takes.
+    if (failure?.code === ENDLESS) {
+      // Garbage collection or a slower CPU may be the cause, and only the process of the dry run knows how long each test takes.
       mutants.deactivate()
       const alone = process.cpuUsage()
       await run(test, MINUTE_MS)
       test.ms = msSince(alone)
       activate()
-      failure = await run(test, 300 + 20 * test.ms)
+      failure = await run(test, 1_000 + 20 * test.ms)
     }
     if (failure !== undefined) return { killer: test, failure, nrOfTests: passed + 1 }
   }
@@ -135,14 +138,21 @@ const worth = ({ kills = 0, ms = 1, lastMs = ms }) => (kills + 0.2) / (lastMs + 
 /** Returns the test's error, or `undefined` if it passed. The test times out after `cpuLimitMs` of CPU time. */
 async function run(test, cpuLimitMs, waitMs = cpuLimitMs) {
   const before = process.cpuUsage()
+  const failure = await runOnce(test, waitMs)
+  // The timeout was caused by other processes using the CPU, so try again with more time.
+  if (failure?.code === ENDLESS && msSince(before) < 0.9 * cpuLimitMs) return run(test, cpuLimitMs, 4 * waitMs)
+  return failure
+}
+
+async function runOnce(test, waitMs) {
   try {
     globalThis.__judge__ = test.body
     await call.runInThisContext({ timeout: Math.ceil(waitMs) })
     return undefined
   } catch (failure) {
-    // The timeout was caused by other processes using the CPU, so try again with more time.
-    if (failure?.code === ENDLESS && msSince(before) < 0.9 * cpuLimitMs) return run(test, cpuLimitMs, 4 * waitMs)
     return failure ?? new Error('nothing was thrown')
+  } finally {
+    await finishTest()
   }
 }
 

@@ -2,7 +2,19 @@
 import { dirname } from 'node:path'
 import { isChosen } from './choice.mjs'
 
-const NOTICED = ['Killed', 'Timeout']
+/** The runner's reason for a timeout that it has established by counting executions or CPU time. */
+export const ENDLESS_LOOP = 'endless loop'
+
+const isEndless = ({ status, statusReason }) => status === 'Timeout' && statusReason === ENDLESS_LOOP
+
+export const isCaught = (mutant) => mutant.status === 'Killed' || isEndless(mutant)
+
+/**
+ * Whether the mutant has no verdict: it was skipped, its process crashed, or Stryker's own timeout expired. That timeout uses the
+ * wall clock, so counting it as caught would give a slow machine a better score.
+ */
+export const isUndecided = (mutant) =>
+  mutant.status === 'RuntimeError' || (mutant.status === 'Timeout' && !isEndless(mutant))
 
 /** Returns the chosen mutants, except those that run only while a module loads, which the runner can't activate. */
 export function chosenMutants({ files }, choice) {
@@ -24,17 +36,18 @@ export function scoreLines(mutants) {
 }
 
 function scoreOf(mutants) {
-  const noticed = mutants.filter(({ status }) => NOTICED.includes(status)).length
-  const endless = mutants.filter(({ status }) => status === 'Timeout').length
-  const score = mutants.length === 0 ? 'none' : `${(Math.floor((1000 * noticed) / mutants.length) / 10).toFixed(1)}%`
-  return `mutants=${mutants.length} noticed=${noticed} endless=${endless} score=${score}`
+  const caught = mutants.filter(isCaught).length
+  const endless = mutants.filter(isEndless).length
+  const undecided = mutants.filter(isUndecided).length
+  const score = mutants.length === 0 ? 'none' : `${(Math.floor((1000 * caught) / mutants.length) / 10).toFixed(1)}%`
+  return `mutants=${mutants.length} caught=${caught} endless=${endless} undecided=${undecided} score=${score}`
 }
 
 /** Formats the location and the change of each surviving mutant. */
 export function survivorLines(mutants) {
   const brief = (code) => code.replaceAll(/\s+/g, ' ').slice(0, 90)
   return mutants
-    .filter(({ status }) => !NOTICED.includes(status))
+    .filter((mutant) => !isCaught(mutant))
     .sort((one, other) => one.file.localeCompare(other.file) || one.line - other.line)
     .map(({ file, source, location: { start, end }, status, replacement }) => {
       const lines = source.split('\n').slice(start.line - 1, end.line)

@@ -1,5 +1,5 @@
 // Module hooks that let Node.js run the TypeScript in src and test without a build. They resolve `./log.js` to `log.ts`, the
-// package's entry points to `src`, and `vitest` to a substitute whose tests can be run repeatedly.
+// package's entry points and `dist` to `src`, and `vitest` to a substitute whose tests can be run repeatedly.
 import { existsSync, readFileSync } from 'node:fs'
 import { registerHooks } from 'node:module'
 import { basename, resolve } from 'node:path'
@@ -34,6 +34,6 @@ const sourceOf = (compiled) => compiled.replace('/dist/', '/src/').replace(/\.js
 
 function sibling(specifier, parent) {
   if (!specifier.startsWith('.') || !specifier.endsWith('.js') || parent === undefined) return undefined
-  const source = new URL(specifier.replace(/\.js$/, '.ts'), parent)
+  const source = new URL(sourceOf(specifier), parent)
   return existsSync(source) ? source.href : undefined
 }

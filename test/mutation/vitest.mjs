@@ -22,6 +22,8 @@ let preparations = []
 /** Finds the function among the arguments after a title. Options, such as tags, and a timeout are ignored. */
 const bodyOf = (args) => args.find((argument) => typeof argument === 'function')
 
+const argumentsOf = (testCase) => (Array.isArray(testCase) ? testCase : [testCase])
+
 /** Loads the tests of a file. */
 export async function load(url, fileName) {
   file = fileName
@@ -41,12 +43,25 @@ describe.each =
   (cases) =>
   (title, ...rest) => {
     const body = bodyOf(rest)
-    for (const [number, values] of cases.entries()) describe(`${title} #${number}`, () => body(...values))
+    for (const [number, one] of cases.entries()) describe(`${title} #${number}`, () => body(...argumentsOf(one)))
   }
 
 /** `prepare` must be synchronous, and declared before its tests. */
 export function beforeEach(prepare) {
   preparations = [...preparations, prepare]
+}
+
+let cleanups = []
+
+export function onTestFinished(cleanup) {
+  cleanups.push(cleanup)
+}
+
+/** Runs the last test's `onTestFinished` hooks. The runner calls this, because an interrupted test skips its `finally` blocks. */
+export async function finishTest() {
+  const due = cleanups.reverse()
+  cleanups = []
+  for (const cleanup of due) await cleanup()
 }
 
 export function it(title, ...rest) {
@@ -67,7 +82,7 @@ it.each =
     // Run only the first seed of a randomized test: each seed is slow, and further seeds kill few additional mutants.
     const judging = title.includes('seed') ? cases.slice(0, 1) : cases
     for (const [number, one] of judging.entries()) {
-      const values = Array.isArray(one) ? one : [one]
+      const values = argumentsOf(one)
       it(`${format(title, ...values)} #${number}`, () => body(...values))
     }
   }

@@ -39,7 +39,7 @@ describe.runIf(has('unixShell'))('.ci/run', () => {
 
   it('a failed step fails .ci/run, and stops no later step', () => {
     const { status, steps, summary } = ciRun([], 'test "$3" != lint')
-    expect(steps.at(-1)).toBe('tests')
+    expect(steps.slice(-3)).toEqual(['tests', 'mutation-core', 'mutation-state'])
     expect(summary).toMatch(/\nfailed: lint\n\n\d+ passed, 1 failed\n$/)
     expect(status).toBe(1)
   })
@@ -55,6 +55,16 @@ describe.runIf(has('unixShell'))('.ci/run', () => {
     expect(commands).toEqual(expect.arrayContaining(['npm run --silent verify', 'npm run --silent bugs']))
     expect(commands).toContainEqual(expect.stringMatching(/^npm run --silent sim .* --seed 4711 /))
     expect(summary).toContain('FRESH_SEED=4711 .ci/run fresh-seeds')
+  })
+
+  it.each([
+    [[], '--smoke --sample 10 --concurrency 1'],
+    [['--long'], '--sample 5'],
+  ])('.ci/run with the arguments %j tests mutants of every area, with %s', async (args, options) => {
+    const { AREAS } = await import(new URL('../../mutation/areas.mjs', import.meta.url).href)
+    expect(ciRun(args).commands.filter((command) => command.includes(' mutation '))).toEqual(
+      Object.keys(AREAS).map((area) => `npm run --silent mutation -- --area ${area} ${options}`),
+    )
   })
 
   it("the scheduled workflow's jobs together run every step of .ci/run --long, and every shard of the tests", () => {
