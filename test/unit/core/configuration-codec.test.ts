@@ -93,4 +93,19 @@ describe('the configuration codec', () => {
       expect(decodeConfiguration(bytes)).toBeNull()
     }
   })
+
+  it.each([
+    ['suffrage', 3, 2],
+    ['flag', 4, 8],
+  ])('decodeConfiguration rejects a member with an unknown %s', (_, offset, value) => {
+    const bytes = encodeConfiguration({ members: [member('a'), member('b')], votersOutgoing: [] })
+    bytes[offset] = value
+    expect(decodeConfiguration(bytes)).toBeNull()
+  })
+
+  it('decodeConfiguration rejects metadata that repeats a key', () => {
+    const bytes = encodeConfiguration({ members: [member('a', { metadata: { x: '', y: '' } })], votersOutgoing: [] })
+    bytes[bytes.indexOf('y'.charCodeAt(0))] = 'x'.charCodeAt(0)
+    expect(decodeConfiguration(bytes)).toBeNull()
+  })
 })

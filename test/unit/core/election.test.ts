@@ -2,7 +2,15 @@
 // first.
 import { describe, expect, it } from 'vitest'
 import { CoreCluster } from '../../support/core-cluster.js'
-import { heartbeat, requestVote, SoloCore } from '../../support/solo-core.js'
+import {
+  append,
+  entriesOf,
+  heartbeat,
+  heartbeatResponse,
+  preVote,
+  requestVote,
+  SoloCore,
+} from '../../support/solo-core.js'
 
 const timeoutNow = (term: number) => ({ type: 'timeoutNow', term }) as const
 const vote = (term: number) => ({ type: 'requestVoteResponse', term, voteGranted: true }) as const
@@ -78,6 +86,95 @@ describe('a candidate with a slow disk', () => {
     node.persist()
     expect(node.take('requestVote')).toHaveLength(2)
     expect(node.state.electionDeadline).toBeGreaterThanOrEqual(node.clock + 100)
+  })
+})
+
+describe('votes on a slow disk', () => {
+  it('H6: a candidate does not count its own vote when only its vote of an earlier term is durable', () => {
+    const node = new SoloCore()
+    node.persistence = 'later'
+    node.becomeCandidate()
+    node.receive('b', timeoutNow(2))
+    node.persist(1)
+    expect(node.state).toMatchObject({ role: 'candidate', currentTerm: 3, votes: new Set() })
+    node.persist()
+    expect(node.state.votes).toEqual(new Set(['a']))
+  })
+
+  it('H1: a vote in a term that is already durable is sent only once the vote is durable too', () => {
+    const node = new SoloCore({ currentTerm: 1 })
+    node.persistence = 'later'
+    node.receive('b', requestVote({ term: 1 }))
+    expect(node.sent).toEqual([])
+    node.persist()
+    expect(node.last('requestVoteResponse').voteGranted).toBe(true)
+  })
+
+  it('H125: a node rejects pre-votes until the vote that it has just granted is durable', () => {
+    const node = new SoloCore({ currentTerm: 1 })
+    node.persistence = 'later'
+    node.receive('b', requestVote({ term: 1 }))
+    node.receive('c', preVote({ term: 2 }))
+    node.persist()
+    node.receive('c', preVote({ term: 2 }))
+    expect(node.take('preVoteResponse').map(({ message }) => message.voteGranted)).toEqual([false, true])
+  })
+
+  it('a response to a vote request waits for pending log writes, even if the term and vote are durable', () => {
+    const node = new SoloCore({ currentTerm: 1, votedFor: 'b' })
+    node.persistence = 'later'
+    node.receive('b', append({ term: 1, entries: entriesOf(1, 1) }))
+    node.receive('b', requestVote({ term: 1, lastLogIndex: 1, lastLogTerm: 1 }))
+    expect(node.take('requestVoteResponse')).toEqual([])
+    node.persist()
+    expect(node.last('requestVoteResponse').voteGranted).toBe(true)
+  })
+})
+
+describe('a pre-vote that is granted after its round has ended', () => {
+  /** Returns a pre-candidate in its second round, 50 ms after that round began. */
+  function preCandidate(): SoloCore {
+    const node = new SoloCore({ terms: [1] })
+    node.timeOut()
+    node.timeOut()
+    node.tick(50)
+    return node
+  }
+  const lateGrant = { type: 'preVoteResponse', term: 2, round: 1, voteGranted: true } as const
+
+  it('a late pre-vote keeps the current round open for two election timeouts if the node has rejected a rival with an older log', () => {
+    const node = preCandidate()
+    node.receive('c', preVote({ term: 2 }))
+    node.receive('b', lateGrant)
+    expect(node.state).toMatchObject({ role: 'preCandidate', electionDeadline: node.clock + 200 })
+  })
+
+  it('a late pre-vote leaves the election timer alone if the node has rejected no rival', () => {
+    const node = preCandidate()
+    const { electionDeadline } = node.state
+    node.receive('b', lateGrant)
+    expect(node.state).toMatchObject({ role: 'preCandidate', electionDeadline })
+  })
+})
+
+describe('a change of role', () => {
+  it('a change of role ends the batch of events, even if the term stays the same', () => {
+    const node = new SoloCore()
+    node.becomeCandidate()
+    expect(node.receive('b', vote(1))).toMatchObject({ roles: [{ role: 'leader', term: 1 }], endsBatch: true })
+  })
+})
+
+describe('the target of a leadership transfer', () => {
+  it('among equally up-to-date voters, a leadership transfer goes to the one that answered the later heartbeat', () => {
+    const leader = new SoloCore()
+    leader.becomeLeader()
+    for (const peer of ['b', 'c']) leader.acknowledge(peer, 1)
+    leader.tick(70)
+    leader.receive('b', heartbeatResponse({ term: 1, echoMs: leader.clock - 40 }))
+    leader.receive('c', heartbeatResponse({ term: 1, echoMs: leader.clock - 10 }))
+    leader.transfer()
+    expect(leader.take('timeoutNow').map(({ to }) => to)).toEqual(['c'])
   })
 })
 

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import type { LogEntry, SnapshotMeta, Term, TermStart } from 'helios-raft/core'
 import { HistoryConflict } from '../../../src/core/assert.js'
 import { entriesLostTo } from '../../../src/core/history-conflict.js'
-import { MAX_TERM_HISTORY } from '../../../src/core/term-history.js'
+import { isHistoryOf, MAX_TERM_HISTORY } from '../../../src/core/term-history.js'
 import { configurationOf } from '../../support/core-cluster.js'
 import { append, entriesOf, heartbeat, preVote, SoloCore } from '../../support/solo-core.js'
 
@@ -87,6 +87,10 @@ describe('a snapshot that ends after the log', () => {
       expect([entriesLostTo(node.state, meta), offer(node, meta)]).toEqual([lost, 1])
     },
   )
+
+  it("a snapshot that ends exactly at the follower's last entry discards no entry", () => {
+    expect(entriesLostTo(follower().state, snapshotOf(5, [start(1, 1), start(3, 3)]))).toBe('none')
+  })
 })
 
 describe('before the logs are compared', () => {
@@ -171,5 +175,16 @@ describe('the term history', () => {
     node.receive('b', append({ term: 2, entries: timed(1, [1, 2]) }))
     node.receive('c', append({ term: 3, prevLogIndex: 1, prevLogTerm: 1, entries: timed(2, [1, 3]) }))
     expect(node.state.log.termHistory).toEqual([start(1, 1), start(3, 3)])
+  })
+
+  it.each([
+    ['is missing', true, undefined],
+    ["ascends to the snapshot's last term", true, [start(1, 1), start(5, 3)]],
+    ['repeats a term', false, [start(1, 3), start(5, 3)]],
+    ['repeats an index', false, [start(5, 1), start(5, 3)]],
+    ['ends in another term', false, [start(1, 1), start(5, 2)]],
+    ["ends after the snapshot's last index", false, [start(1, 1), start(6, 3)]],
+  ])("a snapshot's term history that %s is valid: %s", (_, isValid, history) => {
+    expect(isHistoryOf({ ...snapshotOf(5, history), lastIncludedTerm: 3 })).toBe(isValid)
   })
 })

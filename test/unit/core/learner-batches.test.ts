@@ -117,6 +117,14 @@ describe('batches for learners', () => {
     expect(cluster.node('d').state.log.lastIndex).toBe(4)
   })
 
+  it('batching for learners resumes with the first write after a membership change is committed', () => {
+    const { cluster, write, lagOf } = busyCluster()
+    cluster.node('a').change('remove', ['d'])
+    cluster.settle()
+    write()
+    expect(lagOf('e')).toBe(1)
+  })
+
   it('a learnerBatchMs of 0 sends every write to learners immediately', () => {
     const { write, lags } = busyCluster(0)
     write()

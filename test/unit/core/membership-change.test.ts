@@ -127,6 +127,16 @@ describe('wantedMembers', () => {
     expect(wantedMembers(known, facts)).toMatchObject({ members: [{ address: 'a:1', metadata: { zone: 'y' } }] })
   })
 
+  it("replacing a member's metadata keeps its helios.* tags, except those that are set to an empty value", () => {
+    const [held] = membersOf('a') as [Member]
+    const metadata = { zone: 'x', 'helios.kept': '1', 'helios.removed': '2' }
+    const tagged = { members: [{ ...held, metadata }], votersOutgoing: [] }
+    const update = { type: 'update', members: [{ ...held, metadata: { rack: '1', 'helios.removed': '' } }] } as const
+    expect(wantedMembers(tagged, update)).toEqual({
+      members: [{ ...held, metadata: { rack: '1', 'helios.kept': '1' } }],
+    })
+  })
+
   // Parity: E confchange quick: joint equals simple
   it('no sequence of changes yields an invalid configuration or lets a client set addedAt or storeId (H48)', () => {
     const id = fc.constantFrom('a', 'b', 'c', 'd', 'e')

@@ -387,6 +387,13 @@ describe('a membership change whose requester is gone', () => {
     ])
   })
 
+  it('replacing the member list is rejected, and does not cancel the promotion of a learner that the new list omits', () => {
+    const { leader, id } = start()
+    leader.change('set', ['a', 'b', 'c'])
+    expect(leader.changes).toMatchObject([{ type: 'refused', reason: 'pending' }])
+    expect(leader.state.change).toMatchObject({ id, origin: 'b' })
+  })
+
   it('removing a learner is rejected, and does not cancel its promotion, once that promotion is in the log', () => {
     const { cluster, leader } = start()
     runUntilVoting(cluster, leader)

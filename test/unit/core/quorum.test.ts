@@ -104,6 +104,7 @@ describe('Quorum', () => {
     expect(isSoleVoter({ incoming: ['a'], outgoing: [] }, 'a')).toBe(true)
     expect(isSoleVoter({ incoming: ['a'], outgoing: ['a'] }, 'a')).toBe(true)
     expect(isSoleVoter({ incoming: ['a'], outgoing: ['b'] }, 'a')).toBe(false)
+    expect(isSoleVoter({ incoming: ['b'], outgoing: ['a'] }, 'a')).toBe(false)
     expect(isSoleVoter({ incoming: ['a', 'b'], outgoing: [] }, 'a')).toBe(false)
     expect(isSoleVoter({ incoming: [], outgoing: [] }, 'a')).toBe(false)
   })

@@ -172,6 +172,13 @@ describe('replicate', () => {
     leader.receive('b', heartbeatResponse({ term: 1 }))
     expect(appendsTo(leader, 'b')).toMatchObject([{ prevLogIndex: 2, entries: [{ index: 3 }, { index: 4 }] }])
   })
+
+  it('the leader keeps pipelining when the dropped entries are ones that it has yet to send', () => {
+    const leader = streaming()
+    leader.step({ type: 'outboundDropped', now: leader.clock, peer: 'b', index: progressOf(leader, 'b').nextIndex })
+    leader.propose('x')
+    expect(appendsTo(leader, 'b')).toMatchObject([{ prevLogIndex: 1, entries: [{ index: 2 }] }])
+  })
 })
 
 describe('heartbeats', () => {

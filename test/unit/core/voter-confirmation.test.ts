@@ -278,6 +278,7 @@ describe('a change of voters that depends on a lagging voter', () => {
     { type: 'add', ids: ['d'] },
     { type: 'remove', ids: ['a'] },
     { type: 'promote', ids: ['c'] },
+    { type: 'demote', ids: ['a'] },
     { type: 'set', ids: ['a', 'c'] },
   ] as const)(
     'the change "$type $ids" is refused with the name of the voter that another waits for',
