@@ -14,6 +14,7 @@ import {
   votersThatDiffer,
   withNewLearners,
 } from '../../../src/core/membership-change.js'
+import { OVERFLOW_KEY } from '../../../src/core/tag-values.js'
 
 /**
  * Parses members such as `a b c? d!2`: `?` marks a learner, and `!` precedes the index of the entry that added the
@@ -127,13 +128,12 @@ describe('wantedMembers', () => {
     expect(wantedMembers(known, facts)).toMatchObject({ members: [{ address: 'a:1', metadata: { zone: 'y' } }] })
   })
 
-  it("replacing a member's metadata keeps its helios.* tags, except those that are set to an empty value", () => {
+  it("replacing a member's metadata keeps the tag that is stored with an empty value", () => {
     const [held] = membersOf('a') as [Member]
-    const metadata = { zone: 'x', 'helios.kept': '1', 'helios.removed': '2' }
-    const tagged = { members: [{ ...held, metadata }], votersOutgoing: [] }
-    const update = { type: 'update', members: [{ ...held, metadata: { rack: '1', 'helios.removed': '' } }] } as const
+    const tagged = { members: [{ ...held, metadata: { zone: 'x', [OVERFLOW_KEY]: '' } }], votersOutgoing: [] }
+    const update = { type: 'update', members: [{ ...held, metadata: { rack: '1' } }] } as const
     expect(wantedMembers(tagged, update)).toEqual({
-      members: [{ ...held, metadata: { rack: '1', 'helios.kept': '1' } }],
+      members: [{ ...held, metadata: { rack: '1', [OVERFLOW_KEY]: '' } }],
     })
   })
 
