@@ -106,6 +106,8 @@ if (!existsSync(node) || !existsSync(stryker)) {
 mkdirSync(reports, { recursive: true })
 dropUndecided(config.incrementalFile)
 writeFileSync(join(reports, 'config.json'), JSON.stringify(config))
+// The number of random inputs affects the score, so it must not depend on the caller's environment.
+process.env.TEST_SIZE = smoke ? 'quick' : 'standard'
 run(node, [stryker, 'run', join(reports, 'config.json')], root)
 
 const mutants = chosenMutants(JSON.parse(readFileSync(config.jsonReporter.fileName, 'utf8')), choice)
