@@ -2,7 +2,9 @@
 import { readdirSync } from 'node:fs'
 import { sep } from 'node:path'
 
-/** Returns the relative paths of all files and folders below `folder`. */
+/** Returns the relative paths of all files and folders below `folder`, except installed packages. */
 export function pathsBelow(folder: string | URL): readonly string[] {
-  return readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((path) => path.replaceAll(sep, '/'))
+  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .map((path) => path.replaceAll(sep, '/'))
+    .filter((path) => !path.split('/').includes('node_modules'))
 }

@@ -72,5 +72,5 @@ export function read(path: string): string {
 
 export function filesIn(folder: string, name: RegExp): readonly string[] {
   const files = pathsBelow(join(root, folder))
-  return files.filter((file) => name.test(file) && !file.includes('node_modules')).map((file) => `${folder}/${file}`)
+  return files.filter((file) => name.test(file)).map((file) => `${folder}/${file}`)
 }
