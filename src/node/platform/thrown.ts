@@ -12,9 +12,14 @@ const HEAD_CHARACTERS = 1_024
 export function reasonOf(thrown: unknown): string {
   const message = fieldOf(thrown, 'message')
   if (typeof message === 'string' && message !== '') return message
-  const text = attempt(() => String(thrown)) ?? ''
-  if (!isObject(thrown) || (text !== '' && text !== '[object Object]')) return text
-  return primitivesOf(thrown) || summaryOf(thrown) || 'the thrown value has no message'
+  if (!isObject(thrown)) return String(thrown)
+  return (
+    stringOf(thrown) ||
+    messageOf(thrown) ||
+    primitivesOf(thrown) ||
+    summaryOf(thrown) ||
+    'the thrown value has no message'
+  )
 }
 
 /**
@@ -23,7 +28,8 @@ export function reasonOf(thrown: unknown): string {
  */
 export function traceOf(thrown: unknown, maxCharacters: number = Number.POSITIVE_INFINITY): string {
   const stack = fieldOf(thrown, 'stack')
-  const head = typeof stack === 'string' ? stack : primitivesOf(thrown)
+  // The other fields may be credentials, so they are listed only if nothing else describes the value.
+  const head = typeof stack === 'string' ? stack : messageOf(thrown) ? summaryOf(thrown) : primitivesOf(thrown)
   const causes = causeLinesOf(thrown).join('\n')
   if (causes === '') return head.slice(0, maxCharacters)
   const kept = head.slice(0, Math.max(HEAD_CHARACTERS, maxCharacters - causes.length - 1))
@@ -49,12 +55,23 @@ export function causeLinesOf(thrown: unknown): readonly string[] {
 
 function summaryOf(value: unknown): string {
   if (!isObject(value)) return String(value)
-  const [name, message, code] = ['name', 'message', 'code'].map((key) => {
+  const [name, code] = ['name', 'code'].map((key) => {
     const field = fieldOf(value, key)
     return isObject(field) ? '' : String(field ?? '')
   })
   // The code precedes the message, so that it survives when a long line is cut.
-  return [name, code, message].filter(Boolean).join(': ')
+  return [name, code, messageOf(value)].filter(Boolean).join(': ')
+}
+
+/** A message need not be a string: that of a NestJS validation error is an array. */
+function messageOf(value: unknown): string {
+  return stringOf(fieldOf(value, 'message') ?? '')
+}
+
+/** Converts a value to a string, which is empty if it would say nothing. */
+function stringOf(value: unknown): string {
+  const text = attempt(() => String(value)) ?? ''
+  return text === '[object Object]' && isObject(value) ? '' : text
 }
 
 /** Returns the top-level primitives of a plain object, such as `status: 429, body: quota used up`. */

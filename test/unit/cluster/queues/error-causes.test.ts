@@ -34,6 +34,14 @@ describe('failureOf', () => {
     })
   })
 
+  it.each([
+    ['a string', '401', '401'],
+    ['an array', ['no email', 'no name'], 'no email,no name'],
+  ])('a thrown plain object whose message is %s gives only its name, code and message', (_, message, text) => {
+    const thrown = { message, code: 'E_AUTH', accessToken: 'hunter2' }
+    expect(failureOf(thrown)).toMatchObject({ error: text, stack: `E_AUTH: ${text}` })
+  })
+
   it('a thrown class instance gives none of its other fields', () => {
     class Response {
       readonly code = 'E_QUOTA'
