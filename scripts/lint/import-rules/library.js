@@ -176,6 +176,7 @@ export const library = [
     zone: 'cluster',
     values: [
       ...GROUND,
+      'base/heap.ts',
       'base/option-checks.ts',
       'index.ts',
       'codec',

@@ -96,8 +96,8 @@ export function usableBytesOf({ heapBytes, totalBytes }: Memory = memoryOfProces
 }
 
 /**
- * Returns how many lock calls may wait in this process: as many as fill half of the usable heap. From a heap of 1 GiB
- * that exceeds the cluster's own limit, which then applies alone.
+ * Returns how many lock calls may wait in this process before its heap is measured: as many as fill half of the usable
+ * heap. From a heap of 1 GiB that exceeds the cluster's own limit, which then applies alone.
  */
 export function maxLockWaiters(heapBytes: number = heapLimit()): number {
   const count = Math.floor((heapBytes - YOUNG_BYTES - RESERVED_BYTES) / 2 / LOCK_WAITER_BYTES)
