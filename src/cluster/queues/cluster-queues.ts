@@ -82,9 +82,11 @@ export class ClusterQueues {
     checkWorkOptions(options)
     const { engine } = this.link
     const { clock, logger, node } = engine
-    const threads = isUrl(run) ? new Threads(run, { clock, logger, fields: { node: node.id, queue } }) : null
     const { closeMs = CLOSE_MS } = options
-    const { concurrency = threads === null ? DEFAULT_CONCURRENCY : Math.max(1, availableParallelism() - 1) } = options
+    const { concurrency = isUrl(run) ? Math.max(1, availableParallelism() - 1) : DEFAULT_CONCURRENCY } = options
+    const threads = isUrl(run)
+      ? new Threads(run, { clock, logger, concurrency, fields: { node: node.id, queue } })
+      : null
     // A worker created after the close never starts, like a role requested after the close.
     if (this.#isClosing || engine.liveness.isClosed) return workerHandleOf(() => Promise.resolve())
     this.#lastWorker += 1

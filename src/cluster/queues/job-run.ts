@@ -30,6 +30,9 @@ export class UncloneableValue {
   }
 }
 
+/** Thrown instead of an error if a job's thread has ended before the job began. The job returns to the queue. */
+export const NOT_STARTED: symbol = Symbol('not started')
+
 const RUN = Symbol('run')
 
 export class JobRun {
@@ -108,7 +111,7 @@ export class JobRun {
       const result = await work(this.#runningJob())
       end = this.#aborted?.end ?? doneWith(result)
     } catch (error) {
-      end = this.#aborted?.end ?? failureOf(error)
+      end = this.#aborted?.end ?? (error === NOT_STARTED ? { how: 'returned' } : failureOf(error))
     }
     this.#settle?.(end)
   }

@@ -24,6 +24,12 @@ export interface ThreadData {
   readonly url: string
   /** Shared flag, set to 1 when the run's signal aborts. Needed because a CPU-bound thread doesn't read messages. */
   readonly aborted: Int32Array
+  /** Shared flag, set to 1 right before the job function is called. */
+  readonly started: Int32Array
+  /** The loader of the tsx to register. A thread doesn't inherit module hooks. */
+  readonly tsx: string | undefined
+  /** Why the module has just failed to load without tsx. */
+  readonly nativeError: string | undefined
 }
 
 /**
@@ -36,7 +42,7 @@ const PROGRESS = { messages: 20, ms: 100 }
 const MAX_COPIED_ERRORS = 32
 
 export const THREAD_PROGRAM: string = `
-import('node:worker_threads').then(async ({ parentPort: port, workerData: { url, aborted } }) => {
+import('node:worker_threads').then(async ({ parentPort: port, workerData: { url, aborted, started, tsx, nativeError } }) => {
   const attempt = (read) => { try { return read() } catch {} }
   const isObject = (value) => Object(value) === value
   // Structured cloning would drop an error's code, and fail on a function anywhere in it.
@@ -55,6 +61,9 @@ import('node:worker_threads').then(async ({ parentPort: port, workerData: { url,
         const field = attempt(() => value[key])
         if (field !== undefined && !isObject(field)) copy[key] = add(field)
       }
+      // A message may be an array, as in the validation errors of NestJS.
+      const message = attempt(() => (isObject(value.message) ? String(value.message) : undefined))
+      if (message !== undefined && message !== '[object Object]') copy.message = message
       copy.cause = add(attempt(() => value.cause))
       copy.errors ??= attempt(() => (Array.isArray(value.errors) ? Array.from(value.errors.slice(0, ${MAX_COPIED_ERRORS}), add) : undefined))
     }
@@ -66,24 +75,28 @@ import('node:worker_threads').then(async ({ parentPort: port, workerData: { url,
   }
   const fail = (error) => port.postMessage({ type: 'failed', error: copyOf(error) })
   let isReady = false
-  process.on('uncaughtException', (thrown) => {
-    // The module handles these errors itself.
-    if (process.listenerCount('uncaughtException') > 1) return
-    const error = copyOf(thrown)
+  let runCount = 0
+  let uncaught
+  const withNote = (error) => {
     const note = 'Uncaught in its thread, so it may belong to an earlier job'
-    if (!isReady) port.postMessage({ type: 'uncaught', error })
-    else if (!isObject(error)) port.postMessage({ type: 'uncaught', error: { message: String(error), stack: note } })
-    else if (typeof error.stack !== 'string') port.postMessage({ type: 'uncaught', error: { ...error, note } })
-    else port.postMessage({ type: 'uncaught', error: Object.assign(error, { stack: note + ':\\n' + error.stack }) })
-    process.exit(1)
+    if (!isObject(error)) return { message: String(error), stack: note }
+    if (typeof error.stack !== 'string' && !error.message) return { ...error, note }
+    const stack = error.stack ?? [error.name, error.code, error.message].filter(Boolean).join(': ')
+    return Object.assign(error, { stack: note + ':\\n' + stack })
+  }
+  const reportUncaught = (code) => {
+    // If a listener has kept the thread alive for further jobs, the exit may have another reason.
+    const isLatest = uncaught.runCount === runCount
+    const error = copyOf(isLatest ? uncaught.thrown : { message: 'its thread ended with exit code ' + code, cause: uncaught.thrown })
+    port.postMessage({ type: 'uncaught', error: isReady ? withNote(error) : error })
+  }
+  // An uncaughtException listener would change whether the thread ends: Sentry, ts-node and node:domain defer to it.
+  process.on('uncaughtExceptionMonitor', (thrown) => {
+    uncaught = { thrown, runCount }
+    // After the module's own exit listeners, because the report terminates the thread.
+    process.off('exit', reportUncaught).on('exit', reportUncaught)
   })
-  // A thread doesn't inherit module hooks. So if the program runs under tsx, that same tsx is registered here.
-  const isTypeScript = /\\.[cm]?tsx?$/.test(new URL(url).pathname)
-  const registerTsx = async () => {
-    const loader = [...process.execArgv, ...(process.env.NODE_OPTIONS ?? '').split(' ')]
-      .map((word) => word.replace(/^--[\\w-]+=/, ''))
-      .find((word) => /^tsx($|\\/)|[\\\\/]tsx[\\\\/]dist[\\\\/]/.test(word))
-    if (loader === undefined) return
+  const registerTsx = async (loader) => {
     const { createRequire } = await import('node:module')
     const { resolve } = await import('node:path')
     const load = createRequire(loader.startsWith('file:') ? loader : resolve(loader))
@@ -105,15 +118,20 @@ import('node:worker_threads').then(async ({ parentPort: port, workerData: { url,
   let tsxError
   try {
     globalThis[Symbol.for('helios-raft/job thread')] = true
-    // Node.js may be able to load the module without tsx.
-    if (isTypeScript) await registerTsx().catch((error) => (tsxError = error))
+    if (tsx !== undefined) await registerTsx(tsx).catch((error) => (tsxError = error))
     const loaded = await import(url)
     work = loaded.default?.default ?? loaded.default
     if (typeof work !== 'function') throw new Error('its default export is not a function: export default async (job) => { ... }')
   } catch (error) {
-    if (!isTypeScript || attempt(() => error.code) !== 'ERR_UNKNOWN_FILE_EXTENSION') return fail(error)
-    const advice = tsxError ? 'update tsx' : 'start the program with tsx'
-    return fail(new Error(error.message + ': ' + advice + ', or name the compiled module', { cause: tsxError }))
+    const copy = copyOf(error)
+    if (copy?.code === 'ERR_UNKNOWN_FILE_EXTENSION' && /"\\.[cm]?tsx?"/.test(copy.message)) {
+      const advice = tsx === undefined ? 'start the program with tsx' : 'update tsx'
+      return fail(new Error(copy.message + ': ' + advice + ', or name the compiled module', { cause: tsxError }))
+    }
+    // Either error may be the one that the user has to fix.
+    const isNativeRelevant = nativeError !== undefined && !nativeError.startsWith('Unknown file extension')
+    if (isNativeRelevant && copy?.message && copy.message !== nativeError) copy.message += ' (without tsx: ' + nativeError + ')'
+    return port.postMessage({ type: 'failed', error: copy })
   }
   let current = null
   const run = async ({ id, data, attempt, token }) => {
@@ -138,6 +156,10 @@ import('node:worker_threads').then(async ({ parentPort: port, workerData: { url,
       timer = void clearTimeout(timer)
       send({ type: 'progress', token }, { value })
     }
+    // In a microtask, so that a result is sent before a process.nextTick callback of the job can end the thread.
+    await undefined
+    runCount += 1
+    Atomics.store(started, 0, 1)
     let result
     try {
       result = await work({ id, data, attempt, token, signal, progress })

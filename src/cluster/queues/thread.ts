@@ -3,7 +3,7 @@
 import { Worker } from 'node:worker_threads'
 import type { RaftError } from '../../base/errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
-import { ABORT_GRACE_MS, UncloneableValue } from './job-run.js'
+import { ABORT_GRACE_MS, NOT_STARTED, UncloneableValue } from './job-run.js'
 import { type FromThread, THREAD_PROGRAM, type ThreadData, type ToThread } from './thread-program.js'
 import type { RunningJob } from './types.js'
 
@@ -16,27 +16,31 @@ export interface ThreadListeners {
 export class Thread {
   /** Keeps its last value when the thread ends. */
   state: 'loading' | 'idle' | 'busy' = 'loading'
-  readonly #url: string
   readonly #listeners: ThreadListeners
-  readonly #aborted = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
+  readonly #aborted = sharedFlag()
+  readonly #started = sharedFlag()
   /** Null before `load`, and once the thread has ended. */
   #worker: Worker | null = null
   #waiting: { readonly resolve: (value: unknown) => void; readonly reject: (error: unknown) => void } | null = null
   #job: RunningJob<unknown> | null = null
 
-  constructor(url: string, listeners: ThreadListeners) {
-    this.#url = url
+  constructor(listeners: ThreadListeners) {
     this.#listeners = listeners
   }
 
   /** Starts the thread. Rejects, and ends it, if it can't be started or can't load the module. */
-  async load(): Promise<void> {
-    const workerData: ThreadData = { url: this.#url, aborted: this.#aborted }
+  async load(module: Omit<ThreadData, 'aborted' | 'started'>): Promise<void> {
+    const workerData: ThreadData = { ...module, aborted: this.#aborted, started: this.#started }
+    let fatalError: unknown
     try {
       this.#worker = new Worker(THREAD_PROGRAM, { eval: true, workerData })
         .on('message', (threadMessage: FromThread) => this.#onMessage(threadMessage))
-        .on('error', (error) => this.#crash(error))
-        .on('exit', (code) => this.#worker && this.#crash(new Error(`its thread ended with exit code ${code}`)))
+        // This event can overtake the thread's last messages, such as a job's result. The exit can't.
+        .on('error', (error) => (fatalError = error))
+        .on(
+          'exit',
+          (code) => this.#worker && this.#crash(fatalError ?? new Error(`its thread ended with exit code ${code}`)),
+        )
       await this.#nextReply()
     } catch (error) {
       this.end(error)
@@ -44,6 +48,7 @@ export class Thread {
     }
   }
 
+  /** Rejects with `NOT_STARTED` if the thread ends before it has called the job function. */
   async run(job: RunningJob<unknown>, clock: Clock): Promise<unknown> {
     const { id, data, attempt, token, signal } = job
     let timer = null as Timer | null
@@ -54,6 +59,7 @@ export class Thread {
       timer = clock.schedule(clock.now() + ABORT_GRACE_MS, () => this.end(signal.reason))
     }
     Atomics.store(this.#aborted, 0, 0)
+    Atomics.store(this.#started, 0, 0)
     this.state = 'busy'
     this.#job = job
     signal.addEventListener('abort', onAbort)
@@ -78,7 +84,7 @@ export class Thread {
 
   #crash(error: unknown): void {
     if (this.state !== 'loading') this.#listeners.onCrash(error)
-    this.end(error)
+    this.end(this.state === 'busy' && Atomics.load(this.#started, 0) === 0 ? NOT_STARTED : error)
   }
 
   /** Waits for the thread's next message about its startup or its job. */
@@ -106,6 +112,10 @@ export class Thread {
         if (threadMessage.token === this.#job?.token) this.#job.progress(valueIn(threadMessage, threadMessage.value))
     }
   }
+}
+
+function sharedFlag(): Int32Array {
+  return new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
 }
 
 function valueIn({ cloneError }: { readonly cloneError?: string }, value: unknown): unknown {

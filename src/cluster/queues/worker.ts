@@ -46,7 +46,7 @@ export class QueueWorker {
    */
   readonly #runs = new Map<number, JobRun | null>()
   #busy = 0
-  /** The concurrency to offer. It is less than the configured one while threads can't load their module. */
+  /** The concurrency to offer. It is less than the configured one while threads load their module slowly or not at all. */
   #capacity: number
   #incarnation: Incarnation | null = null
   #lastOffer: Promise<unknown> = Promise.resolve()
@@ -227,7 +227,7 @@ export class QueueWorker {
     // Don't start without a valid lease, because the cluster may declare this process dead.
     const canStart = (): boolean => liveness.lease.isValid && threads?.prepare(this.#busy) !== false
     const isDecided = (): boolean =>
-      !isWanted() || canStart() || (liveness.lease.isValid && threads?.isFailing === true)
+      !isWanted() || canStart() || (liveness.lease.isValid && threads?.isDegraded === true)
     while (!isDecided()) {
       const options = { what: 'an answer', signal: this.#stopping.signal, topic: this }
       await liveness.waiters.until(() => isDecided() || undefined, options).catch(() => {})

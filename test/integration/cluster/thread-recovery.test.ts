@@ -146,33 +146,78 @@ it('without a logger, a failed load and a crash are printed, and the program exi
   expect([code, output.includes('next: done')]).toEqual([0, true])
 })
 
-it('the error for a TypeScript module that Node.js cannot load recommends tsx', SLOW, async () => {
-  const { directory } = project({ 'job.tsx': 'export default () => {}', 'package.json': '{ "type": "module" }' })
-  expect((await runProgram(directory, ['job.tsx'])).output).toContain('start the program with tsx')
-})
-
-// `npm run loaders -- tsx` tests the real package.
-it.each(['tsx', './node_modules/tsx/dist/loader.mjs'])(
-  'a thread registers the tsx that --import %s names before it loads a TypeScript module',
+it.each(['job.tsx', 'job.mjs'])(
+  'the error for TypeScript that Node.js cannot load for %s recommends tsx',
   SLOW,
-  async (loader) => {
-    const exports = {
+  async (file) => {
+    const { directory } = project({
+      'job.tsx': 'export default () => {}',
+      'job.mjs': "export { default } from './job.tsx'",
+      'package.json': '{ "type": "module" }',
+    })
+    expect((await runProgram(directory, [file])).output).toContain('start the program with tsx')
+  },
+)
+
+/** A stand-in for tsx, which compiles every `.ts` file to the same job. `npm run loaders -- tsx` tests the real one. */
+const TSX = {
+  'node_modules/tsx/package.json': JSON.stringify({
+    name: 'tsx',
+    exports: {
       '.': './dist/loader.mjs',
       './package.json': './package.json',
       './esm/api': { import: { default: './esm.mjs' } },
       './cjs/api': './cjs.cjs',
-    }
-    const hooks = `export const load = (url, context, next) => url.endsWith('.ts')
-      ? { format: 'module', source: 'export default () => globalThis.fromCommonJs', shortCircuit: true } : next(url)`
+    },
+  }),
+  'node_modules/tsx/dist/loader.mjs': '',
+  'node_modules/tsx/hooks.mjs': `export const load = (url, context, next) => url.endsWith('.ts')
+    ? { format: 'module', source: 'export default () => globalThis.fromCommonJs', shortCircuit: true } : next(url)`,
+  'node_modules/tsx/cjs.cjs': "exports.register = () => (globalThis.fromCommonJs = 'compiled')",
+  'node_modules/tsx/esm.mjs': `import module from 'node:module'
+    export const register = () => module.register('./hooks.mjs', import.meta.url)`,
+}
+
+it.each([
+  ['tsx', 'job.ts'],
+  ['./node_modules/tsx/dist/loader.mjs', 'job.ts'],
+  ['tsx', 'job.mjs'],
+])(
+  'under --import %s, a thread loads %s with that tsx if Node.js fails, and logs no error',
+  SLOW,
+  async (loader, file) => {
     const { directory } = project({
+      ...TSX,
       'job.ts': 'not JavaScript',
-      'node_modules/tsx/package.json': JSON.stringify({ name: 'tsx', exports }),
-      'node_modules/tsx/dist/loader.mjs': '',
-      'node_modules/tsx/hooks.mjs': hooks,
-      'node_modules/tsx/cjs.cjs': "exports.register = () => (globalThis.fromCommonJs = 'compiled')",
-      'node_modules/tsx/esm.mjs': `import module from 'node:module'
-        export const register = () => module.register('./hooks.mjs', import.meta.url)`,
+      'job.mjs': "export { default } from './job.ts'",
     })
-    expect((await runProgram(directory, ['job.ts', 'next'], ['--import', loader])).output).toContain('next: compiled')
+    const { output } = await runProgram(directory, [file, 'next'], ['--import', loader])
+    expect(output).toContain('next: compiled')
+    expect(output).not.toContain('could not be loaded')
   },
 )
+
+it('under tsx, a TypeScript module that Node.js can load is loaded without tsx', SLOW, async () => {
+  // These hooks stand in for the type stripping of newer Node.js releases.
+  const { directory } = project({
+    ...TSX,
+    'job.ts': '',
+    'strip.cjs': "require('node:module').register('./strip.mjs', require('node:url').pathToFileURL(__filename))",
+    'strip.mjs': `export const load = (url, context, next) => url.endsWith('.ts')
+      ? { format: 'module', source: 'export default () => "native"', shortCircuit: true } : next(url)`,
+  })
+  const flags = ['--import', 'tsx', '--require', './strip.cjs']
+  expect((await runProgram(directory, ['job.ts', 'next'], flags)).output).toContain('next: native')
+})
+
+it('once a module has needed tsx, later threads load it with tsx straight away', SLOW, async () => {
+  const { directory } = project({
+    ...TSX,
+    'job.mjs': `import { appendFileSync, readFileSync } from 'node:fs'
+      appendFileSync('loads', (globalThis.fromCommonJs ?? 'native') + ' ')
+      if (!globalThis.fromCommonJs) throw new Error('needs tsx')
+      export default ({ data }) => (data === 'exit' ? process.exit() : readFileSync('loads', 'utf8'))`,
+  })
+  const { output } = await runProgram(directory, ['job.mjs', 'exit', 'next'], ['--import', 'tsx'])
+  expect(output).toContain('next: native compiled compiled')
+})
