@@ -127,7 +127,9 @@ export class JobRun {
   #signal(): AbortSignal {
     if (this.#controller === null) {
       const { liveness, clock } = this.#engine
-      this.#controller = liveness.lease.controller(() => void (clock.now() >= this.#until && this.#timeOut()))
+      this.#controller = liveness.lease.controller(() => {
+        if (clock.now() >= this.#until) this.#timeOut()
+      })
       if (this.#aborted !== null) this.#controller.abort(this.#aborted.reason)
     }
     return this.#controller.signal
@@ -161,7 +163,9 @@ export class JobRun {
     // Ignore other errors: the next progress update or the run's outcome supersedes this one.
     this.#engine
       .proposeIn(process, 'queues', { type: 'progress', queue, id, token, progress })
-      .catch((error: unknown) => void (isRaftError(error, 'RAFT_TOO_LARGE') && this.#onBadProgress(error.message)))
+      .catch((error: unknown) => {
+        if (isRaftError(error, 'RAFT_TOO_LARGE')) this.#onBadProgress(error.message)
+      })
   }
 }
 

@@ -30,7 +30,7 @@ const LONGEST_PAUSE_MS = 5_000
  * non-voter dials it only through these attempts, and one must arrive before that voter creates a new cluster (H49).
  */
 const LONGEST_MEMBER_PAUSE_MS = 500
-/** Time within which the bootstrapping node is expected to add the other initial members, in ms. */
+/** Time within which the bootstrap node is expected to add the other initial members, in ms. */
 const BOOTSTRAP_WAIT_MS = 2_000
 /** Election timeouts without an answer after which a request is abandoned. The leader gives up on a silent learner after ten. */
 const REQUEST_TIMEOUTS = 15
@@ -259,7 +259,7 @@ export class Joining {
     return this.#runtime.options.bootstrap !== null && !this.#earlier.isKnown && this.#redirect === null
   }
 
-  /** An initial member waits for the bootstrapping node to add it, and asks to join only if that doesn't happen. */
+  /** An initial member waits for the bootstrap node to add it, and asks to join only if that doesn't happen. */
   async #waitForBootstrap(): Promise<void> {
     if (!this.#isInitialMember || this.#identity.belongsToCluster) return
     // Also stop waiting once this node has a configuration. Peers report their cluster only in the handshake, so those
