@@ -11,7 +11,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
 import { SILENT } from '../../support/fake-runtime.js'
 import { tempDirectory } from '../../support/temp-directory.js'
-import { Counter } from '../../unit/node/disks/disk-cluster.js'
+import { Counter } from '../../unit/node/states-on-disk/disk-cluster.js'
 
 const PATIENT = { timeoutMs: 60_000 }
 

@@ -2,7 +2,7 @@
 import { createStateMachine, MemorySnapshotStore, RaftNode, sinceVersion, type AnyRaftNode } from 'helios-raft'
 import { onTestFinished } from 'vitest'
 import { memberOptions, TestClock, TestLogStore, TestNetwork } from '../../support/test-cluster.js'
-import { RESERVE, Volume } from '../../unit/node/reserve/space-cluster.js'
+import { RESERVE, Volume } from '../../unit/node/disk-reserve/space-cluster.js'
 
 const IDS = ['a', 'b', 'c']
 const QUIET = { debug() {}, info() {}, warn() {}, error() {} }

@@ -2,7 +2,7 @@
 import { createStateMachine } from 'helios-raft'
 import type { ClusterOptions } from 'helios-raft/cluster'
 import { expect, it, onTestFinished } from 'vitest'
-import { DiskCounter, Medium } from '../node/disks/disk-cluster.js'
+import { DiskCounter, Medium } from '../node/states-on-disk/disk-cluster.js'
 import { ALIVE_MS, ProcessCluster } from './process-cluster.js'
 
 const counter = () =>

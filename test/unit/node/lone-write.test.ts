@@ -4,7 +4,7 @@ import { MemoryNetwork, memoryStorage, RaftNode, type SnapshotPolicy } from '../
 import { Snapshots } from '../../../src/node/snapshots/snapshots.js'
 import { SnapshotSchedule } from '../../../src/node/snapshots/snapshot-schedule.js'
 import { TestClock } from '../../support/test-cluster.js'
-import { DiskCluster } from './disks/disk-cluster.js'
+import { DiskCluster } from './states-on-disk/disk-cluster.js'
 
 afterEach(() => void vi.restoreAllMocks())
 

@@ -8,7 +8,7 @@ import { systemClock } from '../../../src/node/platform/system-clock.js'
 import { Driver, lower } from '../../support/level-driver.js'
 import { bytes, errorOf, settle, TestClock, TestCluster, type TestNode } from '../../support/test-cluster.js'
 import { EngineCluster } from '../cluster/engine-cluster.js'
-import { ADD, SpaceCluster } from './reserve/space-cluster.js'
+import { ADD, SpaceCluster } from './disk-reserve/space-cluster.js'
 
 const MAX_ATTEMPTS = 2_000
 const FOREVER = { timeoutMs: Number.POSITIVE_INFINITY }

@@ -9,7 +9,7 @@ import { memoryDatabases } from '../../../src/testing/disk/memory-level.js'
 import { SILENT } from '../../support/fake-runtime.js'
 import { ProcessCluster } from '../cluster/process-cluster.js'
 import { collect, joined, stream } from '../node/backup-helpers.js'
-import { Volume } from '../node/reserve/space-cluster.js'
+import { Volume } from '../node/disk-reserve/space-cluster.js'
 
 export const IDS = ['a', 'b', 'c'] as const
 export const ALIVE_MS = 5_000

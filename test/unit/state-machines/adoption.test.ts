@@ -8,7 +8,7 @@ import {
   type StateMachine,
 } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
-import { DiskCluster, DiskCounter, Medium, type Run } from '../node/disks/disk-cluster.js'
+import { DiskCluster, DiskCounter, Medium, type Run } from '../node/states-on-disk/disk-cluster.js'
 
 const IDS = ['a', 'b', 'c']
 const LOOKS_COMBINED = { part: 'other', command: 1 }

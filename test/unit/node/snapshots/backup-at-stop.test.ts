@@ -2,7 +2,7 @@
 // backup must not keep the stores open.
 import { buffer } from 'node:stream/consumers'
 import { expect, it, vi } from 'vitest'
-import { Counter, DiskCluster } from '../disks/disk-cluster.js'
+import { Counter, DiskCluster } from '../states-on-disk/disk-cluster.js'
 
 it.each([0, 1, 2, 3, 4])(
   'a node closes its stores if it is stopped %i microtasks after the linearizable read that starts a backup',

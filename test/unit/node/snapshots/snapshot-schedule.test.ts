@@ -1,7 +1,7 @@
 // The snapshot policy across restarts: a node that restarts before it reaches a threshold must still take snapshots.
 import type { SnapshotPolicy } from 'helios-raft'
 import { expect, test } from 'vitest'
-import { DiskCluster } from '../disks/disk-cluster.js'
+import { DiskCluster } from '../states-on-disk/disk-cluster.js'
 
 const OFF = { everyEntries: Number.POSITIVE_INFINITY, everyBytes: Number.POSITIVE_INFINITY }
 const RUN_MS = 6_000

@@ -9,7 +9,7 @@ import {
 } from 'helios-raft'
 import { onTestFinished } from 'vitest'
 import { decodeHello, encodeHello } from '../../../../src/codec/hello.js'
-import { Counter, DiskCluster, DiskCounter, type Run } from '../disks/disk-cluster.js'
+import { Counter, DiskCluster, DiskCounter, type Run } from '../states-on-disk/disk-cluster.js'
 
 export const MIB = 1024 * 1024
 /** The default reserve of a `Volume`. */

@@ -2,7 +2,7 @@
 import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { errorOf } from '../../../support/test-cluster.js'
-import { gate } from '../disks/disk-cluster.js'
+import { gate } from '../states-on-disk/disk-cluster.js'
 import { ADD, DELETE, MIB, RESERVE, SpaceCluster, Volume } from './space-cluster.js'
 
 const IDS = ['a', 'b', 'c']

@@ -5,7 +5,7 @@ import { Registry } from 'prom-client'
 import { describe, expect, it, vi } from 'vitest'
 import { samplesIn } from '../../../support/samples.js'
 import { errorOf } from '../../../support/test-cluster.js'
-import { gate } from '../disks/disk-cluster.js'
+import { gate } from '../states-on-disk/disk-cluster.js'
 import { ADD, DELETE, MIB, RESERVE, SpaceCluster } from './space-cluster.js'
 
 const IDS = ['a', 'b', 'c']

@@ -1,7 +1,7 @@
 // A state in memory that is only overwritten, on a volume that its log and its snapshots really fill. The log must leave
 // space for the snapshot that frees it.
 import { describe, expect, it } from 'vitest'
-import { gate } from '../disks/disk-cluster.js'
+import { gate } from '../states-on-disk/disk-cluster.js'
 import { DELETE, MIB, SpaceCluster } from './space-cluster.js'
 
 const RESERVE = 4 * MIB
