@@ -16,6 +16,7 @@ import {
 import { dirname } from 'node:path'
 import { coreBuild } from './build.js'
 import { FRAME, FRAME_HEADER_BYTES, type FlightHeader, MAX_FRAME_BYTES } from './flight-format.js'
+import { hasDamagedLength } from './flight-reader.js'
 import { type FlightSink, HEAD_SHARE } from './flight-sink.js'
 
 /** Fill ratio at which a file is rotated at the next opportunity. */
@@ -208,6 +209,11 @@ function walk(descriptor: number): Walked {
     if (kind === FRAME.segment) isReadable &&= isOfThisBuild(descriptor, at)
     if (!isReadable || at + FRAME_HEADER_BYTES + length > sizeBytes) break
     at += FRAME_HEADER_BYTES + length
+  }
+  if (isReadable) {
+    const tail = Buffer.alloc(sizeBytes - at)
+    readSync(descriptor, tail, { position: at })
+    isReadable = !hasDamagedLength(tail)
   }
   return { sizeBytes, wholeBytes: at, isReadable }
 }

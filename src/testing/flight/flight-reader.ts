@@ -48,7 +48,26 @@ export async function* framesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
     held.splice(0, held.length, bytes)
     heldBytes = bytes.length
   }
+  if (hasDamagedLength(Buffer.concat(held))) throw damagedAt(offset, 'the length of a frame is wrong')
   if (offset === 0) throw damagedAt(0, 'it ends before its first complete frame')
+}
+
+/**
+ * Returns whether a frame that seems truncated is complete, because a prefix of its payload matches its checksum. The
+ * checksum doesn't cover the length, so a length that points past the end would otherwise hide all later frames.
+ * @param tail - the bytes from the start of that frame to the end of the recording
+ */
+export function hasDamagedLength(tail: Uint8Array): boolean {
+  let checksum = 0
+  let start = FRAME_HEADER_BYTES
+  for (let end = start + 1; end <= tail.length; end++) {
+    // Compare only where a frame can end. That is faster, and makes a match by chance much rarer.
+    if (end < tail.length && tail[end] !== FRAME.segment && tail[end] !== FRAME.records) continue
+    checksum = crc32(tail.subarray(start, end), checksum)
+    start = end
+    if (checksum === viewOf(tail).getUint32(5)) return true
+  }
+  return false
 }
 
 /** Returns the error for corruption at `offset`. */

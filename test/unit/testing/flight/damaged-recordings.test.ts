@@ -1,11 +1,17 @@
-// Recordings with intact frames whose content no recorder would write.
+// Recordings with a flipped bit, or with intact frames whose content no recorder would write.
 import { expect, test } from 'vitest'
-import { FRAME, flightHeader, frameOf, RECORD } from '../../../../src/testing/flight/flight-format.js'
+import {
+  FRAME,
+  FRAME_HEADER_BYTES,
+  flightHeader,
+  frameOf,
+  RECORD,
+} from '../../../../src/testing/flight/flight-format.js'
 import { PlainReader } from '../../../../src/testing/flight/plain-reader.js'
 import { TAG } from '../../../../src/testing/flight/plain-tags.js'
 import { PlainWriter } from '../../../../src/testing/flight/plain-writer.js'
-import { replay } from '../../../../src/testing/index.js'
-import { soloStart } from './recordings.js'
+import { flightRecorder, replay } from '../../../../src/testing/index.js'
+import { recordSolo, soloStart } from './recordings.js'
 
 const { options, ...start } = soloStart()
 const ORIGIN = { options, start, state: null, steps: 0 }
@@ -33,6 +39,37 @@ test.each([
     ...damage,
     message: expect.stringMatching(damage.message),
   })
+})
+
+/** Records two incarnations of a node, so that frames of both kinds follow other frames. */
+function smallRecording(): Uint8Array {
+  const recordings = [1, 2].map(() => {
+    const recorder = flightRecorder()
+    recordSolo(recorder, 0).detach()
+    return recorder.dump()
+  })
+  return Buffer.concat(recordings)
+}
+
+test('replay rejects a recording as corrupt whichever one of its bits is flipped', { tags: 'slow' }, async () => {
+  const recording = smallRecording()
+  const undetected: string[] = []
+  for (const [at, byte] of recording.entries()) {
+    for (let bit = 0; bit < 8; bit++) {
+      const damaged = Uint8Array.from(recording)
+      damaged[at] = byte ^ (1 << bit)
+      const code = await replay(damaged).catch((error: { code?: string }) => error.code)
+      if (code !== 'RAFT_CORRUPTION') undetected.push(`byte ${at}, bit ${bit}`)
+    }
+  }
+  expect(undetected).toEqual([])
+})
+
+test('replay accepts a recording that is truncated at any byte after its first frame', { tags: 'slow' }, async () => {
+  const recording = Buffer.from(smallRecording())
+  for (let length = FRAME_HEADER_BYTES + recording.readUInt32BE(1); length <= recording.length; length++) {
+    expect(await replay(recording.subarray(0, length))).toMatchObject({ divergedAt: null })
+  }
 })
 
 test('the flight recording reader backs all redacted payloads with one shared buffer, and rejects an oversized payload length', () => {

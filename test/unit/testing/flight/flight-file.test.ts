@@ -93,6 +93,7 @@ describe('flightRecorder with a file', () => {
       'from another build',
       (text: Buffer) => Buffer.from(text.toString('latin1').replace(/"build":"\w{4}/, '"build":"0000'), 'latin1'),
     ],
+    ['with a damaged frame length', (text: Buffer) => Buffer.from(text).fill(1, 2, 3)],
     ['that is not a recording', () => Buffer.from('{"format":"something else"}\n')],
   ])('flightRecorder starts a new file, and renames to *.1 an existing file %s', async (_, alter) => {
     const other = join(directory, 'deeper', 'other')
