@@ -48,8 +48,14 @@ class DescriptorReserve {
     try {
       return open()
     } catch (error) {
-      this.reclaim()
-      throw error
+      try {
+        // An open on another thread can take the freed descriptor first. Giving up here would make the caller free the
+        // whole reserve, for clients to take.
+        if (lacksDescriptors(error)) return this.lend(open)
+        throw error
+      } finally {
+        this.reclaim()
+      }
     }
   }
 

@@ -48,6 +48,17 @@ it.runIf(has('unixShell')).each(['wal', 'level'])(
     const program = fileURLToPath(new URL('descriptors/crowded.mjs', import.meta.url))
     const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, program, directory, store]
     const { stdout } = await promisify(execFile)('sh', limited)
-    expect(JSON.parse(stdout)).toEqual({ answered: 100, restored: 100 })
+    expect(JSON.parse(stdout)).toEqual({ answered: 100, restored: 100, races: 0 })
+  },
+)
+
+it.runIf(has('unixShell'))(
+  'a node keeps its reserved file descriptors from clients when another thread takes the one that was freed for a snapshot',
+  async () => {
+    const directory = tempDirectory('helios-descriptors-')
+    const program = fileURLToPath(new URL('descriptors/crowded.mjs', import.meta.url))
+    const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, program, directory, 'wal', 'raced']
+    const { stdout } = await promisify(execFile)('sh', limited)
+    expect(JSON.parse(stdout)).toEqual({ answered: 100, restored: 100, races: 1 })
   },
 )

@@ -1,13 +1,15 @@
 // A node next to a server whose clients take every free file descriptor and never release it. Prints the number of
-// acknowledged writes and the state after a restart.
-import { closeSync, openSync } from 'node:fs'
+// acknowledged writes, the state after a restart, and the number of staged races.
+import fs, { closeSync, openSync } from 'node:fs'
+import { syncBuiltinESMExports } from 'node:module'
 import { bytesCodec, MemoryNetwork, RaftNode } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
 
-const [, , directory, store] = process.argv
+const [, , directory, store, mode] = process.argv
 const isLevel = store === 'level'
 const held = []
+let races = 0
 
 function takeAll() {
   try {
@@ -15,6 +17,19 @@ function takeAll() {
   } catch (error) {
     if (error.code !== 'EMFILE') throw error
   }
+}
+
+/** Takes the descriptor that the reserve has just freed for a snapshot's file, once, as an open on another thread can. */
+function raceOnce() {
+  const original = fs.openSync
+  fs.openSync = (path, ...rest) => {
+    if (races === 0 && path.endsWith('.tmp')) {
+      races += 1
+      takeAll()
+    }
+    return original(path, ...rest)
+  }
+  syncBuiltinESMExports()
 }
 
 async function start() {
@@ -43,6 +58,7 @@ async function start() {
 }
 
 const { node } = await start()
+if (mode === 'raced') raceOnce()
 takeAll()
 // LevelDB is only protected against clients that already hold their descriptors.
 const clients = isLevel ? undefined : setInterval(takeAll, 1)
@@ -59,4 +75,4 @@ clearInterval(clients)
 for (const descriptor of held) closeSync(descriptor)
 const again = await start()
 await again.node.stop()
-console.log(JSON.stringify({ answered, restored: again.machine.count }))
+console.log(JSON.stringify({ answered, restored: again.machine.count, races }))
