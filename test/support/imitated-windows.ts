@@ -14,8 +14,6 @@ interface HoldOptions {
   /** How many calls are refused. @defaultValue 1 */
   readonly times?: number
   readonly code?: string
-  /** The system call that the error names. @defaultValue the function's name */
-  readonly syscall?: string
   readonly onRefusal?: () => void
 }
 
@@ -45,7 +43,8 @@ export function refuseDirectorySyncs(): void {
 
 /** Refuses all three forms of a function of `node:fs` for matching paths. Call `imitatePlatform` first. */
 export function holdFile(call: FileCall, pattern: RegExp, options: HoldOptions = {}): { readonly refusals: number } {
-  const { times = 1, code = 'EBUSY', syscall = call.endsWith('File') ? 'open' : call } = options
+  const { times = 1, code = 'EBUSY' } = options
+  const syscall = call.endsWith('File') ? 'open' : call
   const hold = { refusals: 0 }
   const intercept = (owner: object, name: string, fail: (error: Error, values: unknown[]) => unknown): void => {
     const functions = owner as Record<string, FileFunction>
@@ -65,6 +64,19 @@ export function holdFile(call: FileCall, pattern: RegExp, options: HoldOptions =
   })
   syncBuiltinESMExports()
   return hold
+}
+
+/** Fails the first write or sync of the file at `path` with the code of a held file. Call `imitatePlatform` first. */
+export function refuseOnce(syscall: 'write' | 'fsync', path: string): void {
+  const functions = fs as unknown as Record<typeof syscall, FileFunction>
+  const original = functions[syscall]
+  const spy = vi.spyOn(functions, syscall).mockImplementation((...values) => {
+    const isThatFile = fs.fstatSync(values[0] as number).ino === fs.statSync(path, { throwIfNoEntry: false })?.ino
+    if (!isThatFile) return original(...values)
+    spy.mockRestore()
+    const error = Object.assign(new Error(`EBUSY: ${syscall}`), { code: 'EBUSY', syscall })
+    return setImmediate(values.at(-1) as FileFunction, error)
+  })
 }
 
 /** Stops `performance.now`, and returns a function that advances it by `stepMs`. Call `imitatePlatform` first. */

@@ -1,11 +1,13 @@
 // Stores a log's markers (small named records, such as "this state is damaged") as plain text files in its folder, so
 // that an operator can read and delete them. They are not part of the log format, and older releases ignore them.
-import { readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { readFile, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LogMarkers } from '../../interfaces/log-store.js'
 import { hasCode } from '../../base/values.js'
-import { type DirectoryGuard, fileFailure, syncDirectory } from './directory.js'
+import { changeFile, type DirectoryGuard, fileFailure, syncDirectory } from './directory.js'
 import { retryOnExhaustion } from './exhaustion.js'
+import { writeSome } from './file-calls.js'
+import { openDescriptor } from './open-file.js'
 
 const OWNER_ONLY = 0o600
 
@@ -33,13 +35,13 @@ export class MarkerFiles implements LogMarkers {
     const replace = async (): Promise<void> => {
       if (text === null) await rm(path, { force: true })
       else {
-        await writeFile(`${path}.new`, text, { mode: OWNER_ONLY, flush: true })
+        await writeSynced(`${path}.new`, Buffer.from(text))
         await rename(`${path}.new`, path)
       }
       await syncDirectory(this.#folder)
     }
     try {
-      await retryOnExhaustion(() => this.#guard.guard(replace))
+      await changeFile(this.#guard, replace)
     } catch (error) {
       throw fileFailure(`The file '${path}' can't be written`, error)
     }
@@ -47,5 +49,16 @@ export class MarkerFiles implements LogMarkers {
 
   describe(name: string): string {
     return `the file '${join(this.#folder, name)}'`
+  }
+}
+
+/** Like `writeFile` with `flush`, but can use the descriptor reserve. */
+async function writeSynced(path: string, bytes: Uint8Array): Promise<void> {
+  const file = await openDescriptor(path, 'w', OWNER_ONLY)
+  try {
+    for (let done = 0; done < bytes.length; ) done += await writeSome(file.fd, bytes.subarray(done), done)
+    await file.sync()
+  } finally {
+    await file.close()
   }
 }

@@ -42,13 +42,13 @@ it.runIf(has('unixShell'))(
 )
 
 it.runIf(has('unixShell')).each(['wal', 'level'])(
-  'a node with the %s log store keeps writing its log and snapshots using reserved file descriptors when clients have used up all the rest',
+  'a node with the %s log store keeps writing its log, snapshots and markers using reserved file descriptors when clients have used up all the rest',
   async (store) => {
     const directory = tempDirectory('helios-descriptors-')
     const program = fileURLToPath(new URL('descriptors/crowded.mjs', import.meta.url))
     const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, program, directory, store]
     const { stdout } = await promisify(execFile)('sh', limited)
-    expect(JSON.parse(stdout)).toEqual({ answered: 100, restored: 100, races: 0 })
+    expect(JSON.parse(stdout)).toEqual({ answered: 100, restored: 100, marker: '100', races: 0 })
   },
 )
 
@@ -59,6 +59,6 @@ it.runIf(has('unixShell'))(
     const program = fileURLToPath(new URL('descriptors/crowded.mjs', import.meta.url))
     const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, program, directory, 'wal', 'raced']
     const { stdout } = await promisify(execFile)('sh', limited)
-    expect(JSON.parse(stdout)).toEqual({ answered: 100, restored: 100, races: 1 })
+    expect(JSON.parse(stdout)).toEqual({ answered: 100, restored: 100, marker: '100', races: 1 })
   },
 )

@@ -13,7 +13,7 @@ import { DirectoryFiles } from '../../../src/stores/wal/directory-files.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
 import { ManualClock } from '../../../src/testing/index.js'
 import { ALL, commands } from '../../../src/testing/suites/log-fixture.js'
-import { type FileCall, holdFile, imitatePlatform, steppedTime } from '../../support/imitated-windows.js'
+import { type FileCall, holdFile, imitatePlatform, refuseOnce, steppedTime } from '../../support/imitated-windows.js'
 import { beforeLevelOpens } from '../../support/level-open-faults.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
@@ -169,11 +169,11 @@ test.each<[Kind, RegExp]>([
   expect(hold.refusals).toBe(2)
 })
 
-test.each(['fsync', 'write'])(
+test.each(['fsync', 'write'] as const)(
   'a failed %s is not retried, even with the code of a held file (H78)',
   async (syscall) => {
-    const { files } = await lockedFiles()
-    holdFile('writeFile', /old\.new$/, { syscall })
+    const { directory, files } = await lockedFiles()
+    refuseOnce(syscall, join(directory, 'old.new'))
     await expect(files.markers.write('old', 'other')).rejects.toThrow('Check the disk')
   },
 )

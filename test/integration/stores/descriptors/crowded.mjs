@@ -1,5 +1,5 @@
 // A node next to a server whose clients take every free file descriptor and never release it. Prints the number of
-// acknowledged writes, the state after a restart, and the number of staged races.
+// acknowledged writes, the state and a marker after a restart, and the number of staged races.
 import fs, { closeSync, openSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { bytesCodec, MemoryNetwork, RaftNode } from 'helios-raft'
@@ -43,6 +43,7 @@ async function start() {
       for await (const chunk of chunks) machine.count = chunk[0]
     },
   }
+  const storage = isLevel ? levelStorage({ directory }) : walStorage({ directory, segmentBytes: 512 * 1024 })
   const node = new RaftNode({
     id: 'a',
     bootstrap: [{ id: 'a', address: 'a' }],
@@ -50,14 +51,14 @@ async function start() {
     codec: bytesCodec,
     stateMachine: machine,
     snapshot: { trailingEntries: 0 },
-    ...(isLevel ? levelStorage({ directory }) : walStorage({ directory, segmentBytes: 512 * 1024 })),
+    ...storage,
   })
   await node.start()
   await node.ready({ timeoutMs: 20_000 })
-  return { node, machine }
+  return { node, machine, markers: storage.logStore.markers }
 }
 
-const { node } = await start()
+const { node, markers } = await start()
 if (mode === 'raced') raceOnce()
 takeAll()
 // LevelDB is only protected against clients that already hold their descriptors.
@@ -69,10 +70,12 @@ for (let round = 0; round < 20; round++) {
     answered = (await node.propose(new Uint8Array(128 * 1024), { timeoutMs: 20_000 })).result
   }
   await node.takeSnapshot({ timeoutMs: 20_000 })
+  await markers.write('answered', String(answered))
 }
 await node.stop()
 clearInterval(clients)
 for (const descriptor of held) closeSync(descriptor)
 const again = await start()
+const marker = await again.markers.read('answered')
 await again.node.stop()
-console.log(JSON.stringify({ answered, restored: again.machine.count, races }))
+console.log(JSON.stringify({ answered, restored: again.machine.count, marker, races }))
