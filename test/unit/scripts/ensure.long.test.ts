@@ -41,6 +41,11 @@ function createTree(): string {
   }
   writeFileSync(join(tree, 'package-lock.json'), '{}')
   writeFileSync(join(tree, NPM_PATH), NPM)
+  // The fake compiler writes nothing, but a build needs the file that takes its id.
+  for (const folder of ['src/base', 'dist/base']) mkdirSync(join(tree, folder), { recursive: true })
+  writeFileSync(join(tree, 'src/base/process-wide.ts'), '')
+  writeFileSync(join(tree, 'dist/base/process-wide.js'), "const BUILD_ID = 'sources'")
+  writeFileSync(join(tree, 'scripts/build/commonjs.mjs'), '')
   return tree
 }
 
