@@ -24,6 +24,10 @@ function installFakeCompiler(): void {
   mkdirSync(join(tree, 'node_modules/typescript-native/bin'), { recursive: true })
   const program = "require('node:fs').writeFileSync('compiled', process.argv.slice(2).join(' '))"
   writeFileSync(join(tree, 'node_modules/typescript-native/bin/tsc'), program)
+  // It compiles nothing, but a build needs the file that takes its id.
+  for (const folder of ['src', 'dist/base']) mkdirSync(join(tree, folder), { recursive: true })
+  writeFileSync(join(tree, 'dist/base/process-wide.js'), "const BUILD_ID = 'sources'")
+  writeFileSync(join(tree, 'scripts/build/commonjs.mjs'), '')
 }
 
 /** Runs prepare.mjs. `project` is the folder in which npm was invoked. */
