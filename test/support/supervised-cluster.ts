@@ -1,6 +1,5 @@
 // A cluster in memory and on virtual time whose nodes are set up as in production: each has `bootstrap` and `join`, and
-// refuses a member that returns without its data. The network retries a refused link only after some real time, so
-// restart a refused node instead of waiting for it to be accepted.
+// refuses a member that returns without its data.
 import {
   consoleLogger,
   createStateMachine,

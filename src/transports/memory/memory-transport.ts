@@ -25,6 +25,8 @@ const MAX_MESSAGE_BYTES = 8 * 1024 * 1024
 const MAX_QUEUED_BYTES = 16 * 1024 * 1024
 /** Time to wait after a refused handshake before trying again, in ms. */
 const REFUSED_RETRY_MS = 100
+/** That wait also ends after this many dropped messages, because under a manual clock hardly any real time passes. */
+const REFUSED_DROPS = 4
 
 /** The connection state between this transport and one incarnation of a peer. */
 interface Link {
@@ -32,6 +34,8 @@ interface Link {
   queuedBytes: number
   state: 'new' | 'met' | 'refused'
   retryAtMs: number
+  /** Messages dropped since the last handshake was refused. */
+  droppedCount: number
   /** Delivery time of the last message in each lane, used to preserve order. */
   readonly lastDueMs: { control: number; bulk: number }
 }
@@ -133,7 +137,8 @@ export class MemoryTransport implements Transport {
     // The peer has restarted, and this node missed its stop because it was unreachable then. Report the connection
     // reset now.
     if (known?.state === 'met') this.#reportResetLater(peer.#id)
-    const link: Link = { peer, queuedBytes: 0, state: 'new', retryAtMs: 0, lastDueMs: { control: 0, bulk: 0 } }
+    const lastDueMs = { control: 0, bulk: 0 }
+    const link: Link = { peer, queuedBytes: 0, state: 'new', retryAtMs: 0, droppedCount: 0, lastDueMs }
     this.#links.set(peer.#id, link)
     return link
   }
@@ -165,11 +170,15 @@ export class MemoryTransport implements Transport {
     const own = this.#linkTo(sender)
     const theirs = sender.#linkTo(this)
     const now = monotonicNow()
-    if (own.state === 'refused' && now < own.retryAtMs) return false
+    if (own.state === 'refused' && now < own.retryAtMs && own.droppedCount < REFUSED_DROPS) {
+      own.droppedCount += 1
+      return false
+    }
     const isAccepted = this.#accepts(sender) && sender.#accepts(this)
     for (const end of [own, theirs]) {
       end.state = isAccepted ? 'met' : 'refused'
       end.retryAtMs = now + REFUSED_RETRY_MS
+      end.droppedCount = 0
     }
     if (isAccepted) {
       // A reset reported after `up` would make the node regard a connected peer as disconnected.

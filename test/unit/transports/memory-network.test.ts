@@ -187,6 +187,17 @@ describe('MemoryNetwork', () => {
     expect(b.told).toEqual(['a up', 9])
   })
 
+  it('MemoryNetwork repeats a refused handshake after four dropped messages, even if no real time passes', async () => {
+    vi.useFakeTimers({ toFake: ['performance'] })
+    const [, a, b] = await threeNodes()
+    for (let number = 0; number < 7; number += 1) {
+      b.isRefusing = number === 0
+      a.send('b', number)
+      await turn()
+    }
+    expect(b.told).toEqual(['a up', 5, 6])
+  })
+
   it('MemoryNetwork delivers messages sent before a stop, then reports the connection as reset', async () => {
     const [, a, b] = await threeNodes()
     a.send('b', 1)
