@@ -4,6 +4,7 @@
 import { combine, RaftNode } from 'helios-raft'
 import { LevelState } from 'helios-raft/abstract-level'
 import { TcpTransport } from 'helios-raft/tcp'
+import { layerAccess } from '../../../dist/node/layer-access.js'
 import { CRASH_STORES } from '../../tools/dist/crash/crash-stores.js'
 import { answerCalls } from '../support/answer-calls.mjs'
 import { DISK_PARTS, extend, MemoryStore, PARTS, summarize } from './chain.mjs'
@@ -103,8 +104,11 @@ answerCalls({
     return { role, firstIndex, lastIndex }
   },
   async compact() {
-    node.reconfigure({ snapshot: { trailingEntries: 0 } })
-    await node.takeSnapshot().finally(() => node.reconfigure({ snapshot: SNAPSHOT }))
+    // The policy alone would keep the log for a killed peer that hadn't quite caught up after its last snapshot.
+    const { lastIncludedIndex } = await node.takeSnapshot()
+    await layerAccess
+      .get(node)
+      .compactLog(lastIncludedIndex, { signal: undefined, timeoutMs: Number.POSITIVE_INFINITY })
   },
   async backUp({ timeoutMs }) {
     for await (const chunk of node.backup({ timeoutMs })) void chunk
