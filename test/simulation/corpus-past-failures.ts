@@ -10,6 +10,7 @@ interface SavedSeed {
 
 export const PAST_FAILURES: readonly SavedSeed[] = [
   { profile: 'default', seed: 1_000_044_161n, like: 1_000_034_460n },
+  { profile: 'default', seed: 2775n },
   { profile: 'divergence', seed: 1_000_015_612n },
   { profile: 'divergence', seed: 1_000_043_332n },
   { profile: 'liveness', seed: 2048n },

@@ -83,6 +83,8 @@ export class VirtualStates implements StatesOnDisk {
   readonly #pending = new Set<PendingCommit>()
   #refusal: Refusal | null = null
   #marker: string | null = null
+  /** Whether a commit has failed while the process was paused, which it will learn when it resumes. */
+  #hasHeldFailure = false
 
   constructor({ id, disk }: { readonly id: NodeId; readonly disk: VirtualDisk }, world: StatesWorld) {
     this.id = id
@@ -118,13 +120,16 @@ export class VirtualStates implements StatesOnDisk {
     gate.effect()
     if (gate.isDead) return new Promise(() => {})
     return new Promise((resolve, reject) => {
-      const settle = (error: Error | null): void =>
+      const settle = (error: Error | null): void => {
+        if (error !== null && gate.isPaused) this.#hasHeldFailure = true
         gate.enter('disk', () => {
           if (error === null) return resolve()
+          this.#hasHeldFailure = false
           this.hasFailed = true
           this.disk.callFailed('failedCommit')
           reject(error)
         })
+      }
       const pending = { name, stored, settle }
       this.#pending.add(pending)
       this.#finishInTime(pending)
@@ -191,6 +196,7 @@ export class VirtualStates implements StatesOnDisk {
   }
 
   crash(): void {
+    this.#hasHeldFailure = false
     const inFlight = [...this.#pending].map(({ stored }) => indexOf(stored))
     for (const point of this.points.at(this.disk, inFlight)) this.count(`crash.${point}`)
     for (const pending of this.#pending) this.count(`crash.withinCommit.${this.#maybeLand(pending) ? 'kept' : 'lost'}`)
@@ -202,6 +208,8 @@ export class VirtualStates implements StatesOnDisk {
   }
 
   calm(): void {
+    // That failure can't be undone, so the disk counts as broken, and healing restarts the process.
+    if (this.#hasHeldFailure) this.disk.callFailed('failedCommit')
     this.commitWrites = 1
     this.nextCommit = null
     this.damagedFor = null
