@@ -70,12 +70,3 @@ export function parseArguments<const Flags extends FlagTypes, const Operand exte
     throw new UsageError(`${textOf(error).split(/\.\s/)[0]} (see --help)`)
   }
 }
-
-/** Returns undefined if `read` throws, for input that may be in any format. */
-export function attempt<T>(read: () => T): T | undefined {
-  try {
-    return read()
-  } catch {
-    return undefined
-  }
-}

@@ -17,7 +17,8 @@ import {
 import { basename, join } from 'node:path'
 import { textOf } from '../../base/errors.js'
 import { retryWhileInUse } from '../../stores/files/exhaustion.js'
-import { attempt, UsageError } from '../command.js'
+import { attempt } from '../../node/platform/thrown.js'
+import { UsageError } from '../command.js'
 import {
   clusterOf,
   DAY_MS,

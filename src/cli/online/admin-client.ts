@@ -5,7 +5,8 @@ import { request as httpsRequest } from 'node:https'
 import { GRACE_MS, NODE_HEADER } from '../../admin/protocol.js'
 import { textOf } from '../../base/errors.js'
 import { isFields } from '../../base/values.js'
-import { attempt, CommandError } from '../command.js'
+import { attempt } from '../../node/platform/thrown.js'
+import { CommandError } from '../command.js'
 import type { Connection } from './connection.js'
 
 /** Far more than any status needs. */

@@ -5,7 +5,8 @@ import { DEFAULT_TIMEOUT_MS, MAX_TIMEOUT_MS } from '../../admin/protocol.js'
 import { tokensOf } from '../../admin/tokens.js'
 import { isLoopbackHost } from '../../transports/tcp/options.js'
 import { textIn } from '../../transports/tcp/security/text-sources.js'
-import { type Arguments, attempt, UsageError } from '../command.js'
+import { attempt } from '../../node/platform/thrown.js'
+import { type Arguments, UsageError } from '../command.js'
 
 export const CONNECTION_FLAGS = {
   endpoints: 'list',

@@ -94,7 +94,8 @@ export function fieldOf(value: unknown, key: string | number): unknown {
   return attempt(() => Reflect.get(Object(value), key))
 }
 
-function attempt<T>(read: () => T): T | undefined {
+/** Returns undefined if `read` throws, for a value that may be anything. */
+export function attempt<T>(read: () => T): T | undefined {
   try {
     return read()
   } catch {
