@@ -1,13 +1,12 @@
 // Stores a log's markers (small named records, such as "this state is damaged") as plain text files in its folder, so
 // that an operator can read and delete them. They are not part of the log format, and older releases ignore them.
-import { readFile, rename, rm } from 'node:fs/promises'
+import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LogMarkers } from '../../interfaces/log-store.js'
 import { hasCode } from '../../base/values.js'
 import { changeFile, type DirectoryGuard, fileFailure, syncDirectory } from './directory.js'
-import { retryOnExhaustion } from './exhaustion.js'
 import { writeSome } from './file-calls.js'
-import { openDescriptor } from './open-file.js'
+import { openDescriptor, openFile, readInto } from './open-file.js'
 
 const OWNER_ONLY = 0o600
 
@@ -23,7 +22,7 @@ export class MarkerFiles implements LogMarkers {
   async read(name: string): Promise<string | null> {
     const path = join(this.#folder, name)
     try {
-      return await retryOnExhaustion(() => readFile(path, 'utf8'))
+      return await readText(path)
     } catch (error) {
       if (hasCode(error, 'ENOENT')) return null
       throw fileFailure(`The file '${path}' can't be read`, error)
@@ -49,6 +48,17 @@ export class MarkerFiles implements LogMarkers {
 
   describe(name: string): string {
     return `the file '${join(this.#folder, name)}'`
+  }
+}
+
+/** Like `readFile`, but can use the descriptor reserve. */
+async function readText(path: string): Promise<string> {
+  const file = await openFile(path, 'r')
+  try {
+    const bytes = Buffer.alloc((await file.stat()).size)
+    return bytes.toString('utf8', 0, await readInto(file, bytes, 0))
+  } finally {
+    await file.close()
   }
 }
 

@@ -42,7 +42,7 @@ it.runIf(has('unixShell'))(
 )
 
 it.runIf(has('unixShell')).each(['wal', 'level'])(
-  'a node with the %s log store keeps writing its log, snapshots and markers using reserved file descriptors when clients have used up all the rest',
+  'a node with the %s log store keeps writing its log and snapshots, and reading and writing markers, using reserved file descriptors when clients have used up all the rest',
   async (store) => {
     const directory = tempDirectory('helios-descriptors-')
     const program = fileURLToPath(new URL('descriptors/crowded.mjs', import.meta.url))
