@@ -6,6 +6,7 @@ import { testStateMachine } from 'helios-raft/testing'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { recordWarnings } from '../../../support/process-warnings.js'
 import { SEED } from '../../../support/seed.js'
+import { tempDirectory } from '../../../support/temp-directory.js'
 import { bySize } from '../../../support/test-size.js'
 import { Bank, DirectBank, type Mistake, outcomeOf, payment, RebuiltBank, SkippingBank } from './disk-machines.js'
 
@@ -123,10 +124,11 @@ describe('testStateMachine on faulty state machines with a disk', { timeout: 360
   })
 
   it('testStateMachine reports instances whose disks ignore the folder and share one database', async () => {
+    const folder = tempDirectory('helios-shared-database-')
     const shared = () => {
       const bank = new Bank()
       const { open } = bank.disk
-      bank.disk.open = (context) => open({ ...context, folder: '.' })
+      bank.disk.open = (context) => open({ ...context, folder })
       return bank
     }
     expect(await outcomeOf(REOPEN, shared)).toMatch(/which this instance never committed: keep the state in the given/)
