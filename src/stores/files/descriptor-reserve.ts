@@ -23,6 +23,7 @@ class DescriptorReserve {
   readonly #spares: number[] = []
   #holderCount = 0
   #lentCount = 0
+  #hasLent = false
   #timer: NodeJS.Timeout | null = null
 
   /** Increments the reference count. The reserve is kept for as long as it has a holder. */
@@ -36,6 +37,15 @@ class DescriptorReserve {
     if (this.#holderCount === 0) this.freeAll()
   }
 
+  /** Returns whether a spare had to be lent, and descriptors have been scarce ever since. */
+  isStillNeeded(): boolean {
+    if (!this.#hasLent) return false
+    const opened = openSpares(RESERVE)
+    for (const descriptor of opened) closeSync(descriptor)
+    this.#hasLent = opened.length < RESERVE
+    return this.#hasLent
+  }
+
   /**
    * Frees a spare descriptor and runs `open`, or returns null if the reserve is empty. Call `reclaim` in the same
    * event loop turn that closes the file.
@@ -45,6 +55,7 @@ class DescriptorReserve {
     if (spare === undefined) return null
     closeSync(spare)
     this.#lentCount += 1
+    this.#hasLent = true
     try {
       return open()
     } catch (error) {

@@ -99,6 +99,9 @@ export async function removeFile(path: string): Promise<void> {
 
 function orFromReserve<T>(usual: () => Promise<T>, atOnce: () => T): Promise<T> {
   return retryOnExhaustion(async () => {
+    // An open on a thread could take the spare that was just freed for another caller, and leave it to a client.
+    const borrowed = DESCRIPTOR_RESERVE.isStillNeeded() ? DESCRIPTOR_RESERVE.lend(atOnce) : null
+    if (borrowed !== null) return borrowed
     try {
       return await usual()
     } catch (error) {

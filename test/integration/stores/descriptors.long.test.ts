@@ -41,24 +41,30 @@ it.runIf(has('unixShell'))(
   },
 )
 
+async function runCrowded(...args: string[]) {
+  const directory = tempDirectory('helios-descriptors-')
+  const program = fileURLToPath(new URL('descriptors/crowded.mjs', import.meta.url))
+  const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, program, directory, ...args]
+  return JSON.parse((await promisify(execFile)('sh', limited)).stdout)
+}
+
 it.runIf(has('unixShell')).each(['wal', 'level'])(
   'a node with the %s log store keeps writing its log and snapshots, and reading and writing markers, using reserved file descriptors when clients have used up all the rest',
   async (store) => {
-    const directory = tempDirectory('helios-descriptors-')
-    const program = fileURLToPath(new URL('descriptors/crowded.mjs', import.meta.url))
-    const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, program, directory, store]
-    const { stdout } = await promisify(execFile)('sh', limited)
-    expect(JSON.parse(stdout)).toEqual({ answered: 100, restored: 100, marker: '100', races: 0 })
+    expect(await runCrowded(store)).toEqual({ answered: 100, restored: 100, marker: '100', races: 0 })
   },
 )
 
 it.runIf(has('unixShell'))(
   'a node keeps its reserved file descriptors from clients when another thread takes the one that was freed for a snapshot',
   async () => {
-    const directory = tempDirectory('helios-descriptors-')
-    const program = fileURLToPath(new URL('descriptors/crowded.mjs', import.meta.url))
-    const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, program, directory, 'wal', 'raced']
-    const { stdout } = await promisify(execFile)('sh', limited)
-    expect(JSON.parse(stdout)).toEqual({ answered: 100, restored: 100, marker: '100', races: 1 })
+    expect(await runCrowded('wal', 'raced')).toEqual({ answered: 100, restored: 100, marker: '100', races: 1 })
+  },
+)
+
+it.runIf(has('unixShell'))(
+  'concurrent opens keep working with reserved file descriptors when clients have used up all the rest',
+  async () => {
+    expect(await runCrowded('wal', 'concurrent')).toEqual({ answered: 100, restored: 100, marker: '100', races: 0 })
   },
 )

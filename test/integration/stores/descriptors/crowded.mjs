@@ -32,6 +32,14 @@ function raceOnce() {
   syncBuiltinESMExports()
 }
 
+/** Opens files from several callers at once, so that one's open on a thread could take the spare freed for another. */
+async function openConcurrently(markers) {
+  const read = async () => {
+    for (let left = 5_000; left > 0; left--) await markers.read('answered')
+  }
+  await Promise.all([read(), read(), read(), read()])
+}
+
 async function start() {
   const machine = {
     count: 0,
@@ -72,6 +80,7 @@ for (let round = 0; round < 20; round++) {
   await node.takeSnapshot({ timeoutMs: 20_000 })
   await markers.write('answered', String(Number(await markers.read('answered')) + 5))
 }
+if (mode === 'concurrent') await openConcurrently(markers)
 await node.stop()
 clearInterval(clients)
 for (const descriptor of held) closeSync(descriptor)
