@@ -72,7 +72,7 @@ async function runMembers(): Promise<void> {
   } else {
     try {
       if ('options' in asked) await vote(asked)
-      else process.exitCode = await tryOut(asked)
+      else process.exitCode = await runTrial(asked)
     } catch (error) {
       console.error(textOf(error))
       process.exitCode = 1
@@ -80,7 +80,7 @@ async function runMembers(): Promise<void> {
   }
 }
 
-async function tryOut(options: TryArguments): Promise<number> {
+async function runTrial(options: TryArguments): Promise<number> {
   const copies = new ChildProcesses(options)
   const end = (): void => void copies.end()
   process.on('SIGINT', end)

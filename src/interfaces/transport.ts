@@ -98,7 +98,7 @@ export interface Transport {
    *
    * Rejects with a human-readable reason if there is no response or either side refuses the other; the text includes
    * the refusal's code. If a node may exist at the address despite the failure, as after a timeout or a temporary DNS
-   * failure, the error must be a RaftError RAFT_TIMEOUT. A bootstrapping node takes other errors as proof that no
+   * failure, the error must be a RaftError RAFT_TIMEOUT. The bootstrap node takes other errors as proof that no
    * cluster is there.
    */
   whoIsAt?(address: string): Promise<NodeId>

@@ -6,11 +6,11 @@ const { HELIOS_RAFT_TRY: place } = process.env
 // Delete the environment variable, so that processes spawned by the user's program don't inherit it.
 delete process.env['HELIOS_RAFT_TRY']
 if (place !== undefined) {
-  const tryOut = JSON.parse(place) as { readonly directory: string }
-  Object.assign(globalThis, { [Symbol.for('helios-raft/try-out')]: tryOut })
+  const trial = JSON.parse(place) as { readonly directory: string }
+  Object.assign(globalThis, { [Symbol.for('helios-raft/try-out')]: trial })
   process.on('disconnect', () => {
     try {
-      rmSync(tryOut.directory, { recursive: true, force: true })
+      rmSync(trial.directory, { recursive: true, force: true })
     } finally {
       process.kill(process.pid, 'SIGKILL')
     }

@@ -1,6 +1,6 @@
 // Reads a recording frame by frame, from byte chunks of any size. A truncated last frame is accepted, because the
-// process may have exited mid-write. Any other corruption is rejected with its offset. Records are interpreted by the
-// replay.
+// process may have exited mid-write. Corruption is rejected with its offset, unless it hits both a frame's length and
+// its payload or checksum: that can look like a truncation. Records are interpreted by the replay.
 import { crc32 } from '../../codec/crc32.js'
 import { RaftError } from '../../base/errors.js'
 import { LIBRARY_VERSION } from '../trace/library-version.js'

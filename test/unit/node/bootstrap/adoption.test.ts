@@ -1,4 +1,5 @@
-// Tests which cluster a node with an empty store joins when a leader first contacts it (H49).
+// Tests which cluster a node with an empty store joins when a leader first contacts it (H49). The cluster nonce is
+// the random id that tells a cluster from an earlier one with the same name.
 import { describe, expect, test } from 'vitest'
 import { encodeHello, type Hello } from '../../../../src/codec/hello.js'
 import { AddressBook } from '../../../../src/node/peers/address-book.js'
@@ -28,20 +29,20 @@ function createNode({ canProbe }: { canProbe: boolean }) {
 }
 
 describe.each([true, false])('with a transport that can probe: %s', (canProbe) => {
-  test("a node with an empty store adopts the cluster nonce (random id) in the leader's handshake, whatever other peers announced", () => {
+  test("a node with an empty store adopts the cluster nonce in the leader's handshake, whatever other peers announced", () => {
     const { adoption, hears } = createNode({ canProbe })
     hears('pod', { ...MEMBER, nonce: 'old' })
     hears('b', { ...MEMBER, nonce: 'new' })
     expect(adoption.nonceOf('b')).toBe('new')
   })
 
-  test('a node with an empty store adopts the cluster nonce (random id) that the leader offered before creating the cluster, if no peer announced another', () => {
+  test('a node with an empty store adopts the cluster nonce that the leader offered before creating the cluster, if no peer announced another', () => {
     const { adoption, hears } = createNode({ canProbe })
     hears('0', { nonce: 'offered' })
     expect(adoption.nonceOf('0')).toBe('offered')
   })
 
-  test("a node with an empty store adopts no cluster nonce (random id) while the leader's handshake has none, even if another peer has announced one", () => {
+  test("a node with an empty store adopts no cluster nonce while the leader's handshake has none, even if another peer has announced one", () => {
     const { adoption, hears } = createNode({ canProbe })
     expect(adoption.nonceOf('b')).toBe('')
     hears('b')
@@ -51,7 +52,7 @@ describe.each([true, false])('with a transport that can probe: %s', (canProbe) =
 })
 
 describe('a leader whose hello is from before the cluster existed', () => {
-  test("if the leader and another peer announce different cluster nonces (random ids), a node repeats the handshake with the leader once and adopts the leader's nonce", async () => {
+  test("if the leader and another peer announce different cluster nonces, a node repeats the handshake with the leader once and adopts the leader's nonce", async () => {
     const { adoption, hears, probed } = createNode({ canProbe: true })
     hears('pod', { ...MEMBER, nonce: 'old' })
     hears('0', { nonce: 'offered' })
@@ -62,7 +63,7 @@ describe('a leader whose hello is from before the cluster existed', () => {
     expect(adoption.nonceOf('0')).toBe('offered')
   })
 
-  test("if the leader offered to create a cluster but has since joined an existing one, a node adopts the existing cluster's nonce (random id)", () => {
+  test("if the leader offered to create a cluster but has since joined an existing one, a node adopts the existing cluster's nonce", () => {
     const { adoption, hears } = createNode({ canProbe: true })
     hears('b', { ...MEMBER, nonce: 'existing' })
     hears('0', { nonce: 'never used' })
@@ -71,7 +72,7 @@ describe('a leader whose hello is from before the cluster existed', () => {
     expect(adoption.nonceOf('0')).toBe('existing')
   })
 
-  test("a node whose transport can't repeat a handshake adopts the cluster nonce (random id) of the other initial members, and ignores a peer outside the bootstrap list", () => {
+  test("a node whose transport can't repeat a handshake adopts the cluster nonce of the other initial members, and ignores a peer outside the bootstrap list", () => {
     const { adoption, hears } = createNode({ canProbe: false })
     hears('pod', { ...MEMBER, nonce: 'old' })
     hears('0', { nonce: 'offered' })
