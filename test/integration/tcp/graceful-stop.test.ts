@@ -51,9 +51,13 @@ it('after a peer announces its stop, TcpTransport reports a planned reset, and w
 })
 
 it('TcpTransport warns about a peer that crashes soon after a graceful restart', async () => {
-  const a = await started('a')
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
+  const a = await started('a', onFakeTimersOnly())
   await startAndStop(a, { isGraceful: true })
-  await failDial(a, await startAndStop(a, { isGraceful: false }))
+  const b = await startAndStop(a, { isGraceful: false })
+  // Skip the backoff, during which the messages of `failDial` would fill the queue.
+  vi.advanceTimersByTime(1_000)
+  await failDial(a, b)
   expect(a.statuses).toEqual(['b up', 'b reset as planned', 'b up', 'b reset'])
   expect(a.warnings).toEqual([expect.stringMatching(/^the connection with 'b' .* was closed/)])
 })
