@@ -71,6 +71,8 @@ export class CatchUpWindow {
   #rate = 0
   #rateAtGain = 0
   #growsUntilMs = 0
+  /** Whether growth has ever ended with a queue. Before that, a drain would restart it, which is slow on a long link. */
+  #hasFilledLink = false
   #drainAtMs = Number.NEGATIVE_INFINITY
   #appendedAtAnswer = Number.POSITIVE_INFINITY
 
@@ -104,7 +106,10 @@ export class CatchUpWindow {
     const latestRate = this.#measure(sent, nowMs)
     const rate = Math.min(this.#rate, MAX_OVERESTIMATE * latestRate)
     const isGrowing = nowMs < this.#growsUntilMs
-    const isDraining = !isGrowing && nowMs >= this.#drainAtMs
+    if (!isGrowing && this.roundTripMs > this.#latencyMs + QUEUE_MS) this.#hasFilledLink = true
+    // A peer gains rate when others drain. If it grew on, they would take its queue for latency.
+    const skipsDrain = isGrowing && (!this.#hasFilledLink || countPeers() === 1)
+    const isDraining = nowMs >= this.#drainAtMs && !skipsDrain
 
     // Growth must allow one more message, however long each takes.
     const growthMs = Math.max(this.#messageMs, Math.min(this.#latencyMs, GROWTH_QUEUE_MS))
@@ -118,6 +123,8 @@ export class CatchUpWindow {
     this.#appendedAtAnswer = appendedBytes()
     const allowedBytes = Math.min(MAX_GROWTH * sent.inflightBytes, linkBytes + Math.min(QUEUE_BYTES, queueBytes))
     this.sizeBytes = Math.floor(Math.max(MIN_BYTES, neededBytes, allowedBytes))
+    // A single peer with the smallest window has drained the queue already, so it needn't wait to measure again.
+    if (this.sizeBytes === MIN_BYTES && countPeers() === 1) this.#drainAtMs = Math.min(this.#drainAtMs, nowMs)
 
     // If each message takes a fixed time, as with a slow store, only larger ones raise the rate. If it doesn't, a
     // drain's smaller messages take less time, and the size falls again.

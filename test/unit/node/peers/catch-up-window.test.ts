@@ -17,3 +17,42 @@ it('a catch-up window does not time a resent message, whose acknowledgement may 
   expect(roundTripOf(2_000, 2)).toBe(300)
   expect(roundTripOf(3_000, 310)).toBe(310)
 })
+
+/** Returns a function that sends one message, has it acknowledged after `tookMs`, and returns the new window size. */
+function exchangesAmong(peerCount: number) {
+  const clock = new TestClock()
+  const window = new CatchUpWindow({ clock, appendedBytes: () => 0, countPeers: () => peerCount }, 8_192)
+  // Drains are due at multiples of four seconds.
+  clock.jump(4_000 - (clock.now() % 4_000))
+  let end = 0
+  return (bytes: number, tookMs: number) => {
+    end += bytes
+    window.sent(end, bytes)
+    clock.jump(tookMs)
+    window.acknowledged(end)
+    return window.sizeBytes
+  }
+}
+
+it('a window that a longer round trip has shrunk to its minimum grows again before the next drain, unless other peers catch up too', () => {
+  const sizesAmong = (peerCount: number) => {
+    const exchange = exchangesAmong(peerCount)
+    exchange(8_192, 10)
+    return [exchange(4_096, 400), exchange(4_096, 400)]
+  }
+  expect(sizesAmong(1)).toEqual([4_096, expect.toSatisfy((bytes) => bytes > 4_096)])
+  expect(sizesAmong(2)).toEqual([4_096, 4_096])
+})
+
+it('a growing catch-up window takes part in a drain only if it has filled the link before, and other peers catch up too', () => {
+  const sizeAtDrain = ({ peerCount, queueMs }: { peerCount: number; queueMs: number }) => {
+    const exchange = exchangesAmong(peerCount)
+    for (let left = 11; left > 0; left--) exchange(100_000, 300)
+    exchange(100_000, 300 + queueMs)
+    // This round trip spans the start of the drain, and shows a gain.
+    return exchange(400_000, 500)
+  }
+  expect(sizeAtDrain({ peerCount: 2, queueMs: 100 })).toBeLessThan(100_000)
+  expect(sizeAtDrain({ peerCount: 2, queueMs: 0 })).toBeGreaterThan(300_000)
+  expect(sizeAtDrain({ peerCount: 1, queueMs: 100 })).toBeGreaterThan(300_000)
+})
