@@ -55,7 +55,8 @@ export class MarkerFiles implements LogMarkers {
 async function readText(path: string): Promise<string> {
   const file = await openFile(path, 'r')
   try {
-    const bytes = Buffer.alloc((await file.stat()).size)
+    // One more byte, so that reading a directory fails even where its size is 0.
+    const bytes = Buffer.alloc((await file.stat()).size + 1)
     return bytes.toString('utf8', 0, await readInto(file, bytes, 0))
   } finally {
     await file.close()
