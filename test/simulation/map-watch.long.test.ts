@@ -37,7 +37,7 @@ class MapMirror {
     this.#node = node
     // Stubs are enough, because watchers never write and need no delays.
     const clock = { now: () => 0, wallTime: () => 0, schedule: (_: number, fire: () => void) => queueMicrotask(fire) }
-    const liveness = { closeSignal: new AbortController().signal }
+    const liveness = { closeSignal: new AbortController().signal, waiters: { pause: async () => {} } }
     const logClock = { now: () => state.logTime }
     const maps = new ClusterMaps({ node, state, clock, logClock, liveness } as unknown as Engine)
     void this.#follow(maps, this.#watchAbort.signal)
@@ -81,7 +81,15 @@ const scenarios = fc.array(fc.record({ fault: fc.option(faults), all: fc.array(w
   maxLength: 12,
 })
 
-async function runScenario(story: typeof scenarios extends fc.Arbitrary<infer Story> ? Story : never, seed: number) {
+type Story = typeof scenarios extends fc.Arbitrary<infer Steps> ? Steps : never
+
+/** Cuts off a node until it needs a snapshot. A few random stories may never do that. */
+const LEFT_BEHIND: Story = Array.from({ length: 12 }, (_, step) => ({
+  fault: step === 0 ? { type: 'partition', groups: [['n3'], ['n1', 'n2']] } : null,
+  all: Array.from({ length: 10 }, (_, value) => ({ key: 'a', value, ttlMs: undefined })),
+}))
+
+async function runScenario(story: Story, seed: number) {
   const options = { snapshot: { everyEntries: 15, trailingEntries: 3 } }
   await using cluster = new SimulatedCluster<ClusterCommand, ClusterAnswer, ClusterState>({
     stateMachine: () => new ClusterState(),
@@ -135,7 +143,7 @@ it('a map watcher that resumes from its last seen version receives each change o
     fc.asyncProperty(scenarios, fc.nat(), async (story, seed) => {
       resets += await runScenario(story, seed)
     }),
-    { numRuns: 6 },
+    { numRuns: 7, examples: [[LEFT_BEHIND, 1]] },
   )
   // At least one watcher must have fallen behind the retained history and received a reset.
   expect(resets).toBeGreaterThan(0)
