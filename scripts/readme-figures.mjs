@@ -71,15 +71,15 @@ export function withFigures(root, page) {
 function headlines({ peers }, furtherRuns) {
   const [, cores, processor] = /^(\d+) × ([^,]+)/.exec(peers.conditions.machine.replace(/\((?:R|TM)\)| Processor/g, ''))
   const furtherRatios = furtherRuns.publishedCommit === peers.conditions.commit ? furtherRuns.ratios : {}
-  const overRuns = ({ key, ratio }) => {
+  const overRuns = ({ key, ratio }, unit = '') => {
     const runs = [ratio, ...(furtherRatios[key] ?? [])]
-    const range = rangeOf([Math.min(...runs), Math.max(...runs)])
+    const range = rangeOf([Math.min(...runs), Math.max(...runs)]) + unit
     return runs.length === 1 ? range : `${range} over ${runs.length} runs`
   }
   const ratios = (load) => {
     const [first, ...others] = againstFastest(peers, load)
     const rest = others.map((other) => `, and ${other.store} ${overRuns(other)}`)
-    return `${first.store} reaches ${overRuns(first)} times ${first.peer}'s throughput${rest.join('')}`
+    return `${first.store} reaches ${overRuns(first, ` times ${first.peer}'s throughput`)}${rest.join('')}`
   }
   const losses = writeLoads(peers)
     .filter((load) => load !== 'propose-at-1' && load !== 'propose-at-64')

@@ -78,11 +78,16 @@ it('the README compares both stores with the fastest peer of each load, and show
   writeFileSync(join(root, 'benchmarks/measurements.jsonl'), JSON.stringify(peers))
   writeFileSync(join(root, 'README.md'), read('README.md'))
   const pageWithFurtherRunsOf = (publishedCommit: string) => {
-    const ratios = { 'helios-level-msgpack dragonboat propose-at-64': [0.8, 0.7] }
+    const ratios = {
+      'helios-wal-msgpack dragonboat propose-at-64': [1.6],
+      'helios-level-msgpack dragonboat propose-at-64': [0.8, 0.7],
+    }
     writeFileSync(join(root, 'benchmarks/further-runs.json'), JSON.stringify({ publishedCommit, ratios }))
     return withFigures(root, 'README.md')
   }
-  expect(pageWithFurtherRunsOf('abc')).toContain('throughput, and `levelStorage` 0.7–0.8 over 3 runs.')
+  expect(pageWithFurtherRunsOf('abc')).toContain(
+    "1.4–1.6 times dragonboat's throughput over 2 runs, and `levelStorage` 0.7–0.8 over 3 runs.",
+  )
   const page = pageWithFurtherRunsOf('an older commit')
   expect(page).toContain('2 cores (Intel Xeon @ 2.00GHz); slower cores narrow')
   expect(page).toContain("64 callers, `walStorage` reaches 1.4 times dragonboat's throughput, and `levelStorage` 0.75.")
