@@ -11,6 +11,8 @@ import type { Clock } from '../../interfaces/clock.js'
 export const WINDOW_MESSAGES = 8
 /** Minimum size of the window and of a message, in bytes. */
 const MIN_BYTES: number = 4 * 1024
+/** A peer's share of the initial window is at least this large, in bytes. */
+const MIN_SHARE_BYTES: number = 8 * 1024
 /** How long the bytes in flight may queue on the link, in ms. */
 const QUEUE_MS = 50
 /** How much longer they may queue while the window grows, in ms. It is well below the default election timeout. */
@@ -55,13 +57,12 @@ interface Sending {
 }
 
 export class CatchUpWindow {
-  /** Another message may be sent while fewer bytes are in flight. */
-  sizeBytes: number
   /** Maximum payload of the next message. */
   messageBytes: number
   /** The latest time to an acknowledgement, in ms. */
   roundTripMs: number = Number.POSITIVE_INFINITY
   readonly #context: CatchUpContext
+  #sizeBytes: number
   #inflight: Sending[] = []
   #highestEnd = 0
   /** The shortest time to an acknowledgement since the last drain, in ms: in all, and per message in flight. */
@@ -71,16 +72,22 @@ export class CatchUpWindow {
   #rate = 0
   #rateAtGain = 0
   #growsUntilMs = 0
-  /** Whether growth has ever ended with a queue. Before that, a drain would restart it, which is slow on a long link. */
-  #hasFilledLink = false
   #drainAtMs = Number.NEGATIVE_INFINITY
   #appendedAtAnswer = Number.POSITIVE_INFINITY
 
   constructor(context: CatchUpContext, initialBytes: number) {
     this.#context = context
-    this.sizeBytes = initialBytes
+    this.#sizeBytes = initialBytes
     // Two messages fit with their headers. Smaller ones would split a short backlog.
     this.messageBytes = Math.max(MIN_BYTES, initialBytes / 2 - messageOverheadBytes)
+  }
+
+  /** Another message may be sent while fewer bytes are in flight. */
+  get sizeBytes(): number {
+    if (Number.isFinite(this.roundTripMs)) return this.#sizeBytes
+    // Peers that start together share the initial window, or the last would take the others' bursts for its latency.
+    const shareBytes = Math.floor(this.#sizeBytes / this.#context.countPeers())
+    return Math.min(this.#sizeBytes, Math.max(MIN_SHARE_BYTES, shareBytes))
   }
 
   get inflightCount(): number {
@@ -106,10 +113,7 @@ export class CatchUpWindow {
     const latestRate = this.#measure(sent, nowMs)
     const rate = Math.min(this.#rate, MAX_OVERESTIMATE * latestRate)
     const isGrowing = nowMs < this.#growsUntilMs
-    if (!isGrowing && this.roundTripMs > this.#latencyMs + QUEUE_MS) this.#hasFilledLink = true
-    // A peer gains rate when others drain. If it grew on, they would take its queue for latency.
-    const skipsDrain = isGrowing && (!this.#hasFilledLink || countPeers() === 1)
-    const isDraining = nowMs >= this.#drainAtMs && !skipsDrain
+    const isDraining = !isGrowing && nowMs >= this.#drainAtMs
 
     // Growth must allow one more message, however long each takes.
     const growthMs = Math.max(this.#messageMs, Math.min(this.#latencyMs, GROWTH_QUEUE_MS))
@@ -122,23 +126,23 @@ export class CatchUpWindow {
     const neededBytes = MIN_GAIN * (appendedBytes() - Math.min(sent.appendedBytes, this.#appendedAtAnswer))
     this.#appendedAtAnswer = appendedBytes()
     const allowedBytes = Math.min(MAX_GROWTH * sent.inflightBytes, linkBytes + Math.min(QUEUE_BYTES, queueBytes))
-    this.sizeBytes = Math.floor(Math.max(MIN_BYTES, neededBytes, allowedBytes))
+    this.#sizeBytes = Math.floor(Math.max(MIN_BYTES, neededBytes, allowedBytes))
     // A single peer with the smallest window has drained the queue already, so it needn't wait to measure again.
-    if (this.sizeBytes === MIN_BYTES && countPeers() === 1) this.#drainAtMs = Math.min(this.#drainAtMs, nowMs)
+    if (this.#sizeBytes === MIN_BYTES && countPeers() === 1) this.#drainAtMs = Math.min(this.#drainAtMs, nowMs)
 
     // If each message takes a fixed time, as with a slow store, only larger ones raise the rate. If it doesn't, a
     // drain's smaller messages take less time, and the size falls again.
     const messageMs = Math.max(MESSAGE_MS, this.#messageMs)
-    const bytes = Math.min(this.sizeBytes, rate * messageMs * (isGrowing ? 2 : MIN_GAIN))
+    const bytes = Math.min(this.#sizeBytes, rate * messageMs * (isGrowing ? 2 : MIN_GAIN))
     const share = isDraining ? DRAIN_MESSAGE_SHARE : 1
-    this.messageBytes = Math.floor(Math.max(MIN_BYTES, this.sizeBytes / WINDOW_MESSAGES, share * bytes))
+    this.messageBytes = Math.floor(Math.max(MIN_BYTES, this.#sizeBytes / WINDOW_MESSAGES, share * bytes))
   }
 
   /** Drops the messages in flight as lost. Smaller ones follow, in case the link has become too slow for them. */
   lost(): void {
     if (this.inflightCount === 0) return
     this.#inflight = []
-    this.sizeBytes = Math.max(MIN_BYTES, this.sizeBytes >> 1)
+    this.#sizeBytes = Math.max(MIN_BYTES, this.#sizeBytes >> 1)
     this.messageBytes = Math.max(MIN_BYTES, this.messageBytes >> 1)
   }
 

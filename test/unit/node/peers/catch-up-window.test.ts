@@ -44,15 +44,22 @@ it('a window that a longer round trip has shrunk to its minimum grows again befo
   expect(sizesAmong(2)).toEqual([4_096, 4_096])
 })
 
-it('a growing catch-up window takes part in a drain only if it has filled the link before, and other peers catch up too', () => {
-  const sizeAtDrain = ({ peerCount, queueMs }: { peerCount: number; queueMs: number }) => {
-    const exchange = exchangesAmong(peerCount)
-    for (let left = 11; left > 0; left--) exchange(100_000, 300)
-    exchange(100_000, 300 + queueMs)
-    // This round trip spans the start of the drain, and shows a gain.
-    return exchange(400_000, 500)
-  }
-  expect(sizeAtDrain({ peerCount: 2, queueMs: 100 })).toBeLessThan(100_000)
-  expect(sizeAtDrain({ peerCount: 2, queueMs: 0 })).toBeGreaterThan(300_000)
-  expect(sizeAtDrain({ peerCount: 1, queueMs: 100 })).toBeGreaterThan(300_000)
+it('a drain does not shrink a growing catch-up window, even after a wait that looked like a queue', () => {
+  const exchange = exchangesAmong(2)
+  for (let left = 11; left > 0; left--) exchange(100_000, 300)
+  exchange(100_000, 400)
+  // This round trip spans the start of the drain, and shows a gain.
+  expect(exchange(400_000, 500)).toBeGreaterThan(300_000)
+})
+
+it('peers that start to catch up together share the initial window, down to 8 KiB each', () => {
+  let peerCount = 1
+  const context = { clock: new TestClock(), appendedBytes: () => 0, countPeers: () => peerCount }
+  // A window exists while its peer is still down, before the number of peers is known.
+  const window = new CatchUpWindow(context, 32_768)
+  const sizes = [1, 2, 20].map((count) => {
+    peerCount = count
+    return window.sizeBytes
+  })
+  expect(sizes).toEqual([32_768, 16_384, 8_192])
 })
