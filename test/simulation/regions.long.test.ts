@@ -16,6 +16,12 @@ describe('the regions profile', () => {
     expect(requiredBuckets(profile).filter((bucket) => !reached.has(bucket))).toEqual([])
   }, 180_000)
 
+  it('a dropped append counts as a loss for a payload that is created later and rejected behind it', async () => {
+    const { violation, coverage } = await runSeed(953_092_513n, { profile })
+    expect(violation).toBeNull()
+    expect(coverage).toHaveProperty(['regions.dropped.appendEntries'])
+  })
+
   // Each search starts at a seed that is known to find the bug.
   it.each([
     ['slow-forward-taken-for-lost', 'few-copies', 4n],

@@ -41,7 +41,7 @@ export class FarNetwork extends VirtualNetwork {
   /** Where the members are. Set it only once: links may become slower, but a faster one would reorder messages. */
   sites: RegionSettings['sites'] = new Map()
   /** Returns whether a message is dropped silently when it is sent. */
-  drops: (message: Message) => boolean = () => false
+  drops: (sending: Omit<Crossing, 'tookMs'>) => boolean = () => false
   onCrossing: (crossing: Crossing) => void = () => {}
   readonly #options: VirtualNetworkOptions
   readonly #wires = new Set<Wire>()
@@ -70,7 +70,7 @@ export class FarNetwork extends VirtualNetwork {
     if (target === null) return watch?.onFault?.('nobodyHome')
     const wire = this.#wireOf(from, target) ?? (to.address === undefined ? undefined : this.#dial(from, target))
     if (wire === undefined) return watch?.onFault?.('noConnection')
-    if (this.drops(message)) return watch?.onFault?.('loss')
+    if (this.drops({ from: from.id, to: to.id, message })) return watch?.onFault?.('loss')
     const { oneWayMs, bytesPerMs } = this.#linkOf(wire)
     const sentAtMs = timeline.nowMs
     const copy = copyMessage(message)

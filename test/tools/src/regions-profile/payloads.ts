@@ -6,10 +6,17 @@ import type { Crossing } from './far-network.js'
 
 interface Payload {
   readonly sizeBytes: number
-  /** The number of disruptions before the payload was created. */
-  readonly earlierDisruptions: number
+  /** The number of disruptions that were too early to affect the payload. */
+  earlierDisruptions: number
   /** The number of crossings, by directed link. */
   readonly crossings: Map<string, number>
+}
+
+/** A dropped entry. Until it is sent again, the follower rejects the entries behind it, even those created later. */
+interface Gap {
+  readonly link: string
+  readonly index: number
+  readonly earlierDisruptions: number
 }
 
 const MAX_CROSSINGS = 2
@@ -22,6 +29,7 @@ export class Payloads {
   readonly #all: Payload[] = []
   #disruptions = 0
   #term = 0
+  #gap: Gap | null = null
 
   constructor(cluster: LayerCluster, electionTimeoutMs: number) {
     this.#cluster = cluster
@@ -38,6 +46,13 @@ export class Payloads {
     this.#disruptions += 1
   }
 
+  /** Records the loss of one message. */
+  dropped({ from, to, message }: Omit<Crossing, 'tookMs'>): void {
+    const index = message.type === 'appendEntries' ? message.entries[0]?.index : undefined
+    if (index !== undefined) this.#gap = { link: linkOf(from, to), index, earlierDisruptions: this.#disruptions }
+    this.disrupted()
+  }
+
   crossed({ from, to, message, tookMs }: Crossing): void {
     const { coverage, invariants } = this.#cluster
     if (message.type === 'appendEntries' && message.term > this.#term) {
@@ -46,9 +61,10 @@ export class Payloads {
     }
     // A leader that is handing over discards a forward, so the proposer must send it again.
     if (message.type === 'proposeResponse' && message.refusal === 'transferring') this.disrupted()
-    for (const number of dataOf(message).flatMap(numbersIn)) {
+    const link = linkOf(from, to)
+    this.#followGap(link, message)
+    for (const number of numbersOf(message)) {
       const { sizeBytes, earlierDisruptions, crossings } = this.#all[number] as Payload
-      const link = `from ${from} to ${to}`
       const count = (crossings.get(link) ?? 0) + 1
       const allowed = MAX_CROSSINGS + this.#disruptions - earlierDisruptions
       crossings.set(link, count)
@@ -59,6 +75,26 @@ export class Payloads {
       invariants.fail('few-copies', `${problem}; ${allowed} are allowed`)
     }
   }
+
+  /** Counts the loss for the payloads that arrive behind the gap, and closes the gap when its entry arrives. */
+  #followGap(link: string, message: Message): void {
+    const gap = this.#gap
+    if (gap?.link !== link || message.type !== 'appendEntries') return
+    if (message.entries.some(({ index }) => index === gap.index)) this.#gap = null
+    if (message.prevLogIndex < gap.index) return
+    for (const number of numbersOf(message)) {
+      const payload = this.#all[number] as Payload
+      payload.earlierDisruptions = Math.min(payload.earlierDisruptions, gap.earlierDisruptions)
+    }
+  }
+}
+
+function linkOf(from: string, to: string): string {
+  return `from ${from} to ${to}`
+}
+
+function numbersOf(message: Message): number[] {
+  return dataOf(message).flatMap(numbersIn)
 }
 
 function dataOf(message: Message): readonly Uint8Array[] {

@@ -109,11 +109,11 @@ export class Round {
       world.payloads.disrupted()
     } else if (this.#fault === 'drop') {
       const dropped = random.pick(DROPPED_TYPES)
-      network.drops = ({ type }) => {
-        if (type !== dropped) return false
+      network.drops = (sending) => {
+        if (sending.message.type !== dropped) return false
         network.drops = () => false
-        cluster.coverage.count(`regions.dropped.${type}`)
-        world.payloads.disrupted()
+        cluster.coverage.count(`regions.dropped.${dropped}`)
+        world.payloads.dropped(sending)
         return true
       }
     }
