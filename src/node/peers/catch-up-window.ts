@@ -57,12 +57,11 @@ interface Sending {
 }
 
 export class CatchUpWindow {
-  /** Maximum payload of the next message. */
-  messageBytes: number
   /** The latest time to an acknowledgement, in ms. */
   roundTripMs: number = Number.POSITIVE_INFINITY
   readonly #context: CatchUpContext
   #sizeBytes: number
+  #messageBytes: number
   #inflight: Sending[] = []
   #highestEnd = 0
   /** The shortest time to an acknowledgement since the last drain, in ms: in all, and per message in flight. */
@@ -78,8 +77,7 @@ export class CatchUpWindow {
   constructor(context: CatchUpContext, initialBytes: number) {
     this.#context = context
     this.#sizeBytes = initialBytes
-    // Two messages fit with their headers. Smaller ones would split a short backlog.
-    this.messageBytes = Math.max(MIN_BYTES, initialBytes / 2 - messageOverheadBytes)
+    this.#messageBytes = initialMessageBytes(initialBytes)
   }
 
   /** Another message may be sent while fewer bytes are in flight. */
@@ -88,6 +86,13 @@ export class CatchUpWindow {
     // Peers that start together share the initial window, or the last would take the others' bursts for its latency.
     const shareBytes = Math.floor(this.#sizeBytes / this.#context.countPeers())
     return Math.min(this.#sizeBytes, Math.max(MIN_SHARE_BYTES, shareBytes))
+  }
+
+  /** Maximum payload of the next message. */
+  get messageBytes(): number {
+    if (Number.isFinite(this.roundTripMs)) return this.#messageBytes
+    // The first message would otherwise exceed the peer's share of the initial window.
+    return Math.min(this.#messageBytes, initialMessageBytes(this.sizeBytes))
   }
 
   get inflightCount(): number {
@@ -135,7 +140,7 @@ export class CatchUpWindow {
     const messageMs = Math.max(MESSAGE_MS, this.#messageMs)
     const bytes = Math.min(this.#sizeBytes, rate * messageMs * (isGrowing ? 2 : MIN_GAIN))
     const share = isDraining ? DRAIN_MESSAGE_SHARE : 1
-    this.messageBytes = Math.floor(Math.max(MIN_BYTES, this.#sizeBytes / WINDOW_MESSAGES, share * bytes))
+    this.#messageBytes = Math.floor(Math.max(MIN_BYTES, this.#sizeBytes / WINDOW_MESSAGES, share * bytes))
   }
 
   /** Drops the messages in flight as lost. Smaller ones follow, in case the link has become too slow for them. */
@@ -143,7 +148,7 @@ export class CatchUpWindow {
     if (this.inflightCount === 0) return
     this.#inflight = []
     this.#sizeBytes = Math.max(MIN_BYTES, this.#sizeBytes >> 1)
-    this.messageBytes = Math.max(MIN_BYTES, this.messageBytes >> 1)
+    this.#messageBytes = Math.max(MIN_BYTES, this.messageBytes >> 1)
   }
 
   /** Updates the estimates with an acknowledged message, and returns its delivery rate. */
@@ -169,4 +174,9 @@ export class CatchUpWindow {
     }
     return rate
   }
+}
+
+/** Two messages fit into the window with their headers. Smaller ones would split a short backlog. */
+function initialMessageBytes(windowBytes: number): number {
+  return Math.max(MIN_BYTES, Math.floor(windowBytes / 2) - messageOverheadBytes)
 }

@@ -63,3 +63,8 @@ it('peers that start to catch up together share the initial window, down to 8 Ki
   })
   expect(sizes).toEqual([32_768, 16_384, 8_192])
 })
+
+it("two messages fit into a peer's share of the initial window, so that the window can grow", () => {
+  const context = { clock: new TestClock(), appendedBytes: () => 0, countPeers: () => 4 }
+  expect(new CatchUpWindow(context, 32_768).messageBytes).toBe(4_096)
+})

@@ -110,6 +110,12 @@ it('writes on a shared uplink stay fast while a follower receives a log of one-b
   expect(longestWriteMs).toBeLessThan(200)
 })
 
+it('six members that fetch small entries together over an uplink of 1 Mbit/s cause no election', async () => {
+  const link = { bytesPerSecond: 0.125 * MB, sizeBytes: 200_000, entryBytes: 1_000, roundTripMs: 40, isUplink: true }
+  const { elections } = await worstOf({ ...link, from: 'the log', lagging: 'cdefgh' })
+  expect(elections).toBe(0)
+})
+
 it('a follower whose snapshot store needs 60 ms for any write still reaches most of the possible speed', async () => {
   const prepare = (world: FarCluster) => slowDownStore(world, () => 60)
   const { share } = await worstOf({ ...LINK, from: 'a snapshot', roundTripMs: 2, prepare })
