@@ -13,6 +13,8 @@ import { hasCode } from '../../base/values.js'
 const RESERVE = 16
 /** Interval between attempts to refill the reserve, in ms. */
 const REFILL_MS = 1_000
+/** Minimum interval between counts of the free descriptors, in ms. A count briefly takes them from other threads. */
+const COUNT_INTERVAL_MS = 1_000
 
 /** Returns whether `error` means that the process or the system has too many open files. */
 export function lacksDescriptors(error: unknown): boolean {
@@ -24,6 +26,7 @@ class DescriptorReserve {
   #holderCount = 0
   #lentCount = 0
   #hasLent = false
+  #countAtMs = 0
   #timer: NodeJS.Timeout | null = null
 
   /** Increments the reference count. The reserve is kept for as long as it has a holder. */
@@ -37,9 +40,10 @@ class DescriptorReserve {
     if (this.#holderCount === 0) this.freeAll()
   }
 
-  /** Returns whether a spare had to be lent, and descriptors have been scarce ever since. */
+  /** Returns whether a spare had to be lent, and descriptors have been scarce at each count since. */
   isStillNeeded(): boolean {
-    if (!this.#hasLent) return false
+    if (!this.#hasLent || performance.now() < this.#countAtMs) return this.#hasLent
+    this.#countAtMs = performance.now() + COUNT_INTERVAL_MS
     const opened = openSpares(RESERVE)
     for (const descriptor of opened) closeSync(descriptor)
     this.#hasLent = opened.length < RESERVE

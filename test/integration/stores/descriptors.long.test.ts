@@ -68,3 +68,10 @@ it.runIf(has('unixShell'))(
     expect(await runCrowded('wal', 'concurrent')).toEqual({ answered: 100, restored: 100, marker: '100', races: 0 })
   },
 )
+
+it.runIf(has('unixShell'))(
+  'while file descriptors are scarce, a node counts the free ones once a second, not at each open',
+  async () => {
+    expect(await runCrowded('wal', 'scarce')).toMatchObject({ restored: 100, exhaustions: 1 })
+  },
+)

@@ -40,6 +40,30 @@ async function openConcurrently(markers) {
   await Promise.all([read(), read(), read(), read()])
 }
 
+/** Counts the opens that find no descriptor while a few are free. An open on another thread would fail then too. */
+async function countExhaustionsPerSecond(markers) {
+  await markers.read('answered')
+  takeAll()
+  for (const descriptor of held.splice(0, 10)) closeSync(descriptor)
+  const { openSync: original } = fs
+  let count = 0
+  fs.openSync = (...args) => {
+    try {
+      return original(...args)
+    } catch (error) {
+      if (error.code === 'EMFILE') count += 1
+      throw error
+    }
+  }
+  syncBuiltinESMExports()
+  // The clock stands still, a second after the last open.
+  const nowMs = performance.now() + 1_000
+  performance.now = () => nowMs
+  for (let left = 100; left > 0; left--) await markers.read('answered')
+  delete performance.now
+  return count
+}
+
 async function start() {
   const machine = {
     count: 0,
@@ -81,10 +105,12 @@ for (let round = 0; round < 20; round++) {
   await markers.write('answered', String(Number(await markers.read('answered')) + 5))
 }
 if (mode === 'concurrent') await openConcurrently(markers)
+if (mode === 'scarce') clearInterval(clients)
+const exhaustions = mode === 'scarce' ? await countExhaustionsPerSecond(markers) : undefined
 await node.stop()
 clearInterval(clients)
 for (const descriptor of held) closeSync(descriptor)
 const again = await start()
 const marker = await again.markers.read('answered')
 await again.node.stop()
-console.log(JSON.stringify({ answered, restored: again.machine.count, marker, races }))
+console.log(JSON.stringify({ answered, restored: again.machine.count, marker, races, exhaustions }))
