@@ -7,7 +7,9 @@ import type { Crossing } from './far-network.js'
 interface Payload {
   readonly sizeBytes: number
   /** The number of disruptions that were too early to affect the payload. */
-  earlierDisruptions: number
+  readonly earlierDisruptions: number
+  /** The directed link on which the payload arrived behind a gap that is older than the payload. */
+  rejectedOn: string | null
   /** The number of crossings, by directed link. */
   readonly crossings: Map<string, number>
 }
@@ -37,7 +39,13 @@ export class Payloads {
   }
 
   create(sizeBytes: number): string {
-    const number = this.#all.push({ sizeBytes, earlierDisruptions: this.#disruptions, crossings: new Map() }) - 1
+    const payload: Payload = {
+      sizeBytes,
+      earlierDisruptions: this.#disruptions,
+      rejectedOn: null,
+      crossings: new Map(),
+    }
+    const number = this.#all.push(payload) - 1
     return `${MARK}${String(number).padStart(NUMBER_DIGITS, '0')}>`.padEnd(sizeBytes, '.')
   }
 
@@ -57,6 +65,7 @@ export class Payloads {
     const { coverage, invariants } = this.#cluster
     if (message.type === 'appendEntries' && message.term > this.#term) {
       this.#term = message.term
+      this.#gap = null
       this.disrupted()
     }
     // A leader that is handing over discards a forward, so the proposer must send it again.
@@ -64,9 +73,9 @@ export class Payloads {
     const link = linkOf(from, to)
     this.#followGap(link, message)
     for (const number of numbersOf(message)) {
-      const { sizeBytes, earlierDisruptions, crossings } = this.#all[number] as Payload
+      const { sizeBytes, earlierDisruptions, rejectedOn, crossings } = this.#all[number] as Payload
       const count = (crossings.get(link) ?? 0) + 1
-      const allowed = MAX_CROSSINGS + this.#disruptions - earlierDisruptions
+      const allowed = MAX_CROSSINGS + this.#disruptions - earlierDisruptions + (rejectedOn === link ? 1 : 0)
       crossings.set(link, count)
       if (count > 1) coverage.count('regions.crossed.again')
       if (tookMs > 4 * this.#electionTimeoutMs) coverage.count(`regions.crossed.slowly.${message.type}`)
@@ -84,7 +93,7 @@ export class Payloads {
     if (message.prevLogIndex < gap.index) return
     for (const number of numbersOf(message)) {
       const payload = this.#all[number] as Payload
-      payload.earlierDisruptions = Math.min(payload.earlierDisruptions, gap.earlierDisruptions)
+      if (payload.earlierDisruptions > gap.earlierDisruptions) payload.rejectedOn = link
     }
   }
 }
