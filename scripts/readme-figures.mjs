@@ -71,15 +71,15 @@ export function withFigures(root, page) {
 function headlines({ peers }, furtherRuns) {
   const [, cores, processor] = /^(\d+) × ([^,]+)/.exec(peers.conditions.machine.replace(/\((?:R|TM)\)| Processor/g, ''))
   const furtherRatios = furtherRuns.publishedCommit === peers.conditions.commit ? furtherRuns.ratios : {}
-  const overRuns = ({ key, ratio }, unit = '') => {
+  const overRuns = ({ key, ratio }) => {
     const runs = [ratio, ...(furtherRatios[key] ?? [])]
-    const range = rangeOf([Math.min(...runs), Math.max(...runs)]) + unit
-    return runs.length === 1 ? range : `${range} over ${runs.length} runs`
+    const range = rangeOf([Math.min(...runs), Math.max(...runs)])
+    return { range, count: runs.length === 1 ? '' : ` over ${runs.length} runs` }
   }
   const ratios = (load) => {
-    const [first, ...others] = againstFastest(peers, load)
-    const rest = others.map((other) => `, and ${other.store} ${overRuns(other)}`)
-    return `${first.store} reaches ${overRuns(first, ` times ${first.peer}'s throughput`)}${rest.join('')}`
+    const [first, ...others] = againstFastest(peers, load).map((each) => ({ ...each, ...overRuns(each) }))
+    const rest = others.map(({ store, range, count }) => `, and ${store} ${range}${count === first.count ? '' : count}`)
+    return `${first.store} reaches ${first.range} times ${first.peer}'s throughput${first.count}${rest.join('')}`
   }
   const losses = writeLoads(peers)
     .filter((load) => load !== 'propose-at-1' && load !== 'propose-at-64')
