@@ -56,7 +56,7 @@ async function countExhaustionsPerSecond(markers) {
     }
   }
   syncBuiltinESMExports()
-  // The clock stands still, a second after the last open.
+  // Pause the clock a second after the last open.
   const nowMs = performance.now() + 1_000
   performance.now = () => nowMs
   for (let left = 100; left > 0; left--) await markers.read('answered')
@@ -105,8 +105,12 @@ for (let round = 0; round < 20; round++) {
   await markers.write('answered', String(Number(await markers.read('answered')) + 5))
 }
 if (mode === 'concurrent') await openConcurrently(markers)
-if (mode === 'scarce') clearInterval(clients)
-const exhaustions = mode === 'scarce' ? await countExhaustionsPerSecond(markers) : undefined
+let exhaustions
+if (mode === 'scarce') {
+  // The clients would take the descriptors that are freed for the count.
+  clearInterval(clients)
+  exhaustions = await countExhaustionsPerSecond(markers)
+}
 await node.stop()
 clearInterval(clients)
 for (const descriptor of held) closeSync(descriptor)
