@@ -128,7 +128,7 @@ describe('atlasctl status for a member without HTTP', () => {
     const node = new SingleNode()
     node.members = node.members.slice(0, 1)
     const parts = { node: node as never, writer: node.writer, machine: node.machine, admin: node.admin, access }
-    const rest = { version: '0.1.0', readConsistency: 'linearizable' as const, report: () => {}, now: () => 0 }
+    const rest = { version: '0.2.0', readConsistency: 'linearizable' as const, report: () => {}, now: () => 0 }
     const server = new RespServer({ ...parts, ...rest, followerWrites: 'forward', logTime: () => 0 })
     await server.listen({ host: '127.0.0.1', port: 0 })
     server.serve()

@@ -208,7 +208,7 @@ describe('HTTP', () => {
     expect(await send('/healthz')).toMatchObject({ status: 200, body: { status: 'ok' } })
     expect(await send('/readyz')).toMatchObject({ status: 200, body: { status: 'ready' } })
     expect((await send('/admin/status')).body).toMatchObject({ id: 'node-1', role: 'leader', commitIndex: 8 })
-    expect((await send('/version')).body).toMatchObject({ name: 'atlas-kv', version: '0.1.0' })
+    expect((await send('/version')).body).toMatchObject({ name: 'atlas-kv', version: '0.2.0' })
     // A node reports this while it restores its state.
     node.changes = { ready: false, role: 'stopped' }
     expect([(await send('/healthz')).status, (await send('/readyz')).status]).toEqual([200, 503])

@@ -31,7 +31,7 @@ beforeAll(async () => {
     machine,
     admin: null as never,
     access: OPEN,
-    version: '0.1.0',
+    version: '0.2.0',
     readConsistency: 'linearizable',
     address: { host: '127.0.0.1', port: 8080 },
     commandBytes: 1024,

@@ -37,7 +37,7 @@ describe('the HTTP server', () => {
       machine: node.machine,
       admin: node.admin,
       access: OPEN,
-      version: '0.1.0',
+      version: '0.2.0',
       readConsistency: 'linearizable',
       address: { host: '127.0.0.1', port: 0 },
       commandBytes: 7 * MIB,

@@ -20,7 +20,7 @@ describe('the read consistency of a connection', () => {
       access: OPEN,
       readConsistency,
       followerWrites: 'forward',
-      version: '0.1.0',
+      version: '0.2.0',
       logTime: () => node.wallTime(),
       now: () => 0,
       report: (error) => expect(error).toBeUndefined(),

@@ -98,7 +98,7 @@ export class CommandRunner {
       database: 0,
       transaction: new Transaction(),
       host: {
-        version: '0.1.0',
+        version: '0.2.0',
         settings: {
           port: 6379,
           readConsistency: 'linearizable',

@@ -14,7 +14,7 @@ export function respServerOf(node: SingleNode, changes: Partial<RespServerOption
     access: OPEN,
     readConsistency: 'linearizable',
     followerWrites: 'forward',
-    version: '0.1.0',
+    version: '0.2.0',
     logTime: () => node.wallTime(),
     now: () => 0,
     report: (error) => {

@@ -34,7 +34,7 @@ const shared = () => ({
   machine: node.machine,
   admin: node.admin,
   access,
-  version: '0.1.0',
+  version: '0.2.0',
   readConsistency: 'linearizable' as const,
   report: () => {},
 })

@@ -148,7 +148,7 @@ export function httpOptionsOf(node: SingleNode, access: Access = OPEN) {
     machine: node.machine,
     admin: node.admin,
     access,
-    version: '0.1.0',
+    version: '0.2.0',
     readConsistency: 'linearizable' as const,
     commandBytes: 1024,
     metrics: new Registry(),
