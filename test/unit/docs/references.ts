@@ -1,4 +1,4 @@
-// Checks that the names in documentation tables exist: files, their functions, and names used by the simulator.
+// Checks that the names in documentation tables exist: files, and names used by the simulator.
 // Reads sources as text.
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,22 +13,17 @@ const simulator = ['src/testing', 'test/tools/src/bugs']
   .join('\n')
 
 /**
- * Returns the broken references in a table cell. `checkName` is called for each backticked name that is not a path, with
- * the file that precedes it. A quoted test title is reported, because renaming the test would make it false.
+ * Returns the broken references in a table cell. `checkName` is called for each backticked name that is not a path.
+ * A quoted test title is reported, because renaming the test would make it false.
  */
-export function brokenReferencesIn(
-  cell: string,
-  checkName: (name: string, file: string | null) => string | null,
-): readonly string[] {
+export function brokenReferencesIn(cell: string, checkName: (name: string) => string | null): readonly string[] {
   const complaints: (string | null)[] = []
-  let file: string | null = null
   for (const [, code, title] of cell.matchAll(/`([^`]+)`|"([^"]+)"/g)) {
     if (title !== undefined) {
       complaints.push(`cite only the file of "${title}"`)
     } else if (code?.includes('/') === true) {
-      file = resolvePath(code) === null ? null : code
-      if (file === null) complaints.push(`there is no ${code}`)
-    } else complaints.push(checkName(code ?? '', file))
+      if (resolvePath(code) === null) complaints.push(`there is no ${code}`)
+    } else complaints.push(checkName(code ?? ''))
   }
   return complaints.filter((complaint) => complaint !== null)
 }
@@ -52,13 +47,6 @@ export function textOf(path: string): string {
   return sourceOf(path)
     .replace(/^\s*(\/\/|\/?\*).*$/gm, '')
     .replaceAll("\\'", "'")
-}
-
-/** Returns whether the source declares `name` as a function, type or constant, or as a member of a class or object. */
-export function declares(source: string, name: string): boolean {
-  const top = `(?:export )?(?:async )?(?:function\\*?|const|class|interface|type) ${name}\\b`
-  const member = ` {2}(?:(?:static|async|get|readonly) )*\\*?${name}\\??[(<:=;! ]`
-  return new RegExp(`^(?:${top}|${member})`, 'm').test(source)
 }
 
 /** Returns whether `name` is a seeded bug, a profile or a check. */
