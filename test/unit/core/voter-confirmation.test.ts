@@ -6,8 +6,8 @@ import { successorOf } from '../../../src/core/storage-stall.js'
 import { CoreCluster, ofType, to } from '../../support/core-cluster.js'
 import { appendResponse, heartbeatResponse, SoloCore } from '../../support/solo-core.js'
 
-function ledByA(voters = 'abc', learners = '', confirmsVoterChanges = true) {
-  const cluster = new CoreCluster({ voters: [...voters], learners: [...learners], confirmsVoterChanges })
+function ledByA(voters = 'abc', learners = '') {
+  const cluster = new CoreCluster({ voters: [...voters], learners: [...learners] })
   return { cluster, leader: cluster.elect('a') }
 }
 
@@ -100,12 +100,11 @@ describe('confirming a change of voters', () => {
   })
 
   it.each([
-    { change: 'a forced removal', voters: 'abc', id: 'b', force: true, confirms: true },
-    { change: 'the removal of a learner', voters: 'abc', id: 'd', force: false, confirms: true },
-    { change: 'the removal of the only other voter', voters: 'ab', id: 'b', force: false, confirms: true },
-    { change: 'a removal without confirmsVoterChanges', voters: 'abc', id: 'b', force: false, confirms: false },
-  ])('the leader appends $change in the step of its request', ({ voters, id, force, confirms }) => {
-    const { leader } = ledByA(voters, 'd', confirms)
+    { change: 'a forced removal', voters: 'abc', id: 'b', force: true },
+    { change: 'the removal of a learner', voters: 'abc', id: 'd', force: false },
+    { change: 'the removal of the only other voter', voters: 'ab', id: 'b', force: false },
+  ])('the leader appends $change in the step of its request', ({ voters, id, force }) => {
+    const { leader } = ledByA(voters, 'd')
     leader.change('remove', [id], force)
     expect(leader.state.log.lastIndex).toBe(2)
   })
@@ -114,7 +113,7 @@ describe('confirming a change of voters', () => {
 describe('a change of voters that depends on a lagging voter', () => {
   /** Asks to remove b, while c lacks the entries 2 to 11. `run` passes time in which `alive` answer heartbeats. */
   function removeB({ voters = 'abc', isCompacted = false } = {}) {
-    const leader = new SoloCore({ voters: [...voters], confirmsVoterChanges: true })
+    const leader = new SoloCore({ voters: [...voters] })
     const followers = [...voters.slice(1)]
     leader.becomeLeader(followers)
     leader.propose(...'0123456789')
