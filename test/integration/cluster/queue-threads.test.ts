@@ -106,5 +106,5 @@ it('a worker whose module has no default export takes no jobs, and logs why', as
   const { id } = await queue.add({})
   queue.work(pathToFileURL(join(directory, 'job.mjs')))
   expect(await logged).toMatch(/could not be loaded.*its default export is not a function/)
-  expect([queue.get(id)?.failures, cluster.queues()[0]?.room]).toEqual([0, 0])
+  expect([queue.get(id)?.failures, cluster.queues()[0]?.capacity]).toEqual([0, 0])
 })

@@ -70,7 +70,6 @@ describe('metrics of three nodes on one registry', () => {
     const { cluster, register } = await threeNodes()
     const named = async (name: string) => [...(await read(register))].filter(([each]) => each.startsWith(`${name}{`))
     expect(await named('raft_fault_tolerance')).toEqual([['raft_fault_tolerance{node="a"}', 1]])
-    expect(await named('raft_losses_borne')).toEqual([['raft_losses_borne{node="a"}', 1]])
     await cluster.settled(cluster.leader.demote('c'))
     await cluster.clock.run(100)
     expect(await named('raft_fault_tolerance')).toEqual([['raft_fault_tolerance{node="a"}', 0]])

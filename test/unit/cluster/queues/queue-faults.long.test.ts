@@ -8,7 +8,7 @@ let a: Process, b: Process, c: Process
 let warnings: string[]
 
 const queueOf = ({ cluster }: Process) => cluster.queue<any, any>('mails')
-const capacityOf = ({ cluster }: Process): number => cluster.queues()[0]?.room ?? 0
+const capacityOf = ({ cluster }: Process): number => cluster.queues()[0]?.capacity ?? 0
 const everySecond = { next: (after: Date) => new Date(after.getTime() + 1_000) }
 
 /** Makes the next proposal fail, as the session does when too many calls are pending. */

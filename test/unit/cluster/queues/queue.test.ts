@@ -40,7 +40,7 @@ describe('jobs', () => {
     expect(c.get(job.id)).toMatchObject({ state: 'done', data: { x: 1 }, result: { sum: 2 }, failures: 0 })
     expect(c.counts).toEqual({ waiting: 0, delayed: 0, running: 0, done: 1, failed: 0 })
     expect(all[2]!.cluster.queues()).toEqual([
-      { name: 'mails', counts: c.counts, capacity: 10, room: 10, isPaused: false },
+      { name: 'mails', counts: c.counts, capacity: 10, isPaused: false },
     ])
   })
 
