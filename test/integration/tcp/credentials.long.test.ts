@@ -48,12 +48,6 @@ describe('TcpTransport credential updates', () => {
       ['b'],
     ],
     [
-      'connections whose certificate is listed under the deprecated name withdrawn',
-      { tls: A, secret: SECRET },
-      { tls: { ...A, withdrawn: [new X509Certificate(B.cert).fingerprint256] }, secret: SECRET },
-      ['b'],
-    ],
-    [
       'connections whose CA is no longer trusted',
       { tls: A, secret: SECRET },
       { tls: A_OF_OTHER, secret: SECRET },
