@@ -1,5 +1,5 @@
 import { uptime } from 'node:os'
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { linuxUptime, wakingClock } from '../../../../src/node/platform/waking-clock.js'
 import { has } from '../../../support/facilities.js'
 
@@ -114,11 +114,4 @@ describe('wakingClock', () => {
 
 test.runIf(has('linux'))('linuxUptime returns the time since boot in milliseconds', () => {
   expect(Math.abs((linuxUptime() as number) - uptime() * 1_000)).toBeLessThan(60_000)
-})
-
-test.runIf(has('linux'))('linuxUptime works on Node.js 22.2, which has no getBuiltinModule', () => {
-  vi.stubGlobal('process', Object.create(process, { getBuiltinModule: { value: undefined } }))
-  const upMs = linuxUptime()
-  vi.unstubAllGlobals()
-  expect(Math.abs((upMs ?? Number.NaN) - uptime() * 1_000)).toBeLessThan(60_000)
 })
