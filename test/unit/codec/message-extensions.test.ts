@@ -1,6 +1,6 @@
 // Tests the optional message fields, and how snapshot metadata is trimmed to suit its receiver.
 import { describe, expect, it } from 'vitest'
-import { decodeMessage, encodedSize, encodeMessage, protocolOf } from '../../../src/codec/message-codec.js'
+import { decodeMessage, encodedSize, encodeMessage } from '../../../src/codec/message-codec.js'
 import type { AppendEntries, InstallSnapshot, Message } from '../../../src/core/messages.js'
 import { MAX_TERM_HISTORY } from '../../../src/core/term-history.js'
 import { snapshotHead } from '../../../src/node/snapshots/snapshot-head.js'
@@ -19,19 +19,17 @@ function snapshotWith(termCount: number): InstallSnapshot {
 
 describe('message extensions', () => {
   it.each([{ ...probe, prevTermTimestamp: 0 }, snapshotWith(1), snapshotWith(MAX_TERM_HISTORY)])(
-    'an $type message with an optional extension field round-trips, and needs protocol version 6',
+    'an $type message with an optional extension field round-trips',
     (message) => {
       const bytes = encodeMessage(message)
       expect(decodeMessage(bytes)).toEqual(message)
-      expect([bytes.length, protocolOf(message)]).toEqual([encodedSize(message), 6])
+      expect(bytes.length).toBe(encodedSize(message))
     },
   )
 
-  it('a replicasRequest about one member round-trips, and needs protocol version 10', () => {
-    const request = { type: 'replicasRequest', term: 1, boot: 2, number: 3, index: 4 } as const
-    const message = { ...request, member: 'spare é' }
+  it('a replicasRequest about one member round-trips', () => {
+    const message = { type: 'replicasRequest', term: 1, boot: 2, number: 3, index: 4, member: 'spare é' } as const
     expect(decodeMessage(encodeMessage(message))).toEqual(message)
-    expect([protocolOf(request), protocolOf(message)]).toEqual([1, 10])
   })
 
   it("a message's extension field only sets a header flag and appends its own bytes", () => {
@@ -55,14 +53,12 @@ describe('message extensions', () => {
 describe('snapshotHead', () => {
   const whole = snapshotWith(MAX_TERM_HISTORY)
 
-  it('a peer of protocol version 5 is sent a snapshot without its term history', () => {
-    const { head } = snapshotHead(whole, { protocol: 5, messageBytes: 1e6 })
-    expect(protocolOf({ ...whole, ...head })).toBe(1)
-    expect(snapshotHead(whole, { protocol: 6, messageBytes: 1e6 }).head.meta).toEqual(whole.meta)
+  it("a snapshot's whole term history is sent if it fits", () => {
+    expect(snapshotHead(whole, 1e6).head.meta).toEqual(whole.meta)
   })
 
   it("a snapshot's term history is trimmed to the latest terms for a peer with a small message limit, so that a chunk still fits", () => {
-    const { head, spareBytes } = snapshotHead(whole, { protocol: 6, messageBytes: 4_096 })
+    const { head, spareBytes } = snapshotHead(whole, 4_096)
     expect(head.meta.termHistory).toEqual(whole.meta.termHistory!.slice(-82))
     expect(encodedSize({ ...whole, ...head, chunk: new Uint8Array(spareBytes) })).toBe(4_096)
   })
@@ -75,26 +71,20 @@ describe('hashes in digest messages', () => {
   }
   const request: Message = { type: 'digestRequest', term: 1, index: 2, outvotedAt: 0, wantsHashes: true }
 
-  it.each([request, ...[0, 1_023, 1_024].map(responseWith)])(
-    'a $type message about hashes round-trips, and needs protocol version 9',
-    (message) => {
-      const bytes = encodeMessage(message)
-      expect(decodeMessage(bytes)).toEqual(message)
-      expect([bytes.length, protocolOf(message)]).toEqual([encodedSize(message), 9])
-    },
-  )
+  it.each([request, ...[0, 1_023, 1_024].map(responseWith)])('a $type message about hashes round-trips', (message) => {
+    const bytes = encodeMessage(message)
+    expect(decodeMessage(bytes)).toEqual(message)
+    expect(bytes.length).toBe(encodedSize(message))
+  })
 
-  it.each([{}, { wantsHashes: true }])(
-    'a digest request with a window and %j round-trips, and needs protocol version 10',
-    (fields) => {
-      const window = { key: 2 ** 32 - 1, start: 1, count: 2 }
-      const message: Message = { type: 'digestRequest', term: 1, index: 2, outvotedAt: 0, ...fields, window }
-      const bytes = encodeMessage(message)
-      expect(decodeMessage(bytes)).toEqual(message)
-      expect([bytes.length, protocolOf(message)]).toEqual([encodedSize(message), 10])
-      expect(() => decodeMessage(bytes.with(2, 4))).toThrow(/its flags are 4/)
-    },
-  )
+  it.each([{}, { wantsHashes: true }])('a digest request with a window and %j round-trips', (fields) => {
+    const window = { key: 2 ** 32 - 1, start: 1, count: 2 }
+    const message: Message = { type: 'digestRequest', term: 1, index: 2, outvotedAt: 0, ...fields, window }
+    const bytes = encodeMessage(message)
+    expect(decodeMessage(bytes)).toEqual(message)
+    expect(bytes.length).toBe(encodedSize(message))
+    expect(() => decodeMessage(bytes.with(2, 4))).toThrow(/its flags are 4/)
+  })
 
   it('a digest response with more than 1,024 hashes is neither encoded nor decoded', () => {
     expect(() => encodeMessage(responseWith(1_025))).toThrow(/at most 1024/)

@@ -201,7 +201,6 @@ async function outboundOf20() {
     cache,
     reader: new LogReader(store),
     traced: null,
-    identity: { heardOf: () => null },
     addresses: { destination: (id) => ({ id }) },
   })
   return { outbound, store, sent }

@@ -49,7 +49,7 @@ function createBootstrap(id: string, initial: typeof LIST | null = LIST) {
     addresses: new AddressBook(runtime, 1),
     earlier: new EarlierCluster(runtime, identity as unknown as Identity),
     guard: { onCreated: () => {} },
-    negotiation: new InitialSupport(runtime, identity as unknown as Identity),
+    negotiation: new InitialSupport(runtime),
   })
   const report = (peer: string, status: 'up' | 'closed' | 'reset') => {
     table.onStatus(peer, status)

@@ -14,11 +14,6 @@ it.each([
 ])("a custom transport's error %s shows that a member is absent: %s", async (code, isAbsent) => {
   const runtime = new FakeRuntime({ transport: { ...NO_TRANSPORT, whoIsAt: () => Promise.reject(new Error(code)) } })
   runtime.configuration = { members: [{ id: 'b', address: 'b', suffrage: 'voter' }], votersOutgoing: [] }
-  const peers = new Peers(
-    runtime,
-    memberIdentity,
-    new NodeLog(runtime, 0, undefined),
-    new InitialSupport(runtime, { heardOf: () => null }),
-  )
+  const peers = new Peers(runtime, memberIdentity, new NodeLog(runtime, 0, undefined), new InitialSupport(runtime))
   expect(await peers.isAbsent('b')).toBe(isAbsent)
 })
