@@ -1,17 +1,16 @@
 // The context passed to every function of the core: the state, the rules, and the Output of the current event.
 import type { Output } from './output.js'
-import type { CompleteState } from './complete-state.js'
 import { findMember } from './configuration.js'
 import { isVoter, quorumOf } from './quorum.js'
 import type { Rules } from './rules.js'
-import type { CoreOptions, CoreView } from './state.js'
+import type { CoreOptions, CoreState, CoreView } from './state.js'
 import type { Configuration } from './types.js'
 
 export interface Core {
   /** Current options. Only `reconfigure` changes them, by replacing the whole object. */
   options: CoreOptions
   readonly rules: Rules
-  readonly state: CompleteState
+  readonly state: CoreState
   output: Output
 }
 

@@ -56,7 +56,7 @@ export function checkLeaderEntry({ log, commitIndex }: CoreView, index: LogIndex
     assertSameHistory(term >= committed, violation, commitIndex, committed, index, term)
     return
   }
-  const own = termAt(log, index) ?? termInHistory(log.termHistory ?? [], index)
+  const own = termAt(log, index) ?? termInHistory(log.termHistory, index)
   const violation =
     "the leader's entry %1 of term %2 conflicts with the committed log; expected: entry %1 is committed and never dropped, and is not of the leader's term %2"
   assertSameHistory(own === null ? term <= log.baseTerm : term === own, violation, index, term)
@@ -80,7 +80,7 @@ export function isIndexVerified({ commitIndex, matchedTerm, currentTerm }: CoreV
  * Detects two leaders in one term: their entries have equal indexes and terms, but the term's first timestamps differ.
  */
 function checkTermStart({ log }: CoreView, { term, timestamp }: { term: Term; timestamp: number }): void {
-  const own = termStartOf(log.termHistory ?? [], term)?.timestamp ?? timestamp
+  const own = termStartOf(log.termHistory, term)?.timestamp ?? timestamp
   const violation = "two leaders in term %1: the term began at log time %2 here, and at %3 in the leader's log"
   assertSameHistory(own === timestamp, violation, term, own, timestamp)
 }

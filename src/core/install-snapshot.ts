@@ -140,7 +140,7 @@ function install(core: Core, meta: SnapshotMeta): void {
     state.currentTerm,
   )
   resetTo(state.log, { index, term })
-  state.log.termHistory = meta.termHistory
+  state.log.termHistory = meta.termHistory ?? []
   state.log.configurations.push({ index: configurationIndex, configuration })
   adoptConfiguration(core)
   // Start a new epoch, so that writes still in progress, which belong to the replaced log, are ignored when they

@@ -20,8 +20,8 @@ export interface LogTrail {
   baseTerm: Term
   lastIndex: LogIndex
   readonly runs: TermRun[]
-  /** Where each recent term begins in the log, including compacted terms. Immutable. @defaultValue none are known */
-  termHistory?: readonly TermStart[] | undefined
+  /** Where each recent term begins in the log, including compacted terms. Empty if none is known. Immutable. */
+  termHistory: readonly TermStart[]
   /** Known configurations in ascending index order; the last one is current. Empty if none is known. */
   readonly configurations: { readonly index: LogIndex; readonly configuration: Configuration }[]
 }
@@ -81,7 +81,7 @@ export function appendRun(log: LogTrail, run: TermStart & { readonly last: LogIn
   )
   const { first, term, timestamp } = run
   const beginsTerm = term !== lastTerm(log)
-  if (beginsTerm) log.termHistory = withTermStart(log.termHistory ?? [], { first, term, timestamp })
+  if (beginsTerm) log.termHistory = withTermStart(log.termHistory, { first, term, timestamp })
   if (log.runs.length === 0 || beginsTerm) log.runs.push({ first, term })
   log.lastIndex = run.last
 }
@@ -96,7 +96,7 @@ export function truncateFrom(log: LogTrail, index: LogIndex): void {
   )
   while ((log.runs.at(-1)?.first ?? 0) >= index) log.runs.pop()
   while ((log.configurations.at(-1)?.index ?? 0) >= index) log.configurations.pop()
-  log.termHistory &&= historyUpTo(log.termHistory, index - 1)
+  log.termHistory = historyUpTo(log.termHistory, index - 1)
   log.lastIndex = index - 1
 }
 

@@ -97,7 +97,7 @@ export function becomeLeader(core: Core): void {
   }
   state.quorumCheckSince = state.now
   state.burstAfter = state.log.lastIndex
-  if (state.learnerBatch !== undefined) state.learnerBatch = undefined
+  state.learnerBatch = null
   restartWallClockTrial(state)
   resetForwardOrigins(core)
   setLeader(core, options.id)

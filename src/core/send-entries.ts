@@ -16,7 +16,7 @@ export function broadcastAppends(core: Core): void {
 /** Leader only, on each tick: sends learners their batched entries once the batch interval has passed. */
 export function sendDueLearnerBatch(core: Core): void {
   const { learnerBatch, now } = core.state
-  if (learnerBatch === undefined || now < learnerBatch.dueAt) return
+  if (learnerBatch === null || now < learnerBatch.dueAt) return
   learnerBatch.dueAt = Number.POSITIVE_INFINITY
   broadcastAppends(core)
 }

@@ -23,7 +23,7 @@ export function recordLoss({ state }: Core, progress: Progress): void {
 
 /** Counts a resend of lost entries, and returns whether it must wait, because the link may keep losing them. */
 export function shouldDelayResend(progress: Progress): boolean {
-  progress.resends = (progress.resends ?? 0) + 1
+  progress.resends += 1
   return progress.resends > IMMEDIATE_RESENDS
 }
 

@@ -47,7 +47,7 @@ export function confirmVoters(core: Core, change: Change): Verdict {
     const progress = state.progress.get(id)
     // A peer that is restoring a snapshot acknowledges nothing, and responds with `busy`.
     if (progress?.state === 'snapshot' && progress.busyAt > sentAt) return true
-    return matchIndexOf(core, id) < index && positionOf(core, id) !== positions?.[at]
+    return matchIndexOf(core, id) < index && positionOf(core, id) !== positions[at]
   }
   if (!voters.some(isCatchingUp)) return 'failed'
   // The others must confirm again, because they may die during a long wait. The index stays, so that the wait ends.
@@ -74,7 +74,11 @@ function confirmBacklog(core: Core, change: Change, last: Confirmation, voters: 
   return 'waiting'
 }
 
-function startRound(core: Core, change: Change, target: Omit<Confirmation, 'round' | 'sentAt'>): Confirmation {
+function startRound(
+  core: Core,
+  change: Change,
+  target: Omit<Confirmation, 'round' | 'sentAt' | 'positions'>,
+): Confirmation {
   const { state } = core
   const voters = votersOf(change.wanted)
   state.readRound += 1
@@ -99,11 +103,11 @@ function positionOf({ state }: Core, id: NodeId): number {
 /** Leader only: records whether a follower's disk is full. */
 export function handleSpaceReport({ state }: Core, from: NodeId, { term, isFull }: SpaceReport): void {
   const progress = state.progress.get(from)
-  if (progress !== undefined && term === state.currentTerm) progress.fullAt = isFull ? state.now : undefined
+  if (progress !== undefined && term === state.currentTerm) progress.fullAt = isFull ? state.now : null
 }
 
 /** Returns whether the peer's latest report, if it hasn't expired, says that its disk is full. False for this node. */
 export function hasFullDisk({ state, options }: Core, id: NodeId): boolean {
-  const fullAt = state.progress.get(id)?.fullAt
-  return fullAt !== undefined && state.now - fullAt < EXPIRY_TIMEOUTS * options.electionTimeoutMs
+  const fullAt = state.progress.get(id)?.fullAt ?? null
+  return fullAt !== null && state.now - fullAt < EXPIRY_TIMEOUTS * options.electionTimeoutMs
 }

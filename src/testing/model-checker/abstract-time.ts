@@ -3,6 +3,7 @@
 // frozen at NOW, except in models with leader leases: there the clocks advance together a few steps per run, and each
 // voter's promise not to vote is kept until it expires. The README explains for each field why this hides no safety
 // violation.
+import { NO_TERM } from '../../core/initial-state.js'
 import type { CoreState } from '../../core/state.js'
 
 /** Initial value of every clock, in ms. Without leases, the clocks never advance. */
@@ -57,9 +58,9 @@ export function normalizeTime(state: CoreState, keeps: KeptTimes): void {
   state.committedAt = now
   state.newsDeadline = Number.POSITIVE_INFINITY
   state.quorumCheckSince = now
-  state.delayedAt = undefined
-  state.preVoteMs = undefined
-  state.rejectedRivalTerm = undefined
+  state.delayedAt = Number.NEGATIVE_INFINITY
+  state.preVoteMs = 0
+  state.rejectedRivalTerm = NO_TERM
   const isContact = keeps.contact && Number.isFinite(state.leaderContactAt)
   state.leaderContactAt = isContact ? now : Number.NEGATIVE_INFINITY
   state.freshAt = Number.NEGATIVE_INFINITY

@@ -4,7 +4,6 @@ import { configurationOf, diskOf } from '../../support/core-cluster.js'
 import { append, entriesOf, heartbeat, SoloCore, type SoloOptions } from '../../support/solo-core.js'
 import { type LogEntry, Output, RaftCore, type RestoredState, RULES, type SnapshotMeta } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
-import { completed } from '../../../src/core/complete-state.js'
 import type { Core } from '../../../src/core/core.js'
 import { appendConfiguration } from '../../../src/core/members.js'
 import { appendToOwnLog, setCommitIndex } from '../../../src/core/replication.js'
@@ -144,7 +143,7 @@ describe('inconsistent stored state', () => {
 
 describe('internal preconditions', () => {
   const coreOf = ({ options, boot, state }: SoloCore): Core => {
-    return { options: { ...options, boot }, rules: RULES, state: completed(state), output: new Output() }
+    return { options: { ...options, boot }, rules: RULES, state, output: new Output() }
   }
   const learner = () => new SoloCore({ voters: ['b', 'c'], learners: ['a'] })
   const candidate = () => {

@@ -57,7 +57,7 @@ describe.each([{ isCompacted: false }, { isCompacted: true }])('AppendEntries, c
 describe('a follower without a term history', () => {
   it("a follower without a term history stops if the leader sends an entry at an index that the follower has compacted, with a later term than its snapshot's", () => {
     const node = follower({ isCompacted: true })
-    node.state.log.termHistory = undefined
+    node.state.log.termHistory = []
     node.receive('c', append({ term: 4, prevLogIndex: 2, prevLogTerm: 1 }))
     expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'success' })
     const conflicting = append({ term: 4, prevLogIndex: 2, prevLogTerm: 1, entries: timed(3, [4]) })

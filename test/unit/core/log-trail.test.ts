@@ -22,7 +22,7 @@ interface Model {
 }
 
 const emptyTrail = (baseIndex: number, baseTerm: number): LogTrail => {
-  return { baseIndex, baseTerm, lastIndex: baseIndex, runs: [], configurations: [] }
+  return { baseIndex, baseTerm, lastIndex: baseIndex, runs: [], termHistory: [], configurations: [] }
 }
 
 const steps = fc.array(

@@ -60,14 +60,6 @@ describe('RaftCore.resume', () => {
     expect(state).toEqual(copy)
   })
 
-  it('RaftCore.resume gives the optional fields that a state lacks their initial values, and keeps the others', () => {
-    const { state } = new RaftCore(options, restored, 0)
-    const { matchedTerm, yieldedTerm, rejectedRivalTerm, preVoteMs, readBackoff, delayedAt, ...required } = state
-    expect([matchedTerm, yieldedTerm, rejectedRivalTerm, preVoteMs, readBackoff, delayedAt]).not.toContain(undefined)
-    expect(RaftCore.resume(options, structuredClone(required)).state).toEqual(state)
-    expect(RaftCore.resume(options, { ...required, readBackoff: 4 }).state).toEqual({ ...state, readBackoff: 4 })
-  })
-
   it('RaftCore.resume rejects a state that violates an invariant', () => {
     const { state } = new RaftCore(options, restored, 0)
     expect(() => RaftCore.resume(options, { ...state, commitIndex: 9 })).toThrow(/commitIndex 9/)

@@ -27,7 +27,7 @@ export function logOf(...entries: LogEntry[]): ChainedEntry[] {
 /** Returns the state of a follower in term 2. `terms` are the terms of the runs that start at indexes 1 and 2. */
 export function coreState({ lastIndex, terms }: { lastIndex: number; terms: readonly number[] }): CoreState {
   const runs = terms.map((term, at) => ({ first: at + 1, term }))
-  const log = { baseIndex: 0, baseTerm: 0, lastIndex, runs, configurations: [] }
+  const log = { baseIndex: 0, baseTerm: 0, lastIndex, runs, termHistory: [], configurations: [] }
   const indexes = { commitIndex: 0, lastApplied: 0 }
   const own = {
     role: 'follower',

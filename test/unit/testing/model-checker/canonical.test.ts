@@ -134,12 +134,11 @@ describe('nodeText', () => {
       force: false,
       asked: { type: 'set', members: [] },
     } as const
-    const texts = [undefined, { round: 1, index: 1, sentAt: 0 }, { round: 2, index: 1, sentAt: 0 }].map(
-      (confirmation) => {
-        const change = { ...request, phase: 'catchingUp', wanted: [], catchUps: [], confirmation } as const
-        return nodeText({ ...state, core: { ...state.core, change } }, [0, 1, 2])
-      },
-    )
+    const sent = { index: 1, sentAt: 0, positions: [] }
+    const texts = [undefined, { ...sent, round: 1 }, { ...sent, round: 2 }].map((confirmation) => {
+      const change = { ...request, phase: 'catchingUp', wanted: [], catchUps: [], confirmation } as const
+      return nodeText({ ...state, core: { ...state.core, change } }, [0, 1, 2])
+    })
     expect(new Set(texts).size).toBe(3)
   })
 
