@@ -5,7 +5,8 @@ import { lastTerm, termAt } from './log-trail.js'
 import type { CoreView } from './state.js'
 
 /**
- * Checks the invariants of a single core state in constant time. Nodes also run this check in production.
+ * Checks the invariants of a single core state in constant time. Nodes also run this check in production. Like
+ * `CoreState`, not a stable API.
  * @throws InvariantViolation naming the first rule that is broken
  */
 export function checkState(state: CoreView): void {

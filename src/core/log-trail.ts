@@ -13,6 +13,7 @@ export interface TermRun {
 
 /**
  * The core's summary of its log: the bounds, the first index of each term, and the configurations. Holds no payloads.
+ * Part of `CoreState`, so not a stable API.
  */
 export interface LogTrail {
   /** Index before the first entry: the last compacted one, or 0 (with term 0). */

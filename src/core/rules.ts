@@ -10,6 +10,7 @@ export const MAX_STALL_PATIENCE_MS = 60_000
 /** How long a leader's wall clock must run without a jump before entry timestamps follow it, in ms. */
 const WALL_CLOCK_TRIAL_MS = 300_000
 
+/** The decisions of the protocol that a test may replace. A test hook, not a stable API. */
 export interface Rules {
   /**
    * §5.4.1: a candidate's log is up to date if its last term is higher, or if the terms are equal and its log is at
@@ -119,6 +120,7 @@ export interface Rules {
 
 /**
  * The Raft rules that every node follows. Give a core different rules only to prove that a test detects a broken rule.
+ * A test hook, not a stable API.
  */
 export const RULES: Rules = Object.freeze({
   isUpToDate(candidate: { lastLogIndex: LogIndex; lastLogTerm: Term }, log: LogTrail): boolean {

@@ -2,7 +2,10 @@
 // apply-backlog.ts act on it.
 import type { NodeId, Term } from './types.js'
 
-/** This node's history of slow log writes and the resulting leadership transfers. Immutable. */
+/**
+ * This node's history of slow log writes and the resulting leadership transfers. Immutable. Part of `CoreState`, so not
+ * a stable API.
+ */
 export interface StorageStall {
   /** Start time of the stalled write, in ms of the event clock; null if no write is stalled. */
   readonly since: number | null
@@ -18,7 +21,10 @@ export interface StorageStall {
   readonly handedOverTo: NodeId | null
 }
 
-/** This node's history of state machine stalls and the resulting leadership offers. Immutable. */
+/**
+ * This node's history of state machine stalls and the resulting leadership offers. Immutable. Part of `CoreState`, so
+ * not a stable API.
+ */
 export interface ApplyStall {
   /**
    * Start time of the current stall, in ms of the event clock; null if there is none. In a stall, committed entries
@@ -49,7 +55,10 @@ export interface ApplyStall {
   readonly backlog?: ApplyBacklog | undefined
 }
 
-/** Tracks a node that is behind in applying its log although its state machine makes progress. Immutable. */
+/**
+ * Tracks a node that is behind in applying its log although its state machine makes progress. Immutable. Part of
+ * `CoreState`, so not a stable API.
+ */
 export interface ApplyBacklog {
   /** Whether the apply backlog is long enough that the node declines leadership. */
   readonly isBehind: boolean

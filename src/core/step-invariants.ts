@@ -6,7 +6,7 @@ import type { Progress } from './progress.js'
 import type { CoreState, CoreView } from './state.js'
 import type { LogIndex, NodeId, Term } from './types.js'
 
-/** The part of a state that `checkStep` compares. */
+/** The part of a state that `checkStep` compares. A test hook, not a stable API. */
 export interface StateSummary {
   readonly currentTerm: Term
   readonly votedFor: NodeId | null
@@ -22,7 +22,7 @@ export interface StateSummary {
 
 /**
  * Captures the parts of a state that `checkStep` needs. Call it before the core handles an event, which mutates the
- * state in place.
+ * state in place. A test hook, not a stable API.
  */
 export function summarize(state: CoreView): StateSummary {
   const { currentTerm, votedFor, commitIndex, lastApplied, role, log } = state
@@ -34,7 +34,10 @@ export function summarize(state: CoreView): StateSummary {
   return { currentTerm, votedFor, commitIndex, lastApplied, role, lastIndex, baseIndex, commitTerm, matches }
 }
 
-/** Checks the invariants that relate the states before and after an event. @throws InvariantViolation */
+/**
+ * Checks the invariants that relate the states before and after an event. A test hook, not a stable API.
+ * @throws InvariantViolation
+ */
 export function checkStep(before: StateSummary, state: CoreView): void {
   assert(
     state.currentTerm >= before.currentTerm,

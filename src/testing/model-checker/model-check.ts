@@ -51,7 +51,7 @@ export interface ModelCheckOptions {
   features?: readonly ModelCheckFeature[] | undefined
   /**
    * The name of a guard to remove (see `npm run modelcheck -- --help`), or of a seeded bug that replaces a rule of the
-   * core.
+   * core. The names are not a stable API.
    */
   bug?: string | undefined
   /** Maximum number of states to visit. @defaultValue 5,000,000 */
