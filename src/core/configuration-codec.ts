@@ -25,7 +25,7 @@ const HAS_METADATA = 4
 
 /** Encodes a configuration as the payload of a configuration entry. */
 export function encodeConfiguration({ members, votersOutgoing, stateVersion = 1 }: Configuration): Uint8Array {
-  // Use the `PLAIN` format for state machine version 1, because earlier releases support only that format and version.
+  // The `PLAIN` format has no version field, and stands for state machine version 1.
   const bytes: number[] = [stateVersion === 1 ? PLAIN : VERSIONED]
   if (stateVersion !== 1) number32(bytes, stateVersion)
   for (const list of [members, votersOutgoing]) {

@@ -68,8 +68,8 @@ export function mayLead(core: { readonly state: CoreView; readonly rules: Core['
  */
 export function deniesMatch({ state, rules }: Core, peer: NodeId, answer: HeartbeatResponse): boolean {
   const progress = state.progress.get(peer)
-  // Ignore a peer that is being sent a snapshot, because earlier releases report a missing entry while they install
-  // one.
+  // Ignore a peer that is being sent a snapshot. Its matchIndex is already compacted, so it counts toward no new commit,
+  // and the snapshot replaces whatever it has lost.
   if (progress === undefined || progress.state === 'snapshot') return false
   return rules.isMatchDenied(answer.index, progress.matchIndex) && isSameStore(state, peer, progress)
 }

@@ -109,7 +109,7 @@ export interface SnapshotMeta {
   /**
    * Where each recent term up to `lastIncludedIndex` begins, oldest first. A receiver uses this to check that the
    * snapshot includes its own committed entries, so a store should persist it with the other fields.
-   * @defaultValue unknown, as in a backup or a snapshot of an older release
+   * @defaultValue unknown: a backup has none, and a stored snapshot may lack it
    */
   readonly termHistory?: readonly TermStart[] | undefined
 }

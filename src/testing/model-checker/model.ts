@@ -81,7 +81,8 @@ export interface Model {
   /** Whether the nodes that a change omits stay as learners. @defaultValue false: they are removed */
   readonly demotes?: boolean
   /**
-   * Whether a change waits until the future voters have confirmed a heartbeat round, which needs `heartbeats`.
+   * Whether changes are requested without `force`, so that the core waits until the future voters have confirmed a
+   * heartbeat round. That needs `heartbeats`.
    * @defaultValue false: changes are forced
    */
   readonly confirmsVoterChanges?: boolean

@@ -1,5 +1,5 @@
 // Finds state machines whose `disk` property implements only part of `StateDisk`. A node ignores most such properties,
-// because older programs may use the name `disk` for something else.
+// because a state machine may use the name `disk` for something else.
 import { nameOfPart, partsByPath } from './parts.js'
 
 const METHODS = ['open', 'commit', 'close'] as const

@@ -193,7 +193,7 @@ describe('a leader whose peer denies entries that it acknowledged', () => {
     expect(leader.state.progress.get('b')?.lostEntries).toEqual({ firstIndex: 2, lastIndex: 4, isRepaired: true })
   })
 
-  it('the leader records no data loss when a follower on an older release wrongly reports a missing entry while it installs a snapshot', () => {
+  it('the leader records no data loss if a follower reports a missing entry and rejects a probe without a hint, but then acknowledges all its entries', () => {
     const leader = leaderOfFive()
     deny(leader)
     refuse(leader, 0, 0)
@@ -248,7 +248,7 @@ describe('a leader whose peer denies entries that it acknowledged', () => {
       expect(leader.state.progress.get('b')).toMatchObject({ session: 2 ** 52 + 1, transfer: 2, lostEntries })
     })
 
-    it("while sending a snapshot to a follower, the leader ignores that follower's reports of missing entries, which older releases send in error", () => {
+    it("while sending a snapshot to a follower, the leader ignores that follower's reports of missing entries", () => {
       const leader = compacted()
       deny(leader)
       expect(leader.state.progress.get('b')).toMatchObject({ session: 0, matchIndex: 4 })
