@@ -27,6 +27,7 @@ describe('§6: configuration entries', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['c'])
+    cluster.confirmChange()
     expect(leader.voters).toBe('ab/')
     expect(leader.state.commitIndex).toBe(1)
     cluster.deliver(to('b'))
@@ -37,8 +38,9 @@ describe('§6: configuration entries', () => {
   it('a node reverts to the previous cluster configuration when an uncommitted membership change is truncated from its log', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a')
-    cluster.partition(['a'], ['b', 'c'])
     cluster.node('a').change('remove', ['c'])
+    cluster.confirmChange()
+    cluster.partition(['a'], ['b', 'c'])
     expect(cluster.node('a').voters).toBe('ab/')
     cluster.run(500)
     cluster.heal()
@@ -51,6 +53,7 @@ describe('§6: configuration entries', () => {
   it('an uncommitted configuration survives a restart', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a').change('remove', ['c'])
+    cluster.confirmChange()
     cluster.deliver(to('b'))
     cluster.crash('b')
     cluster.restart('b')
@@ -143,6 +146,7 @@ describe('thesis §4.1: one change at a time', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['c'])
+    cluster.confirmChange()
     const id = leader.change('remove', ['b'])
     expect(leader.changes).toEqual([{ type: 'refused', id, reason: 'pending', problem: '' }])
   })
@@ -151,6 +155,7 @@ describe('thesis §4.1: one change at a time', () => {
   it("a new leader completes its predecessor's uncommitted membership change, and then accepts the next one", () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd', 'e'] })
     cluster.elect('a').change('remove', ['e'])
+    cluster.confirmChange()
     cluster.deliver(to('b', 'c', 'd'))
     cluster.crash('a')
     cluster.network = []
@@ -222,6 +227,7 @@ describe('thesis §4.2.1: catching up new servers', () => {
     leader.change('add', ['b?'])
     cluster.settle()
     leader.change('promote', ['b'])
+    cluster.confirmChange()
     // b has acknowledged everything except the entry that makes it a voter.
     expect(leader.voters).toBe('ab/')
     expect(cluster.node('b').voters).toBe('a/')
@@ -251,6 +257,7 @@ describe('§6: a leader outside the new configuration', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['a'])
+    cluster.confirmChange()
     expect(leader.voters).toBe('bc/')
     cluster.settle(to('b'))
     expect(leader.state.role).toBe('leader')
@@ -280,6 +287,7 @@ describe('§6: a leader outside the new configuration', () => {
   it("a two-voter cluster still elects a leader after a restart when only the old leader's log holds its own uncommitted removal", () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'] })
     cluster.elect('a').change('remove', ['a'])
+    cluster.confirmChange()
     cluster.network = []
     for (const id of ['a', 'b']) cluster.crash(id)
     for (const id of ['a', 'b']) cluster.restart(id)
@@ -293,6 +301,7 @@ describe('§6: a leader outside the new configuration', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['a'])
+    cluster.confirmChange()
     leader.propose('before')
     cluster.settle()
     expect(cluster.leader?.log.filter(({ type }) => type === 'command')).toHaveLength(1)
@@ -305,6 +314,7 @@ describe('§6: a leader outside the new configuration', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['a'])
+    cluster.confirmChange()
     leader.propose('before')
     while (leader.state.commitIndex < 2) cluster.deliverPacket(nextOf(cluster, (message) => leavesOut(message, 3)))
     expect(leader.state).toMatchObject({ role: 'leader', commitIndex: 2 })

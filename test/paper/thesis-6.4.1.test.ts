@@ -164,6 +164,8 @@ describe('thesis §6.4.1: the leader', () => {
     promise(leader)
     expect(reads(leader)).toBe(true)
     leader.change('remove', ['b'])
+    // c confirms the change, but promises no lease.
+    promise(leader, 'c', 0)
     expect(leader.state.quorum.incoming).toEqual(['a', 'c'])
     expect(leader.state.commitIndex).toBe(1)
     expect(reads(leader)).toBe(false)

@@ -147,6 +147,16 @@ export class CoreCluster {
     }
   }
 
+  /**
+   * Delivers the heartbeat round that a change of voters waits for, so that the leader appends the change. The messages
+   * that carry its entry stay in flight.
+   */
+  confirmChange(): void {
+    this.deliver(ofType('heartbeat'))
+    this.deliver(ofType('heartbeatResponse'))
+    if (this.leader?.state.change?.phase !== 'voting') throw new Error('the leader has appended no change of voters')
+  }
+
   drop(match: Match = () => true): number {
     const before = this.network.length
     this.network = this.network.filter((packet) => !match(packet))

@@ -46,6 +46,7 @@ describe('adding a member', () => {
     const leader = cluster.elect('a')
     cluster.run(60)
     leader.change('promote', ['b'])
+    cluster.confirmChange()
     expect(leader.voters).toBe('ab/')
     cluster.partition(['a'], ['b'])
     cluster.run(90)
@@ -117,6 +118,7 @@ describe('removing a member', () => {
     cluster.settle()
     expect(leader.state.commitIndex).toBe(1)
     leader.change('remove', ['c'])
+    cluster.confirmChange()
     expect(leader.voters).toBe('abd/')
     cluster.settle()
     expect(leader.state.commitIndex).toBe(3)
@@ -199,6 +201,7 @@ describe('removing a member', () => {
     cluster.node('c').persistence = 'later'
     leader.propose('x')
     const id = leader.change('remove', ['c'])
+    cluster.confirmChange()
     leader.propose('y')
     cluster.run(60)
     expect(leader.changes).toMatchObject([{ type: 'done', id }])
@@ -212,6 +215,7 @@ describe('an unfinished change from an earlier leader', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['d', 'e'] })
     const leader = cluster.elect('a')
     leader.change('set', ['a', 'b', 'c', 'd', 'e'])
+    cluster.confirmChange()
     expect(leader.voters).toBe('abcde/abc')
     cluster.settle(to('b', 'd'))
     cluster.crash('a')
@@ -301,6 +305,7 @@ describe('leadership transfer during a membership change', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['a'])
+    cluster.confirmChange()
     // Simulate a re-election: the removal is in the log, but the leader no longer tracks it as its own change.
     leader.state.change = null
     const id = leader.change('add', ['d'])
@@ -316,6 +321,7 @@ describe('leadership transfer during a membership change', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     const id = leader.change('remove', ['a'])
+    cluster.confirmChange()
     leader.transfer('c')
     cluster.settle()
     expect(leader.changes.at(-1)).toMatchObject({ type: 'done', id })
@@ -326,6 +332,7 @@ describe('leadership transfer during a membership change', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['a'])
+    cluster.confirmChange()
     // Simulate a re-election: the removal is already in the log when its client retries.
     leader.state.change = null
     const id = leader.change('remove', ['a'])
@@ -340,6 +347,7 @@ describe('leadership transfer during a membership change', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['d', 'e'] })
     const leader = cluster.elect('a')
     leader.change('set', ['a', 'b', 'c', 'd', 'e'])
+    cluster.confirmChange()
     leader.transfer('b')
     cluster.run(100)
     expect(leaderOf(cluster).id).toBe('b')

@@ -23,6 +23,7 @@ describe('a promotion that a change of leader interrupts', () => {
     ({ learners }) => {
       const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners })
       cluster.elect('a').change('promote', learners)
+      cluster.confirmChange()
       expect(cluster.node('a').voters).toContain('d')
       cluster.drop()
       cluster.crash('a')

@@ -10,6 +10,7 @@ describe('regressions from other libraries: membership', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'], learners: ['c'] })
     const leader = cluster.elect('a')
     leader.change('promote', ['c'])
+    cluster.confirmChange()
     cluster.deliver(to('b', 'c'))
     cluster.settle(to('a'))
     expect(leader.state.commitIndex).toBe(2)
@@ -25,6 +26,7 @@ describe('regressions from other libraries: membership', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['d', 'e'] })
     const leader = cluster.elect('a')
     leader.change('set', ['a', 'd', 'e'])
+    cluster.confirmChange()
     cluster.deliver(to('b', 'c', 'd', 'e'))
     // The leader receives the acknowledgements, commits, appends C_new, and crashes before replicating it.
     cluster.settle(to('a'))
@@ -40,6 +42,7 @@ describe('regressions from other libraries: membership', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['a'])
+    cluster.confirmChange()
     cluster.network = []
     cluster.run(300)
     for (const id of ['a', 'b']) cluster.crash(id)
@@ -52,9 +55,10 @@ describe('regressions from other libraries: membership', () => {
   it('openraft 1808: installing a snapshot discards a conflicting uncommitted configuration', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a')
-    cluster.partition(['a'], ['b', 'c'])
-    // The isolated leader appends this change, which stays in effect there until it is overwritten.
     cluster.node('a').change('remove', ['c'])
+    cluster.confirmChange()
+    // Only the isolated leader has this change, which stays in effect there until it is overwritten.
+    cluster.partition(['a'], ['b', 'c'])
     expect(cluster.node('a').voters).toBe('ab/')
     cluster.run(600)
     const { leader } = cluster

@@ -173,7 +173,7 @@ describe('during bootstrap', () => {
   })
 
   it('bootstrap completes if the bootstrap node crashes and restarts at any step', { tags: 'slow' }, () => {
-    for (let delivered = 0; delivered < 40; delivered++) {
+    for (let delivered = 0; delivered < 55; delivered++) {
       const cluster = empty()
       cluster.node('a').persistence = 'later'
       cluster.node('a').found(ALL)

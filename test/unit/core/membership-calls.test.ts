@@ -233,7 +233,7 @@ describe('a removed member', () => {
     node.receive('c', proposeRequest({ term: 1, number: 1 }))
     node.receive('c', proposeRequest({ term: 1, number: 1 }))
     expect(node.take('proposeResponse')).toHaveLength(2)
-    node.change('remove', ['c'])
+    node.change('remove', ['c'], true)
     for (const id of ['b', 'c']) node.acknowledge(id, node.state.log.lastIndex)
     expect(node.state.progress.has('c')).toBe(false)
     node.sent = []

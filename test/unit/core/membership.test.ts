@@ -201,10 +201,10 @@ describe('a leader that removes itself', () => {
       node.state.log.configurations.at(-1)?.configuration.members.map(({ storeId }) => storeId)
     for (const id of ['a', 'b']) cluster.node(id).peerStatus('c', 'up', 'store of c')
 
-    // c has acknowledged nothing when the removal is appended, so that configuration lacks its store id.
+    // c has acknowledged nothing when the forced removal is appended, so that configuration lacks its store id.
     cluster.campaign('a')
     cluster.settle(to('a', 'b'))
-    const id = leader.change('remove', ['a'])
+    const id = leader.change('remove', ['a'], true)
     cluster.settle(to('a', 'b'))
     const removalIndex = leader.state.log.lastIndex
     expect([leader.voters, storeIdsAt(leader)]).toEqual(['bc/', [undefined, undefined]])

@@ -39,7 +39,7 @@ function leader(): SoloCore {
 function leavingLeader(): SoloCore {
   const node = leader()
   node.acknowledge('b', 3)
-  node.change('remove', ['a'])
+  node.change('remove', ['a'], true)
   return node
 }
 

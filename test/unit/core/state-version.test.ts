@@ -92,7 +92,7 @@ describe('activating the next state machine version', () => {
 
   it('the leader delays a state machine upgrade until a removed member that does not support it has learned of its removal', () => {
     const leader = newLeader()
-    leader.change('remove', ['c'])
+    leader.change('remove', ['c'], true)
     leader.acknowledge('b', 2)
     round(leader, { b: 2, c: 1 })
     expect(leader.state.progress.has('c')).toBe(true)
