@@ -15,10 +15,7 @@ const FIRST_JOB_TIMEOUTS = 30
 
 /** The release that simulated processes run when they start. */
 export interface Program {
-  /**
-   * To simulate an older release, the newest state version that it supports. Such a release doesn't announce its
-   * versions. Undefined for the current release.
-   */
+  /** To simulate an older release, the newest state version that it supports. Undefined for the current release. */
   version: number | undefined
 }
 
