@@ -328,6 +328,10 @@ export const MODELS: readonly Model[] = [
     start: { type: 'unfounded' },
     candidates: [0],
     crashes: 1,
+    // The other members become voters only once they have confirmed a heartbeat round.
+    heartbeats: 'any',
+    resends: false,
+    sendsEagerly: true,
   },
   {
     ...COMMON,

@@ -1,6 +1,7 @@
 // The invariant that every quorum can elect a leader: a search of the real core, and broken cores that it must report.
 import { describe, expect, it } from 'vitest'
 import { RULES } from '../../../../src/core/rules.js'
+import type { CoreState } from '../../../../src/core/state.js'
 import type { Model } from '../../../../src/testing/model-checker/model.js'
 import type { RemovedGuard } from '../../../../src/testing/model-checker/removed-guards.js'
 import { Search } from '../../../../src/testing/model-checker/search.js'
@@ -74,6 +75,16 @@ describe('stuck states', () => {
     })
     expect(search.run().complete).toBe(true)
     expect(search.tables.nodes.some(({ terms }) => terms.length > 1)).toBe(isAppended)
+  })
+
+  it('the model of the bootstrap reaches the commit of a configuration in which every member votes', {
+    tags: 'slow',
+  }, () => {
+    const search = new Search(findModel('founding')!)
+    search.run()
+    const isComplete = ({ quorum, log, commitIndex }: CoreState): boolean =>
+      quorum.incoming.length === 3 && quorum.outgoing.length === 0 && commitIndex === log.lastIndex
+    expect(search.tables.nodes.some(({ state }) => isComplete(state.core))).toBe(true)
   })
 
   it('a model with demotions keeps the omitted voter as a learner', () => {
