@@ -8,13 +8,13 @@ const ESLINT_CACHE = ['--cache', '--cache-strategy=content', '--cache-location=n
 /** The slowest come first, so that the others run beside them. */
 const CHECKS = {
   ESLint: ['eslint', '--concurrency=auto', ...ESLINT_CACHE, '.'],
-  'package budgets': ['node', 'scripts/release/size-check.mjs'],
+  'package size': ['node', 'scripts/release/size-check.mjs'],
   'write budget': ['node', 'benchmarks/write-cost.mjs'],
   oxlint: ['oxlint', '--type-aware'],
   knip: ['knip'],
   'API reports': ['node', 'scripts/release/api-report.mjs', '--check'],
   format: ['biome', 'format', '.'],
-  'token budget': ['node', 'scripts/lint/token-budget.mjs'],
+  'token count': ['node', 'scripts/lint/token-count.mjs'],
   ...GENERATED_PAGES,
 }
 

@@ -1,6 +1,6 @@
 // Checks the package as users will install it: packs it into a temporary directory, inspects its contents, and runs
 // publint on its package.json and attw on its types. Exits with 1 on any problem. Needs a built dist.
-// `--skip-size` leaves out the size budgets, for a run in which `npm run lint` checks them.
+// `--skip-size` leaves out the sizes, for a run in which `npm run lint` checks them.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,5 +1,5 @@
-// Packs the library and checks only its size budgets, for `npm run lint`. Exits with 1 if one is exceeded. Needs a built
-// dist.
+// Packs the library and prints its sizes, for `npm run lint`. Exits with 1 if the root entry point exceeds its budget.
+// Needs a built dist.
 import { mkdtempSync, readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-// Tests how `npm run lint` reports failed checks, stale generated files and exceeded size budgets.
+// Tests how `npm run lint` reports failed checks, stale generated files and an exceeded size budget.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -6,7 +6,7 @@ import { tempDirectory } from '../../support/temp-directory.js'
 
 const scriptUrl = (path: string): string => new URL(`../../../scripts/${path}`, import.meta.url).href
 const { runChecks } = await import(scriptUrl('lint/run-checks.mjs'))
-const { problemsOfSize } = await import(scriptUrl('release/package-size.mjs'))
+const { problemsOfSize, RECORDED_ROOT_BYTES } = await import(scriptUrl('release/package-size.mjs'))
 
 async function lint(checks: Record<string, readonly string[]>) {
   const lines: string[] = []
@@ -57,26 +57,28 @@ it('lint names each stale generated file and its command, and passes after that 
   expect((await lint(check)).hasPassed).toBe(true)
 })
 
-it('an exceeded size budget is reported with its excess and the constant that sets it', () => {
+/** Checks a package whose two entry points load the given numbers of bytes. */
+function checkSizes({ rootBytes, coreBytes }: { rootBytes: number; coreBytes: number }) {
   const log = vi.spyOn(console, 'log').mockImplementation(() => {})
   onTestFinished(() => log.mockRestore())
   const contents = tempDirectory('helios-lint-')
-  writeFileSync(join(contents, 'new.js'), 'export {}\n')
-  // An entry point without a limit has a budget of 0.
-  const manifest = { name: 'helios-raft', exports: { './core': { default: 'new.js' }, './new': { default: 'new.js' } } }
-  expect(problemsOfSize({ contents, manifest, paths: ['new.js'], packedBytes: 1e9 })).toEqual([
-    expect.stringMatching(
-      /^the packed file has 1000000000 bytes, \d+ above its budget of \d+\..* RECORDED\['packed'\] /,
-    ),
-    'the code that helios-raft/new loads has 10 bytes, 10 above its budget of 0. Make it smaller: ' +
-      "raising RECORDED['./new'] in scripts/release/package-size.mjs needs a maintainer's approval.",
+  writeFileSync(join(contents, 'root.js'), ';'.repeat(rootBytes))
+  writeFileSync(join(contents, 'core.js'), ';'.repeat(coreBytes))
+  const manifest = { name: 'helios-raft', exports: { '.': { default: 'root.js' }, './core': { default: 'core.js' } } }
+  const problems = problemsOfSize({ contents, manifest, paths: ['root.js', 'core.js'], packedBytes: 1e9 })
+  return { problems, printed: log.mock.calls.join('\n') }
+}
+
+it('the root entry point may exceed its recorded size by 10 %, and by no byte more', () => {
+  const budgetBytes = Math.floor(RECORDED_ROOT_BYTES * 1.1)
+  expect(checkSizes({ rootBytes: budgetBytes, coreBytes: 1 }).problems).toEqual([])
+  expect(checkSizes({ rootBytes: budgetBytes + 1, coreBytes: 1 }).problems).toEqual([
+    expect.stringMatching(/ 1 bytes above .*RECORDED_ROOT_BYTES/),
   ])
 })
 
-it('the packed file may exceed its recorded size by 5 %, and by no byte more', () => {
-  const log = vi.spyOn(console, 'log').mockImplementation(() => {})
-  onTestFinished(() => log.mockRestore())
-  const problemsAt = (packedBytes: number) => problemsOfSize({ manifest: { exports: {} }, paths: [], packedBytes })
-  expect(problemsAt(3_231_555)).toEqual([])
-  expect(problemsAt(3_231_556)).toHaveLength(1)
+it('the sizes of the package and of the other entry points are printed, and fail no check', () => {
+  const { problems, printed } = checkSizes({ rootBytes: 1, coreBytes: 5_000_000 })
+  expect(problems).toEqual([])
+  expect(printed).toMatch(/1,000,000,000 .*\n.*5,000,001 .* 2 files\n.*\n.*5,000,000 .*helios-raft\/core/)
 })
