@@ -1,5 +1,6 @@
 // Checks the table of allowed imports between folders: it is acyclic, so each tree can be read bottom-up, and it names
 // only folders that exist.
+import { existsSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
@@ -8,6 +9,7 @@ import { findCycle } from './graph.js'
 
 interface Tree {
   readonly root: string
+  readonly shared?: readonly string[]
   readonly rules: readonly {
     readonly zone: string
     readonly values: readonly string[]
@@ -25,7 +27,7 @@ function leadsInto(allowed: string, zone: string): boolean {
   return allowed === zone || zone.startsWith(`${allowed}/`) || allowed.startsWith(`${zone}/`)
 }
 
-describe.each(TREES)('allowed imports in $root', ({ root: tree, rules }) => {
+describe.each(TREES)('allowed imports in $root', ({ root: tree, rules, shared = [] }) => {
   it('the allowed imports between folders form no cycle, including type imports', () => {
     const graph = new Map(
       rules.map(({ zone, values, types }) => {
@@ -39,10 +41,13 @@ describe.each(TREES)('allowed imports in $root', ({ root: tree, rules }) => {
     expect(findCycle(graph)).toEqual([])
   })
 
-  it('every folder named in the lint table of allowed imports between folders exists', () => {
+  it('every file and folder named in the lint table of allowed imports between folders exists', () => {
     const files = pathsBelow(join(root, tree))
     const isThere = (zone: string) =>
       files.some((file) => (zone.endsWith('*.ts') ? posix.dirname(file) === posix.dirname(zone) : file === zone))
-    expect(rules.map(({ zone }) => zone).filter((zone) => !isThere(zone))).toEqual([])
+    const named = rules.flatMap(({ zone, values, types }) => [zone, ...values, ...types])
+    expect(named.filter((zone) => !isThere(zone))).toEqual([])
+    const sources = shared.map((path) => path.replace(/\/dist\/(.+)\.js$/, '/src/$1.ts'))
+    expect(sources.filter((path) => !existsSync(join(root, path)))).toEqual([])
   })
 })

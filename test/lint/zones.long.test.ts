@@ -136,6 +136,10 @@ const ELSEWHERE: readonly Case[] = [
     text: 'export const x: string = process.platform',
     by: 'no-restricted-globals',
   },
+  ...['src/base/errors.ts', 'src/base/values.ts', 'src/index.ts'].flatMap((file) => [
+    { what: `a Node.js global in ${file}`, file, text: 'void process.platform', by: 'no-restricted-globals' },
+    { what: `async code in ${file}`, file, text: 'void (async () => {})', by: 'no-restricted-syntax: async' },
+  ]),
   {
     what: 'an interface that imports more than types',
     file: 'src/interfaces/bad.ts',
@@ -256,6 +260,7 @@ const VALID: Readonly<Record<string, string>> = {
   'examples/quickstart/src/good.ts': "import { RaftNode } from 'helios-raft'\nvoid RaftNode\n",
   'src/base/values.ts': 'export const is = (value: unknown): boolean => value instanceof Error\n',
   'src/node/long.ts': `export function f(): void {\n${'  void 0\n'.repeat(58)}}\n`,
+  'src/node/commented.ts': `export function f(): void {\n${'  // A reason.\n'.repeat(501)}}\n`,
 }
 
 describe('the lint zones', () => {
