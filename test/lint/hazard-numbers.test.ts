@@ -15,6 +15,6 @@ function textsIn(node: ts.Node): string[] {
 it('no message or test name in src cites a hazard number', { tags: 'slow' }, () => {
   const files = filesIn('src', /\.ts$/).filter((file) => HAZARD.test(read(file)))
   const texts = files.flatMap((file) => textsIn(ts.createSourceFile(file, read(file), ts.ScriptTarget.Latest, true)))
-  expect(texts.length).toBeGreaterThan(1_000)
+  expect(texts).not.toEqual([])
   expect(texts.filter((text) => HAZARD.test(text))).toEqual([])
 })

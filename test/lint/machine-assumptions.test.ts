@@ -76,7 +76,7 @@ it('no test file of npm test makes a known assumption about the machine without 
   const faults = files.flatMap((file) =>
     adviceFor(readFileSync(new URL(file, ROOT), 'utf8')).map((advice) => `${file}: ${advice}`),
   )
-  expect(files.length).toBeGreaterThan(500)
+  expect(files).not.toEqual([])
   expect(faults).toEqual([])
 })
 

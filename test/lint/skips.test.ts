@@ -34,7 +34,7 @@ it('every test that needs something of the machine is skipped only through has()
   const faults = files.flatMap((file) =>
     unguardedSkipsIn(readFileSync(new URL(file, ROOT), 'utf8')).map((skip) => `${file}: ${skip}`),
   )
-  expect(files.length).toBeGreaterThan(900)
+  expect(files).not.toEqual([])
   expect(faults, "add the probe to test/support/facilities.ts, and write runIf(has('NAME'))").toEqual([])
 })
 

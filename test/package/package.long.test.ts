@@ -36,7 +36,7 @@ describe('the packed package', () => {
   }, 360_000)
 
   it('the packed package compiles with the oldest TypeScript version that the README supports', async () => {
-    expect(readFileSync(join(root, 'README.md'), 'utf8')).toContain(`TypeScript ${OLDEST_TYPESCRIPT} or newer`)
+    expect(readFileSync(join(root, 'README.md'), 'utf8')).toContain(`TypeScript ${OLDEST_TYPESCRIPT}`)
     const tools = join(project, 'tools')
     await npm(['install', ...QUIET, '--prefix', tools, `typescript@~${OLDEST_TYPESCRIPT}.0`], project)
     const compiler = join(tools, 'node_modules/typescript/bin/tsc')

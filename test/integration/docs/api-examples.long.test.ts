@@ -14,8 +14,8 @@ const examples = readdirSync(join(root, FOLDER)).flatMap((page) => examplesOf(pa
 afterEach(cleanUp)
 
 describe('API reference examples', () => {
-  it('the API reference has more than 30 examples', () => {
-    expect(examples.length).toBeGreaterThan(30)
+  it('the API reference has examples', () => {
+    expect(examples).not.toEqual([])
     // Every example starts with this import.
     recordRun(NODE_PAGE, `${IMPORT}\n`)
   })

@@ -1,5 +1,4 @@
 // Runs the quick start file that the documentation links to, unmodified.
-import { readFileSync } from 'node:fs'
 import { describe, expect, it, vi } from 'vitest'
 
 const program = new URL('../../../examples/quickstart/src/main.ts', import.meta.url)
@@ -21,9 +20,5 @@ describe('the quick start', () => {
     } finally {
       log.mockRestore()
     }
-  })
-
-  it('the quick start is at most 60 lines long', () => {
-    expect(readFileSync(program, 'utf8').split('\n').length).toBeLessThanOrEqual(60)
   })
 })

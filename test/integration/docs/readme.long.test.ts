@@ -41,7 +41,8 @@ it("the README's test passes on its counter", async () => {
 }, 180_000)
 
 it("the README's test fails with the README's message if the counter reads the clock", async () => {
-  const [, from = '', to = '', message = ''] = /Change `(.+?)` to `(.+?)`[^]*?```text\n([^]*?)```/.exec(page) ?? []
+  const edit = /`([^`\n]+)`[^`]+`([^`\n]*Date\.now[^`\n]*)`[^]*?```text\n([^]*?)```/
+  const [, from = '', to = '', message = ''] = edit.exec(page) ?? []
   const { code, printed } = await run(typedSamplesIn(page.replace(from, to)), ['counter.test.mjs'])
   // Times and seeds differ between runs, and the README wraps long lines.
   const shapeOf = (text: string) => text.replaceAll(/\d+/g, '0').replaceAll(/\s+/g, ' ').trim()

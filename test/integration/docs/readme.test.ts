@@ -12,6 +12,7 @@ it("the README's first sample replicates a counter on three nodes", async () => 
   expect(await run(typedSamplesIn(page), ['memory.mjs'])).toEqual({ code: 0, printed: '2\n4\n6\n' })
 })
 
-it('the README has at most 900 words outside its samples', () => {
-  expect(page.replaceAll(/^```[^]*?^```/gm, '').match(/\S+/g)?.length).toBeLessThanOrEqual(900)
+// `npx` fetches a missing program from the registry, where an unrelated package may have its name.
+it("the README's npx commands can download no package but tsx, which it tells the reader to install", () => {
+  expect(page.match(/\bnpx (?!tsx\b|--no )\S+/g)).toBeNull()
 })

@@ -276,7 +276,7 @@ describe('the samples that report errors', () => {
     const { processes, cluster, recover } = await cutOffProcess()
     const settings = cluster.map('settings')
     const console = { log: vi.fn(), warn: vi.fn() }
-    const excerpt = ['// Writes reject', '```'] as const
+    const excerpt = ['await settings.set(', '```'] as const
     void runExcerpt('docs/how-to/share-settings.md', excerpt, { cluster, settings, console })
     await recover()
     await processes.settled(processes.leader.cluster.map('settings').set('later', 1))

@@ -3,6 +3,7 @@ import express from 'express'
 import { fastify } from 'fastify'
 import type { Cluster } from 'helios-raft/cluster'
 import { afterEach, expect, it } from 'vitest'
+import { tableWith } from '../../unit/docs/pages.js'
 import { read } from '../../unit/docs/references.js'
 import { importExample } from './guide-examples.js'
 import { cleanUp } from './samples.js'
@@ -49,9 +50,8 @@ it("the rate limit code sample in the guide to replacing Redis counts requests, 
 })
 
 it("the code that the shop's README quotes exists in shop.mjs", () => {
-  const [table = ''] = /\| the shop has \|\n[^]*?\n\n/.exec(read('examples/shop/README.md')) ?? []
-  const cells = table.split('\n').map((row) => row.split('|')[2] ?? '')
+  const cells = tableWith('examples/shop/README.md', 'redlock').map(([, code = '']) => code)
   const starts = cells.flatMap((cell) => [...cell.matchAll(/`([^`…]+)[^`]*`/g)].map(([, start = '']) => start))
-  expect(starts.length).toBeGreaterThan(7)
+  expect(starts).not.toEqual([])
   expect(starts.filter((start) => !read('examples/shop/shop.mjs').includes(start))).toEqual([])
 })

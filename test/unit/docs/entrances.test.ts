@@ -1,13 +1,13 @@
 // The two lists through which a newcomer finds the scripts and the examples.
 import { readdirSync } from 'node:fs'
 import { expect, it } from 'vitest'
+import { namesIn, tableWith } from './pages.js'
 import { read } from './references.js'
 
 it('the table in scripts/README.md names exactly the scripts in package.json', () => {
   const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> }
   const names = Object.keys(scripts).map((name) => name.replace(/^example:.*/, 'example:*'))
-  const [table = ''] = /^\| group \| script [^]*?\n\n/m.exec(read('scripts/README.md')) ?? []
-  const listed = table.split('\n').flatMap((row) => row.split('|')[2]?.match(/(?<=`)[\w:*-]+(?=`)/g) ?? [])
+  const listed = tableWith('scripts/README.md', 'lint', 1).flatMap(([, cell]) => namesIn(cell))
   expect(listed.sort()).toEqual([...new Set(names)].sort())
 })
 

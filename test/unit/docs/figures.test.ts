@@ -1,11 +1,11 @@
-// Every performance figure must be reproducible: its section names the command that measures it.
+// Every performance figure must be reproducible: its page names the command that measures it.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { expectNoFaults } from './check-report.js'
 import { read } from './references.js'
-import { pages, locationOf, sectionsOf } from './pages.js'
+import { locationOf, numbersIn, pages, tablesOf } from './pages.js'
 
 /**
  * Matches rates per second and times in µs, which are always measured. Times in ms are excluded because they are often
@@ -18,26 +18,13 @@ const { withFigures } = (await import(new URL('../../../scripts/readme-figures.m
   withFigures(root: string, page: string): string
 }
 
-const figuresOf = (section: string) => section.match(FIGURE) ?? []
-
-/** Returns the sections that have a figure but no command. A benchmark page names its command once, at the top. */
-function sectionsWithoutCommand(page: string): readonly string[] {
-  const [top = '', ...others] = sectionsOf(page)
-  if (top.includes('npm run bench')) return []
-  return [top, ...others].filter((section) => figuresOf(section).length > 0 && !COMMAND.test(section))
-}
-
-it('every section with a performance figure names the command that measures it', () => {
-  const faults = pages.flatMap((page) =>
-    sectionsWithoutCommand(page).map((section) => {
-      const [figure] = figuresOf(section)
-      const [heading = ''] = section.split('\n')
-      return `${locationOf(page, section)} (${heading}) has '${figure}' and no command, such as npm run bench`
-    }),
-  )
-  const found = pages.flatMap((page) => figuresOf(read(page)))
-  expect(found.length).toBeGreaterThan(10)
-  expectNoFaults('figures name their command', found.length, faults)
+it('every page with a performance figure names a command that measures it', () => {
+  const figures = pages.flatMap((page) => (read(page).match(FIGURE) ?? []).map((figure) => ({ page, figure })))
+  const faults = figures
+    .filter(({ page }) => !COMMAND.test(read(page)))
+    .map(({ page, figure }) => `${locationOf(page, figure)} has '${figure}' and no command, such as npm run bench`)
+  expect(figures).not.toEqual([])
+  expectNoFaults('figures name their command', figures.length, faults)
 })
 
 it('the README compares both stores with the fastest peer of each load, and shows the loads that helios-raft loses, the worst first', () => {
@@ -76,35 +63,38 @@ it('the README compares both stores with the fastest peer of each load, and show
   const root = tempDirectory('helios-figures-')
   mkdirSync(join(root, 'benchmarks'))
   writeFileSync(join(root, 'benchmarks/measurements.jsonl'), JSON.stringify(peers))
-  writeFileSync(join(root, 'README.md'), read('README.md'))
-  const pageWithFurtherRunsOf = (publishedCommit: string) => {
+  writeFileSync(join(root, 'README.md'), '<!-- figures: node scripts/readme-figures.mjs -->\n<!-- end of figures -->')
+  /** Returns the stores, peers and numbers in each generated line. */
+  const factsWithFurtherRunsOf = (publishedCommit: string) => {
     const ratios = {
       'helios-wal-msgpack dragonboat propose-at-64': [1.6],
       'helios-level-msgpack dragonboat propose-at-64': [0.8, 0.7],
     }
     writeFileSync(join(root, 'benchmarks/further-runs.json'), JSON.stringify({ publishedCommit, ratios }))
-    return withFigures(root, 'README.md')
+    const facts = /\w+Storage|dragonboat|hashicorp\/raft|\d+(?:[.,–]\d+)*/g
+    const lines = withFigures(root, 'README.md').split('\n')
+    return lines.flatMap((line) => line.match(facts)?.join(' ') ?? [])
   }
-  expect(pageWithFurtherRunsOf('abc')).toContain(
-    "1.4–1.6 times dragonboat's throughput over 2 runs, and `levelStorage` 0.7–0.8 over 3 runs.",
-  )
-  const page = pageWithFurtherRunsOf('an older commit')
-  expect(page).toContain('2 cores (Intel Xeon @ 2.00GHz); slower cores narrow')
-  expect(page).toContain("64 callers, `walStorage` reaches 1.4 times dragonboat's throughput, and `levelStorage` 0.75.")
-  expect(page).toContain(
-    "one caller, `walStorage` reaches 0.8 times hashicorp/raft's throughput, and `levelStorage` 0.4.",
-  )
-  expect(page).toContain(
-    "With 1,024 callers, `walStorage` reaches 0.9 times dragonboat's, and 0.5 at worst.\n" +
-      "With 1,024 callers and 16 KiB commands, `walStorage` reaches 0.6 times dragonboat's.",
-  )
+  expect(factsWithFurtherRunsOf('abc')).toContain('64 walStorage 1.4–1.6 dragonboat 2 levelStorage 0.7–0.8 3')
+  expect(factsWithFurtherRunsOf('an older commit')).toEqual([
+    '2 2.00',
+    '64 walStorage 1.4 dragonboat levelStorage 0.75',
+    'walStorage 0.8 hashicorp/raft levelStorage 0.4',
+    '1,024 walStorage 0.9 dragonboat 0.5',
+    '1,024 16 walStorage 0.6 dragonboat',
+  ])
 })
 
 it('the manual quotes the latest results of the soak test and of the seeded bugs', () => {
-  const manual = read('docs/explanation/how-it-is-tested.md')
+  const rows = tablesOf('docs/explanation/how-it-is-tested.md').flat()
+  const quotedFor = (command: string) =>
+    rows.filter(([first]) => first?.includes(command)).flatMap(([, result]) => numbersIn(result))
+  // Both pages are generated.
   const [, runs, hours] =
     /^\| .+ \| (\S+) \| (\S+) \| \S+ \| \S+ \| 0 \|\n<!-- end/m.exec(read('test/tools/soak.md')) ?? []
-  expect(manual).toContain(`no violation in ${runs} runs, which simulated ${hours} hours`)
-  const [, bugs, date] = /^Found (\d+ of \d+ bugs)\..* ([\d-]+)\.$/m.exec(read('test/tools/seeded-bugs.md')) ?? []
-  expect(manual).toContain(`found ${bugs} (${date})`)
+  const [, found, total, date] =
+    /^Found (\d+) of (\d+) bugs\..* ([\d-]+)\.$/m.exec(read('test/tools/seeded-bugs.md')) ?? []
+  expect([runs, found]).not.toContain(undefined)
+  expect(quotedFor('npm run soak')).toEqual(expect.arrayContaining([...numbersIn(`${runs} ${hours}`)]))
+  expect(quotedFor('npm run bugs')).toEqual(numbersIn(`${found} ${total} ${date}`))
 })

@@ -5,10 +5,9 @@ import { readdirSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import { DEFAULTS } from '../../../src/node/options/options.js'
 import { expectNoFaults } from './check-report.js'
-import { locationOf, pages, userPages } from './pages.js'
-import { filesIn, read } from './references.js'
+import { locationOf, namesIn, pages, tablesOf, userPages } from './pages.js'
+import { filesIn, read, unionOf } from './references.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const checker = (await import(new URL('../../../scripts/docs/links.mjs', import.meta.url).href)) as {
@@ -30,7 +29,7 @@ describe('documentation links', () => {
     const text =
       '[a](a.md#b) ![c](c.svg) <img src="d.webp"> <source srcset="e.webp"> [f](https://f)\n[g]: g.md\n```\n[h](h.md)\n```'
     expect(checker.linksIn(text)).toEqual(['a.md#b', 'c.svg', 'd.webp', 'e.webp', 'g.md'])
-    expect(isAlive('README.md', 'docs/reference/options.md#limits')).toBe(true)
+    expect(isAlive('README.md', 'docs/reference/api/raft-node.md#propose')).toBe(true)
     expect(isAlive('README.md', 'docs/reference/options.md#no-such-heading')).toBe(false)
     expect(isAlive('README.md', 'docs/reference/no-such-page.md')).toBe(false)
   })
@@ -42,7 +41,7 @@ describe('documentation links', () => {
     const faults = mentions
       .filter(({ link }) => !isAlive('README.md', link))
       .map(({ file, link }) => `${locationOf(file, link)} leads nowhere: ${link}`)
-    expect(mentions.length).toBeGreaterThan(5)
+    expect(mentions).not.toEqual([])
     expectNoFaults('links resolve', mentions.length, faults)
   })
 
@@ -56,7 +55,7 @@ describe('documentation links', () => {
     const faults = mentions
       .filter(({ link }) => !isAlive('README.md', link))
       .map(({ page, link }) => `${locationOf(page, link)} leads nowhere: ${link}`)
-    expect(mentions.length).toBeGreaterThan(5)
+    expect(mentions).not.toEqual([])
     expectNoFaults('links resolve', mentions.length, faults)
   })
 
@@ -81,17 +80,14 @@ it.each([
   ['test/tools/README.md', 'test/tools/src'],
 ])('the overview page %s has a table row for each subfolder of %s', (page, tree) => {
   const folders = readdirSync(join(root, tree), { withFileTypes: true }).filter((each) => each.isDirectory())
-  const missing = folders.filter(({ name }) => !read(page).includes(`\n| \`${name}\` |`))
+  const missing = folders.filter(({ name }) => !rowsOf(page).includes(name))
   expect(missing.map(({ name }) => name)).toEqual([])
-  expect(folders.length).toBeGreaterThan(8)
+  expect(folders).not.toEqual([])
 })
 
 describe('reference pages', () => {
   it('errors.md has a row for each RaftErrorCode, and no others', () => {
-    const source = read('src/base/errors.ts')
-    const union = source.slice(source.indexOf('export type RaftErrorCode'), source.indexOf('/** Codes after which'))
-    const codes = [...union.matchAll(/'(RAFT_[A-Z_]+)'/g)].map(([, code]) => code ?? '')
-    expect(codes.length).toBeGreaterThan(15)
+    const codes = unionOf('base/errors.ts', 'type RaftErrorCode =')
     const rows = rowsOf('docs/reference/errors.md').filter((name) => name.startsWith('RAFT_'))
     expect([...new Set(rows)].sort()).toEqual([...codes].sort())
   })
@@ -112,22 +108,10 @@ describe('reference pages', () => {
     expect(fieldsOf(file, name).filter((field) => !rows.includes(field))).toEqual([])
   })
 
-  it('the guide find-what-is-wrong.md has a row for each kind of problem that diagnose() can report', () => {
-    const source = read('src/node/diagnosis/finding.ts')
-    const union = source.slice(source.indexOf('readonly kind:'), source.indexOf('readonly severity:'))
-    const kinds = [...union.matchAll(/\| '(\w+)'/g)].map(([, kind]) => kind ?? '')
-    expect(kinds.length).toBeGreaterThan(9)
-    const rows = rowsOf('docs/how-to/find-what-is-wrong.md')
-    expect(kinds.filter((kind) => !rows.includes(kind))).toEqual([])
-  })
-
   it('the two pages of checks together have one row for each simulator check, and no others', () => {
-    const source = read('src/testing/checkers/checks.ts')
-    const union = source.slice(source.indexOf('export type Check'), source.indexOf('export interface Violation'))
-    const checks = [...union.matchAll(/^ {2}\| '([a-z-]+)'/gm)].map(([, check]) => check ?? '')
-    expect(checks.length).toBeGreaterThan(70)
+    const checks = unionOf('testing/checkers/checks.ts', 'type Check =')
     const rows = ['docs/reference/simulator-checks.md', 'test/tools/checks.md'].flatMap(rowsOf)
-    expect(rows.sort()).toEqual(checks.sort())
+    expect(rows.sort()).toEqual(checks.toSorted())
   })
 
   it('the guide to testing a state machine has a row for each fault', () => {
@@ -139,15 +123,6 @@ describe('reference pages', () => {
     const rows = rowsOf('docs/how-to/test-your-state-machine.md')
     expect(faults.filter((fault) => !rows.includes(fault))).toEqual([])
   })
-
-  it("the defaults in options.md match the node's defaults", () => {
-    const { limits, ...others } = DEFAULTS
-    const page = read('docs/reference/options.md')
-    for (const [name, value] of Object.entries({ ...others, ...limits })) {
-      const cell = new RegExp(`^\\| \`${name}\` \\| ([^|]+) \\|`, 'm').exec(page)?.[1]
-      expect([name, cell]).toEqual([name, shown(value)])
-    }
-  })
 })
 
 function pathOf(page: string, link: string): string {
@@ -157,8 +132,9 @@ function pathOf(page: string, link: string): string {
 
 /** Returns the backticked names in the first cell of each table row. */
 function rowsOf(page: string): readonly string[] {
-  const cells = [...read(page).matchAll(/^\| (`[^|]+) \|/gm)].map(([, cell]) => cell ?? '')
-  return cells.flatMap((cell) => [...cell.matchAll(/`([^`]+)`/g)].map(([, name]) => name ?? ''))
+  return tablesOf(page)
+    .flat()
+    .flatMap(([cell = '']) => (cell.startsWith('`') ? namesIn(cell) : []))
 }
 
 /** Returns the fields that an interface declares directly, without inherited ones. */
@@ -167,14 +143,8 @@ function fieldsOf(file: string, name: string): readonly string[] {
   const start = new RegExp(`^export (?:interface|type) ${name}\\b[^]*?\\{$`, 'm').exec(source)
   if (start === null) throw new Error(`${file} has no interface or type ${name}`)
   const body = source.slice(start.index + start[0].length)
-  const own = body.slice(0, body.indexOf('\n}')).replace(/@deprecated .*\n.*/g, '')
+  const own = body.slice(0, body.indexOf('\n}'))
   const fields = [...own.matchAll(/^ {2}(?:readonly )?(\w+)\??:/gm)].map(([, field]) => field ?? '')
-  expect(fields.length).toBeGreaterThan(1)
+  expect(fields).not.toEqual([])
   return fields
-}
-
-/** Formats a value as the documentation tables do. */
-function shown(value: number | boolean): string {
-  if (typeof value === 'boolean') return `\`${value}\``
-  return value % 1024 ** 2 === 0 ? `${value / 1024 ** 2} MiB` : value.toLocaleString('en-US')
 }

@@ -1,23 +1,28 @@
 // Checks the documented limits of replicated maps against the code.
-import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { HISTORY_BYTES } from '../../../src/cluster/state/maps/history.js'
 import { MAP_LIMITS, MAX_EXPIRIES_PER_ENTRY } from '../../../src/cluster/state/maps/limits.js'
+import { namesIn, numbersIn, tablesOf, tableWith } from './pages.js'
 
-const page = readFileSync(new URL('../../../docs/reference/limits.md', import.meta.url), 'utf8')
-const count = (value: number): string => value.toLocaleString('en-US')
-const mebibytes = (bytes: number): string => `${bytes / 1024 ** 2} MiB`
+const PAGE = 'docs/reference/limits.md'
 
-it('limits.md lists the actual limits of replicated maps', () => {
-  const { maps, keys, bytes, keysOfProcess, valueBytes } = MAP_LIMITS
-  const expected = {
-    'one value': `${count(valueBytes)} bytes as MessagePack`,
-    'keys of all maps': count(keys),
-    '`maps`': `\`mapBytes\` | ${mebibytes(bytes)}`,
-    '`mapNames`': `${count(maps)}; 16 more for login sessions`,
-    '`ephemeral` keys per process': count(keysOfProcess),
-    expirations: `${count(MAX_EXPIRIES_PER_ENTRY)} per log entry; a million take a minute`,
-    'history for watchers': `${mebibytes(HISTORY_BYTES)}, at most an eighth of \`memoryBytes\`, split evenly among maps`,
+it.each([
+  ['maps', MAP_LIMITS.bytes],
+  ['mapNames', MAP_LIMITS.maps],
+  ['ephemeral', MAP_LIMITS.keysOfProcess],
+])('limits.md gives the limit of `%s` as %i', (name, limit) => {
+  const row = tablesOf(PAGE)
+    .flat()
+    .find(([first]) => namesIn(first).includes(name))
+  expect(numbersIn(row?.join(' '))[0]).toBe(limit)
+})
+
+it("limits.md lists the limits of a map's values, keys, expirations and history", () => {
+  const listed = tableWith(PAGE, 'ephemeral').map(([, limit]) => numbersIn(limit)[0])
+  const limits = [MAP_LIMITS.valueBytes, MAP_LIMITS.keys, MAX_EXPIRIES_PER_ENTRY, HISTORY_BYTES]
+  // These rows have no name from the code, and two limits may be equal, so each needs a row of its own.
+  for (const limit of limits) {
+    expect(listed).toContain(limit)
+    listed.splice(listed.indexOf(limit), 1)
   }
-  for (const [what, bound] of Object.entries(expected)) expect(page).toContain(`\n| ${what} | ${bound} |`)
 })

@@ -1,7 +1,7 @@
 // comparison.md maps the API names of other Raft libraries to those of helios-raft. These tests check the helios-raft
 // names against the API reference, which is generated from the types.
 import { expect, it } from 'vitest'
-import { sectionsOf } from './pages.js'
+import { namesIn, sectionsOf, tablesOf } from './pages.js'
 import { filesIn, read } from './references.js'
 
 const sections = filesIn('docs/reference/api', /\.md$/).flatMap(sectionsOf)
@@ -26,10 +26,12 @@ function exists(name: string): boolean {
 }
 
 it('every name that comparison.md gives for helios-raft is in its public API', () => {
-  const [, tables = ''] = read('docs/reference/comparison.md').split('\n## Coming from ')
-  const lastCells = tables.match(/[^|\n]+\|$/gm) ?? []
-  const names = lastCells.flatMap((cell) => [...cell.matchAll(/`([^`]+)`/g)].map(([, name = '']) => name))
-  expect(names.length).toBeGreaterThan(30)
+  // The tables of names have a column for each of three libraries. The wider one compares features.
+  const rows = tablesOf('docs/reference/comparison.md')
+    .flat()
+    .filter((cells) => cells.length === 3)
+  const names = rows.flatMap(([, , ours]) => namesIn(ours))
+  expect(names).not.toEqual([])
   expect(names.filter((name) => !exists(name))).toEqual([])
 })
 

@@ -49,3 +49,45 @@ export function sectionsOf(page: string): readonly string[] {
   const hidden = read(page).replace(/^```[^]*?^```/gm, (block) => block.replaceAll(/^#/gm, '\u0000'))
   return hidden.split(/^(?=#{1,6} )/m).map((section) => section.replaceAll('\u0000', '#'))
 }
+
+/** The rows of a table without its header. A row is a list of cells. */
+export type Table = readonly (readonly string[])[]
+
+/** Returns a page's tables. Tests find theirs by a name in it, so that headings and headers can be reworded. */
+export function tablesOf(page: string): readonly Table[] {
+  const tables = read(page).match(/^\|.*(?:\n\|.*)+/gm) ?? []
+  return tables.map((table) => table.split('\n').slice(2).map(cellsOf))
+}
+
+/** Returns the page's first table that has `name` as code in the given column. */
+export function tableWith(page: string, name: string, column = 0): Table {
+  const table = tablesOf(page).find((rows) => rows.some((row) => namesIn(row[column]).includes(name)))
+  if (table === undefined) throw new Error(`${page} has no table with \`${name}\` in column ${column + 1}`)
+  return table
+}
+
+/** Returns the page's tables that cite test files, as one list of rows. */
+export function rowsCitingTests(page: string): Table {
+  return tablesOf(page)
+    .filter((rows) => rows.some((row) => row.at(-1)?.includes('.test.ts`')))
+    .flat()
+}
+
+/** Returns the backticked names in a text. */
+export function namesIn(text = ''): readonly string[] {
+  return Array.from(text.matchAll(/`([^`]+)`/g), ([, name = '']) => name)
+}
+
+/** Returns the numbers in a text. Those in KiB or MiB are converted to bytes. */
+export function numbersIn(text = ''): readonly number[] {
+  const found = text.matchAll(/(?<![\w.])(\d+(?:,\d{3})*(?:\.\d+)?)(?: ([KM])iB)?/g)
+  return Array.from(found, ([, digits = '', prefix]) => {
+    const factor = prefix === undefined ? 1 : 1024 ** (prefix === 'K' ? 1 : 2)
+    return Number(digits.replaceAll(',', '')) * factor
+  })
+}
+
+function cellsOf(row: string): readonly string[] {
+  const cells = row.split(/(?<!\\)\|/).slice(1, -1)
+  return cells.map((cell) => cell.trim())
+}

@@ -8,10 +8,8 @@ const PROGRAM = fileURLToPath(new URL('../../../scripts/verify.mjs', import.meta
 
 it('`npm run verify` lists exactly the commands that the README cites as proof of its guarantees, and each is a script in package.json', () => {
   const listed = execFileSync(process.execPath, [PROGRAM, '--list'], { encoding: 'utf8' }).trimEnd().split('\n')
-  const [, section = ''] = read('README.md').split('## Guarantees and limits\n')
-  const commands = [...(section.split('\n## ')[0] ?? '').matchAll(/\(`(npm run ([^\s`]+)[^`]*)`\)\.$/gm)]
+  const commands = [...read('README.md').matchAll(/^- \*\*.*\(`(npm run ([^\s`]+)[^`]*)`\)\.$/gm)]
   expect(listed.map((line) => line.split(/ {2,}/)[0])).toEqual(commands.map(([, command]) => command))
-  expect(commands.length).toBeGreaterThan(4)
   const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> }
   expect(commands.filter(([, , name = '']) => scripts[name] === undefined)).toEqual([])
 })

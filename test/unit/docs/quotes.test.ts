@@ -6,11 +6,12 @@ const { pagesWithQuotes, quotesOf, sourceOf, withUpdatedQuotes } = await import(
   new URL('../../../scripts/docs/quotes/quoted-source.mjs', import.meta.url).href
 )
 const pages: readonly string[] = [...pagesWithQuotes().keys()]
+const SOURCE = 'test/unit/docs/quoted-source.txt'
 
 describe('source quotes in the docs', () => {
   it('an outdated quotation is replaced by the current source', () => {
-    const pageWith = (code: string) => `<!-- quote: src/core/rules.ts mustDepart -->\n\`\`\`ts\n${code}\`\`\`\n`
-    expect(withUpdatedQuotes(pageWith('outdated\n'))).toBe(pageWith(sourceOf('src/core/rules.ts', 'mustDepart')))
+    const pageWith = (code: string) => `<!-- quote: ${SOURCE} negate -->\n\`\`\`ts\n${code}\`\`\`\n`
+    expect(withUpdatedQuotes(pageWith('outdated\n'))).toBe(pageWith(sourceOf(SOURCE, 'negate')))
   })
 
   it.each(pages)('each quotation marker in %s precedes a code block', (page) => {
@@ -20,19 +21,15 @@ describe('source quotes in the docs', () => {
     )
   })
 
-  it('the docs check for quoted source code finds more than five quotes, so it cannot pass by checking nothing', () => {
-    expect(pages.flatMap((page) => quotesOf(read(page))).length).toBeGreaterThan(5)
+  it('the docs check for quoted source code finds quotes, so it cannot pass by checking nothing', () => {
+    expect(pages.flatMap((page) => quotesOf(read(page)))).not.toEqual([])
   })
 
   it("the docs check's sourceOf helper extracts a named function or object member from a source file, and throws for an unknown name", () => {
-    expect(sourceOf('src/core/rules.ts', 'hasVoteFor')).toBe(
-      'hasVoteFor(votedFor: NodeId | null, candidate: NodeId): boolean {\n  return votedFor === null || votedFor === candidate\n}\n',
-    )
-    expect(sourceOf('src/core/rules.ts', 'mustDepart')).toBe('mustDepart: (isVoter: boolean) => !isVoter\n')
-    expect(sourceOf('src/core/log-trail.ts', 'hasEntry')).toMatch(/^export function hasEntry\([^]*\n\}\n$/)
-    expect(sourceOf('src/core/replication.ts', 'sessionWith')).toMatch(
-      /^export function sessionWith\(\n[^]* \{\n[^]*\n\}\n$/,
-    )
-    expect(() => sourceOf('src/core/rules.ts', 'noSuchRule')).toThrow(/has no noSuchRule/)
+    expect(sourceOf(SOURCE, 'isEven')).toBe('isEven(count: number): boolean {\n  return count % 2 === 0\n}\n')
+    expect(sourceOf(SOURCE, 'negate')).toBe('negate: (flag: boolean) => !flag\n')
+    expect(sourceOf(SOURCE, 'RULES')).toMatch(/^export const RULES = \{\n[^]*!flag,\n\}\n$/)
+    expect(sourceOf(SOURCE, 'sum')).toMatch(/^export function sum\(\n[^]*first \+ second\n\}\n$/)
+    expect(() => sourceOf(SOURCE, 'noSuchRule')).toThrow(/has no noSuchRule/)
   })
 })

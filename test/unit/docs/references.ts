@@ -49,6 +49,13 @@ export function textOf(path: string): string {
     .replaceAll("\\'", "'")
 }
 
+/** Returns the members of the union of strings that follows `declaration`, such as `type Role =`. */
+export function unionOf(path: string, declaration: string): readonly string[] {
+  const [, union] = new RegExp(`${declaration}((?:[\\s|]*'[^']+')+)`).exec(textOf(path)) ?? []
+  if (union === undefined) throw new Error(`${path} has no union of strings after '${declaration}'`)
+  return Array.from(union.matchAll(/'([^']+)'/g), ([, member = '']) => member)
+}
+
 /** Returns whether `name` is a seeded bug, a profile or a check. */
 export function isSimulatorName(name: string): boolean {
   return new RegExp(`'${name}'|\\b${name}: `).test(simulator)

@@ -4,6 +4,7 @@ import { SimulatedCluster } from 'helios-raft/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { answersBytes, recordBytes } from '../../../src/node/replicated/session-record.js'
 import { MAX_TABLE_BYTES } from '../../../src/node/replicated/session-table.js'
+import { numbersIn } from './pages.js'
 import { read } from './references.js'
 import { importExample } from '../../integration/docs/guide-examples.js'
 
@@ -75,9 +76,7 @@ describe('the idempotency key sample', () => {
       answersBytes: answersBytes([{ type: 'value', sequence: 1, index: 1, term: 1, data }]),
     })
     const keys = MAX_TABLE_BYTES / keyBytes
-    expect(read(PAGE)).toContain(`takes ${keyBytes - data.length} bytes plus its result`)
-    expect(read(PAGE)).toContain(
-      `${Math.floor(keys / 5_000) * 5},000 keys, or ${Math.floor(keys / 3_600)} new ones a second`,
-    )
+    const figures = [keyBytes - data.length, Math.floor(keys / 5_000) * 5_000, Math.floor(keys / 3_600)]
+    expect(numbersIn(read(PAGE))).toEqual(expect.arrayContaining(figures))
   })
 })

@@ -1,22 +1,22 @@
 // The security policy guarantees only what is tested: each guarantee names test files that exist.
 import { describe, expect, it } from 'vitest'
-import { brokenReferencesIn, read } from './references.js'
+import { rowsCitingTests } from './pages.js'
+import { brokenReferencesIn } from './references.js'
 
 describe('security guarantees', () => {
-  const [, promises = ''] = read('SECURITY.md').split('\n## Guarantees')
-  const rows = [...promises.matchAll(/^\| (?!-|guarantee)(.+) \| ([^|]+) \|$/gm)]
+  const rows = rowsCitingTests('SECURITY.md')
 
   it('every test that SECURITY.md cites as proof of a guarantee exists', () => {
     const checkName = (name: string) => `${name} is no file of tests`
-    const complaints = rows.flatMap(([, promise, proof = '']) =>
+    const complaints = rows.flatMap(([promise, proof = '']) =>
       brokenReferencesIn(proof, checkName).map((complaint) => `${promise}: ${complaint}`),
     )
     expect(complaints).toEqual([])
   })
 
   it('every guarantee in SECURITY.md names a test', () => {
-    expect(rows.length).toBeGreaterThan(15)
-    expect(rows.filter(([, , proof = '']) => !/^`[^`]+\.ts`/.test(proof)).map(([, promise]) => promise)).toEqual([])
+    expect(rows).not.toEqual([])
+    expect(rows.filter(([, proof = '']) => !proof.includes('.ts`'))).toEqual([])
   })
 
   it("the docs check for broken references reports a citation that copies a test's title", () => {

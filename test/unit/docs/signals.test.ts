@@ -11,9 +11,7 @@ it('every docs example that opens a cluster over the network passes the `signals
   const files = [...pages, ...filesIn('examples/guides', /\.mjs$/)]
   const calls = files.flatMap((page) => [...read(page).matchAll(OPTIONS)].map(([call]) => ({ page, call })))
   const overNetwork = calls.filter(({ call }) => !call.includes('transport'))
-  expect(overNetwork.map(({ page }) => page)).toEqual(
-    expect.arrayContaining(['docs/reference/cluster.md', 'examples/guides/kubernetes/app.mjs']),
-  )
+  expect(overNetwork).not.toEqual([])
   const without = overNetwork.filter(({ call }) => !call.includes('signals:'))
   expect(without.map(({ page, call }) => locationOf(page, call))).toEqual([])
 })

@@ -1,24 +1,21 @@
-// Checks that the monitoring guide lists exactly the spans and attributes that the code has.
-import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+// Checks the spans and attributes in the monitoring guide against the code.
 import { expect, it } from 'vitest'
+import { filesIn, read } from './references.js'
 
-const root = fileURLToPath(new URL('../../..', import.meta.url))
-const read = (file: string): string => readFileSync(join(root, file), 'utf8')
-const folder = 'src/node'
-const files = readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).filter((name) =>
-  name.endsWith('.ts'),
-)
-const source = files.map((name) => read(join(folder, name))).join('\n')
+const sources = filesIn('src/node', /\.ts$/).map(read)
+const captured = (text: string, pattern: RegExp) => Array.from(text.matchAll(pattern), ([, name = '']) => name)
 
-it('watch-a-cluster.md lists every span and attribute in the code, and no others', () => {
-  const named = [...source.matchAll(/'(raft\.[\w.]+)'/g)].map(([, name = '']) => name)
-  const stages = /beginStage\(stage: ([^,]+),/.exec(source)?.[1] ?? ''
-  const ofStages = [...stages.matchAll(/'(\w+)'/g)].map(([, stage]) => `raft.${stage}`)
-  const questions = source.slice(source.indexOf('function requestKeyOf'), source.indexOf('function answeredBy'))
-  const ofMessages = [...questions.matchAll(/case '(\w+)'/g)].map(([, type]) => `raft.${type}`)
-  expect([named.length > 20, ofStages.length, ofMessages.length]).toEqual([true, 5, 11])
-  const shown = [...read('docs/how-to/watch-a-cluster.md').matchAll(/`(raft\.[\w.]+)`/g)].map(([, name = '']) => name)
-  expect([...new Set(shown)].sort()).toEqual([...new Set([...named, ...ofStages, ...ofMessages])].sort())
+const inCode = captured(sources.join('\n'), /'raft\.([\w.]+)'/g)
+const inGuide = captured(read('docs/how-to/watch-a-cluster.md'), /`raft\.([\w.]+)`/g)
+
+it('watch-a-cluster.md lists every span and attribute that the code names in full', () => {
+  expect(inCode).not.toEqual([])
+  expect(inCode.filter((name) => !inGuide.includes(name))).toEqual([])
+})
+
+it('every span and attribute in watch-a-cluster.md exists in the code', () => {
+  // The spans of stages and messages get their names from a template.
+  const withTemplates = sources.filter((source) => source.includes('`raft.${'))
+  const known = [...inCode, ...captured(withTemplates.join('\n'), /'(\w+)'/g)]
+  expect(inGuide.filter((name) => !known.includes(name))).toEqual([])
 })

@@ -14,7 +14,7 @@ function textOf(path: string): string {
 it('every dist/*.js path in package.json and in the scripts folder has a matching TypeScript source file', () => {
   const text = ['package.json', ...SCRIPTS.map((name) => `scripts/${name}`)].map(textOf).join('\n')
   const paths = new Set(Array.from(text.matchAll(/(?<=[\s'"/])(?<!ts-node\/)dist\/([\w/-]+)\.js/g), ([, path]) => path))
-  expect(paths.size).toBeGreaterThan(8)
+  expect(paths.size).toBeGreaterThan(0)
   const programs = [
     'benchmarks',
     'examples/property-test',

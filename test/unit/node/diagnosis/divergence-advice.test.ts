@@ -56,8 +56,9 @@ test("the finding for a member that has stopped unseen by the new leader says no
   )
 })
 
-test('the troubleshooting table and the alert for a divergence give no repair steps', () => {
-  expectOnlyReferral(/^\| `diverged` .*/m.exec(read('docs/how-to/find-what-is-wrong.md'))?.[0])
+test('the troubleshooting table and the alert for a divergence link to the repair steps', () => {
+  const row = /^\| `diverged` .*/m.exec(read('docs/how-to/find-what-is-wrong.md'))?.[0]
+  expect(row).toContain('state-machine.md#detect-divergence')
   const alerts = read('examples/atlas-kv/deploy/monitoring/alerts.yml')
   expectOnlyReferral(/alert: RaftDiverged.*?page: \S+/s.exec(alerts)?.[0])
 })

@@ -193,8 +193,7 @@ it.runIf(has('linux'))(
 it.runIf(has('linux'))(
   "with the security guide's Kubernetes patch for TLS and passwords applied, pods become ready and refuse unauthenticated clients",
   async () => {
-    const guide =
-      readFileSync(join(root, 'examples/atlas-kv/docs/secure-a-cluster.md'), 'utf8').split('**Kubernetes**')[1] ?? ''
+    const guide = readFileSync(join(root, 'examples/atlas-kv/docs/secure-a-cluster.md'), 'utf8')
     const patch: unknown = parse(/```yaml\n(.*?)```/s.exec(guide)?.[1] ?? '')
     const [spec] = (merged(set.template.spec, patch) as typeof set.template.spec).containers
     const names = ['atlas-0', 'atlas-1', 'atlas-2', 'atlas-3']

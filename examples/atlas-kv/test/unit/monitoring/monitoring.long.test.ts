@@ -9,6 +9,7 @@ import { addAtlasMetrics } from '../../../src/metrics/atlas-metrics.js'
 import { nodeMetrics } from '../../../src/metrics/registry.js'
 import { promtool } from '../../support/prometheus-tools.js'
 import { has } from '../../../../../test/support/facilities.js'
+import { namesIn, tableWith } from '../../../../../test/unit/docs/pages.js'
 import { dashboards, expressions, MONITORING, rules } from './files.js'
 
 /** Metrics that Prometheus itself provides. */
@@ -106,10 +107,9 @@ describe('alerts', () => {
   })
 
   it('every metric that the monitoring guide says to alert on is used by an alert rule', () => {
-    const guide = readFileSync(new URL('../../../../../docs/how-to/watch-a-cluster.md', import.meta.url), 'utf8')
-    const section = guide.slice(guide.indexOf('## Alerts'), guide.indexOf('## Metrics'))
-    const metrics = [...section.matchAll(/`(raft_\w+)`/g)].map(([, name = '']) => name)
-    expect(metrics.length).toBeGreaterThan(5)
+    // The alerts are the page's first table that has this metric.
+    const alerts = tableWith('docs/how-to/watch-a-cluster.md', 'raft_diverged')
+    const metrics = alerts.flatMap(([condition]) => namesIn(condition)).filter((name) => name.startsWith('raft_'))
     expect(metrics.filter((name) => !rules.some(({ expr }) => expr.includes(name)))).toEqual([])
   })
 
