@@ -51,7 +51,7 @@ export function sectionsOf(page: string): readonly string[] {
 }
 
 /** The rows of a table without its header. A row is a list of cells. */
-export type Table = readonly (readonly string[])[]
+type Table = readonly (readonly string[])[]
 
 /** Returns a page's tables. Tests find theirs by a name in it, so that headings and headers can be reworded. */
 export function tablesOf(page: string): readonly Table[] {
