@@ -46,10 +46,7 @@ function reportOf(config, compilerState) {
   const report = readFileSync(config.reportFilePath, 'utf8')
   const declarations = report.slice(report.indexOf('```ts\n') + '```ts\n'.length, report.lastIndexOf('```'))
   // Strip the documentation markers, because having a doc comment isn't part of the API contract.
-  const marked = declarations
-    .replaceAll('// @public @deprecated', '// @deprecated')
-    .replaceAll('@deprecated (undocumented)', '@deprecated')
-  return `${marked.replace(/^ *\/\/ (\(undocumented\)|@public.*|\(No @packageDocumentation.*)\n?/gm, '').trim()}\n`
+  return `${declarations.replace(/^ *\/\/ (\(undocumented\)|@public.*|\(No @packageDocumentation.*)\n?/gm, '').trim()}\n`
 }
 
 const isCheck = process.argv.includes('--check')

@@ -67,22 +67,6 @@ describe('the packed package', () => {
     expect(JSON.parse(stdout)).toEqual([true, true, true])
   })
 
-  it('a program that uses only the deprecated names compiles and runs', async () => {
-    expect(await compile(project, 'tsconfig.json')).toBe('')
-    expect((await runProgram(project, 'deprecated-names.js')).printed).toEqual({
-      tags: ['rather', 'seldom'],
-      hasToken: true,
-      online: ['b'],
-      result: 'sent now',
-      later: 'delayed',
-      room: 3,
-      allowed: true,
-      bears: 0,
-      hasMend: true,
-      isShown: true,
-    })
-  }, 360_000)
-
   it('a stack trace names the functions, and a readable line of a file in the package', async () => {
     const program = `import { RaftNode } from 'helios-raft'; new RaftNode({})`
     const options = ['--enable-source-maps', '--input-type=module', '--eval', program]

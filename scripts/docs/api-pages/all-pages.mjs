@@ -1,7 +1,7 @@
 // Builds all pages of the API reference: an index, a page for RaftNode, and one page per package entry point.
 import ts from 'typescript'
 import { commentOf } from './comments.mjs'
-import { isDeprecated, kindOf, readEntries, resolved } from './exports.mjs'
+import { kindOf, readEntries, resolved } from './exports.mjs'
 import { isMethod, Page, usableMembers } from './page.mjs'
 import { ABOUT, EXAMPLES, moreAbout } from './subjects.mjs'
 
@@ -56,7 +56,7 @@ class ApiReference {
    */
   #linkFrom(file, symbol) {
     if (symbol.declarations === undefined || !this.#types.isOurs(symbol)) return undefined
-    if (symbol.flags & ts.SymbolFlags.TypeParameter || isDeprecated(symbol)) return undefined
+    if (symbol.flags & ts.SymbolFlags.TypeParameter) return undefined
     if (!this.#locations.has(symbol)) {
       const place = file === NODE_FILE ? ROOT_FILE : file
       this.#assignHeading(symbol, symbol.name, place)

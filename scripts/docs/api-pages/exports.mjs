@@ -22,13 +22,10 @@ export function readEntries(root) {
     const module = checker.getSymbolAtLocation(program.getSourceFile(files[at]))
     // A class that is exported with `export type` is no property of the module, so programs get only its type.
     const isValue = ({ name }) => checker.getPropertyOfType(checker.getTypeOfSymbol(module), name) !== undefined
-    const found = checker
-      .getExportsOfModule(module)
-      .map((each) => {
-        const symbol = resolved(checker, each)
-        return { name: each.name, symbol, kind: isValue(each) ? kindOf(symbol) : 'type' }
-      })
-      .filter(({ symbol }) => !isDeprecated(symbol))
+    const found = checker.getExportsOfModule(module).map((each) => {
+      const symbol = resolved(checker, each)
+      return { name: each.name, symbol, kind: isValue(each) ? kindOf(symbol) : 'type' }
+    })
     const names = found.sort((one, other) => (one.name.toLowerCase() < other.name.toLowerCase() ? -1 : 1))
     return { name: place === '.' ? 'helios-raft' : place.slice(2), specifier: posix.join('helios-raft', place), names }
   })
@@ -41,11 +38,6 @@ export function readEntries(root) {
 
 export function resolved(checker, symbol) {
   return symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol
-}
-
-/** Returns whether a symbol is deprecated. The reference omits deprecated names. */
-export function isDeprecated(symbol) {
-  return symbol.getJsDocTags().some(({ name }) => name === 'deprecated')
 }
 
 const KINDS = [

@@ -1,7 +1,7 @@
 // Renders an export as Markdown: its declaration, its doc comment, and a table of its fields.
 import ts from 'typescript'
 import { commentOf, inOneLine } from './comments.mjs'
-import { isDeprecated, kindOf, resolved } from './exports.mjs'
+import { kindOf, resolved } from './exports.mjs'
 import { declared, linkedType, nameOfParameter, withoutUndefined } from './types.mjs'
 
 /** Renders the sections of one page. `linkTo(symbol)` and `linkToName(name)` return links relative to that page. */
@@ -151,7 +151,6 @@ export class Page {
     if (!ts.isTypeReferenceNode(type) || !type.typeName.getText().endsWith('Options')) return ''
     const keys = this.#checker
       .getPropertiesOfType(this.#checker.getTypeFromTypeNode(type))
-      .filter((key) => !isDeprecated(key))
       .map(({ name }) => `\`${name}\``)
     return keys.length > 5 ? '' : keys.join(', ')
   }
@@ -190,11 +189,11 @@ export function isMethod(member) {
   return (member.flags & ts.SymbolFlags.Method) !== 0
 }
 
-/** Returns the named members of a type that users can access, except deprecated ones. */
+/** Returns the named members of a type that users can access. */
 export function usableMembers(symbol, checker) {
   return checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol)).filter((member) => {
     const [declaration] = member.declarations ?? []
-    if (declaration === undefined || /^(__@|__#|#)/.test(member.name) || isDeprecated(member)) return false
+    if (declaration === undefined || /^(__@|__#|#)/.test(member.name)) return false
     // Protected members are hidden unless they are optional, because subclasses are meant to implement the optional
     // ones.
     const hidden = ts.ModifierFlags.Private | (declaration.questionToken === undefined ? ts.ModifierFlags.Protected : 0)
