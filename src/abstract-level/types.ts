@@ -52,8 +52,8 @@ export interface LevelStateStats {
   readonly format: number
   /** Number of large writes, from any process, that are being sent, merged or discarded. */
   readonly uploads: number
-  /** Total size of the databases' histories, which are also in every backup. `stats` always sets it. */
-  readonly historyBytes?: number
+  /** Total size of the databases' histories, which are also in every backup. */
+  readonly historyBytes: number
 }
 
 /** How keys and values are stored, as in abstract-level. */

@@ -75,12 +75,7 @@ export class RaftMetrics {
    * Starts reporting a node, and returns a function that stops it. A node with the same labels as an earlier one
    * replaces it.
    */
-  watch(
-    node: AnyRaftNode,
-    labels: Labels,
-    transportCounts: Watched['transportCounts'],
-    parts: NodeParts = {},
-  ): () => void {
+  watch(node: AnyRaftNode, labels: Labels, transportCounts: Watched['transportCounts'], parts: NodeParts): () => void {
     const status = oncePerTurn(() => node.status())
     const entries = new Growth()
     const commits = new Growth()

@@ -15,7 +15,7 @@ export interface Shape {
   readonly registers: AnyRegistry[]
 }
 
-/** The parts of a node that its status doesn't describe. An older copy of the library passes no `stateMachine`. */
+/** The parts of a node that its status doesn't describe. They are filled in after the node is attached. */
 export interface NodeParts {
   readonly transport?: object
   readonly stateMachine?: { readonly digest?: unknown }

@@ -66,12 +66,12 @@ export function memberStateOf(facts: MemberStateFacts): MemberState {
 
 function byLeader(facts: MemberStateFacts, peer: PeerStatus): MemberState {
   const { own, suffrage } = facts
-  if (peer.silent === true) return own === null ? absence(facts) : memberState('cutOff', 'Cut off')
+  if (peer.silent) return own === null ? absence(facts) : memberState('cutOff', 'Cut off')
   if (isUnderRepair(peer)) return memberState('behind', 'Being repaired', true)
   if (peer.state === 'snapshot') {
     return memberState('behind', TRANSFER_WORDS[transferOf(peer)?.activity ?? 'sending'], true)
   }
-  if ((peer.behindMs ?? 0) >= BEHIND_MS) return memberState('behind', 'Behind', true)
+  if (peer.behindMs >= BEHIND_MS) return memberState('behind', 'Behind', true)
   return suffrage === 'learner' ? memberState('learner', 'Learner', true) : memberState('follower', 'Follower', true)
 }
 

@@ -1,7 +1,7 @@
 // The content of the page as plain data: the statuses of all nodes that answered, combined member by member. Pure.
 import type { Member, NodeId } from '../core/types.js'
 import { findingsOf } from '../node/diagnosis/diagnose.js'
-import { type Evidence, evidenceOf, isRunning } from '../node/diagnosis/evidence.js'
+import { type Evidence, evidenceOf } from '../node/diagnosis/evidence.js'
 import { isAbsenceHarmless } from '../node/diagnosis/votes.js'
 import type { ApplicationStatus } from '../node/reporting/application-status.js'
 import type { PeerStatus } from '../node/reporting/peer-status.js'
@@ -48,7 +48,7 @@ export function overviewOf(self: RaftStatus, answers: PollResult | null, applica
   const evidence = evidenceAround(self, statuses)
   const leader = evidence?.leader ?? null
   const nodes = [...(evidence?.nodes.values() ?? [])]
-  const leaderId = leader?.id ?? nodes.filter(isRunning).find(({ quorumOk }) => quorumOk)?.leader?.id ?? null
+  const leaderId = leader?.id ?? evidence?.running.find(({ quorumOk }) => quorumOk)?.leader?.id ?? null
   // A refused connection doesn't tell which member it was for. So silent members are marked as refusing connections
   // only if there are at least as many refusals as silent members.
   const unanswered = self.configuration.members.filter(({ id }) => !statuses.some((status) => status.id === id))

@@ -93,7 +93,7 @@ export class PeerWatch {
  * from it yet.
  */
 function contactOf({ refusal, silent, lastContactMs }: PeerStatus): Contact | null {
-  if (typeof refusal === 'string') return 'refused'
-  if (silent === true) return 'silent'
+  if (refusal !== null) return 'refused'
+  if (silent) return 'silent'
   return lastContactMs === null ? null : 'heard'
 }

@@ -70,7 +70,7 @@ export class Recorder {
 
   /** @param atMs - when the leader reported this status, ms since 1970 */
   observe(leader: RaftStatus, atMs: number): void {
-    if (typeof leader.commitMs === 'number') this.commitMs.set(this.#clock.now(), leader.commitMs)
+    if (leader.commitMs !== null) this.commitMs.set(this.#clock.now(), leader.commitMs)
     this.#peers.observe(leader, atMs)
   }
 

@@ -57,7 +57,7 @@ async function load({ callers, seconds, commandBytes }: Writes): Promise<Written
   const endedAt = performance.now()
   const { commitIndex } = cluster.node.status()
   // Wait for slow members, because catching them up is part of the cost of these writes.
-  while (cluster.node.status().peers.some(({ matchIndex, silent }) => matchIndex < commitIndex && silent !== true)) {
+  while (cluster.node.status().peers.some(({ matchIndex, silent }) => matchIndex < commitIndex && !silent)) {
     await wait(POLL_MS)
   }
   const { user, system } = process.cpuUsage(before)

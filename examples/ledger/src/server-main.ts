@@ -41,7 +41,7 @@ const methods = {
   async leaderWhenHealthy() {
     for (; ; await sleep(50)) {
       const { leader } = cluster.node.status()
-      if (leader !== null && (cluster.health().faultTolerance ?? 0) > 0) return leader.id
+      if (leader !== null && cluster.health().faultTolerance > 0) return leader.id
     }
   },
 }

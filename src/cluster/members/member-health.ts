@@ -84,7 +84,7 @@ function assessMember(member: Member, peer: PeerStatus | undefined, context: Hea
   const { id, addedAt = 0 } = member
   const isKnownToRun = id === status.id || (id === status.leader?.id && status.quorumOk)
   const silentMs = isKnownToRun ? 0 : Math.min(silenceOf(id, peer, context), context.knownMs(member))
-  const isHeard = peer === undefined ? silentMs < RECENT * aliveMs : peer.silent !== true
+  const isHeard = peer === undefined ? silentMs < RECENT * aliveMs : !peer.silent
   const isAlive = presence.isAlive(id)
   const hasClosed = presence.hasClosed(id)
   // Ignore a lost-disk report while the member is still reachable: the report then comes from a second process that
@@ -103,7 +103,7 @@ function assessMember(member: Member, peer: PeerStatus | undefined, context: Hea
     isStalled,
     isExcluded,
     hasClosed,
-    isHealthy: isResponsive && (peer === undefined || (peer.matchIndex > 0 && (peer.behindMs ?? 0) < BEHIND * aliveMs)),
+    isHealthy: isResponsive && (peer === undefined || (peer.matchIndex > 0 && peer.behindMs < BEHIND * aliveMs)),
     isGone: hasClosed || hasLostDisk || isExcluded || Math.max(silentMs, stalledMs) >= GONE * aliveMs,
     // A silent process may just be partitioned, so it gets a longer grace period than a process that shut down.
     isLongGone: silentMs >= (hasClosed ? GONE : LONG_GONE) * aliveMs,

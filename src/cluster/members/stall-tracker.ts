@@ -69,7 +69,7 @@ export class StallTracker {
 
   #sampleOf(peer: PeerStatus, commitIndex: number, isApplying: boolean): Sample {
     const { clock, aliveMs } = this.#engine
-    const { id, matchIndex, snapshotOffset = 0, behindMs = 0, snapshotTransfer: transfer } = peer
+    const { id, matchIndex, snapshotOffset = 0, behindMs, snapshotTransfer: transfer } = peer
     const contactAt = clock.now() - (peer.lastContactMs ?? 0)
     const before = this.#samples.get(id)
     if (before === undefined || this.#presence.hasClosed(id)) {

@@ -44,5 +44,5 @@ export function successionText(id: NodeId, evidence: Evidence): string {
 }
 
 function isSilent(id: NodeId, { leader }: Evidence): boolean {
-  return leader?.peers.some((peer) => peer.id === id && peer.silent === true) ?? false
+  return leader?.peers.some((peer) => peer.id === id && peer.silent) ?? false
 }

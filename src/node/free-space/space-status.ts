@@ -9,8 +9,8 @@ export interface DiskSpaceStatus {
   readonly level: 'ok' | 'low' | 'reserve' | 'full'
   /** Space that the node may still write to. Excludes the headroom for LevelDB; see `limits.diskReserveBytes`. */
   readonly freeBytes: number
-  /** Free space on the volume, as `df` shows it. Older releases omit it. */
-  readonly volumeFreeBytes?: number
+  /** Free space on the volume, as `df` shows it. */
+  readonly volumeFreeBytes: number
   /** Space that the node leaves free; see `limits.diskReserveBytes`. */
   readonly reserveBytes: number
   /** Estimate of the space that would be left to spare after a full snapshot. Negative if one would no longer fit. */
@@ -33,7 +33,7 @@ export function mebibytes(bytes: number): string {
 
 /** Describes a disk whose level isn't `ok`, as a sentence without its full stop. */
 export function spaceText(id: string, status: DiskSpaceStatus): string {
-  const { level, volumeFreeBytes = status.freeBytes, spareAfterSnapshotBytes } = status
+  const { level, volumeFreeBytes, spareAfterSnapshotBytes } = status
   const figures = `The disk of '${id}' has ${mebibytes(volumeFreeBytes)} free`
   if (level === 'full') return `${figures}: the node accepts no entries and no commands`
   if (level === 'reserve') return `${figures}: commands that add data are refused unless a majority has more space`

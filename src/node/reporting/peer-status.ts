@@ -31,24 +31,24 @@ export interface PeerStatus {
    */
   readonly stateVersion: number | null
   /** Whether the peer has been silent for two election timeouts, counting from when this node became leader. */
-  readonly silent?: boolean | undefined
+  readonly silent: boolean
   /** A lower bound on how long the peer has been missing a committed entry, in ms; 0 while it keeps up. */
-  readonly behindMs?: number | undefined
+  readonly behindMs: number
   /** Why this node refuses the peer's connections; null if it doesn't. */
-  readonly refusal?: string | null | undefined
+  readonly refusal: string | null
   /**
    * Whether a node with this id connects with an empty store, which means that the member's original store is lost. Remove the member, then
    * add it again.
    */
-  readonly lostStore?: boolean | undefined
+  readonly lostStore: boolean
   /** The peer's minimum heartbeat round-trip time in the last few seconds, in ms; null if it answered no heartbeat. */
-  readonly roundTripMs?: number | null | undefined
+  readonly roundTripMs: number | null
   /**
    * Approximate number of bytes that the peer is missing: entry payloads, plus the rest of the snapshot if the log no
    * longer goes back far enough. With a state on disk, the number may be far too low until the leader has written a
    * snapshot that includes that state.
    */
-  readonly lagBytes?: number | undefined
+  readonly lagBytes: number
   /** In the `snapshot` state, the number of snapshot bytes that the peer last reported having; otherwise absent. */
   readonly snapshotOffset?: number | undefined
   /** The snapshot transfer in progress; absent if there is none, as during the pause after a failed one. */
@@ -57,7 +57,7 @@ export interface PeerStatus {
    * Entries that the peer acknowledged and then lost to a disk rollback. Describes the latest such loss under this
    * leader; null if none.
    */
-  readonly lostEntries?: LostEntries | null | undefined
+  readonly lostEntries: LostEntries | null
 }
 
 /** A peer counts as silent after this many election timeouts without contact. */

@@ -71,10 +71,9 @@ function voteOf({ member, standing }: MemberView): readonly Markup[] {
 }
 
 function lagOf({ standing, lag, peer }: MemberView): string | Markup {
-  if (standing.kind === 'leader' || lag === null) return UNKNOWN
+  if (standing.kind === 'leader' || peer === null || lag === null) return UNKNOWN
   if (lag === 0) return 'none'
-  const size = peer?.lagBytes ?? 0
-  const sinceMs = peer?.behindMs ?? 0
+  const { lagBytes: size, behindMs: sinceMs } = peer
   const more = [...(size > 0 ? [bytes(size)] : []), ...(sinceMs >= 1_000 ? [`for ${duration(sinceMs)}`] : [])]
   return html`${counted(lag, 'entry', 'entries')}${more.length === 0 ? null : html`<small>${more.join(', ')}</small>`}`
 }
@@ -106,7 +105,7 @@ function logCellsOf(view: MemberView, isAlone: boolean): readonly Cell[] {
       'Snapshot',
       snapshotIndex === 0 ? 'none' : html`up to ${count(snapshotIndex)}<small>${bytes(snapshotBytes)}</small>`,
     ],
-    ['Slowest write', typeof slowestWriteMs === 'number' ? duration(slowestWriteMs) : UNKNOWN],
+    ['Slowest write', duration(slowestWriteMs)],
   ]
 }
 

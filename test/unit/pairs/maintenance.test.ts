@@ -94,7 +94,7 @@ it('every member logs the start of a history once, and stats has its size until 
   ]
   expect(logs.map(({ mock }) => mock.calls)).toEqual([[line], [line], [line]])
   await app.deploy(['c'])
-  expect(app.state('c').stats().historyBytes! / 50_000).toBeCloseTo(1, 1)
+  expect(app.state('c').stats().historyBytes / 50_000).toBeCloseTo(1, 1)
   await app.level('a', { retentionBytes: 0 })
   await app.until(() => app.state('c').stats().historyBytes === 0)
 })

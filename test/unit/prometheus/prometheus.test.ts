@@ -1,8 +1,9 @@
-import { memoryStorage, type RaftNodeOptions } from 'helios-raft'
+import { memoryStorage, type RaftNodeOptions, type RaftStatus } from 'helios-raft'
 import { prometheusInstrumentation, type PrometheusOptions } from 'helios-raft/prometheus'
 import parse from 'parse-prometheus-text-format'
 import { type Counter, Gauge, Registry, register as globalRegistry } from 'prom-client'
 import { describe, expect, test, vi } from 'vitest'
+import { withoutMeasurements } from '../../support/idle-status.js'
 import { samplesIn } from '../../support/samples.js'
 import { Adder, bytes, TestCluster, type TestNode } from '../../support/test-cluster.js'
 import { createSingleVoter } from '../node/single-voter.js'
@@ -255,18 +256,22 @@ describe('prometheusInstrumentation', () => {
   })
 })
 
-test('an older release of the library in the same process can still report through the shared Prometheus metrics', async () => {
+test('version 0.1 in the same process can report through the shared Prometheus metrics', async () => {
   const register = new Registry()
   prometheusInstrumentation({ register })
   const shared = Reflect.get(globalThis, Symbol.for('helios-raft/metrics')).get(register)
   const { leader } = await new TestCluster().start()
-  const { faultTolerance: _, ...olderStatus } = leader.status()
-  const olderNode = { id: 'old', status: () => olderStatus, on() {}, once() {}, off() {} }
-  shared.watch(olderNode, { node: 'old' }, () => ({}))
+  const watch = (id: string, status: RaftStatus): void =>
+    shared.watch({ id, status: () => status, on() {}, once() {}, off() {} }, { node: id }, () => ({}), {})
+  watch('old', leader.status())
+  await leader.stop({ transferMs: 0 })
+  watch('idle', withoutMeasurements(leader.status()))
   shared.told.observe('raft_proposal_seconds', 0.1, { node: 'old' })
   const samples = await read(register)
   expect(shared.labelNames).toEqual([])
   expect(shared.told.count).toBeTypeOf('function')
   expect(await register.metrics()).toContain('raft_proposal_seconds_count{node="old"} 1\n')
   expect(samples.get('raft_fault_tolerance{node="old"}')).toBe(1)
+  expect(samples.get('raft_standstill{node="idle"}')).toBe(0)
+  expect(samples.has('raft_slowest_write_seconds{node="idle"}')).toBe(false)
 })

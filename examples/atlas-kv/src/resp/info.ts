@@ -165,7 +165,7 @@ function raftLines(host: RespHost): readonly Line[] {
     ['raft_read_consistency', host.settings.readConsistency],
     ['raft_durability', 'every'],
     ['raft_cluster_id', status.clusterId],
-    ['raft_founding_id', status.bootstrapId ?? ''],
+    ['raft_founding_id', status.bootstrapId],
     ['raft_pending_proposals', status.pendingProposals],
     ...status.peers.map((peer, i): Line => [`raft_peer${i}`, peerLine(peer, status)]),
   ]

@@ -35,7 +35,7 @@ export class FaultBudget {
       const isLost = !fleet.isSound(pod) || pod.state === 'closing'
       return isLost && (fleet.votes(pod) ? !health.missing.includes(pod.id) : this.#failedRecently(pod))
     })
-    return (health.faultTolerance ?? 0) - unnoticed.length
+    return health.faultTolerance - unnoticed.length
   }
 
   /**

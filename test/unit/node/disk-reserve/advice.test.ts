@@ -85,15 +85,4 @@ describe('advice about disk space', { tags: 'slow' }, () => {
     await cluster.clock.run(1_000)
     expect(adviceOf(cluster)).toMatch(/enlarge the volume by [\d.]+ MiB$/)
   })
-
-  it('a status of an older release gets advice that holds for every shortage', async () => {
-    const cluster = await SpaceCluster.start(['a'])
-    await cluster.setFree(MIB, 'a')
-    const status = cluster.run('a').node.status()
-    const { advice: _, volumeFreeBytes: __, ...diskSpace } = status.diskSpace!
-    expect(diagnose([{ ...status, diskSpace }])[0]).toMatchObject({
-      cause: expect.stringContaining('has 1.0 MiB free'),
-      fix: "On 'a', free up space, or enlarge the volume.",
-    })
-  })
 })

@@ -1,0 +1,65 @@
+// Which statuses from other processes are accepted, and how those of nodes that aren't running are read.
+import { diagnose, type RaftStatus } from 'helios-raft'
+import { afterEach, expect, test } from 'vitest'
+import { isStatus } from '../../../src/status-page/remote-status.js'
+import { MEASUREMENTS, withoutMeasurements } from '../../support/idle-status.js'
+import type { TestNode } from '../../support/test-cluster.js'
+import { startCluster, stopAllClusters } from '../node/diagnosis/clusters.js'
+import { renderPage } from './page-client.js'
+
+afterEach(stopAllClusters)
+
+async function withStoppedFollower() {
+  const cluster = await startCluster()
+  const [stopped, follower] = cluster.followers as [TestNode, TestNode]
+  await stopped.stop({ transferMs: 0 })
+  await cluster.clock.run(1_000)
+  return { cluster, leader: cluster.leader, follower, stopped }
+}
+
+test('a stopped node reports its clock, and no writes, links or fault tolerance', async () => {
+  const { cluster, stopped } = await withStoppedFollower()
+  expect(stopped.status()).toMatchObject({
+    wallTimeMs: cluster.clock.wallTime(),
+    slowestWriteMs: 0,
+    commitMs: null,
+    connected: [],
+    standstill: null,
+    faultTolerance: null,
+    largeMessagesLostTo: [],
+  })
+})
+
+test("a running node's status is refused if it lacks a field that the diagnosis reads", async () => {
+  const status = (await startCluster()).leader.status()
+  expect(isStatus(JSON.parse(JSON.stringify(status)))).toBe(true)
+  for (const name of [...MEASUREMENTS, 'address', 'bootstrapId']) {
+    expect(isStatus({ ...status, [name]: undefined }), name).toBe(false)
+  }
+  for (const name of ['silent', 'behindMs', 'refusal', 'lostStore', 'roundTripMs', 'lagBytes', 'lostEntries']) {
+    const peers = status.peers.map((peer) => ({ ...peer, [name]: undefined }))
+    expect(isStatus({ ...status, peers }), name).toBe(false)
+  }
+})
+
+test.each([
+  ['stopped', 'down', 'Stopped'],
+  ['failed', 'failed', 'Failed'],
+] as const)(
+  'a %s node of version 0.1, which omits its measurements, gets only the finding %s',
+  async (role, kind, label) => {
+    const { leader, follower, stopped } = await withStoppedFollower()
+    const others: RaftStatus[] = [follower.status(), withoutMeasurements({ ...stopped.status(), role })]
+    expect(diagnose([leader.status(), ...others])).toMatchObject([{ kind, members: [stopped.id] }])
+    const { words } = await renderPage(leader, { others: () => others })
+    expect(words).toContain(label)
+    expect(words).not.toMatch(/NaN|undefined/)
+  },
+)
+
+test("the clock in a stopped node's last status is not compared with those of the running nodes", async () => {
+  const { cluster, leader, follower, stopped } = await withStoppedFollower()
+  const last = stopped.status()
+  cluster.clock.wallOffset += 90_000
+  expect(diagnose([leader.status(), follower.status(), last]).map(({ kind }) => kind)).toEqual(['down'])
+})
