@@ -154,7 +154,7 @@ function fewInodes(id: string, { freeInodes, inodes }: Partial<DiskSpace>): read
   const cause = `The disk of '${id}' is nearly out of inodes: ${freeInodes} of ${inodes} inodes are free (df -i).`
   const fix =
     'Remove files there, however small: a node that cannot create files stops, and the others continue without it.'
-  return [{ kind: 'fullDisk', severity: 'warning', cause, fix, members: [id] }]
+  return [{ kind: 'lowDisk', severity: 'warning', cause, fix, members: [id] }]
 }
 
 function fewBytes(id: string, { freeBytes, sizeBytes }: Partial<DiskSpace>): readonly DoctorFinding[] {
@@ -163,7 +163,7 @@ function fewBytes(id: string, { freeBytes, sizeBytes }: Partial<DiskSpace>): rea
   const cause = `The disk of '${id}' is nearly full: ${mebibytes(freeBytes)} of ${mebibytes(sizeBytes)} MiB are free.`
   const fix =
     'Free up space, or give it a larger disk: a node refuses writes near its --disk-reserve, and stops if another program takes the rest.'
-  return [{ kind: 'fullDisk', severity: 'warning', cause, fix, members: [id] }]
+  return [{ kind: 'lowDisk', severity: 'warning', cause, fix, members: [id] }]
 }
 
 function mebibytes(bytes: number): number {

@@ -102,7 +102,7 @@ describe('atlasctl doctor', () => {
   it('atlasctl doctor reports a node whose disk is nearly full', async () => {
     const id = await follower()
     injectFault(id, { isFull: true })
-    await waitForFinding('fullDisk', new RegExp(`^The disk of '${id}' is nearly full: 0 of \\d+ MiB are free\\.$`))
+    await waitForFinding('lowDisk', new RegExp(`^The disk of '${id}' is nearly full: 0 of \\d+ MiB are free\\.$`))
     injectFault(id, { isFull: false })
   }, 360_000)
 

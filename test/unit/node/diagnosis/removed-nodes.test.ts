@@ -17,7 +17,7 @@ test.each(['leader', 'follower'] as const)(
     const { cluster, removed } = await afterRemoving(role)
     expect(cluster.findings.filter(({ severity }) => severity !== 'advice')).toMatchObject([
       {
-        kind: 'waiting',
+        kind: 'notMember',
         cause: `'${removed.id}' is not a member: it was removed or excluded.`,
         fix: `Stop '${removed.id}' and drop its endpoint, or add it again.`,
         members: [removed.id],

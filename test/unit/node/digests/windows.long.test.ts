@@ -193,7 +193,11 @@ describe('correct members with a large field', () => {
       expect(divergence()).toBeNull()
     }
     expect(diagnose(cluster.statuses)).toMatchObject([
-      { kind: 'waiting', severity: 'advice', cause: expect.stringMatching(/'orders'.*another order: a, b \| c/) },
+      {
+        kind: 'uncomparedField',
+        severity: 'advice',
+        cause: expect.stringMatching(/'orders'.*another order: a, b \| c/),
+      },
     ])
     expect(cluster.lines).toMatchObject([{ node: 'a', field: 'orders' }])
     stateOf('c').orders = create(ordersOf())

@@ -25,7 +25,7 @@ it('failing snapshots are printed once, and appear in the status, diagnose and a
     expect(node.status().snapshotFailure).toEqual({ count, code: error.code, reason })
   }
   expect(node.status()).toMatchObject({ ready: true, explanation: null })
-  expect(diagnose([node.status()])).toMatchObject([{ kind: 'lowDisk', severity: 'warning', cause: reason }])
+  expect(diagnose([node.status()])).toMatchObject([{ kind: 'snapshotFailure', severity: 'warning', cause: reason }])
   expect(await register.metrics()).toContain('raft_snapshot_consecutive_failures{node="a"} 2')
   expect([warnings, process.exitCode]).toEqual([[reason], exitCode])
 
