@@ -187,8 +187,13 @@ export function isProblem({ severity }: Pick<DoctorFinding, 'severity'>): boolea
 /** Validates a status response, which may come from another release or from something other than an Atlas KV node. */
 function isStatus(answer: unknown): answer is RaftStatus {
   if (typeof answer !== 'object' || answer === null) return false
-  const { id, role, configuration, peers } = answer as Partial<Record<keyof RaftStatus, unknown>>
+  const { id, role, configuration, peers, connected, largeMessagesLostTo } = answer as Partial<
+    Record<keyof RaftStatus, unknown>
+  >
   if (typeof id !== 'string' || typeof role !== 'string' || !areRecords(peers)) return false
+  // `diagnose` reads these lists only from running nodes.
+  const isRunning = role !== 'stopped' && role !== 'failed'
+  if (isRunning && !(Array.isArray(connected) && Array.isArray(largeMessagesLostTo))) return false
   const { members, votersOutgoing } = (configuration ?? {}) as Partial<Record<string, unknown>>
   return areRecords(members) && Array.isArray(votersOutgoing)
 }

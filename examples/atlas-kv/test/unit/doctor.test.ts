@@ -122,13 +122,15 @@ describe('atlasctl doctor', () => {
     )
   })
 
-  it.each([[{}], [null], [{ id: 'b', role: 'follower', peers: [], configuration: { members: [7] } }]])(
-    'atlasctl doctor treats a member that returns the malformed status %j as not responding',
-    async (strange) => {
-      const doctor = await serve(['a', 'b', 'c'], (id, status) => (id === 'b' ? strange : status))
-      const { text, isHealthy } = await doctor('json')
-      expect(isHealthy).toBe(false)
-      expect(JSON.parse(text)).toMatchObject({ healthy: false, findings: [{ kind: 'unanswered', members: ['b'] }] })
-    },
-  )
+  it.each([
+    [{}],
+    [null],
+    [{ id: 'b', role: 'follower', peers: [], configuration: { members: [7] } }],
+    [{ id: 'b', role: 'follower', peers: [], configuration: { members: [], votersOutgoing: [] } }],
+  ])('atlasctl doctor treats a member that returns the malformed status %j as not responding', async (strange) => {
+    const doctor = await serve(['a', 'b', 'c'], (id, status) => (id === 'b' ? strange : status))
+    const { text, isHealthy } = await doctor('json')
+    expect(isHealthy).toBe(false)
+    expect(JSON.parse(text)).toMatchObject({ healthy: false, findings: [{ kind: 'unanswered', members: ['b'] }] })
+  })
 })
