@@ -20,11 +20,6 @@ export interface MemberTags {
   readonly members?: number | undefined
   /** Whether the member was started with the option `shrinkOnClose`. */
   readonly shrinkOnClose?: true | undefined
-  /**
-   * Whether the member is the sole voter and keeps a second process as a non-voting standby (a spare). Encoded in the
-   * `voters` tag: see `KEEPS_SPARE`.
-   */
-  readonly keepsSpare?: boolean | undefined
   /** The names in the `states` option, if any. For display only. */
   readonly states?: string | undefined
 }
@@ -43,12 +38,8 @@ export type Lists = Pick<SupportReport, (typeof LISTS)[number]>
  */
 export const LIST_TAGS: Lists = { withoutCommands: 'helios.noCommands', parts: 'helios.parts' }
 const STORED_LEADERSHIP = { prefer: 'rather', avoid: 'seldom' } as const
-/**
- * The value of the `voters` tag that encodes `keepsSpare`. Earlier releases parse it as "one voter wanted". If they
- * read any other number, a non-voting standby on such a release would wait for a vote and never become ready, so a
- * downgrade would be impossible.
- */
-const KEEPS_SPARE = '01'
+/** A value of the `voters` tag that a sole voter may have stored. It means that the option isn't set. */
+const VOTERS_UNSET = '01'
 
 /**
  * Parses the tags in a member's metadata; null if it has none. Unknown values from a later release get conservative
@@ -63,10 +54,9 @@ export function tagsOf(member: Pick<Member, 'metadata'> | null | undefined): Mem
     votes: votes === 'may' || votes === 'diskless' ? votes : 'never',
     zone,
     leadership: leads === STORED_LEADERSHIP.prefer ? 'prefer' : leads === STORED_LEADERSHIP.avoid ? 'avoid' : undefined,
-    voters: voters === undefined || voters === KEEPS_SPARE ? undefined : Number(voters),
+    voters: voters === undefined || voters === VOTERS_UNSET ? undefined : Number(voters),
     members: members === undefined ? undefined : Number(members),
     shrinkOnClose: shrinks === 'true' || undefined,
-    keepsSpare: voters === KEEPS_SPARE || undefined,
     states,
   }
 }
@@ -101,7 +91,6 @@ export function hasTags(member: Member, tags: MemberTags): boolean {
 }
 
 function storedFormOf(tags: MemberTags): Record<(typeof NAMES)[number], string | number | boolean | undefined> {
-  const { votes, zone, states, members, leadership, shrinkOnClose: shrinks } = tags
-  const voters = tags.voters ?? (tags.keepsSpare === true ? KEEPS_SPARE : undefined)
+  const { votes, zone, states, members, voters, leadership, shrinkOnClose: shrinks } = tags
   return { votes, zone, states, members, shrinks, voters, leads: leadership && STORED_LEADERSHIP[leadership] }
 }

@@ -2,6 +2,7 @@
 // is ready.
 import { memoryStorage } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { tagsOf } from '../../../../src/node/options/member-tags.js'
 import { ALIVE_MS, ProcessCluster } from '../process-cluster.js'
 
 let sim: ProcessCluster
@@ -90,13 +91,11 @@ describe('a sole voter and its spare', () => {
     expect(sim.voters).toEqual(['a', 'b'])
   })
 
-  it('the member metadata that limits older releases to one voter is set for a sole voter with one non-voter, and removed when a third process joins', async () => {
-    const recorded = (): string | undefined =>
-      sim.of('a').node.status().configuration.members[0]?.metadata?.['helios.voters']
+  it("the stored tag `voters: '01'` of a sole voter doesn't limit the cluster to one voter", async () => {
     await sim.grow(['a', 'b'])
-    expect(Number(recorded())).toBe(1)
-    await sim.add('c')
-    expect(recorded()).toBeUndefined()
+    const { node } = sim.of('a')
+    const { metadata } = node.status().configuration.members[0]!
+    expect(tagsOf({ metadata: { ...metadata, 'helios.voters': '01' } })).toEqual(tagsOf({ metadata }))
   })
 })
 
