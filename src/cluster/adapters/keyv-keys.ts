@@ -1,7 +1,7 @@
 // Maps Keyv's keys to keys of the replicated map. Keyv 5 prefixes each key with its namespace, unless it has
 // `useKeyPrefix: false`. The store then adds a prefix itself, so that namespaces stay apart and `clear` finds the keys.
-// Older releases stored such keys without a prefix ("bare"). The prefix of `users:archive` begins with that of `users`,
-// so the colons within a namespace are escaped, from state version 5. Keys in the older forms are still read.
+// The prefix of `users:archive` begins with that of `users`, so the colons within a namespace are escaped, from state
+// version 5. Stored keys may have an older form, unescaped or without a prefix ("bare"), and are still read.
 import { BoundedMap } from '../../node/platform/bounded-map.js'
 import { buildWide } from '../../base/process-wide.js'
 import { MAX_NAME_LENGTH } from '../engine/check-name.js'
@@ -68,8 +68,8 @@ export class KeyvKeys {
   }
 
   /**
-   * Returns the map key that holds this Keyv key's latest value, or null if there is none. During an upgrade, an older
-   * release may still write an older form.
+   * Returns the map key that holds this Keyv key's latest value, or null if there is none. That may be an older form,
+   * which processes write until state version 5 is active.
    */
   toRead(key: string, prefix: string): string | null {
     const held = this.formsOf(key, prefix).filter((form) => this.#map.has(form))

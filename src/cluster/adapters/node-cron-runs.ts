@@ -10,10 +10,7 @@ const MAX_PAST = 64
 /** Length of the ISO date that follows the task name and a colon in a run's key. */
 const DATE_LENGTH = '2026-01-01T00:00:00.000Z'.length
 
-/**
- * The stored run history of a node-cron task. Processes that run an older release of this library write only `open` and
- * `nextAt`, and drop the other fields.
- */
+/** The stored run history of a node-cron task. A stored one may have only `open` and `nextAt`. */
 export interface Runs {
   /** Keys of the runs that have been claimed and have not finished. */
   readonly open: readonly string[]

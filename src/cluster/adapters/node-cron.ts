@@ -1,7 +1,6 @@
 // Runs each node-cron 4 job in only one process. When a run is due, each process acquires a uniquely named lock, which
 // shows the other processes that it is still alive, and then tries to record the run in the task's shared history
-// (`Runs`). The process that succeeds executes the run through `cluster.once`, so that `cluster.runOf` and processes on
-// older releases can see it.
+// (`Runs`). The process that succeeds executes the run through `cluster.once`, so that `cluster.runOf` can see it.
 import { isRaftError, RaftError } from '../../base/errors.js'
 import { causeLinesOf, reasonOf } from '../../node/platform/thrown.js'
 import { isForeignNode, warnOfOtherBuild } from '../../node/other-build.js'
@@ -145,8 +144,8 @@ class Coordinator implements RunCoordinator {
       if (run.isCancelled || this.#isClosing || !(await this.#claim(run))) return
       const options = { forMs, [RESERVED]: true }
       if (await this.#cluster.once(key, options, ({ signal }) => this.#work(run, signal, begin))) return
-      // A process on an older release claimed this run first. Leave the run marked as unfinished while that process is
-      // executing it.
+      // Another process has claimed this run, although the history doesn't show it. Leave the run marked as unfinished
+      // while that process is executing it.
       if (this.#cluster.runOf(key)?.outcome !== 'running') await this.#end(run)
     }
     const tracked = (): Promise<void> => LocalCluster.trackRun(this.#cluster, key, attempt())

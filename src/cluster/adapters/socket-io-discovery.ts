@@ -4,10 +4,7 @@
 // sender's order, so a process's announcement arrives before its reply to the ping.
 import { after, monotonicNow } from '../../base/timers.js'
 
-/**
- * How long a new adapter waits for processes that may never answer a ping (no Socket.IO server, or an older release),
- * in ms.
- */
+/** How long a new adapter waits for processes that may have no Socket.IO server to answer a ping, in ms. */
 const STARTUP_MS = 1_000
 /** How often a pending request checks whether a silent process has timed out, in ms. */
 const CHECK_MS = 50
@@ -15,7 +12,7 @@ const CHECK_MS = 50
 /** Another process with a Socket.IO server. */
 interface Server {
   heardAt: number
-  /** The number of the last ping that this server answered; null if it has answered none, as with an older release. */
+  /** The number of the last ping that this server answered; null if it has answered none. */
   answered: number | null
 }
 
@@ -93,7 +90,7 @@ export class ServerDiscovery {
           cancel = after(CHECK_MS, check)
           return
         }
-        // Stop waiting for a server that sends messages but ignores pings: it has been rolled back to an older release.
+        // Stop waiting for a server that sends messages but hasn't answered, so that it can't delay every request.
         for (const process of missing) this.#servers.delete(process)
         this.#waiters.delete(check)
         resolve()

@@ -1,6 +1,6 @@
 // One channel listener shared by all namespaces of a Socket.IO server, because clients can create any number of dynamic
 // namespaces. A message is `[uid, namespace as JSON, packet]`. A message with a null namespace is a control message
-// between servers, which older releases ignore.
+// between servers.
 import { isRaftError, textOf } from '../../base/errors.js'
 import { layerAccess } from '../../node/layer-access.js'
 import { monotonicNow } from '../../base/timers.js'

@@ -9,7 +9,7 @@ import type { Presence } from './presence.js'
 export interface MemberHealth {
   readonly id: string
   readonly votes: boolean
-  /** The member's tags, or null if it runs an older release. */
+  /** The member's tags, or null if it has none, as when it was added by hand. */
   readonly tags: MemberTags | null
   /** The order in which the members joined: larger for members that were added later. */
   readonly addedAt: number

@@ -14,7 +14,7 @@ type JobName = Pick<Job, 'queue' | 'id' | 'number'>
 
 /**
  * Placeholder for a job result that couldn't be stored. Before state version 4 it is the only sign of the loss, because
- * the reason isn't stored. `msgpackCodec` never writes these bytes, and older releases decode them as undefined.
+ * the reason isn't stored. `msgpackCodec` never writes these bytes, and decodes them as undefined.
  */
 export const RESULT_NOT_STORED: Uint8Array = Uint8Array.of(0xd4, 0, 0)
 const KEPT_NOT_STORED = keptBytes(RESULT_NOT_STORED)

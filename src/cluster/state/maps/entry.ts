@@ -15,7 +15,7 @@ export interface MapName {
 
 /**
  * Who owns a map entry: the application (`own`), a cache, or a session store. A `newSession` hasn't been used since the
- * request that created it. A `legacy` entry was written for a session store or cache by an older release that had no
+ * request that created it. A `legacy` entry was written for a session store or cache before state version 4 added
  * eviction, and counts toward no budget. Snapshots store a kind as its position in this list, so the order must not
  * change.
  */

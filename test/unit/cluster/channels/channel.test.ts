@@ -3,7 +3,6 @@
 import fc from 'fast-check'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { Delivery } from '../../../../src/cluster/index.js'
-import { decodeHello, encodeHello } from '../../../../src/codec/hello.js'
 import type { ChannelBatch } from '../../../../src/core/channel-messages.js'
 import { CHANNEL_LIMITS, weightOf } from '../../../../src/node/channels/limits.js'
 import { type Process, EngineCluster } from '../engine-cluster.js'
@@ -316,24 +315,6 @@ describe('flow control per peer', () => {
     setPeerStatus(sim, ['a', 'b'], 'up')
     await sim.run(110)
     expect(heard).toEqual([fromA('new', 1)])
-  })
-
-  it('a peer running an older release without channel support is sent no channel messages until it is upgraded', {
-    tags: 'slow',
-  }, async () => {
-    const { stage: sim, b, news } = await three()
-    const heard = receivedBy(b)
-    news.send(1)
-    await sim.run(10)
-    const { hello } = sim.network.local('b')
-    sim.network.local('a').accept(encodeHello({ ...decodeHello(hello), maxVersion: 4 }))
-    news.send(2)
-    await sim.run(500)
-    expect(batchesTo(sim, 'b')).toHaveLength(1)
-    sim.network.local('a').accept(hello)
-    news.send(3)
-    await sim.run(500)
-    expect(heard).toEqual([fromA(1), fromA(3)])
   })
 })
 

@@ -236,12 +236,4 @@ describe('calls that wait', () => {
     await sim.settled(Promise.all([...calls, written, queue.add(1)]))
     expect([map.get('step'), jobsOf('mails')]).toEqual([10, [0, 1]])
   })
-
-  it("a map.set of a long key that begins with a byte order mark isn't overtaken by a later set, once every member supports such keys", async () => {
-    const map = own.cluster.map('status')
-    await sim.runUntil(() => own.engine.versions.isSupported('budgets'))
-    expect(await sim.settled(Promise.all([map.set(`\ufeff${'k'.repeat(100)}`, 1), map.set('plain', 1)]))).toEqual([
-      1, 2,
-    ])
-  })
 })

@@ -2,7 +2,6 @@
 // misleads.
 import { memoryStorage, RaftError } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { decodeHello, encodeHello } from '../../../../src/codec/hello.js'
 import { ProcessCluster } from '../process-cluster.js'
 
 const LEAVE = { leave: true }
@@ -116,22 +115,6 @@ describe('a leave that keeps the majority', () => {
     await sim.close('c', LEAVE)
     await write('e')
     expect(sim.voters).toContain('e')
-  })
-
-  it('a follower still counts a spare under a leader of protocol version 9, which it never asks about the spare', async () => {
-    const transport = sim.network.transport('c')
-    const start = transport.start.bind(transport)
-    const asOlder = (hello: Uint8Array) => encodeHello({ ...decodeHello(hello), maxVersion: 9 })
-    transport.start = (local) =>
-      start(Object.create(local, { accept: { value: (hello: Uint8Array) => local.accept(asOlder(hello)) } }))
-    const send = vi.spyOn(transport, 'send')
-    await ledByA('abc', (id) => ({ aliveMs: 30_000, ...(id === 'c' && { transport }) }))
-    await sim.add('d', { aliveMs: 30_000 })
-    await sim.kill('b')
-    await sim.close('c', LEAVE)
-    await write('d')
-    const requests = send.mock.calls.flatMap(([, message]) => (message.type === 'replicasRequest' ? message : []))
-    expect(new Set(requests.map(({ member }) => member))).toEqual(new Set([undefined]))
   })
 
   it("a voter asks again if another process's change cancels its removal", async () => {

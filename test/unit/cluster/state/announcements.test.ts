@@ -19,7 +19,7 @@ it.each([-1, 0, 1])(
   },
 )
 
-it('a version announcement does not change the state digest, so that digests still match those of older releases', () => {
+it('a version announcement does not change the state digest, because a stored snapshot may lack it', () => {
   const newer = new ClusterState()
   const older = new ClusterState()
   hello(newer, { supports })
@@ -44,7 +44,6 @@ it.each([0, 1, 2, 3])(
           const snapshot = announcements.save()
           announcements = new Announcements()
           announcements.load(snapshot)
-          announcements.onRestored(at)
         }
         announcements.record(`n${at}`, support, at + 1)
         announcements.recordHeartbeat(`n${at}`, at + 1)
@@ -54,3 +53,12 @@ it.each([0, 1, 2, 3])(
     expect(saved[0]).toBe(saved[1])
   },
 )
+
+it('the placeholder with an empty id in a stored snapshot is not taken for a process', () => {
+  const announcements = new Announcements()
+  announcements.load([
+    { ...supports, id: 'a', index: 1, heardAt: 5 },
+    { id: '', parts: {}, boot: 0, index: 0, heardAt: 5 },
+  ])
+  expect(announcements.heardAfter(0)).toEqual(['a'])
+})

@@ -52,17 +52,13 @@ it('ClusterState.nextDue returns the earliest deadline across delayed jobs and e
 })
 
 it('ClusterState emits an event when a process registers, sends a heartbeat, dies or closes', () => {
-  const [heard, knows, ended, closed] = (['heard', 'knows', 'ended', 'closed'] as const).map((name) =>
-    replica.listen(name),
-  )
+  const [heard, ended, closed] = (['heard', 'ended', 'closed'] as const).map((name) => replica.listen(name))
   replica.hello('c')
   replica.apply(['processes', { type: 'beat', process: 3 }])
-  replica.apply(['processes', { type: 'beat', process: 3, knows: 4 }])
   replica.kill(1)
   replica.close(2)
-  expect({ heard, knows, ended, closed }).toEqual({
-    heard: [[3], [3], [3]],
-    knows: [[3, 4]],
+  expect({ heard, ended, closed }).toEqual({
+    heard: [[3], [3]],
     ended: [[1], [2]],
     closed: [['b']],
   })

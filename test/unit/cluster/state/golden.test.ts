@@ -51,11 +51,14 @@ const add = { type: 'add', queue, data } as const
 const numberAt = (place: number): number => Math.floor(STARTED + 100 * place) * 1_000
 const runOf = (id: string, place: number) => ({ queue, id, token: numberAt(place) + 1 })
 
+/** Stored heartbeats may have the field `knows`, which has no effect. */
+const STORED_BEAT = { type: 'beat', process: 1, knows: 2 } as const
+
 const OF_VERSION_2: readonly ClusterCommand[] = [
   ['processes', { ...hello, id: 'a' }],
   ['processes', { ...hello, id: 'b' }],
   ['orders', 1, versionRequest(2)],
-  ['processes', { type: 'beat', process: 1, knows: 2 }],
+  ['processes', STORED_BEAT],
   ['queues', 1, { type: 'room', queue, worker: 1, room: 3, atOnceInAll: 9, atOncePerGroup: 1 }],
   ['queues', 2, { ...add, id: 'done' }],
   ['queues', 1, { type: 'finish', ...runOf('done', 5), how: 'done', result: data }],
