@@ -3,12 +3,14 @@
 import { tagsOf } from '../../node/options/member-tags.js'
 import type { VersionKnowledge } from '../../state-machines/combined-state-machine.js'
 import type { Support } from '../state/announcements.js'
+import { BASELINE_VERSION } from '../state/versions.js'
 import { type Parts, shortfall } from './announce-versions.js'
 import { type EngineParts, recentlyHeardIds } from './version-support.js'
 
 /** Create this object before the node starts, and call `begin` once the node has started. */
 export class AnnouncedKnowledge implements VersionKnowledge {
   readonly ownPart: object
+  readonly baselineVersion: number = BASELINE_VERSION
   readonly #engine: EngineParts
   readonly #parts: Parts
   /** The last index of the log at startup, until it has been applied; then null. */

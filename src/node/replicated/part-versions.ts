@@ -1,5 +1,5 @@
-// How the node learns the versions of the parts of a combined state machine. It needs them only for its status and its
-// messages: the members agree on the combined version alone.
+// How the node learns the versions of the parts of a combined state machine. It needs them only for its status, its
+// messages and a new cluster: the members agree on the combined version alone.
 
 /** The versions of one part of a combined state machine. */
 export interface PartVersion {
@@ -14,7 +14,11 @@ export interface PartVersion {
 /** The key of the method that lists the parts. Registered globally, so that other copies of the library find it. */
 export const PART_VERSIONS: unique symbol = Symbol.for('helios-raft/part-versions')
 
+/** The key of the method that returns the version of a new cluster. Only `openCluster` needs it, within one copy. */
+export const INITIAL_VERSION: unique symbol = Symbol('initial version')
+
 interface HasParts {
+  readonly [INITIAL_VERSION]?: () => number | null
   readonly [PART_VERSIONS]?: (version: number) => readonly PartVersion[]
 }
 
@@ -24,4 +28,9 @@ interface HasParts {
  */
 export function partVersionsOf(machine: object, version: number): readonly PartVersion[] {
   return (machine as HasParts)[PART_VERSIONS]?.(version) ?? []
+}
+
+/** Returns the version that a state machine wants for a new cluster; null if that is simply its `wantedVersion`. */
+export function initialVersionOf(machine: object): number | null {
+  return (machine as HasParts)[INITIAL_VERSION]?.() ?? null
 }

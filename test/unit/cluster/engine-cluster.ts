@@ -127,7 +127,7 @@ export class EngineCluster {
     this.processes.set(id, process)
     await node.start()
     announceVersions(node, state, { cluster: state })
-    // Without a handshake, nodes use the first protocol version, which never raises the state version.
+    // The test's network has no handshake of its own, and a peer counts as connected only after one.
     for (const other of this.processes.keys()) {
       const here = this.network.local(id)
       const there = this.network.local(other)

@@ -3,7 +3,7 @@ import { onTestFinished, vi } from 'vitest'
 import { ClusterState } from '../../../src/cluster/state/cluster-state.js'
 import { ReplicatedState } from '../../../src/node/replicated/replicated-state.js'
 
-/** Makes new clusters start as they do with an older release among their members: they then request the newest version. */
+/** Makes new clusters start as they do if their members' programs differ: they then request the newest version. */
 export function startBelowNewestVersion(): void {
   const spy = vi.spyOn(ReplicatedState.prototype, 'initialVersion', 'get')
   spy.mockImplementation(function (this: ReplicatedState) {
@@ -13,10 +13,11 @@ export function startBelowNewestVersion(): void {
 }
 
 /**
- * Makes the processes in the returned set announce `version` as their newest state version, or no version if it is
- * omitted, until the test ends. Call this before they start. Deleting an id from the set upgrades that process.
+ * Makes the processes in the returned set announce `version` as their newest state version until the test ends. With
+ * null they announce nothing, as in the log of an old cluster.
+ * Call this before they start. Deleting an id from the set upgrades that process.
  */
-export function poseAsOlderRelease(ids: readonly string[], version?: number): Set<string> {
+export function poseAsOlderRelease(ids: readonly string[], version: number | null = 1): Set<string> {
   const olderIds = new Set(ids)
   startBelowNewestVersion()
   const { beforePropose } = ClusterState.prototype
@@ -28,8 +29,9 @@ export function poseAsOlderRelease(ids: readonly string[], version?: number): Se
     if (asked.type !== 'hello' && asked.type !== 'beat') return command
     const id = asked.type === 'hello' ? asked.id : this.processes.get(asked.process)?.id
     if (id === undefined || !olderIds.has(id)) return command
-    if (version === undefined) return given
-    return ['processes', { ...asked, supports: { ...asked.supports!, parts: { cluster: version } } }]
+    if (version === null) return given
+    const parts = { ...asked.supports!.parts, cluster: version }
+    return ['processes', { ...asked, supports: { ...asked.supports!, parts } }]
   })
   onTestFinished(() => spy.mockRestore())
   return olderIds

@@ -134,7 +134,7 @@ describe('rateLimitStore', () => {
     const [old] = sim.followers
     for (const { node } of all) if (node !== old!.node) node.reconfigure({ maxVersion: Number.POSITIVE_INFINITY })
     await sim.run(3_000)
-    expect(versions()).toEqual([1, 1, 1])
+    expect(versions()).toEqual([2, 2, 2])
     const stores = await storesOf(all.filter((process) => process !== old))
     expect(await passed(stores, 100, 30)).toBe(20)
     expect(warnings[0]).toContain('rate limits can be used once every member')
@@ -142,6 +142,22 @@ describe('rateLimitStore', () => {
     await sim.run(3_000)
     expect(versions()).toEqual([3, 3, 3])
     expect(await passed(stores, 100, 30)).toBe(30)
+  })
+
+  it('a rule with blockMs waits for state version 4 only once, and is shared as soon as that is active', async () => {
+    await sim.stop()
+    await start(3)
+    const [a, b] = await storesOf(all)
+    const rule = { limit: 1, windowMs: 1_000, blockMs: HOUR }
+    await sim.settled(a!.take('ada', rule))
+    expect(warnings[0]).toContain('blocks can be used once every member')
+    await sim.run(1_000)
+    expect((await timed(a!.take('bob', rule)))[1]).toBe(0)
+    for (const { node } of all) node.reconfigure({ maxVersion: 4 })
+    await sim.run(3_000)
+    for (const store of [a, b]) await sim.settled(store!.take('eve', rule))
+    await sim.run(2_000)
+    expect((await sim.settled(a!.take('eve', rule))).allowed).toBe(false)
   })
 
   it('a rate limiter distinguishes keys that differ only in a lone surrogate', async () => {

@@ -114,14 +114,13 @@ it("a cluster's first job fails with RAFT_VERSION if a stopped member has a maxV
   await kill('c')
   await expect(addJob(sim.leader)).rejects.toMatchObject({
     code: 'RAFT_VERSION',
-    message: expect.stringContaining('maxVersion'),
+    message: expect.stringContaining("the option maxVersion of 'c' holds them back: raise or remove it"),
   })
 })
 
 it('a stopped member whose release never announced its supported versions blocks the state version upgrade that the first job needs', async () => {
-  const older = await bootstrapOlder(['a'])
-  older.add('c')
-  await restart('c')
+  const older = poseAsOlderRelease(['c'], null)
+  await sim.bootstrap(IDS)
   await sim.kill('c')
   older.clear()
   await sim.run(3 * ALIVE_MS)

@@ -3,10 +3,10 @@ import { combine, createStateMachine, memoryStorage } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { LocalCluster } from '../../../../src/cluster/local-cluster.js'
 import { ClusterState } from '../../../../src/cluster/state/cluster-state.js'
-import { BUDGETS_VERSION, NEWEST_VERSION } from '../../../../src/cluster/state/versions.js'
+import { BASELINE_VERSION, BUDGETS_VERSION, NEWEST_VERSION } from '../../../../src/cluster/state/versions.js'
 import { decodeConfiguration } from '../../../../src/core/configuration-codec.js'
 import { stateVersionOf } from '../../../../src/core/state-version.js'
-import { versionKnowledge } from '../../../../src/state-machines/combined-state-machine.js'
+import { CombinedStateMachine } from '../../../../src/state-machines/combined-state-machine.js'
 import { ALIVE_MS, ProcessCluster, type ProcessOptions } from '../process-cluster.js'
 
 const IDS = ['a', 'b', 'c']
@@ -74,22 +74,60 @@ describe('a new cluster of openCluster', () => {
     },
   )
 
-  it('a new cluster whose maxVersion was chosen for an earlier release reaches the newest version of that release', {
+  it("a new cluster whose maxVersion is below the library's own state reaches the version that it allows", {
     tags: 'slow',
   }, async () => {
     await sim.bootstrap(IDS, () => ({ maxVersion: 1 + BUDGETS_VERSION }))
     await sim.run(2 * ALIVE_MS)
     expect(IDS.map((id) => engineOf(id).state.versionInForce)).toEqual(IDS.map(() => BUDGETS_VERSION))
-    expect(engineOf('a').state.wantedVersion).toBe(BUDGETS_VERSION)
+  })
+
+  it.each([
+    { newest: 2, maxVersion: 8, held: IDS, active: 1 },
+    { newest: 2, maxVersion: 8, held: ['c'], active: 1 },
+    { newest: 3, maxVersion: 9, held: IDS, active: 2 },
+    { newest: 7, maxVersion: 8, held: IDS, active: 1 },
+  ])(
+    'maxVersion $maxVersion on $held postpones version $newest of a state in a new cluster, from its first command',
+    async ({ newest, maxVersion, held, active }) => {
+      await sim.openAll(IDS, (id) => ({ ...withOrders(newest), ...(held.includes(id) && { maxVersion }) }))
+      const firsts = IDS.map((id) => sim.of(id).state('orders').propose(1))
+      expect(await sim.settled(Promise.all(firsts))).toEqual([active, active, active])
+      await sim.run(2 * ALIVE_MS)
+      expect([await ordersVersion('a'), engineOf('a').state.versionInForce]).toEqual([active, BASELINE_VERSION])
+      for (const id of held) sim.of(id).node.reconfigure({ maxVersion: Number.POSITIVE_INFINITY })
+      await sim.run(ALIVE_MS)
+      expect(await ordersVersion('a')).toBe(newest)
+    },
+  )
+
+  it('a state that maxVersion does not postpone takes commands in a new cluster at once', async () => {
+    const stock = () => withOrders(1).states!['orders']!
+    await sim.openAll(IDS, () => ({ states: { ...withOrders(2).states, stock: stock() }, maxVersion: 9 }))
+    const firsts = ['stock', 'orders'].map((name) => sim.of('a').state(name).propose(1))
+    expect(await sim.settled(Promise.all(firsts))).toEqual([1, 1])
+  })
+
+  it('a new cluster starts at the version that a state wants, even if that is not its newest', async () => {
+    const optionsOf = () => ({
+      states: { orders: Object.assign(withOrders(3).states!['orders']!, { wantedVersion: 2 }) },
+    })
+    expect(await firstVersion(IDS, optionsOf)).toBe(3 + BASELINE_VERSION)
+    expect(await ordersVersion('a')).toBe(2)
   })
 
   it("a program with a newer state doesn't activate it with the versions that a new cluster counts for the library", () => {
     const cluster = new ClusterState()
     const machine = combine({ ...withOrders(2).states, cluster })
-    versionKnowledge.set(machine, { ownPart: cluster, isPartOfAll: () => true, limit: (wanted) => wanted })
+    CombinedStateMachine.setKnowledge(machine, {
+      ownPart: cluster,
+      baselineVersion: BASELINE_VERSION,
+      isPartOfAll: () => true,
+      limit: (wanted) => wanted,
+    })
     const tick = { part: 'cluster', command: ['tick'] } as const
     const loggedAt = (version: number) => machine.beforePropose?.(tick, { version })
-    expect(loggedAt(2 + NEWEST_VERSION)).toEqual(tick)
+    expect(loggedAt(2 + NEWEST_VERSION)).toEqual({ ...tick, versions: { orders: 1, cluster: NEWEST_VERSION } })
     expect(loggedAt(3 + NEWEST_VERSION)).toEqual({ ...tick, versions: { orders: 2, cluster: NEWEST_VERSION } })
   })
 })

@@ -147,7 +147,7 @@ describe('while the newest version is held back', () => {
       poseAsOlderRelease(['c'])
       return {}
     },
-    maxVersion: () => ({ maxVersion: 4 }),
+    maxVersion: () => ({ maxVersion: 2 }),
   }
 
   it.each(Object.keys(HOLDS))(
@@ -184,26 +184,16 @@ describe('while the newest version is held back', () => {
     expect(versions()).toEqual([NEWEST_VERSION])
   })
 
-  it("a cluster that can't request state version 4 because cluster.once has no free key keeps accepting writes, and upgrades when a key is freed", async () => {
-    poseAsOlderRelease(['c'], 4)
-    const full = vi.spyOn(OnceJobs.prototype, 'apply').mockReturnValue({ type: 'full' })
-    onTestFinished(() => full.mockRestore())
-    await sim.openAll(IDS, () => LIMITS)
-    expect(await firstWriteMs(sim.of('a'))).toBeLessThan(500)
-    await expect(sim.settled(sim.of('a').queue('q').add(1))).rejects.toThrow('takes one key of cluster.once')
-    await sim.run(ALIVE_MS)
-    expect(logged(`a: The option ${NOT_ENFORCED}`)).toHaveLength(1)
-    full.mockRestore()
-    await sim.run(2 * ALIVE_MS)
-    expect(versions()).toEqual([4])
-  })
-
-  it("the application's state machine is upgraded even while an older member blocks the upgrade of the cluster's own state", async () => {
-    poseAsOlderRelease(['c'])
+  it("the application's state machine waits for the upgrade of the cluster's own state that an older member blocks", async () => {
+    const older = poseAsOlderRelease(['c'])
+    const current = async () => [await sim.settled(sim.of('a').state('orders').propose(1)), versions()]
     await sim.bootstrap(IDS, () => withOrders(1))
     for (const id of IDS) await restart(id, withOrders(2))
     await sim.run(ALIVE_MS)
-    expect([await sim.settled(sim.of('a').state('orders').propose(1)), versions()]).toEqual([2, [1]])
+    expect(await current()).toEqual([1, [1]])
+    older.clear()
+    await sim.run(ALIVE_MS)
+    expect(await current()).toEqual([2, [NEWEST_VERSION]])
   })
 
   it("a new cluster whose maxVersion holds back the application's state uses that state's first version", async () => {
@@ -247,21 +237,21 @@ describe('while the newest version is held back', () => {
     expect(await sim.settled(sim.of('a').state('orders').propose(1))).toBe(1)
   })
 
-  it("if maxVersion allows only some of the pending upgrades, the application's state machine is upgraded before the cluster's own state", async () => {
+  it("if maxVersion allows only some of the pending upgrades, the cluster's own state is upgraded before the application's state machine", async () => {
     await sim.bootstrap(['a'], () => ({ ...withOrders(1), maxVersion: 3 }))
     await restart('a', { ...withOrders(2), maxVersion: 3 })
     const seen: unknown[] = []
-    for (const maxVersion of [3, 4, 6, 7, 8]) {
+    for (const maxVersion of [3, 4, 6, 8, 9]) {
       sim.of('a').node.reconfigure({ maxVersion })
       await sim.run(ALIVE_MS)
       seen.push([await sim.settled(sim.of('a').state('orders').propose(1)), ...versions()])
     }
     expect(seen).toEqual([
       [1, 1],
-      [2, 1],
-      [2, 1],
-      [2, 4],
-      [2, 5],
+      [1, 2],
+      [1, 4],
+      [1, 6],
+      [2, 6],
     ])
   })
 })
@@ -304,7 +294,7 @@ describe('a rolling upgrade', () => {
     }
     for (const id of IDS) {
       await sim.run(RESTART_MS)
-      expect(stateOf(sim.leader).wantedVersion).toBe(1)
+      expect([versions(), sim.leader.node.status().configuration.stateVersion]).toEqual([[1], 2])
       sim.of(id).node.reconfigure({ maxVersion: Number.POSITIVE_INFINITY })
     }
     await sim.run(ALIVE_MS)
@@ -335,27 +325,19 @@ describe('a rolling upgrade', () => {
     },
   )
 
-  it.each(['its log', 'a snapshot', 'a snapshot of an older release'])(
+  it.each(['its log', 'a snapshot'])(
     'an upgraded member that starts from %s postpones the newest state version for a limited time, in case an older process that just left returns',
     async (source) => {
       const older = poseAsOlderRelease(['a', 'worker'])
       await sim.bootstrap(['a'])
       await sim.add('worker', { storage: undefined })
       await sim.close('worker')
-      // A snapshot of an older release records no heartbeats. A snapshot of the current release records them once any
-      // process has announced its supported versions.
-      if (source === 'a snapshot') {
-        older.delete('a')
-        await sim.run(ALIVE_MS)
-      }
-      if (source !== 'its log') await sim.settled(sim.of('a').node.takeSnapshot())
+      if (source === 'a snapshot') await sim.settled(sim.of('a').node.takeSnapshot())
       await sim.close('a')
       older.delete('a')
-      const upgraded = await sim.add('a')
+      await sim.add('a')
       await sim.run(ALIVE_MS)
       expect(versions()).toEqual([1])
-      await sim.settled(upgraded.queue('q').add(1))
-      expect(versions()).toEqual([2])
       await sim.run(RESTART_MS)
       expect(versions()).toEqual([NEWEST_VERSION])
     },

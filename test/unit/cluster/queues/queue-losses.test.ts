@@ -32,12 +32,12 @@ const resultOf = async (data: unknown, options = {}) =>
   sim.settled((await sim.settled(queue.add(data, options))).result())
 
 /**
- * Replaces the test's cluster with one whose process doesn't support state version 4. Clearing the returned set
+ * Replaces the test's cluster with one whose process supports only state version 2. Clearing the returned set
  * upgrades that process.
  */
 async function stayOnVersion2(): Promise<Set<string>> {
   await sim.stop()
-  const older = poseAsOlderRelease(['a'], 3)
+  const older = poseAsOlderRelease(['a'], 2)
   await start()
   return older
 }
@@ -110,19 +110,15 @@ describe('failed jobs', () => {
   })
 
   // Feature pair: queues, failing task
-  it.each([2, 6])(
-    'under state version %i, retryFailed runs each failed job only once, even if the jobs fail again',
-    async (version) => {
-      if (version === 2) await stayOnVersion2()
-      await failJobs(5)
-      const { dueAtOnce } = QUEUE_LIMITS
-      Object.assign(QUEUE_LIMITS, { dueAtOnce: 2 })
-      const count = await sim.settled(queue.retryFailed()).finally(() => Object.assign(QUEUE_LIMITS, { dueAtOnce }))
-      await sim.runUntil(() => queue.counts.failed === 5)
-      expect([own.state.versionInForce, count]).toEqual([version, 5])
-      expect(queue.list('failed').map(({ failures }) => failures)).toEqual([2, 2, 2, 2, 2])
-    },
-  )
+  it('retryFailed runs each failed job only once, even if the jobs fail again', async () => {
+    await failJobs(5)
+    const { dueAtOnce } = QUEUE_LIMITS
+    Object.assign(QUEUE_LIMITS, { dueAtOnce: 2 })
+    const count = await sim.settled(queue.retryFailed()).finally(() => Object.assign(QUEUE_LIMITS, { dueAtOnce }))
+    await sim.runUntil(() => queue.counts.failed === 5)
+    expect(count).toBe(5)
+    expect(queue.list('failed').map(({ failures }) => failures)).toEqual([2, 2, 2, 2, 2])
+  })
 
   it('deleteFailed deletes nothing if it is given an argument', async () => {
     await failJobs(1)
@@ -130,15 +126,18 @@ describe('failed jobs', () => {
     expect(queue.counts.failed).toBe(1)
   })
 
-  it('deleteFailed, when refused because a member runs an older release, leaves no pending request to upgrade to state version 4', async () => {
-    await stayOnVersion2()
-    await failJobs(1)
-    await expect(sim.settled(queue.deleteFailed())).rejects.toMatchObject({
-      code: 'RAFT_VERSION',
-      message: expect.stringContaining("'a' runs an older release"),
-    })
-    expect([own.state.wantedVersion, own.state.versionInForce, queue.counts.failed]).toEqual([2, 2, 1])
-  })
+  it.each(['deleteFailed', 'retryFailed'] as const)(
+    '%s, when refused because a member runs an older release, leaves no pending request to upgrade to state version 4',
+    async (method) => {
+      await stayOnVersion2()
+      await failJobs(1)
+      await expect(sim.settled(queue[method]())).rejects.toMatchObject({
+        code: 'RAFT_VERSION',
+        message: expect.stringContaining("'a' runs an older release"),
+      })
+      expect([own.state.wantedVersion, own.state.versionInForce, queue.counts.failed]).toEqual([2, 2, 1])
+    },
+  )
 
   it('deleteFailed waits while a member runs an older release, and succeeds once that member is upgraded', async () => {
     const older = await stayOnVersion2()

@@ -39,9 +39,7 @@ describe('jobs', () => {
     await sim.run(200)
     expect(c.get(job.id)).toMatchObject({ state: 'done', data: { x: 1 }, result: { sum: 2 }, failures: 0 })
     expect(c.counts).toEqual({ waiting: 0, delayed: 0, running: 0, done: 1, failed: 0 })
-    expect(all[2]!.cluster.queues()).toEqual([
-      { name: 'mails', counts: c.counts, capacity: 10, isPaused: false },
-    ])
+    expect(all[2]!.cluster.queues()).toEqual([{ name: 'mails', counts: c.counts, capacity: 10, isPaused: false }])
   })
 
   it('a cluster.queue job writes exactly two Raft log entries, regardless of the number of idle workers', {
@@ -344,12 +342,12 @@ describe('schedules', () => {
   })
 })
 
-it("queues use state version 2 while a member doesn't support version 4, and switch to the newest version automatically once that member is upgraded", {
+it('queues use state version 2 while a member supports no later one, and switch to the newest version automatically once that member is upgraded', {
   tags: 'slow',
 }, async () => {
   const versions = (): unknown[] => all.map(({ state }) => state.versionInForce)
   await sim.stop()
-  const older = poseAsOlderRelease(['c'], 3)
+  const older = poseAsOlderRelease(['c'], 2)
   await start()
   await sim.run(3_000)
   await sim.settled(a.add(1))
@@ -364,7 +362,7 @@ it("adding a cluster's first job fails with an error naming the member that bloc
   tags: 'slow',
 }, async () => {
   await sim.stop()
-  poseAsOlderRelease(['c'])
+  poseAsOlderRelease(['c'], null)
   await start()
   await sim.run(3_000)
   await sim.kill(all[2]!)

@@ -1,0 +1,59 @@
+// How a combined version is divided among the parts.
+import fc from 'fast-check'
+import { expect, it } from 'vitest'
+import { Part } from '../../../src/state-machines/part.js'
+import { VersionOrder } from '../../../src/state-machines/version-order.js'
+
+const BASELINE = 6
+
+function partOf(name: string, version: number, wantedVersion = version): Part {
+  return new Part(name, { version, wantedVersion, apply() {}, async *snapshot() {}, async restore() {} }, false)
+}
+
+/** Returns each part's version under a combined version. The library's part comes first, if there is one. */
+function divide(version: number, newest: readonly number[], library?: Part): number[] {
+  const parts = [...(library === undefined ? [] : [library]), ...newest.map((each, at) => partOf(`p${at}`, each))]
+  const order = new VersionOrder(
+    parts,
+    null,
+    library === undefined ? null : { part: library, baselineVersion: BASELINE },
+  )
+  return parts.map(order.versionsAt(version))
+}
+
+it.each([
+  [3, [1, 0]],
+  [5, [3, 0]],
+  [8, [6, 1]],
+  [9, [6, 2]],
+  [10, [6, 3]],
+])("combined version %i counts the library's part up to its baseline before another part", (version, expected) => {
+  expect(divide(version, [3], partOf('library', BASELINE))).toEqual(expected)
+})
+
+it("a version of the library's part above the baseline is not counted before it is requested", () => {
+  const library = partOf('library', BASELINE + 1, 1)
+  const orders = partOf('orders', 2)
+  expect(divide(9, [2], library)).toEqual([BASELINE, 2])
+  expect(new VersionOrder([library, orders], null, { part: library, baselineVersion: BASELINE }).initialVersion).toBe(9)
+  expect(divide(10, [2], partOf('library', BASELINE + 1))).toEqual([BASELINE + 1, 2])
+})
+
+it('a part rises as far as a combined version below the wanted one proves', () => {
+  expect([2, 3, 4].map((version) => divide(version, [3]))).toEqual([[1], [2], [3]])
+  expect(divide(5, [3, 2])).toEqual([2, 1])
+})
+
+it('a later program never activates a version or part that an earlier program with that combined version lacks', () => {
+  const part = fc.record({ earlier: fc.nat(4), added: fc.nat(3) }).filter(({ earlier, added }) => earlier + added > 0)
+  fc.assert(
+    fc.property(fc.array(part, { minLength: 1, maxLength: 4 }), fc.nat(8), fc.boolean(), (parts, held, hasLibrary) => {
+      const newest = parts.map(({ earlier, added }) => earlier + added)
+      const sum = parts.reduce((total, { earlier }) => total + earlier, hasLibrary ? 1 + BASELINE : 1)
+      const versions = divide(Math.max(1, sum - held), newest, hasLibrary ? partOf('library', BASELINE) : undefined)
+      for (const [at, version] of versions.slice(-parts.length).entries()) {
+        expect(version).toBeLessThanOrEqual(parts[at]!.earlier)
+      }
+    }),
+  )
+})
