@@ -1,10 +1,10 @@
-// Reads and checks admin tokens. No error shows a token, or the path of its file, where a token may have been put by
-// mistake.
+// Reads and checks admin tokens. No error shows a token, or a path that can't be read, where a token may have been put
+// by mistake.
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import { refuse } from '../base/option-checks.js'
 import { MIN_SECRET_LENGTH } from '../transports/tcp/security/shared-secrets.js'
-import { MAX_FILE_BYTES, textIn } from '../transports/tcp/security/text-sources.js'
+import { MAX_FILE_BYTES, NOT_UTF8, textIn } from '../transports/tcp/security/text-sources.js'
 import { isBytes, isFields } from '../base/values.js'
 
 /** Far below the 16 KiB that Node.js allows for all headers together. */
@@ -46,13 +46,17 @@ export function isAuthorized(header: string | undefined, tokens: readonly string
 
 function textOf(source: unknown, name: string): string {
   if (typeof source === 'string') return source
-  if (isBytes(source)) return textIn(name, source)
+  if (isBytes(source)) return textIn(source) ?? refuse(`${name} ${NOT_UTF8}`)
   const file = isFields(source) ? source['file'] : undefined
   if (typeof file !== 'string') refuse(`${name} is needed, as a string or { file: path }: ${ADVICE}`)
+  return textIn(bytesOf(file, name)) ?? refuse(`the file of ${name}, '${file}', ${NOT_UTF8}`)
+}
+
+function bytesOf(file: string, name: string): Uint8Array {
   try {
     // Synchronous, because a stalled disk may occupy the whole thread pool just when an operator asks for the status.
     const stats = statSync(file)
-    if (stats.isFile() && stats.size <= MAX_FILE_BYTES) return textIn(name, readFileSync(file))
+    if (stats.isFile() && stats.size <= MAX_FILE_BYTES) return readFileSync(file)
   } catch (error) {
     refuse(`the file of ${name} can't be read (${(error as NodeJS.ErrnoException).code}): check its path and owner`)
   }

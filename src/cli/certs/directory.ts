@@ -16,6 +16,7 @@ import {
 } from 'node:fs'
 import { basename, join } from 'node:path'
 import { textOf } from '../../base/errors.js'
+import { NOT_PEM, textIn } from '../../transports/tcp/security/text-sources.js'
 import { retryWhileInUse } from '../../stores/files/exhaustion.js'
 import { attempt } from '../../node/platform/thrown.js'
 import { UsageError } from '../command.js'
@@ -111,7 +112,7 @@ function readAuthority({ directory, cluster }: CertificateRequest): KeyAndCertif
   const keyText = readKey(keyFile)
   const key = createPrivateKey(keyText)
   // During a rotation, the file holds two authorities.
-  const cert = certificatesIn(readFileSync(certFile, 'utf8')).find((each) => each.checkPrivateKey(key))
+  const cert = certificatesIn(readPem(certFile)).find((each) => each.checkPrivateKey(key))
   if (cert === undefined || key.asymmetricKeyDetails?.namedCurve !== 'prime256v1') {
     throw new UsageError(`${keyFile} is not the P-256 key of ${certFile}: use another directory with --out`)
   }
@@ -198,8 +199,14 @@ function certificatesIn(text: string): readonly X509Certificate[] {
   return (text.match(PEM_CERTIFICATE) ?? []).flatMap((block) => attempt(() => new X509Certificate(block)) ?? [])
 }
 
+function readPem(file: string): string {
+  const text = textIn(readFileSync(file))
+  if (text === null) throw new UsageError(`${file} ${NOT_PEM}`)
+  return text
+}
+
 function readKey(file: string): string {
-  const text = readFileSync(file, 'utf8')
+  const text = readPem(file)
   try {
     createPrivateKey(text)
   } catch (error) {

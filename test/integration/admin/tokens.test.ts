@@ -1,6 +1,7 @@
 import { rmSync, writeFileSync } from 'node:fs'
 import { adminHandler } from 'helios-raft/admin'
 import { expect, it } from 'vitest'
+import { HOW_TO_SAVE, OTHER_ENCODINGS } from '../../support/encodings.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { helios } from '../../unit/cli/helios.js'
 import { fileWith, ServedNodes, serve, TOKEN } from './served-nodes.js'
@@ -34,7 +35,7 @@ it('adminHandler refuses to start without a usable token, and its error never sh
     ['<put your token here>', 'an unfilled placeholder'],
     ['$(openssl rand -hex 32)', 'an unfilled placeholder'],
     [`${TOKEN}ü`, 'not printable ASCII'],
-    [Buffer.from(TOKEN, 'utf16le'), 'not printable ASCII'],
+    [Buffer.from(TOKEN, 'utf16le'), 'is not UTF-8 text'],
     [TOKEN.repeat(200), 'over 4096 characters'],
     [{ file: TOKEN }, "can't be read (ENOENT)"],
     [{ file: tempDirectory('admin-') }, 'not a regular file'],
@@ -100,14 +101,30 @@ it.each([
   ['with bare CRs', `${TOKEN}\r${NEW_TOKEN}\r`],
   ['with spaces around the token', `\t ${TOKEN} \u00a0\n`],
   ['with a byte order mark', `\ufeff${TOKEN}\n`],
-  ['as UTF-16LE', Buffer.from(`\ufeff${TOKEN}\r\n`, 'utf16le')],
-  ['as UTF-16BE', Buffer.from(`\ufeff${TOKEN}\r\n`, 'utf16le').swap16()],
 ])('the handler and the commands read a token file saved %s', async (_, content) => {
   const { nodes, endpoints } = await ServedNodes.of('a')
   const file = fileWith(content)
   expect(await statusWith(await serve(adminHandler(nodes['a']!, { token: { file } })), `Bearer ${TOKEN}`)).toBe(200)
   expect(await helios('status', '--endpoints', endpoints['a']!, '--token-file', file)).toMatchObject({ code: 0 })
 })
+
+it.each(OTHER_ENCODINGS)(
+  'the handler, at its start and while it runs, and the commands refuse a token file in %s, with how to save it',
+  async (_, save) => {
+    const served = await ServedNodes.of('a')
+    const file = fileWith(TOKEN)
+    const start = () => adminHandler(served.nodes['a']!, { token: { file } })
+    const endpoint = await serve(start())
+    writeFileSync(file, save(TOKEN))
+    expect(await statusWith(endpoint, `Bearer ${TOKEN}`)).toBe(401)
+    const { code, stderr } = await helios('status', '--endpoints', endpoint, '--token-file', file)
+    expect(code).toBe(2)
+    for (const message of [errorOf(start), served.warnings.map(({ reason }) => reason).join(), stderr]) {
+      expect(message).toContain(`'${file}', is not UTF-8 text`)
+      expect(message).toMatch(HOW_TO_SAVE)
+    }
+  },
+)
 
 it('a command that is given the token in place of its file, or in a URL, fails without printing it', async () => {
   const { endpoints } = await ServedNodes.of('a')

@@ -62,7 +62,7 @@ it('TcpTransport warns about a peer that crashes soon after a graceful restart',
   expect(a.warnings).toEqual([expect.stringMatching(/^the connection with 'b' .* was closed/)])
 })
 
-it('announceStop() sends a ping, which older releases accept, and waits until each peer has answered or disconnected', async () => {
+it('announceStop() sends a ping, and waits until each peer has answered or disconnected', async () => {
   const a = await started('a')
   const b = await RawSocket.accepted(a, 'b')
   const c = await RawSocket.accepted(a, 'c')

@@ -12,7 +12,7 @@ const COMMENT = '# Generated file, do not edit'
 const SECRET = 'correct horse battery staple'
 const STEPS = /every node.*add one common secret.*move it to the top, delete the comment/
 
-function fileWith(content: string | Uint8Array): { file: string } {
+function fileWith(content: string): { file: string } {
   const file = join(tempDirectory(), 'keys')
   writeFileSync(file, content)
   return { file }
@@ -26,7 +26,6 @@ async function listen(options: Partial<TcpTransportOptions>): Promise<void> {
 
 it.each([
   ['a byte order mark and CRLF', `\uFEFF${COMMENT}\r\n${SECRET}\r\n`],
-  ['UTF-16', Buffer.from(`\uFEFF${COMMENT}\r\n${SECRET}\r\n`, 'utf16le')],
   ['indentation', `  ${SECRET}\n\t${COMMENT}`],
 ])('a comment in a secret file with %s gets a process warning that names the file, but no line', async (_, content) => {
   const emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})

@@ -202,6 +202,12 @@ describe('helios-raft certs', () => {
     await expect(run()).rejects.toThrow('a.key is not an unencrypted PEM key')
   })
 
+  it.each(['ca.crt', 'ca.key', 'a.key'])('renewal refuses a %s in UTF-16, with how to save it', async (name) => {
+    await run('--nodes', 'a')
+    writeFileSync(join(directory, name), Buffer.from(`\uFEFF${read(name)}`, 'utf16le'))
+    await expect(run()).rejects.toThrow(new RegExp(`${name} is not PEM in UTF-8.* save it as UTF-8`))
+  })
+
   it("helios-raft certs refuses to use one node's id as a host name in another node's certificate", async () => {
     await expect(run('--nodes', 'node-1,node-2', '--hosts', 'node-2')).rejects.toThrow('node-2 is a node')
     await run('--nodes', 'node-1', '--hosts', 'node-2')

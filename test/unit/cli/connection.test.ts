@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { commandFirst } from '../../../src/cli/command-first.js'
 import { connectionOf } from '../../../src/cli/online/connection.js'
+import { HOW_TO_SAVE, OTHER_ENCODINGS } from '../../support/encodings.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 function tokenFile(): string {
@@ -45,6 +46,13 @@ it('a wrong endpoint, duration or authority is refused with what to give instead
   for (const timeout of ['0', '', 'soon', '1.2.3s', '25h']) await expect(parse({ timeout })).rejects.toThrow('such as')
   const durations = await Promise.all(['250ms', '3', '1.5s', '2m'].map((timeout) => parse({ timeout })))
   expect(durations.map(({ timeoutMs }) => timeoutMs)).toEqual([250, 3_000, 1_500, 120_000])
+})
+
+it.each(OTHER_ENCODINGS)('a file of --tls-ca in %s is refused with how to save it', async (_, save) => {
+  const file = join(tempDirectory('connection-'), 'ca.crt')
+  writeFileSync(file, save('-----BEGIN CERTIFICATE-----'))
+  await expect(parse({ 'tls-ca': file })).rejects.toThrow(`'${file}', is not PEM in UTF-8`)
+  await expect(parse({ 'tls-ca': file })).rejects.toThrow(HOW_TO_SAVE)
 })
 
 it('the flags of the commands for running nodes may come before the command', () => {

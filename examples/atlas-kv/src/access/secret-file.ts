@@ -1,7 +1,7 @@
 // Reads a secrets file, tolerating a byte order mark, Windows line endings and empty lines. Error messages never
 // include the file's contents.
-import { isUtf8 } from 'node:buffer'
 import { StartError } from '../config/usage-error.js'
+import { NOT_UTF8, textIn } from '../config/utf8-text.js'
 import { readWhole } from '../config/whole-file.js'
 import { reasonOf } from '../node/start-error.js'
 
@@ -37,19 +37,12 @@ export async function readSecretFile(path: string, flag: string): Promise<Secret
   if (bytes.length > MAX_BYTES) {
     throw new StartError(`${where} is larger than ${MAX_BYTES} bytes: is it the right file?`)
   }
-  const lines = textOf(bytes, where)
+  const content = textIn(bytes)
+  if (content === null) throw new StartError(`${where} ${NOT_UTF8}`)
+  const lines = content
     .split(/\r\n|\n|\r/)
     .map((text, at) => ({ where: `line ${at + 1} of ${where}`, text }))
     .filter(({ text }) => text.trim() !== '')
   if (lines.length === 0) throw new StartError(`${where} is empty: write a line into it, or drop the flag`)
   return { where, lines, isPublic, isLasting }
-}
-
-function textOf(bytes: Buffer, where: string): string {
-  // UTF-16 without a byte order mark can be valid UTF-8, with a zero byte in its first character.
-  if (!isUtf8(bytes) || bytes.subarray(0, 2).includes(0)) {
-    throw new StartError(`${where} is not UTF-8 text: save it as UTF-8`)
-  }
-  // TextDecoder strips a byte order mark.
-  return new TextDecoder().decode(bytes)
 }

@@ -1,13 +1,13 @@
 // Parses the settings of a configuration file. There are two layouts, which a file may mix: an `atlas` section, or
 // `cluster`, `raft`, `storage` and `api` sections. Key names come from the settings table. Does no disk I/O.
 import { nearest } from '../log/nearest.js'
-import { configTextOf, REPLACEMENT_CHARACTER } from './config-text.js'
 import { type ConfigEntry, type ConfigNode, configTreeOf, type Position } from './config-tree.js'
 import { quote } from './flags.js'
 import { IGNORED_KEYS, TRANSLATED_KEYS } from './special-keys.js'
 import { keysOf, type Setting } from './setting.js'
 import { SETTINGS } from './settings.js'
 import { UsageError } from './usage-error.js'
+import { NOT_UTF8, textIn } from './utf8-text.js'
 import type { Peer } from './values.js'
 import { addressOf, formatAddress, nodeIdOf, parseCount, parseWrittenDuration, splitMember } from './values.js'
 
@@ -42,6 +42,9 @@ const ALL_KEYS: readonly string[] = [...KEYS.keys(), ...TRANSLATED_KEYS.keys(), 
 const SECTIONS: ReadonlySet<string> = new Set(
   ALL_KEYS.flatMap((key) => key.split('.').map((_, at, parts) => parts.slice(0, at).join('.'))),
 )
+
+/** What an editor saves in place of a character that it read in the wrong encoding. */
+const REPLACEMENT_CHARACTER = '\uFFFD'
 
 /** Unicode spaces that YAML does not treat as whitespace. */
 const UNICODE_SPACE = /[\u00a0\u2000-\u200b\u202f\u205f\u2060\u3000\ufeff]/
@@ -80,7 +83,9 @@ class Reader {
 
   read(bytes: Uint8Array): ConfigFile {
     try {
-      this.#readText(configTextOf(bytes, this.#path))
+      const text = textIn(bytes)
+      if (text === null) throw new UsageError(`${this.#path} ${NOT_UTF8}`)
+      this.#readText(text.replace(/\r\n?/g, '\n'))
     } catch (error) {
       this.#recordError(error)
     }
@@ -258,7 +263,7 @@ function problemIn(text: string, setting: Setting | undefined): string | null {
   const shown = setting?.isSecret === true ? '' : `, ${quote(text)}`
   if (text.trim() === '') return 'is empty: write a value, or remove the line'
   if (text.includes(REPLACEMENT_CHARACTER)) {
-    return `contains a character that is not valid UTF-8${shown}: save the file as UTF-8, and retype the character`
+    return `contains a character that was lost in a change of encoding${shown}: retype it`
   }
   if (/^[\u201c\u201d\u201e\u2018\u2019\u00ab\u00bb]/.test(text)) {
     return `begins with a typographic quote${shown}: use " or '`

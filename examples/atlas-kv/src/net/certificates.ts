@@ -7,6 +7,7 @@ import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import type { Logger } from 'helios-raft'
 import type { CertificateFiles } from '../config/tls-options.js'
 import { StartError } from '../config/usage-error.js'
+import { NOT_PEM, textIn } from '../config/utf8-text.js'
 import { errorText } from '../log/error-text.js'
 
 /** Polling interval for the files. */
@@ -79,8 +80,8 @@ export class Certificates {
     let pems: Pems | null = null
     let problem: string | null = null
     try {
-      const pair = { cert: await readFile(cert, 'utf8'), key: await readFile(key, 'utf8') }
-      pems = ca === null ? pair : { ...pair, ca: await readFile(ca, 'utf8') }
+      const pair = { cert: await readAgain(cert, '--tls-cert'), key: await readAgain(key, '--tls-key') }
+      pems = ca === null ? pair : { ...pair, ca: await readAgain(ca, '--tls-ca') }
     } catch (error) {
       problem = errorText(error)
     }
@@ -127,9 +128,22 @@ function problemOf(pems: Pems, files: CertificateFiles): string | null {
 }
 
 function readNow(file: string, flag: string): string {
+  const where = `${JSON.stringify(file)} (${flag})`
+  let bytes: Uint8Array
   try {
-    return readFileSync(file, 'utf8')
+    bytes = readFileSync(file)
   } catch (error) {
-    throw new StartError(`cannot read ${JSON.stringify(file)} (${flag}): ${errorText(error)}`, { cause: error })
+    throw new StartError(`cannot read ${where}: ${errorText(error)}`, { cause: error })
   }
+  return pemIn(bytes, where)
+}
+
+async function readAgain(file: string, flag: string): Promise<string> {
+  return pemIn(await readFile(file), `${JSON.stringify(file)} (${flag})`)
+}
+
+function pemIn(bytes: Uint8Array, where: string): string {
+  const text = textIn(bytes)
+  if (text === null) throw new StartError(`${where} ${NOT_PEM}`)
+  return text
 }

@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { firstPasswordIn } from '../access/password-file.js'
 import type { Login } from '../config/login-options.js'
 import { StartError } from '../config/usage-error.js'
+import { NOT_PEM, textIn } from '../config/utf8-text.js'
 import type { Trust } from '../net/outbound.js'
 import { reasonOf } from '../node/start-error.js'
 
@@ -29,9 +30,12 @@ async function passwordIn(password: string | { readonly file: string }): Promise
 }
 
 async function authorityIn(file: string): Promise<string> {
-  const text = await readFile(file, 'utf8').catch((cause: unknown) => {
-    throw new StartError(`cannot read ${JSON.stringify(file)} (--tls-ca): ${reasonOf(cause)}`, { cause })
+  const where = `${JSON.stringify(file)} (--tls-ca)`
+  const bytes = await readFile(file).catch((cause: unknown) => {
+    throw new StartError(`cannot read ${where}: ${reasonOf(cause)}`, { cause })
   })
+  const text = textIn(bytes)
+  if (text === null) throw new StartError(`${where} ${NOT_PEM}`)
   if (text.includes('-----BEGIN CERTIFICATE-----')) return text
-  throw new StartError(`${JSON.stringify(file)} (--tls-ca) holds no certificate in PEM`)
+  throw new StartError(`${where} holds no certificate in PEM`)
 }

@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { parseConfigFile } from '../../src/config/config-file.js'
 import { type AtlasOptions, resolveAtlasOptions } from '../../src/config/options.js'
 import { checkConfig } from '../../src/server/check-config.js'
+import { HOW_TO_SAVE, OTHER_ENCODINGS } from '../../../../test/support/encodings.js'
 
 const CONFIGS = new URL('../../configs/', import.meta.url)
 
@@ -146,17 +147,14 @@ describe('a configuration file', () => {
 })
 
 /** Ways in which editors, shells and people save a file again. */
-const SAVED_AGAIN: readonly (readonly [how: string, save: (text: string) => string | Uint8Array])[] = [
+const SAVED_AGAIN: readonly (readonly [how: string, save: (text: string) => string])[] = [
   ['with a byte order mark', (text) => `\uFEFF${text}`],
-  ['in UTF-16', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
-  ['in UTF-16 without a byte order mark', (text) => Buffer.from(text, 'utf16le')],
-  ['in big-endian UTF-16', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16()],
   ['with CRLF line endings', (text) => text.replaceAll('\n', '\r\n')],
   ['with CR line endings', (text) => text.replaceAll('\n', '\r')],
   ['with trailing spaces and tabs', (text) => text.replaceAll('\n', '  \t\n')],
   ['without quotes', (text) => text.replaceAll('"', '')],
   ['with quotes around numbers', (text) => text.replace(/: (\d+)$/gm, ": '$1'")],
-  ['with Windows-1252 in a comment', (text) => Buffer.from(`# f\xFCr alle\n${text}`, 'latin1')],
+  ['with an accent in a comment', (text) => `# f\xFCr alle\n${text}`],
   ['with yes and no', (text) => text.replace(/: true\b/g, ': Yes').replace(/: false\b/g, ': no')],
   ['with on and off', (text) => text.replace(/: true\b/g, ': on').replace(/: false\b/g, ': OFF')],
   ['with grouped digits', (text) => text.replace(/10000\b/g, '10_000')],
@@ -173,6 +171,12 @@ describe('sample config files in other encodings and styles', () => {
       const args = name === 'raft.yaml' ? ['--raft-node-id=node2'] : []
       expect(meaning(save(sample(name)), args), name).toEqual(meaning(sample(name), args))
     }
+  })
+
+  it.each(OTHER_ENCODINGS)('a config file in %s is refused with how to save it', (_, save) => {
+    const { problems } = parseConfigFile(save(sample('default.yaml')), 'f.yaml')
+    expect(problems).toEqual([expect.stringContaining('f.yaml is not UTF-8 text')])
+    expect(problems[0]).toMatch(HOW_TO_SAVE)
   })
 })
 
@@ -248,12 +252,10 @@ describe('invalid config files', () => {
     ],
     ['atlas:\n\u00a0 data_dir: d', 'f.yaml:2:1: this looks like a space'],
     ['```yaml\natlas: {}\n```', 'f.yaml:1:1: this line is Markdown: remove it'],
-    [
-      Buffer.from('atlas: {data_dir: f\xFCr}', 'latin1'),
-      'atlas.data_dir (f.yaml:1:19) contains a character that is not valid UTF-8',
-    ],
-    [Buffer.from('fffe0000610000000000', 'hex'), 'f.yaml is in UTF-32: save it as UTF-8'],
-    [Buffer.from('atlas\n: x\0\0\0'), 'f.yaml:2 contains a zero byte, so it is not text'],
+    [Buffer.from('atlas: {data_dir: f\xFCr}', 'latin1'), 'f.yaml is not UTF-8 text'],
+    ['atlas: {data_dir: f\uFFFDr}', 'atlas.data_dir (f.yaml:1:19) contains a character that was lost'],
+    [Buffer.from('fffe0000610000000000', 'hex'), 'f.yaml is not UTF-8 text'],
+    [Buffer.from('atlas\n: x\0\0\0'), 'f.yaml is not UTF-8 text'],
     ['atlas: {data_dir: *d}', 'f.yaml:1:19: there is no &d above this *d'],
     ['atlas: &a {raft: *a}', 'there is no &a above this *a'],
     ['raft: {peers: node-2}', 'raft.peers (f.yaml:1:15) holds "node-2", but ID:HOST:PORT is needed'],

@@ -7,6 +7,7 @@ import { type AtlasOptions, resolveAtlasOptions } from '../../src/config/options
 import { textLogger } from '../../src/log/text-logger.js'
 import { checkConfig } from '../../src/server/check-config.js'
 import { credentialsOf } from '../../src/tools/credentials.js'
+import { HOW_TO_SAVE, OTHER_ENCODINGS } from '../../../../test/support/encodings.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { accessOf } from './access.js'
 
@@ -31,11 +32,10 @@ async function open(content: string) {
 const atlasctlLogin = (file: string) => credentialsOf({ user: 'default', password: { file }, ca: null })
 
 it.each([`${COMMENT}\nhunter2`, `\uFEFF\r\n${COMMENT}\r\nhunter2\r\n`])(
-  'the comment in %j is refused as a password, skipped by atlasctl, and reported without its text',
+  'the comment in %j is refused as a password, and skipped by atlasctl',
   async (content) => {
     const { file, access, warnings } = await open(content)
-    expect(warnings).toEqual([expect.stringMatching(/line \d of .*grants admin access until it is deleted/)])
-    expect(warnings.join()).not.toMatch(/Generated|hunter2/)
+    expect(warnings).toEqual([])
     for (const name of [null, 'default']) {
       expect(access.logIn({ address: '::1', name, password: Buffer.from(COMMENT) })).toMatchObject({ refused: 'wrong' })
       expect(access.check(name, Buffer.from('hunter2'))).not.toBeNull()
@@ -44,29 +44,21 @@ it.each([`${COMMENT}\nhunter2`, `\uFEFF\r\n${COMMENT}\r\nhunter2\r\n`])(
   },
 )
 
-it('a node signs with the password, and verifies a comment only on the first line, until it is deleted', {
-  tags: 'slow',
-}, async () => {
-  const { file, access } = await open(`${COMMENT}\n# second\nhunter2`)
-  const verifies = async (line: string): Promise<boolean> => {
-    const key = await signingKeyOf(line)
-    const request = { address: '::1', name: 'default', signature: line }
-    return 'key' in (await access.authenticateSignature(request, (known) => known.equals(key)))
-  }
-  expect((await access.ownKey())?.key).toEqual(await signingKeyOf('hunter2'))
-  expect(await verifies(COMMENT)).toBe(true)
-  expect(await verifies('# second')).toBe(false)
-  writeFileSync(file, 'hunter2')
-  await access.reload()
-  expect(await verifies(COMMENT)).toBe(false)
-})
-
-it.each([`hunter2\n${COMMENT}`, `${COMMENT} \nhunter2`])(
-  'the comment in %j grants nothing, because no release signs with it',
+it.each([`${COMMENT}\n# second\nhunter2`, `hunter2\n${COMMENT}`, `${COMMENT} \nhunter2`])(
+  'with the file %j, a node signs with the password, and verifies no request that is signed with a comment',
+  { tags: 'slow' },
   async (content) => {
     const { access, warnings } = await open(content)
-    expect(await access.keysOf('default')).toHaveLength(1)
     expect(warnings).toEqual([])
+    const verifies = async (line: string): Promise<boolean> => {
+      const key = await signingKeyOf(line)
+      const request = { address: '::1', name: 'default', signature: line }
+      return 'key' in (await access.authenticateSignature(request, (known) => known.equals(key)))
+    }
+    expect((await access.ownKey())?.key).toEqual(await signingKeyOf('hunter2'))
+    expect(await verifies('hunter2')).toBe(true)
+    expect(await verifies(COMMENT)).toBe(false)
+    expect(await access.keysOf('default')).toHaveLength(1)
   },
 )
 
@@ -125,36 +117,52 @@ it('a # and a no-break space start a comment too', async () => {
   expect(await atlasctlLogin(fileWith('#\u00a0pasted\nhunter2'))).toMatchObject({ password: 'hunter2' })
 })
 
-it('a password added below a lone comment revokes logins with the comment, and warns once', async () => {
+it('a password added below a lone comment revokes logins with the comment', async () => {
   const { file, access, warnings } = await open(COMMENT)
   const identity = access.check(null, Buffer.from(COMMENT))!
   writeFileSync(file, `${COMMENT}\nhunter2`)
   await access.reload()
-  await access.reload()
   expect(access.accepts(identity)).toBe(false)
   expect(access.check(null, Buffer.from(COMMENT))).toBeNull()
-  expect(warnings.slice(1)).toEqual([expect.stringContaining('until it is deleted')])
+  expect(warnings.slice(1)).toEqual([])
 })
 
-it.each([
-  ['indentation', `  ${COMMENT}\n  hunter2`, /line 1 of .*passwords.* begins or ends with a space/],
-  ['UTF-16', Buffer.from('\uFEFFhunter2', 'utf16le'), /passwords.* save it as UTF-8/],
-  ['UTF-16 but no byte order mark', Buffer.from('hunter2', 'utf16le'), /passwords.* save it as UTF-8/],
-])('the server and atlasctl both refuse a password file with %s', async (_, content, message) => {
-  const passwordFile = fileWith(content)
+it('the server and atlasctl both refuse a password file with indentation', async () => {
+  const passwordFile = fileWith(`  ${COMMENT}\n  hunter2`)
+  const message = /line 1 of .*passwords.* begins or ends with a space/
   await expect(accessOf({ passwordFile })).rejects.toThrow(message)
   await expect(atlasctlLogin(passwordFile)).rejects.toThrow(message)
 })
 
-it('a bare # is refused as a password, but verifies the requests that earlier releases sign with it', {
-  tags: 'slow',
-}, async () => {
+it.each(OTHER_ENCODINGS)('a password, users or CA file in %s is refused with how to save it', async (_, save) => {
+  const file = fileWith(save('ann admin hunter2'))
+  const readers = [
+    () => accessOf({ passwordFile: file }),
+    () => accessOf({ usersFile: file }),
+    () => atlasctlLogin(file),
+    () => credentialsOf({ user: 'default', password: null, ca: file }),
+  ]
+  for (const read of readers) {
+    await expect(read()).rejects.toThrow(JSON.stringify(file))
+    await expect(read()).rejects.toThrow(HOW_TO_SAVE)
+  }
+})
+
+it.each(OTHER_ENCODINGS)('a reload that finds %s keeps the previous passwords, and logs why', async (_, save) => {
+  const { file, access, warnings } = await open('hunter2')
+  writeFileSync(file, save('another'))
+  await access.reload()
+  expect(access.check(null, Buffer.from('hunter2'))).not.toBeNull()
+  expect(warnings).toEqual([expect.stringMatching(/Keeping the previous passwords: .*is not UTF-8 text/)])
+})
+
+it('a bare # above the password is a comment, and grants nothing', { tags: 'slow' }, async () => {
   const { file, access, warnings } = await open('#\n# Ansible managed\n#\nhunter2')
   expect(access.check(null, Buffer.from('#'))).toBeNull()
   expect(await atlasctlLogin(file)).toMatchObject({ password: 'hunter2' })
-  expect(warnings).toEqual([expect.stringContaining('until it is deleted')])
+  expect(warnings).toEqual([])
   const keys = await access.keysOf('default')
-  expect(keys.map(({ key }) => key)).toEqual([await signingKeyOf('hunter2'), await signingKeyOf('#')])
+  expect(keys.map(({ key }) => key)).toEqual([await signingKeyOf('hunter2')])
 })
 
 it('a reload that finds only comments left keeps the previous passwords, and logs why once', async () => {

@@ -14,6 +14,7 @@ import { Certificates } from '../../src/net/certificates.js'
 import { certificateExpiry } from '../../src/net/certificate-expiry.js'
 import { ClientFaults } from '../../src/net/client-faults.js'
 import { TlsTerminator } from '../../src/net/tls-terminator.js'
+import { HOW_TO_SAVE, OTHER_ENCODINGS } from '../../../../test/support/encodings.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 let directory = ''
@@ -260,6 +261,28 @@ describe('Certificates', () => {
     await changed
     expect((await secure(port)).getPeerCertificate().subject.CN).toBe('node-2')
     expect(await echo(before, 'PING')).toBe('PING')
+  })
+
+  it('a certificate that is saved as UTF-16 while the node runs is not loaded, and the log says how to save it', async () => {
+    const cert = join(directory, 'resaved.pem')
+    copyFileSync(files.cert, cert)
+    const { port, lines, certificates } = await open({ files: { ...files, cert }, lookMs: 5 })
+    writeFileSync(cert, Buffer.from(readFileSync(cert, 'utf8'), 'utf16le'))
+    certificates.watch()
+    const fields = expect.objectContaining({ reason: expect.stringMatching(HOW_TO_SAVE) })
+    await expect.poll(() => lines).toEqual([{ message: expect.stringContaining('keeping the old one'), fields }])
+    expect((await secure(port)).getPeerCertificate().subject.CN).toBe('node-1')
+  })
+
+  it.each(OTHER_ENCODINGS)('a TLS file in %s is refused at startup with how to save it', (_, save) => {
+    const logger = { debug() {}, info() {}, warn() {}, error() {} }
+    const file = join(directory, 'encoded.pem')
+    for (const name of ['cert', 'key', 'ca'] as const) {
+      writeFileSync(file, save(readFileSync(files[name], 'utf8')))
+      const load = () => new Certificates({ files: { ...files, [name]: file }, logger })
+      expect(load).toThrow(`${JSON.stringify(file)} (--tls-${name}) is not PEM in UTF-8`)
+      expect(load).toThrow(HOW_TO_SAVE)
+    }
   })
 
   it("certificateExpiry returns the earliest expiry date in the node's certificate chain, and the latest among the CA certificates", async () => {

@@ -43,7 +43,7 @@ const adminBodies: FuzzTarget = {
 
 const adminTokens: FuzzTarget = {
   name: 'admin-tokens',
-  samples: () => [Buffer.from(`${TOKEN}\r\nZm9vYmFy+/ZmFzdGVyIQ==\n`), Buffer.from(`\ufeff${TOKEN}\r\n`, 'utf16le')],
+  samples: () => [Buffer.from(`${TOKEN}\r\nZm9vYmFy+/ZmFzdGVyIQ==\n`), Buffer.from(`\ufeff${TOKEN}\r\n`)],
   words: ['\r', '\n', ' ', '#', '${', '}', '\ufeff', '\u00a0'],
   feed(input) {
     const tokens = tokensOf(input, 'the token')
