@@ -140,11 +140,11 @@ tests:
       - eval_time: 6m
         alertname: RaftOtherCluster
         exp_alerts: []
-  # RaftRepeatedElections: a node of an older release has an election a minute for ten minutes, and then none.
+  # RaftRepeatedElections: a node has an unplanned election a minute for ten minutes, and then none.
   - interval: 1m
     input_series:
-      - { series: 'raft_candidacies_total{job="atlas",node="node-1"}', values: "0+1x10 10x20" }
-      - { series: 'raft_candidacies_total{job="atlas",node="node-2"}', values: "0x30" }
+      - { series: 'raft_unplanned_elections_total{job="atlas",node="node-1"}', values: "0+1x10 10x20" }
+      - { series: 'raft_unplanned_elections_total{job="atlas",node="node-2"}', values: "0x30" }
     alert_rule_test:
       - eval_time: 10m
         alertname: RaftRepeatedElections

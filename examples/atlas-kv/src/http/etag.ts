@@ -1,6 +1,6 @@
-// A key's ETag is the index of the entry that wrote its value. Raw bytes are a different representation from JSON, and RFC 9110 requires a
-// different tag, or a cache could serve one for the other. So the raw tag has a leading zero: as a write condition it means the same index,
-// even on nodes of older releases.
+// A key's ETag is the index of the entry that wrote its value. Raw bytes are a different representation from JSON, and
+// RFC 9110 requires a different tag, or a cache could serve one for the other. So the raw tag has a leading zero: as a
+// write condition it means the same index.
 import type { LogIndex } from 'helios-raft'
 
 interface EntityTag {

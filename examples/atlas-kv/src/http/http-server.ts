@@ -139,7 +139,7 @@ export class HttpServer {
 
 /**
  * Returns whether URL normalization dropped `.` or `..` from a key with slashes. A path that normalizes to a key
- * without slashes is served, as in earlier releases.
+ * without slashes is served.
  */
 function hasLostKeySegments(rawUrl: string, pathname: string): boolean {
   return /^\/kv\/.*\//.test(pathname) && /^[^?]*\/(\.|%2e){1,2}([/?]|$)/i.test(rawUrl)

@@ -1,6 +1,5 @@
 // HTTP client for requests to nodes. Uses TLS if the cluster does, and signs requests if the cluster has passwords. If
-// a node issues no challenge, because it has no passwords or runs an older version, the request is sent unsigned. A
-// password is never sent.
+// a node issues no challenge, because it has no passwords, the request is sent unsigned. A password is never sent.
 import { randomBytes } from 'node:crypto'
 import { Agent as HttpAgent, type IncomingMessage, request as requestPlain } from 'node:http'
 import { Agent as HttpsAgent, request as requestTls } from 'node:https'

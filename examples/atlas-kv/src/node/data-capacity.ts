@@ -57,9 +57,7 @@ export function limitsText({ allBytes, heapBytes }: DataLimits): string {
   return `${exact(allBytes)} ${exact(heapBytes)} (${rounded(allBytes)} for all data, ${rounded(heapBytes)} on the heap)`
 }
 
-/**
- * Returns the limits that a member has published. A member on an older release publishes none and counts as unlimited.
- */
+/** Returns the limits that a member has published. A member that has published none yet counts as unlimited. */
 export function limitsOf({ metadata }: Member): DataLimits {
   const [allBytes = Number.NaN, heapBytes = Number.NaN] = (metadata?.maxmemory ?? '').split(' ').map(Number)
   return { allBytes: orInfinity(allBytes), heapBytes: orInfinity(heapBytes) }

@@ -3,7 +3,7 @@
 import type { Configuration, Logger, Member } from 'helios-raft'
 import { addressesOf } from '../node/addresses.js'
 
-/** Whether a node requires a password, as published in its metadata. Older releases don't publish it. */
+/** Whether a node requires a password, as published in its metadata. It is missing until the node publishes it. */
 export type LoginMode = 'password' | 'none'
 
 interface MemberMismatchOptions {

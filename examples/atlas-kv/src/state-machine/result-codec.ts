@@ -22,7 +22,7 @@ export const kvResultCodec: Codec<KvResult> = Object.freeze({
 
 function stored(result: KvResult): Stored {
   if (typeof result === 'bigint') return { integer: String(result) }
-  // Store a Lua script's result of -0 as 0, so that the result has the same encoded size as in earlier releases.
+  // Store a Lua script's result of -0 as 0. The encoded size of a result is replicated state, so it must not change.
   if (result === 0) return 0
   if (isTyped(result)) return { form: result.form, parts: result.parts.map(stored) }
   return isList(result) ? result.map(stored) : result

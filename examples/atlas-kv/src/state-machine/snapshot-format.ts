@@ -1,8 +1,8 @@
 // The snapshot format: a stream of length-prefixed records. The first holds the magic, format version and log time; the
 // last holds the key count and the SHA-256 of everything before it. In format 2, a database record precedes the keys of
-// that database. Format 1 is written while only database 0 has keys, so that releases without multiple databases can
-// read it. A chunk is at most CHUNK_BYTES, however large the values are (H61). A restore trusts nothing until it has
-// verified the last record (H60, H89), and never modifies the live state.
+// that database. Format 1 is written while only database 0 has keys, which is always so at state version 1. A chunk is
+// at most CHUNK_BYTES, however large the values are (H61). A restore trusts nothing until it has verified the last
+// record (H60, H89), and never modifies the live state.
 import { createHash } from 'node:crypto'
 import { RaftError } from 'helios-raft'
 import { ByteReader, ByteWriter, varintSize } from './bytes.js'

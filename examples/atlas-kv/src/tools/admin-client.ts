@@ -41,7 +41,7 @@ export interface MemberRow {
   readonly replication: string | null
   readonly lag: number | null
   readonly lastContactMs: number | null
-  /** Missing if the leader runs an older release. */
+  /** Missing in a member list that was read over RESP. */
   readonly roundTripMs?: number | null
 }
 
@@ -151,7 +151,6 @@ export class AdminClient {
     const refusal = error instanceof Error ? error.message : ''
     if (isTlsOnly(refusal)) return 'takes TLS only'
     if (/^(NOAUTH|WRONGPASS) /.test(refusal)) return 'refuses the password: give all nodes the same ones'
-    // Older releases don't support signed requests over RESP.
     return /^[A-Z]+ /.test(refusal) ? `has no HTTP port, and replied over RESP: ${refusal}` : describeFailure(error)
   }
 

@@ -120,7 +120,7 @@ function withHint(found: DoctorFinding, { nodes }: ClusterResponses['cluster']):
   return { ...found, fix: `${found.fix} ${hint}` }
 }
 
-/** Warns if the node recently refused clients. Older releases don't report refusals. */
+/** Warns if the node recently refused clients. */
 function refusalFindings(status: RaftStatus): readonly DoctorFinding[] {
   const { count, sinceLastMs } = ((status as { readonly refusals?: unknown }).refusals ?? {}) as Partial<Refusals>
   if (typeof count !== 'number' || typeof sinceLastMs !== 'number' || sinceLastMs >= REFUSAL_WARNING_MS) return []

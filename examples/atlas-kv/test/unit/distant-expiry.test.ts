@@ -29,14 +29,17 @@ describe('a distant expiry', () => {
     expect(runner.send('PEXPIRETIME', 'k')).toBe(`:${expireAt}\r\n`)
   })
 
-  it.each(COMMANDS)('%s with Number.MAX_SAFE_INTEGER is an error in a script, as on earlier releases', (command) => {
-    const runner = runnerWithKey()
-    const words = wordsOf(command, DISTANT)
-    expect(runner.send('EVAL', 'return redis.pcall(unpack(ARGV))', '0', ...words)).toBe(
-      `-ERR invalid expire time in '${words[0]?.toLowerCase()}' command\r\n`,
-    )
-    expect(runner.send('TTL', 'k')).toBe(':-1\r\n')
-  })
+  it.each(COMMANDS)(
+    '%s with Number.MAX_SAFE_INTEGER is an error in a script, so that stored entries replay with the same result',
+    (command) => {
+      const runner = runnerWithKey()
+      const words = wordsOf(command, DISTANT)
+      expect(runner.send('EVAL', 'return redis.pcall(unpack(ARGV))', '0', ...words)).toBe(
+        `-ERR invalid expire time in '${words[0]?.toLowerCase()}' command\r\n`,
+      )
+      expect(runner.send('TTL', 'k')).toBe(':-1\r\n')
+    },
+  )
 
   it.each([
     [LIMIT_MS - 1, LIMIT_MS - 1, ':1\r\n'],

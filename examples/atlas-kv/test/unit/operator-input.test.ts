@@ -86,7 +86,7 @@ describe('files that settings name', () => {
   })
 
   it.each([
-    ['requirepass-file', '# HIDDEN\nHIDDEN', 'until it is deleted'],
+    ['requirepass-file', '#HIDDEN\nHIDDEN', 'looks like a comment'],
     ['users-file', 'ann read HIDDEN', 'no user with the admin right'],
     ['raft-secret-file', '# HIDDEN and long enough', 'delete the comment'],
     ['raft-secret-file', 'HIDDEN', 'fewer than 16'],

@@ -127,7 +127,7 @@ describe('a signed request', () => {
     expect(seen.join()).not.toContain(Buffer.from(PASSWORD).toString('base64'))
   })
 
-  it('an admin request is sent unsigned if the receiving node offers no authentication challenge, as with an older release', async () => {
+  it('an admin request is sent unsigned if the receiving node offers no authentication challenge, because it has no passwords', async () => {
     const seen: (string | undefined)[] = []
     const port = await mock((request, response) => {
       seen.push(request.headers.authorization)
@@ -174,9 +174,9 @@ describe('joining a cluster with a password', () => {
     },
   )
 
-  it('a join request over RESP is sent unsigned if the member runs an older release without RAFT CHALLENGE', async () => {
+  it('a join request over RESP is sent unsigned if the member has no passwords, and so issues no challenge', async () => {
     const seen: string[] = []
-    const older = createServer((socket) => {
+    const member = createServer((socket) => {
       socket.on('error', () => {})
       socket.on('data', (data) => {
         seen.push(
@@ -185,11 +185,11 @@ describe('joining a cluster with a password', () => {
             .replace(/[*$]\d+\r\n/g, '')
             .replaceAll('\r\n', ' '),
         )
-        socket.write(seen.at(-1)?.startsWith('RAFT ADD') ? '+OK\r\n' : '-ERR unknown subcommand\r\n')
+        socket.write(seen.at(-1)?.startsWith('RAFT ADD') ? '+OK\r\n' : '$0\r\n\r\n')
         if (!seen.at(-1)?.startsWith('RAFT')) socket.end()
       })
     })
-    await requestJoin({ host: '127.0.0.1', port: await listen(older) }, joinerOf(access), SNAPSHOT.signal)
+    await requestJoin({ host: '127.0.0.1', port: await listen(member) }, joinerOf(access), SNAPSHOT.signal)
     expect(seen.slice(1)).toEqual(['RAFT CHALLENGE ', 'RAFT ADD node-4 h:4 '])
   })
 })

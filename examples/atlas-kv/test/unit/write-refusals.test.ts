@@ -45,8 +45,7 @@ it('/admin/status reports for a minute that a new Idempotency-Key was refused', 
   expect(await refusalsOf(node)).toEqual([])
 })
 
-it('atlasctl ignores unknown reasons for refusing writes, and reads the disk of an older release', () => {
+it('atlasctl ignores unknown reasons for refusing writes', () => {
   expect(reportedRefusals({ writeRefusals: ['other', 7, 'memory'] })).toEqual(['memory'])
   expect(reportedRefusals({ writeRefusals: 'memory' })).toEqual([])
-  expect(reportedRefusals({ diskSpace: { refusesAdditions: true } as never })).toEqual(['disk'])
 })

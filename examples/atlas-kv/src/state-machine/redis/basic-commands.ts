@@ -39,7 +39,7 @@ export const BASIC_COMMANDS: readonly DataCommand[] = [
   {
     ...write('flushall', -1, [0, 0, 0], [], (args, { version }) => {
       const command = parseFlush(args)
-      // Version 1 has only database 0, and older releases don't know `flushAll`.
+      // Version 1 has only database 0, and no `flushAll`.
       return version > 1 ? { type: 'flushAll' } : command
     }),
     isForAdmins: true,

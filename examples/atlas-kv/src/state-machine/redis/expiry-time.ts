@@ -25,7 +25,7 @@ export function expiryTime(amount: bigint, syntax: ExpirySyntax, { isInScript }:
   const { name, unitMs, isAbsolute } = syntax
   const ms = amount * BigInt(unitMs)
   const clampedMs = ms > MAX_AMOUNT_MS ? MAX_AMOUNT_MS : ms < -MAX_AMOUNT_MS ? -MAX_AMOUNT_MS : ms
-  // A script runs in `apply`, so it must get the same error as on earlier releases.
+  // A script runs in `apply`, so its error is part of the state machine: a stored entry must replay with it.
   if (clampedMs !== ms && (isInScript || overflowsInRedis(ms, isAbsolute))) throw invalidExpiry(name)
   return isAbsolute ? { atMs: Number(clampedMs) } : { inMs: Number(clampedMs) }
 }
