@@ -12,9 +12,10 @@ import type { LogBudget } from '../log/log-budget.js'
 import { hasAddsData } from '../application/machine-tree.js'
 import { ignore } from '../platform/promises.js'
 import type { ProposalMeter } from '../proposals/proposal-meter.js'
+import type { Peers } from '../peers/peers.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Snapshots } from '../snapshots/snapshots.js'
-import { type Protocols, SpaceReports, STORED_COPIES } from './space-reports.js'
+import { SpaceReports, STORED_COPIES } from './space-reports.js'
 import { spaceAdvice } from '../free-space/space-advice.js'
 import { type DiskSpaceStatus, mebibytes, RETRY_ADVICE, spaceText } from '../free-space/space-status.js'
 
@@ -26,7 +27,7 @@ const MAX_HANDOVER_BACKOFF_MS = 600_000
 const NO_DEADLINE = { signal: undefined, timeoutMs: Number.POSITIVE_INFINITY }
 
 interface ReserveContext {
-  readonly peers: Protocols
+  readonly peers: Pick<Peers, 'isConnected'>
   readonly budget: Pick<LogBudget, 'usedBytes' | 'unpersistedBytes'>
   readonly transfers: Pick<Transfers, 'offer'>
   readonly snapshots: Pick<Snapshots, 'facts' | 'snapshotter'>

@@ -19,7 +19,7 @@ export const MAX_REFUSALS: number = 128
 export interface Run {
   readonly storeId: string
   readonly bootCount: number
-  /** Distinguishes two incarnations with the same boot count; '' from an older release. */
+  /** Distinguishes two incarnations with the same boot count. */
   readonly run: string
 }
 
@@ -38,8 +38,6 @@ export interface PeerHello extends Run, PeerTraits {
   readonly wasEmpty: boolean
   /** The largest message that the peer accepts. */
   readonly maxMessageBytes: number
-  /** The newest protocol version that the peer supports. */
-  readonly maxVersion: number
 }
 
 export class PeerTable {

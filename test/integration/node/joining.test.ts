@@ -254,41 +254,4 @@ describe('joining a cluster', () => {
     await waitForExplanation(anew, "If 'b' is a member already, its disk was lost: remove 'b' from the cluster first")
     expect(a.status().configuration.members).toHaveLength(2)
   })
-
-  it('a node that tries to join through a follower on an older release reports that the follower cannot name the leader; joining through the leader works', async () => {
-    const network = new MemoryNetwork()
-    const bootstrap = ['a', 'b'].map((id) => ({ id, address: id }))
-    const members = await Promise.all(
-      bootstrap.map(({ id }) => start(id, { transport: withoutLeaderHints(network.transport(id)), bootstrap })),
-    )
-    await Promise.all(members.map((member) => member.ready()))
-    const leader = members.find(({ isLeader }) => isLeader)?.id ?? ''
-    const follower = leader === 'a' ? 'b' : 'a'
-    const c = await start('c', { transport: network.transport('c'), join: follower })
-    await waitForExplanation(
-      c,
-      `'${follower}' does not lead its cluster, and runs a release that is too old to say who does`,
-    )
-    await waitUntilVoter(await start('d', { transport: network.transport('d'), join: leader }))
-  })
 })
-
-/** Makes a transport respond like older releases, which spoke protocol version 2 and sent no leader hint. */
-function withoutLeaderHints(transport: Transport): Transport {
-  const send = transport.send.bind(transport)
-  const start = transport.start.bind(transport)
-  return Object.assign(transport, {
-    start: (local: TransportLocal) =>
-      start(Object.create(local, { hello: { get: () => withMaxVersion(local.hello, 2) } })),
-    send: (to: Parameters<Transport['send']>[0], message: Message) => {
-      const isHint = message.type === 'membershipResponse' && message.outcome === 'notLeader'
-      send(to, isHint ? { ...message, member: '', configuration: null } : message)
-    },
-  })
-}
-
-/** Overwrites the newest protocol version in a hello, which follows the magic number, the format and the oldest version. */
-function withMaxVersion(hello: Uint8Array, version: number): Uint8Array {
-  new DataView(hello.buffer, hello.byteOffset).setUint16(7, version)
-  return hello
-}

@@ -1,21 +1,15 @@
 // The spans that a node reports to its instrumentation. Each message takes 1 ms, and writes take no time.
 import type { Instrumentation } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
-import { decodeHello, encodeHello } from '../../../src/codec/hello.js'
 import { SpanTree } from '../../support/span-tree.js'
 import { bytes, TestCluster } from '../../support/test-cluster.js'
 
-/** Starts a traced cluster whose nodes announce protocol versions up to `maxVersion` to each other. */
-async function traced(maxVersion = 3) {
+async function traced() {
   let now = (): number => 0
   const tree = new SpanTree(() => now())
   const cluster = new TestCluster({ options: { instrumentation: [tree.instrumentation] } })
   now = () => cluster.clock.now()
   await cluster.start()
-  for (const id of cluster.ids) {
-    const hello = encodeHello({ ...decodeHello(cluster.network.local(id).hello), maxVersion })
-    for (const other of cluster.ids) if (other !== id) cluster.network.local(other).accept(hello)
-  }
   tree.spans.length = 0
   cluster.network.sent.length = 0
   const run = async <T>(work: Promise<T>): Promise<T> => {
@@ -61,15 +55,6 @@ describe('proposal spans', () => {
       '  raft.commit b 2..4',
       '  raft.apply b 4..4',
     ])
-    await cluster.stop()
-  })
-
-  test('a follower sends no trace context to an older leader, which would close the connection', async () => {
-    const { cluster, tree, run, follower } = await traced(2)
-    await run(follower.propose(bytes(1)))
-    expect(cluster.network.sent.filter(({ message }) => message.type === 'traceContext')).toEqual([])
-    expect(tree.text()[0]).toBe('raft.propose b 0..4')
-    expect(tree.text().join()).not.toContain('raft.lead')
     await cluster.stop()
   })
 

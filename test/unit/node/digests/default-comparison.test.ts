@@ -148,7 +148,7 @@ it('a member that is past the requested index sends no hashes', async () => {
   expect([...types].filter((type) => type.startsWith('digest'))).toEqual(['digestRequest'])
 })
 
-it('a digest that comes without hashes, as from an older release, is still compared', async () => {
+it('a digest that comes without hashes, as from a member that was disconnected when it was asked, is still compared', async () => {
   const cluster = await new ComparedCluster('combine').start(wrongOnC({ digest }))
   cluster.rewrite = (message) => (message.type === 'digestRequest' ? { ...message, wantsHashes: false } : message)
   await cluster.propose(1)

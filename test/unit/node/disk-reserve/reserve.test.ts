@@ -164,12 +164,6 @@ describe('disks that differ', () => {
     expect(await cluster.propose('b', 'x', DELETE)).toMatchObject({ result: -1 })
   })
 
-  it('a leader with a full disk hands over to voters of an older release', async () => {
-    const cluster = await SpaceCluster.start(IDS, { older: ['b', 'c'] })
-    await cluster.setFree(MIB, 'a')
-    expect(['b', 'c']).toContain(cluster.leaderId)
-  })
-
   it('leadership does not move while a majority of the disks is full', async () => {
     const cluster = await SpaceCluster.start(IDS)
     const { currentTerm } = cluster.run('a').node.status()
@@ -195,11 +189,11 @@ describe('disks that differ', () => {
     expect(cluster.run('a').node.status()).toMatchObject({ role: 'leader', currentTerm })
   })
 
-  it('a peer of an older release is sent no report of disk space, and is assumed to be as full as the leader', async () => {
-    const cluster = await SpaceCluster.start(IDS, { older: ['c'] })
+  it('a voter whose connection has just ended is assumed to be as full as the leader', async () => {
+    const cluster = await SpaceCluster.start(IDS)
+    await cluster.setFree(RESERVE - MIB, 'b')
+    cluster.network.local('a').peerStatus('c', 'closed')
     await cluster.setFree(RESERVE - MIB, 'a')
-    const receivers = cluster.network.sent.flatMap(({ to, message }) => (message.type === 'spaceReport' ? to : []))
-    expect(new Set(receivers)).toEqual(new Set(['a', 'b']))
     expect(await errorOf(cluster.propose('b', 'x', ADD))).toMatchObject(REFUSED)
   })
 

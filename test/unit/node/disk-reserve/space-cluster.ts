@@ -8,7 +8,6 @@ import {
   combine,
 } from 'helios-raft'
 import { onTestFinished } from 'vitest'
-import { decodeHello, encodeHello } from '../../../../src/codec/hello.js'
 import { Counter, DiskCluster, DiskCounter, type Run } from '../states-on-disk/disk-cluster.js'
 
 export const MIB = 1024 * 1024
@@ -88,15 +87,12 @@ export class Volume {
 export class SpaceCluster extends DiskCluster {
   readonly runs = new Map<string, Run>()
   readonly volumes = new Map<string, Volume>()
-  /** The nodes that claim to run a release without reports of disk space. */
-  readonly older = new Set<string>()
 
   static async start(
     ids: readonly string[],
-    { older = [], ...options }: Partial<RaftNodeOptions<any, any>> & { readonly older?: readonly string[] } = {},
+    options: Partial<RaftNodeOptions<any, any>> = {},
   ): Promise<SpaceCluster> {
     const cluster = new SpaceCluster(ids, options)
-    for (const id of older) cluster.older.add(id)
     onTestFinished(async () => {
       for (const run of cluster.runs.values()) await cluster.stop(run)
     })
@@ -142,10 +138,9 @@ export class SpaceCluster extends DiskCluster {
         [id, other],
         [other, id],
       ] as const) {
-        const { hello } = this.network.local(from)
         const sender = this.network.local(from)
         const receiver = this.network.local(to)
-        receiver.accept(this.older.has(from) ? asOlder(hello) : hello)
+        receiver.accept(sender.hello)
         receiver.peerStatus(sender.id, 'up')
       }
     }
@@ -160,8 +155,4 @@ export class SpaceCluster extends DiskCluster {
   propose(id: string, part: string, command: number | Uint8Array): Promise<{ index: number; result: number }> {
     return this.add(this.run(id), part, command)
   }
-}
-
-function asOlder(hello: Uint8Array): Uint8Array {
-  return encodeHello({ ...decodeHello(hello), maxVersion: 6 })
 }
