@@ -76,7 +76,8 @@ describe('Identity.accept (H47, H49)', () => {
     ['our own id', { nodeId: 'a' }, 'RAFT_IDENTITY', /id of its own/],
     ['our own store', { storeId: 'store-a' }, 'RAFT_IDENTITY', /copy/],
     ['a receive limit below our commands (H124)', { maxMessageBytes: 1024 }, 'RAFT_IDENTITY', /1024.*1048704/],
-    ['only newer protocol versions', { minVersion: 11, maxVersion: 12 }, 'RAFT_VERSION', /11 to 12/],
+    ['only newer protocol versions', { minVersion: 11, maxVersion: 12 }, 'RAFT_VERSION', /11 to 12.*upgrade 'a'/],
+    ['only older protocol versions', { maxVersion: 9 }, 'RAFT_VERSION', /1 to 9.*94a8ceae8.*or stop all members/],
   ] as const)('the handshake check refuses a peer with %s', (_what, changes, code, message) => {
     const refused = refusal(own, { ...hello, ...changes })
     expect(refused?.code).toBe(code)
