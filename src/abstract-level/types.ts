@@ -46,8 +46,8 @@ export interface LevelStateStats {
   /** Number of change feeds that ended with LEVEL_FEED_GAP. */
   readonly feedGaps: number
   /**
-   * The storage format of the `LevelState`. Large writes, expiry and histories need format 2, to which the `LevelState`
-   * upgrades once every member supports that format.
+   * The storage format of the `LevelState`. It moves from 1 to 2 once a `ReplicatedLevel` or `openCluster` can
+   * propose to it.
    */
   readonly format: number
   /** Number of large writes, from any process, that are being sent, merged or discarded. */

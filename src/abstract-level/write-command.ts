@@ -131,7 +131,7 @@ export function encodeBatch(batch: Batch, allocate: (bytes: number) => Buffer = 
   return bytes
 }
 
-/** @param action - if given, the command is in format 2, which stops a member whose release can't decode that format */
+/** @param action - if given, the command is in format 2, and moves the state to that format */
 export function writeCommand(encodedBatches: readonly Buffer[], action?: Action): WriteCommand {
   if (action === undefined) return { $level: Buffer.concat([Uint8Array.of(1), ...encodedBatches]) }
   const json = Buffer.from(JSON.stringify(action))

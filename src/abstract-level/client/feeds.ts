@@ -69,8 +69,8 @@ export class Feeds {
   async cursorOf(view: MergedView): Promise<string> {
     const head = await view.headOf(this.#space.prefix)
     const retaining = this.#retention.require(view.summary)
-    // Don't wait for the history to start if the `LevelState` must first be upgraded to format 2, or if reads are
-    // `local`, which promise not to wait for the cluster.
+    // Don't wait for the history to start in format 1, where no command may have reached the `LevelState` yet, or if
+    // reads are `local`, which promise not to wait for the cluster.
     if (this.#link.store.catalog.header !== null && this.#link.consistency !== 'local') await retaining
     return cursorOf(view.summary, head)
   }

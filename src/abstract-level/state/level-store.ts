@@ -147,7 +147,7 @@ export class LevelStore {
     for (const [key, sealed] of draft.records) buffer.set(key, sealed)
     if (draft.records !== changes) reportBuffered(buffer.sizeBytes - bufferedBytes)
     if (draft.catalog.format !== this.catalog.format) {
-      this.log({ format: draft.catalog.format }, 'LevelState upgraded its format, which earlier releases refuse')
+      this.log({ format: draft.catalog.format }, 'LevelState upgraded its format')
     }
     for (const [prefix, { history }] of draft.catalog.edits) {
       if (history !== null && this.catalog.infoOf(prefix).history === null) {

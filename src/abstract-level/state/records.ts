@@ -32,10 +32,7 @@ export const FENCED_KEY = '\x08'
 /** Sorts after every key. Compacting it only flushes the memtable, and deletes the files that no iterator needs. */
 export const NO_KEY = '\x09'
 
-/**
- * The storage format of a `LevelState`. Format 2 also has system keys (see `system-keys.ts`), and an older release
- * refuses it.
- */
+/** The storage format of a `LevelState`. Format 2 also has system keys (see `system-keys.ts`). */
 export type StateFormat = 1 | 2
 
 const CHECKSUM_BYTES = 4

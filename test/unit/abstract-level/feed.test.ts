@@ -18,20 +18,21 @@ describe('the change feed', () => {
     const db = driver.level()
     const writer = driver.level()
     await writer.put('early', '0')
+    // The feed starts the database's history, which takes entry 2.
     const feed = db.changes()
     await writer.batch().put('a', '1').del('early').write()
     await driver.level('other').put('b', '2')
     await writer.put('c', '3')
     expect([(await feed.next()).value, (await feed.next()).value]).toEqual([
       {
-        index: 2,
+        index: 3,
         cursor: expect.any(String),
         operations: [
           { type: 'put', key: 'a', value: '1' },
           { type: 'del', key: 'early' },
         ],
       },
-      { index: 4, cursor: expect.any(String), operations: [{ type: 'put', key: 'c', value: '3' }] },
+      { index: 5, cursor: expect.any(String), operations: [{ type: 'put', key: 'c', value: '3' }] },
     ])
     const waiting = feed.next()
     await db.close()
@@ -39,7 +40,8 @@ describe('the change feed', () => {
   })
 
   it("a sublevel's change feed decodes only that sublevel's keys, and ends when its signal is aborted", async () => {
-    const db = (await Driver.open()).level()
+    const driver = await Driver.open()
+    const db = driver.level()
     const sublevel = db.sublevel<string, number>('counts', JSON_VALUES)
     const controller = new AbortController()
     const feed = db.changes({ sublevel, signal: controller.signal })
@@ -47,7 +49,7 @@ describe('the change feed', () => {
     await db.put('text', 'no JSON')
     await sublevel.put('a', 1)
     expect((await feed.next()).value).toEqual({
-      index: 2,
+      index: driver.index,
       cursor: expect.any(String),
       operations: [{ type: 'put', key: 'a', value: 1 }],
     })
@@ -71,11 +73,11 @@ describe('the change feed', () => {
 
   it("a change feed reports a gap exactly when its next change was evicted, and can resume from a read snapshot's cursor", async () => {
     const driver = await Driver.open(new LevelState({ feedBytes: 600 }))
-    const db = driver.level()
+    const db = driver.level('db', { retentionBytes: 0 })
     await db.put('a', '')
     const first = await db.snapshot().cursor()
     for (const key of ['b', 'c']) await db.put(key, '')
-    expect((await db.changes({ after: first }).next()).value).toMatchObject({ index: 2 })
+    expect((await db.changes({ after: first }).next()).value).toMatchObject({ operations: [{ key: 'b' }] })
     expect(await errorOf(db.changes({ after: '0-0' }).next())).toMatchObject({ code: 'LEVEL_FEED_GAP' })
     const after = await db.snapshot().cursor()
     await db.put('d', '')

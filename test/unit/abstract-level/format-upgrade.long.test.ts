@@ -1,5 +1,4 @@
-// A LevelState upgrades to format 2 only once every member accepts that format, and real nodes then merge uploads and
-// expire keys.
+// A LevelState on real nodes moves to format 2 without waiting for any member, and then merges uploads and expires keys.
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { LevelState, ReplicatedLevel } from '../../../src/abstract-level/index.js'
@@ -8,7 +7,6 @@ import { MemoryNetwork, RaftNode } from '../../../src/index.js'
 import { systemClock } from '../../../src/node/platform/system-clock.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
 import { tempDirectory } from '../../support/temp-directory.js'
-import { errorOf } from '../../support/test-cluster.js'
 
 const CALL = { timeoutMs: 20_000 }
 const IDS = ['a', 'b', 'c']
@@ -38,34 +36,26 @@ async function startNodes(optionsOf: (id: string) => object = () => ({})) {
 }
 
 describe("a LevelState's format 2", () => {
-  it('a LevelState refuses large and expiring writes, and no others, while one member sets maxVersion', async () => {
-    const [a, , c] = await startNodes((id) => (id === 'c' ? { maxVersion: 1 } : {}))
-    const db = new ReplicatedLevel(a!, 'db')
-    const refused = [db.put('large', LARGE), db.put('expiring', '', { ttlMs: 1 })].map(errorOf)
-    await db.put('plain', '')
-    const heldBack = { retryable: true, message: expect.stringContaining("held back by 'c'") }
-    expect(await Promise.all(refused)).toMatchObject([
-      { code: 'LEVEL_TOO_LARGE', ...heldBack },
-      { code: 'LEVEL_NOT_SUPPORTED', ...heldBack },
-    ])
-    expect(a!.machine.stats().format).toBe(1)
-    c!.node.reconfigure({ maxVersion: Number.POSITIVE_INFINITY })
-    await expect.poll(() => c!.machine.stats().format, { timeout: CALL.timeoutMs }).toBe(2)
-    await db.put('large', LARGE)
-    expect(await new ReplicatedLevel(c!, 'db').get('large')).toBe(LARGE)
+  it.each([
+    ['large', LARGE, {}],
+    ['expiring', 'value', { ttlMs: 3_600_000 }],
+  ])('the first write may be %s, while one member is down and another sets maxVersion', async (key, value, options) => {
+    const [a, b, c] = await startNodes((id) => (id === 'b' ? { maxVersion: 1 } : {}))
+    await c!.node.stop()
+    await new ReplicatedLevel(a!, 'db').put(key, value, options)
+    expect(await new ReplicatedLevel(b!, 'db').get(key)).toBe(value)
+    expect(b!.machine.stats().format).toBe(2)
   })
 
-  it("a member that accepted a LevelState's format upgrade earlier can still block the upgrade", async () => {
-    const [a, b, c] = await startNodes((id) => (id === 'c' ? { maxVersion: 1 } : {}))
-    const db = new ReplicatedLevel(a!, 'db')
-    await errorOf(db.put('large', LARGE))
-    b!.node.reconfigure({ maxVersion: 1 })
-    c!.node.reconfigure({ maxVersion: Number.POSITIVE_INFINITY })
-    await errorOf(db.put('large', LARGE))
-    expect(a!.machine.stats().format).toBe(1)
+  it('opening a ReplicatedLevel moves every member to format 2 without a write', async () => {
+    const members = await startNodes(() => ({ maxVersion: 1 }))
+    const formats = () => members.map(({ machine }) => machine.stats().format)
+    expect(formats()).toEqual([1, 1, 1])
+    await new ReplicatedLevel(members[0]!, 'db').open()
+    await expect.poll(formats, { timeout: CALL.timeoutMs }).toEqual([2, 2, 2])
   })
 
-  it('stopping a node while it polls the members for a LevelState format upgrade leaves no timer that keeps the process alive', async () => {
+  it('stopping a node that has just opened a ReplicatedLevel leaves no timer that keeps the process alive', async () => {
     const timers = new Set<object>()
     const schedule = (atMs: number, fire: () => void) => {
       const timer = systemClock.schedule(atMs, () => (timers.delete(timer), fire()))
@@ -77,22 +67,6 @@ describe("a LevelState's format 2", () => {
     await new ReplicatedLevel(a!, 'db').get('key')
     await a!.node.stop({ transferMs: 0 })
     expect(timers.size).toBe(0)
-  })
-
-  it('a node logs which member blocks the format upgrade of a LevelState, before any write needs the upgrade', async () => {
-    const reasons: unknown[] = []
-    const info = (fields: { reason?: unknown }, text: string) =>
-      void (text === 'Maintenance of the state postponed' && reasons.push(fields.reason))
-    await startNodes((id) => (id === 'c' ? { maxVersion: 1 } : { logger: { ...logger, info } })).then(
-      ([a]) => new ReplicatedLevel(a!, 'db'),
-    )
-    await expect.poll(() => reasons, { timeout: CALL.timeoutMs }).toContainEqual(expect.stringContaining("for 'c':"))
-  })
-
-  it('a member that is down blocks the format upgrade of a LevelState', async () => {
-    const [a, , c] = await startNodes()
-    await c!.node.stop()
-    expect((await errorOf(new ReplicatedLevel(a!, 'db').put('large', LARGE))).message).toContain("held back by 'c'")
   })
 
   it("a follower merges an upload and expires keys if the leader's process has no ReplicatedLevel", async () => {

@@ -1,4 +1,4 @@
-// Which LevelDB logs get batch records: the new ones of `levelStorage`, unless `maxVersion` keeps a rollback possible.
+// Which LevelDB logs get batch records: the new ones of `levelStorage`.
 import { cp } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { MemoryLevel } from 'memory-level'
@@ -37,16 +37,19 @@ async function run(directory: string, options: Parameters<typeof startAndWrite>[
   return await countBatchRecordsIn(directory)
 }
 
-test('a new log of levelStorage has batch records, and keeps writing them if maxVersion is set later', async () => {
-  const directory = tempDirectory()
-  const count = await run(directory)
-  expect(count).toBeGreaterThan(0)
-  expect(await run(directory, { maxVersion: 1 })).toBeGreaterThan(count)
-})
+test.each([{}, { maxVersion: 1 }])(
+  'a new log of levelStorage has batch records, with the options %j',
+  async (options) => {
+    expect(await run(tempDirectory(), options)).toBeGreaterThan(0)
+  },
+)
 
-test('a log that was created under maxVersion keeps one record per entry, also without that option', async () => {
+test('a log that was created with one record per entry keeps that format under a node', async () => {
   const directory = tempDirectory()
-  expect([await run(directory, { maxVersion: 1 }), await run(directory)]).toEqual([0, 0])
+  const store = withFormat(levelStorage({ directory }).logStore, { allowsBatchRecords: false })
+  await store.open()
+  await store.close()
+  expect(await run(directory)).toBe(0)
 })
 
 test('the log of an earlier release keeps one record per entry', async () => {
@@ -54,20 +57,20 @@ test('the log of an earlier release keeps one record per entry', async () => {
   await cp(fileURLToPath(new URL('../../golden/releases/dc1e10d/level', import.meta.url)), directory, {
     recursive: true,
   })
-  const store = withFormat(levelStorage({ directory }).logStore, { allowsBatchRecords: true })
+  const store = levelStorage({ directory }).logStore
   const { lastIndex, hardState } = await store.open()
   await store.write({ entries: commands(lastIndex + 1, lastIndex + 5, hardState.currentTerm) })
   await store.close()
   expect(await countBatchRecordsIn(directory)).toBe(0)
 })
 
-test("a wrapper that drops the options of open can't defeat maxVersion", async () => {
+test('a new log has batch records even if a wrapper drops the options of open', async () => {
   const directory = tempDirectory()
   const storage = levelStorage({ directory })
   const open = storage.logStore.open.bind(storage.logStore)
   storage.logStore.open = () => open()
-  await (await startAndWrite(storage, { maxVersion: 1 })).stop()
-  expect(await countBatchRecordsIn(directory)).toBe(0)
+  await (await startAndWrite(storage)).stop()
+  expect(await countBatchRecordsIn(directory)).toBeGreaterThan(0)
 })
 
 test("an application's database keeps one record per entry, even if it has the method openLog", async () => {
@@ -77,9 +80,9 @@ test("an application's database keeps one record per entry, even if it has the m
   expect(await countBatchRecords(database)).toBe(0)
 })
 
-test('a node with maxVersion that starts on a restored backup keeps one record per entry', async () => {
+test('the log of a restored backup has batch records', async () => {
   const directory = tempDirectory()
   const source = await startAndWrite(levelStorage({ directory: tempDirectory() }))
   await restoreBackup({ ...levelStorage({ directory }), member: MEMBER, backup: source.backup() })
-  expect(await run(directory, { bootstrap: undefined, maxVersion: 1 })).toBe(0)
+  expect(await run(directory, { bootstrap: undefined })).toBeGreaterThan(0)
 })

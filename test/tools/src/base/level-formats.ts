@@ -1,5 +1,5 @@
-// Chooses and detects the format of a LevelDB log. A store that is opened without a node keeps one record per entry, so
-// a test of batch records must ask for them, and check that it got them.
+// Chooses and detects the format of a LevelDB log. Only a database that the library manages gets batch records, so a
+// test of them must check that it got them.
 import { BATCH_VERSION } from '../../../../dist/codec/batch-record.js'
 import type { LogStore } from '../../../../dist/interfaces/log-store.js'
 import type { NodeLogOpenOptions } from '../../../../dist/interfaces/node-log-options.js'
