@@ -21,7 +21,7 @@ interface HoldOptions {
 export function imitatePlatform(platform: NodeJS.Platform): void {
   vi.spyOn(process, 'platform', 'get').mockReturnValue(platform)
   // Elsewhere, the lock's named pipe would be a socket file in the working directory.
-  vi.spyOn(OwnerSocket.prototype, 'listen').mockResolvedValue(false)
+  vi.spyOn(OwnerSocket.prototype, 'listen').mockResolvedValue()
   withoutFileThreads()
   onTestFinished(() => {
     vi.restoreAllMocks()

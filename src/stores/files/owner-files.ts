@@ -42,12 +42,9 @@ const MAX_HEARTBEAT_BYTES = 1024
  */
 const EVEN_BITS = 0x07fffffe
 
-/** Returns the claim ids of all heartbeat files, or of all sockets, among `names`. */
-export function idsAmong(
-  names: readonly string[],
-  kind: typeof HEARTBEAT_PREFIX | typeof SOCKET_PREFIX,
-): readonly string[] {
-  return names.filter((name) => name.startsWith(kind)).map((name) => name.slice(kind.length))
+/** Returns the claim ids of all heartbeat files among `names`. */
+export function idsAmong(names: readonly string[]): readonly string[] {
+  return names.filter((name) => name.startsWith(HEARTBEAT_PREFIX)).map((name) => name.slice(HEARTBEAT_PREFIX.length))
 }
 
 /** Operations on heartbeat files. Each is visible to other machines as soon as it resolves. */

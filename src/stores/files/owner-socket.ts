@@ -1,7 +1,6 @@
 // A Unix socket in the directory, through which processes on the same machine detect its owner immediately. The kernel
-// closes it however the process exits. Releases up to 0.1 use only this socket, so it is kept alongside the heartbeat
-// file. On file systems without sockets (Docker Desktop shares, Windows drives under WSL2, SMB), only the heartbeat
-// file is used.
+// closes it however the process exits. On file systems without sockets (Docker Desktop shares, Windows drives under
+// WSL2, SMB), only the heartbeat file is used.
 import { createHash, randomUUID } from 'node:crypto'
 import { type FileHandle, open, symlink, unlink } from 'node:fs/promises'
 import { connect, createServer, type Server } from 'node:net'
@@ -33,25 +32,23 @@ export class OwnerSocket {
   }
 
   /**
-   * Starts listening, and returns whether a socket file with that name now exists; some directories don't support one.
+   * Starts listening on a socket file with that name, unless the directory doesn't support sockets.
    * Windows uses one named pipe per directory instead, and this rejects with EADDRINUSE while another process holds it.
    */
-  async listen(name: string): Promise<boolean> {
+  async listen(name: string): Promise<void> {
     if (process.platform === 'win32') {
       const digest = createHash('sha256').update(this.#directory.toLowerCase()).digest('hex')
       this.#server = await listen(`\\\\.\\pipe\\helios-raft-${digest}`)
-      return false
+      return
     }
     try {
       this.#root = await this.#shortPath(name)
       this.#server = await retryOnExhaustion(() => listen(`${this.#root}/${name}`))
-      return true
     } catch (error) {
       // Regular files can be created in this directory, so any error other than resource exhaustion means that it
       // doesn't support sockets (the error code varies by system). An exhaustion error gets the socket's real path,
       // because the shortened path used for listening is no longer valid when the error is diagnosed.
       if (isExhaustion(error)) throw Object.assign(error as Error, { path: join(this.#directory, name) })
-      return false
     }
   }
 

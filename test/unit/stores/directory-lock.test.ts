@@ -75,18 +75,17 @@ describe('DirectoryLock', () => {
   })
 
   test.runIf(has('unixSockets') && has('shortTmpdir'))(
-    "DirectoryLock respects an older release's socket-only lock, and removes it once it is stale",
+    'an abandoned socket without a heartbeat file neither blocks DirectoryLock nor lets in a second owner',
     async () => {
-      const older = createServer((socket) => socket.destroy()).listen(join(root, 'socket'))
-      await once(older, 'listening')
+      const server = createServer().listen(join(root, 'socket'))
+      await once(server, 'listening')
       // The hard link survives the server's close, as the socket file would survive a kill.
       await link(join(root, 'socket'), join(root, 'lock-99999999-0'))
+      await once(server.close(), 'close')
       const lock = new DirectoryLock(root)
-      const refusal = { code: 'RAFT_LOCKED', message: expect.stringContaining('in use by process 99999999.') }
-      await expect(lock.take().finally(() => once(older.close(), 'close'))).rejects.toMatchObject(refusal)
       await lock.take()
+      await expect(new DirectoryLock(root).take()).rejects.toMatchObject({ code: 'RAFT_LOCKED' })
       await lock.release()
-      expect(await readdir(root)).toEqual([])
     },
   )
 

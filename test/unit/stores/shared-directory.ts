@@ -118,7 +118,7 @@ export class Owner {
     this.#claim = new Claim('/shared', this.id, {
       files: this.#files(),
       socket: {
-        listen: async () => false,
+        listen: async () => undefined,
         // A socket is reachable only from its own machine.
         ask: (name) => directory.step(this, () => (this.#sees((id) => name === `lock-${id}`) ? 'lives' : 'refused')),
         close: async () => undefined,
