@@ -1,13 +1,5 @@
 // Nodes that join a running cluster knowing only an address.
-import {
-  memoryStorage,
-  MemoryNetwork,
-  type Message,
-  RaftNode,
-  type RaftNodeOptions,
-  type Transport,
-  type TransportLocal,
-} from 'helios-raft'
+import { memoryStorage, MemoryNetwork, type Message, RaftNode, type RaftNodeOptions, type Transport } from 'helios-raft'
 import { TcpTransport, type TcpTransportOptions } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it } from 'vitest'
 import { Counter } from '../../support/counter.js'

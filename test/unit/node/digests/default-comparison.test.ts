@@ -156,6 +156,15 @@ it('a digest that comes without hashes, as from a member that was disconnected w
   expect(cluster.node('c').status().role).toBe('failed')
 })
 
+it('the leader asks no disconnected member for hashes, because the comparison would wait for them', async () => {
+  const cluster = await new ComparedCluster('alone').start(() => ({ main: counter() }))
+  await cluster.settled(cluster.node('c').stop())
+  const types: string[] = []
+  cluster.rewrite = (message) => (types.push(message.type), message)
+  await cluster.rounds(1)
+  expect(types.filter((type) => type.startsWith('digest'))).toEqual(['digestRequest', 'digestResponse'])
+})
+
 it('a member whose digest throws is not outvoted', async () => {
   const cluster = await new ComparedCluster('combine').start((id) => ({
     main: counter({ digest: id === 'c' ? () => JSON.parse('{') : digest }),
