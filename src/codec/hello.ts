@@ -22,7 +22,7 @@ export interface Hello {
   /** Maximum size of an encoded message that the node accepts, in bytes. */
   readonly maxMessageBytes: number
   /**
-   * Value that identifies this run of the node; at most 96 bytes. Older releases ignore it and do not send it.
+   * Value that identifies this run of the node; at most 96 bytes.
    * @defaultValue empty
    */
   readonly auth?: Uint8Array | undefined

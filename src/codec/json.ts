@@ -31,8 +31,8 @@ export const jsonCodec: Codec<any> = Object.freeze({
 builtInCodecs.set(jsonCodec, 'json')
 
 /**
- * The JSON codec for the command results that sessions store. Unlike `jsonCodec`, it encodes -0 as 0, so that encoded
- * sizes match earlier releases.
+ * The JSON codec for the command results that sessions store. Unlike `jsonCodec`, it encodes -0 as 0, because a
+ * replay depends on the encoded sizes.
  */
 export const jsonResultCodec: Codec<unknown> = {
   encode: (value) => encoder.encode(JSON.stringify(plainValue(value, JSON_RULES).value)),

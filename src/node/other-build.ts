@@ -16,7 +16,7 @@ export function isForeignNode(node: unknown): boolean {
 
 /**
  * Whether the class of `value` has the method. That is how an object of any build is told from an application's plain
- * object: earlier builds have no mark, and minifiers rename classes.
+ * object: builds share no classes, and minifiers rename them.
  */
 export function hasClassWith(value: unknown, method: string): boolean {
   return method in Object(Object(value).constructor?.prototype)

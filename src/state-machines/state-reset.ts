@@ -66,7 +66,7 @@ function captureEncoded(state: object): Reset | null {
     return (onReplaced) => {
       if (!Object.isExtensible(state)) return false
       replaceFields(state, finish(decodeTable(new MsgpackReader(joined(pieces)), state)))
-      onReplaced?.()
+      onReplaced()
       return true
     }
   } catch {

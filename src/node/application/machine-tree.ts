@@ -19,9 +19,9 @@ export interface Origin {
 
 /**
  * Brings back a captured state, and reports whether it could.
- * @param onReplaced - called if the state gets new objects. An older copy of the library doesn't pass it
+ * @param onReplaced - called if the state gets new objects
  */
-export type Reset = (onReplaced?: () => void) => boolean
+export type Reset = (onReplaced: () => void) => boolean
 
 /** A whole state machine, or one of its parts. */
 export interface Subtree {

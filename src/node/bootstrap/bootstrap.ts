@@ -54,7 +54,7 @@ interface Context {
 
 /**
  * Makes the transport dial the peer, which it does only when it has something to send. A rejected pre-vote of term 0
- * serves as the no-op, because every release can decode it, and the core ignores it.
+ * serves as the no-op, because the core ignores it.
  */
 const CONNECT_PROBE: PreVoteResponse = { type: 'preVoteResponse', term: 0, round: 0, voteGranted: false }
 /** The reply to repeated `CONNECT_PROBE` messages. Only `round` distinguishes the two, and the core ignores both. */

@@ -1,8 +1,7 @@
 // Joins a node to a cluster given only an address. Identifies the node there, then asks the leader to add this one,
-// using the same request with which members forward a membership change. Every release serves that request, but only
-// newer ones redirect a non-member to the leader. The node retries until it has the membership that it wants. A node
-// that has a configuration sends no request unless the program calls `rejoin`, because it may have been removed on
-// purpose.
+// using the same request with which members forward a membership change. A follower redirects it to the leader. The
+// node retries until it has the membership that it wants. A node that has a configuration sends no request unless the
+// program calls `rejoin`, because it may have been removed on purpose.
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { MembershipResponse, Message } from '../../core/messages.js'
 import type { Member, Term } from '../../core/types.js'

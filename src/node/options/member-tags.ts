@@ -1,6 +1,6 @@
 // Member tags: the properties that a process declares in its member metadata, where every leader can read them even
-// while the process is down. A member without tags runs an older release or was added by hand, so autopilot never
-// promotes or removes it.
+// while the process is down. A member without tags was added by hand, or comes from a stored configuration that lacks
+// them, so autopilot never promotes or removes it.
 import type { SupportReport } from '../../core/messages.js'
 import { OVERFLOW_KEY, OVERFLOWED, tagValue } from '../../core/tag-values.js'
 import type { Member } from '../../core/types.js'

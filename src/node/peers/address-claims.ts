@@ -1,7 +1,7 @@
 // Verifies the addresses in membership requests. A member that has moved sends an add request that lists it twice, with
 // its new and its old address. If the leader can reach it at the new address and no longer at the old one, the request
-// is converted to an ordinary address change. Otherwise the core rejects it, as does a leader on an earlier release,
-// because no node can be added with two addresses, even one that was removed in the meantime.
+// is converted to an ordinary address change. Otherwise the core rejects it, because no node can be added with two
+// addresses, even one that was removed in the meantime.
 //
 // A joining node must be reachable at the address that it gives. Otherwise it would receive the log over the connection
 // that it opened, and become a voter that no other member can reach. Losing the leader would then cost the cluster its

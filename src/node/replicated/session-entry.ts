@@ -7,7 +7,7 @@ import { RaftError } from '../../base/errors.js'
 
 /** Format version, stored in the first byte of each session entry. */
 const VERSION = 1
-/** The format version of an entry with several commands. An older release refuses it and asks for an upgrade. */
+/** The format version of an entry with several commands. */
 const BATCH_VERSION = 2
 /** Header size: one byte each for the version, the kind and the id length. */
 const HEAD_BYTES = 3
@@ -158,8 +158,5 @@ function fieldBytes(entry: SessionEntry): number {
   return 3 * 8 + (commandBytes ?? entry.command.length)
 }
 
-/**
- * Closes a session that can't exist, since none is opened at index 0. Every release applies it as a no-op, whereas an
- * empty proposal would fail an assertion in older leaders.
- */
+/** Closes a session that can't exist, since none is opened at index 0. It is therefore applied as a no-op. */
 export const PROBE: Uint8Array = encodeSessionEntry({ type: 'close', id: 'probe', openedAt: 0 })

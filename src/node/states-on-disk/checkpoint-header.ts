@@ -1,6 +1,6 @@
 // The header of a checkpoint. A checkpoint is a local-only snapshot that omits the state machines which keep their
 // state on disk; the header lists their names. Its first bytes are those of a session table in format version 2, so
-// that older releases refuse it with RAFT_VERSION instead of restoring an empty state.
+// that a reader of full snapshots refuses it instead of restoring an empty state.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { RaftError } from '../../base/errors.js'
 import type { ChunkBuffer } from '../platform/chunk-buffer.js'

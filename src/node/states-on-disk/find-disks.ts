@@ -61,7 +61,7 @@ export function diskOfParts(named: readonly (readonly [string, DiskState])[]): S
 }
 
 /**
- * Whether `disk` implements `StateDisk`. Older programs may use a `disk` property for something else, such as a path,
+ * Whether `disk` implements `StateDisk`. A program may use a `disk` property for something else, such as a path,
  * so only an object literal with some of the required methods is reported as a mistake.
  */
 function isStateDisk(disk: unknown, owner: string): disk is StateDisk {

@@ -1,7 +1,7 @@
 // The format of a receipt: the library's record of one commit of a state on disk. It says which entries the commit
 // covers and which log they came from. It also holds the results of the session commands among those entries, because
-// the commands aren't applied again after a restart, so their results can't be recomputed. The reads of
-// other parts are stored as a result of index 0, which no entry has, so that earlier releases ignore them.
+// the commands aren't applied again after a restart, so their results can't be recomputed. The reads of other parts are
+// stored as a result of index 0, which no entry has.
 //
 // Receipts are kept from the snapshot on, not from the start of the log, because a start reads them all and the log may
 // be kept forever. The exception is a new log that is still complete, because it can replace a damaged snapshot.

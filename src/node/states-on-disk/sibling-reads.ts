@@ -102,7 +102,7 @@ export class SiblingReads {
     this.#complete = []
     const reads = [...this.#pending.values()].filter(([readAt]) => readAt <= index)
     for (const read of reads) this.#pending.delete(idOf(read))
-    // An empty list shows that the suspended commands read nothing, which an earlier release didn't record.
+    // An empty list shows that the suspended commands read nothing. A stored receipt without a list leaves that open.
     const isNeeded = reads.length > 0 || this.#wasSuspended
     this.#wasSuspended = this.#isSuspended
     return isNeeded ? msgpackCodec.encode(reads) : undefined

@@ -1,5 +1,5 @@
 // Stores a log's markers (small named records, such as "this state is damaged") as plain text files in its folder, so
-// that an operator can read and delete them. They are not part of the log format, and older releases ignore them.
+// that an operator can read and delete them. They are not part of the log format.
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LogMarkers } from '../../interfaces/log-store.js'

@@ -7,13 +7,11 @@ import { basename, join } from 'node:path'
 import { hasCode } from '../../base/values.js'
 
 /**
- * Age at which a lock marker is removed even though its directory can't be checked, in ms. That applies to markers from
- * an older release or another container. A running owner rewrites its marker every second.
+ * Age at which a lock marker is removed even though its directory can't be checked, in ms. That applies to markers
+ * without a header, or from another container. A running owner rewrites its marker every second.
  */
 export const UNCHECKED_MARKER_MS: number = 24 * 60 * 60 * 1_000
-/**
- * Maximum size of a lock marker's header, in bytes, so that the heartbeats after it fit in what older releases read.
- */
+/** Maximum size of a lock marker's header, in bytes, so that the heartbeats after it fit in `MAX_MARKER_BYTES`. */
 const MAX_HEADER_BYTES = 2048
 
 /** The first line of a lock marker file. */
@@ -53,8 +51,8 @@ async function removeIfStale(path: string, namespaces: string, inspection: Inspe
   const text = inspection.read(path)
   const header = JSON.parse(text.slice(0, text.indexOf('\n'))) as Header
   const { directory, pid } = header
-  // Remove only files that are recognizably lock markers. A marker from an older release has no header, but its first
-  // line is a heartbeat, which also holds the process id.
+  // Remove only files that are recognizably lock markers. The first line of a marker without a header
+  // is a heartbeat, which also holds the process id.
   if (typeof pid !== 'number' || !text.includes('"beat":')) return
   if (pid === process.pid || inspection.isRunning(pid)) return
   // Check the directory only for a marker from this container, because paths and process ids differ between containers.

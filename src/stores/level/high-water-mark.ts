@@ -1,6 +1,6 @@
 // The log's high-water mark, stored in a small file next to LevelDB's. It distinguishes a log that lost its tail from
 // one whose last write was torn by a crash (H81). Journal and write numbers only increase, so the mark stays valid as
-// the log grows, even under an older release that ignores it, and never has to be withdrawn.
+// the log grows, and never has to be withdrawn.
 import { constants } from 'node:fs'
 import { type FileHandle, open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -24,8 +24,8 @@ export async function keepJournals(
   { journals, lastSequence }: VerifiedJournals,
 ): Promise<readonly VerifiedJournal[]> {
   const kept = keptJournalsAmong(await namesIn(folder))
-  // Reuse the kept journals only if nothing was written since. Any later write makes them obsolete, even a write by an
-  // older release that doesn't know about them.
+  // Reuse the kept journals only if nothing was written since. Any later write makes them obsolete, even one that left
+  // them in place.
   if (journals.length === 0 && kept.every((journal) => journal.lastSequence >= lastSequence)) {
     return await Promise.all(kept.map((journal) => readKept(folder, journal)))
   }

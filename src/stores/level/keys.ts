@@ -21,7 +21,7 @@ export const META: {
   readonly hardState: 1
   readonly identity: 2
   readonly bounds: 3
-  /** The commit position. This record is optional, and older releases ignore it. */
+  /** The commit position. A stored log may lack this record. */
   readonly committed: 4
 } = Object.freeze({ schema: 0, hardState: 1, identity: 2, bounds: 3, committed: 4 })
 

@@ -1,7 +1,6 @@
 // The log's high-water mark, stored in a small separate file. It detects a log that lost its tail, which the segments
 // alone can't. It names a batch that is already durable, so it never has to be withdrawn: every later batch has a
-// higher number, even if an older release that ignores the file writes it (H81, H88). A second record in the same write
-// holds the commit position, which also stays valid under an older release.
+// higher number (H81, H88). A second record in the same write holds the commit position.
 //
 // An end marker in the log would be lost with the end. The mark lags, because updating it on every write would double
 // the syncs.
@@ -30,8 +29,8 @@ const FILE_BYTES = 512
 const RECORD_BYTES = 29
 
 /**
- * Reads the high-water mark. Resolves to null if the file is missing, as in a log of an older release, or invalid. A
- * lost tail then can't be detected, but the file holds no other essential data.
+ * Reads the high-water mark. Resolves to null if the file is missing or invalid. A lost tail then can't be detected,
+ * but the file holds no other essential data.
  */
 export async function readHighWaterMark(files: LogFiles, names: readonly string[]): Promise<HighWaterMark | null> {
   if (!names.includes(NAME)) return null
@@ -41,8 +40,8 @@ export async function readHighWaterMark(files: LogFiles, names: readonly string[
   if (first === null) return null
   const [seed, segment, batchNumber] = first
   const second = numbersIn(COMMITTED_KEY, bytes.subarray(RECORD_BYTES))
-  // Use the stored commit position only if its seed (the log's random id) matches. An older release may have started a
-  // new log in this directory and left the old record behind.
+  // Use the stored commit position only if its seed (the log's random id) matches. The record may be left over from an
+  // earlier log in this directory.
   const committed = second?.[0] === seed ? { committed: { index: second[1], term: second[2] } } : {}
   return { seed, segment, batchNumber, ...committed }
 }

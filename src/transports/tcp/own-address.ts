@@ -36,7 +36,7 @@ export async function ownAddressTowards(
     const routed = (await Promise.all(remote.map((place) => sourcesTowards(place, names)))).flat()
     const own = routed.length > 0 ? routed.filter((host) => !OWN_LOOPBACK.includes(host)) : addressesOfMachine()
     if (routed.length > 0 && own.length === 0) return null
-    // Prefer IPv4, because a member of an older release that is addressed by name listens only on IPv4.
+    // Prefer IPv4, because some members may have no IPv6.
     const likeliest = own.some((host) => isIP(host) === 4) ? own.filter((host) => isIP(host) === 4) : own
     const [host] = likeliest
     if (host !== undefined && (routed.length > 0 || likeliest.length === 1)) return formatHostPort({ host, port: 0 })

@@ -22,8 +22,8 @@ test.each([
   { what: 'a directory that exists', text: current, exists: true, isOld: true, isKept: true },
   { what: 'a running process', text: current, isRunning: true, isOld: true, isKept: true },
   { what: 'another container, recently written', text: ofOtherContainer, isKept: true },
-  { what: 'an older release, recently written', text: () => HEARTBEAT, isKept: true },
-  { what: 'an older release, a day old', text: () => HEARTBEAT, isOld: true, isKept: false },
+  { what: 'a process that wrote no header, recently written', text: () => HEARTBEAT, isKept: true },
+  { what: 'a process that wrote no header, a day old', text: () => HEARTBEAT, isOld: true, isKept: false },
   { what: 'another program', text: () => `{"pid":${PID}}\n`, isOld: true, isKept: true },
 ])(
   'the cleanup of stale lock marker files, given the marker of $what, keeps it: $isKept',

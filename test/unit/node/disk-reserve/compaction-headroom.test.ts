@@ -107,7 +107,7 @@ describe('the headroom for LevelDB compactions', { tags: 'slow' }, () => {
     async ({ headroomMib, ...setup }) => {
       const node = await startNode({ totalMib: 20_480, freeMib: 700, hasLevelState: true, ...setup })
       const { freeBytes, volumeFreeBytes } = node.status().diskSpace!
-      expect([freeBytes / MIB, volumeFreeBytes! / MIB]).toEqual([
+      expect([freeBytes / MIB, volumeFreeBytes / MIB]).toEqual([
         expect.closeTo(700 - headroomMib, 1),
         expect.closeTo(700, 1),
       ])
@@ -154,7 +154,7 @@ describe('the headroom for LevelDB compactions', { tags: 'slow' }, () => {
     const node = await startNode({ totalMib: 128, freeMib: 31, limits: { diskReserveBytes: 16 * MIB } })
     node.reconfigure({ limits: { diskReserveBytes: -1 } })
     expect(node.status().diskSpace).toMatchObject({ level: 'full', reserveBytes: Math.floor((128 * MIB) / 5) })
-    expect(node.status().diskSpace!.volumeFreeBytes! / MIB).toBeCloseTo(31)
+    expect(node.status().diskSpace!.volumeFreeBytes / MIB).toBeCloseTo(31)
   })
 
   it("a reserve that is lowered after startup leaves room to compact the log's enlarged write buffer", async () => {

@@ -88,10 +88,7 @@ export class SpaceCluster extends DiskCluster {
   readonly runs = new Map<string, Run>()
   readonly volumes = new Map<string, Volume>()
 
-  static async start(
-    ids: readonly string[],
-    options: Partial<RaftNodeOptions<any, any>> = {},
-  ): Promise<SpaceCluster> {
+  static async start(ids: readonly string[], options: Partial<RaftNodeOptions<any, any>> = {}): Promise<SpaceCluster> {
     const cluster = new SpaceCluster(ids, options)
     onTestFinished(async () => {
       for (const run of cluster.runs.values()) await cluster.stop(run)
