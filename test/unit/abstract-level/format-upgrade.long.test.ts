@@ -1,4 +1,4 @@
-// A LevelState on real nodes moves to format 2 without waiting for any member, and then merges uploads and expires keys.
+// A LevelState on real nodes moves to format 2 without waiting for any member, merges uploads, and expires keys.
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { LevelState, ReplicatedLevel } from '../../../src/abstract-level/index.js'
