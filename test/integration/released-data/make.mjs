@@ -1,6 +1,6 @@
 // Writes a release's on-disk data to test/golden/releases/COMMIT: a killed cluster with one voter on the append-only
 // store and one on LevelDB, plus a backup. Both voters have a snapshot, followed by a log with session results and a
-// membership change. Run it once for each new format version: `node test/integration/released-data/make.mjs REVISION`
+// membership change. Run it once for each release: `node test/integration/released-data/make.mjs REVISION`
 import { cpSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'

@@ -1,5 +1,5 @@
 // The on-disk data of every release, written by `released-data/make.mjs`, opens intact in the current one. Never change
-// these files; a new format version gets a new directory next to them.
+// these files; a new release gets a new directory next to them.
 import { readdirSync, readFileSync } from 'node:fs'
 import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
