@@ -1,5 +1,5 @@
-// Tests `openCluster` with an on-disk state machine, over TCP and with real files: where its folder is, and recovery
-// from corruption.
+// Tests `openCluster` with an on-disk state machine, over TCP and with real files: where its folder is, recovery
+// from corruption, and a program that expects the state in memory.
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -40,8 +40,7 @@ class FileCounter extends Counter {
 async function threeProcesses() {
   const directory = tempDirectory('helios-states-')
   const [a = '', b = '', c = ''] = await freeAddresses(3)
-  const start = async (id: string) => {
-    const data = new FileCounter()
+  const start = async <Data extends Counter>(id: string, data: Data) => {
     const memory = new Counter()
     const node = { logger: SILENT, snapshot: { trailingEntries: 0 } }
     const secret = 'known to the processes of these tests'
@@ -50,7 +49,11 @@ async function threeProcesses() {
     onTestFinished(() => cluster.close())
     return { cluster, data, memory }
   }
-  const all = await Promise.all([start('a'), start('b'), start('c')])
+  const all = await Promise.all([
+    start('a', new FileCounter()),
+    start('b', new FileCounter()),
+    start('c', new FileCounter()),
+  ])
   await Promise.all(all.map(({ cluster }) => cluster.sync(PATIENT)))
   await all[0].cluster.state('data').propose(100, PATIENT)
   await all[0].cluster.state('memory').propose(1, PATIENT)
@@ -62,7 +65,7 @@ async function threeProcesses() {
 it('a restarted process reopens its on-disk state machine from its own folder, without restoring a snapshot or replaying entries', async () => {
   const { directory, start, c } = await threeProcesses()
   await c.cluster.close()
-  const { cluster, data, memory } = await start('c')
+  const { cluster, data, memory } = await start('c', new FileCounter())
   await cluster.sync(PATIENT)
   expect([data.folder, data.total, memory.total]).toEqual([join(directory, 'node-c', 'states', 'data'), 100, 1])
   expect([data.calls, data.applied]).toEqual([[], []])
@@ -75,13 +78,22 @@ it.each(['reports damage', 'was deleted'])(
     if (fault === 'reports damage') c.data.reportCorruption(new Error('a value fails its checksum'))
     await c.cluster.close()
     if (fault === 'was deleted') await rm(c.data.folder, { recursive: true })
-    const { cluster, data, memory } = await start('c')
+    const { cluster, data, memory } = await start('c', new FileCounter())
     await cluster.node.ready(PATIENT)
     await cluster.sync(PATIENT)
     expect([data.total, memory.total, data.calls[0]]).toEqual([100, 1, 'restore'])
     expect(existsSync(join(directory, 'node-c.damaged-1', 'states', 'data'))).toBe(true)
   },
 )
+
+it('a program that keeps the state in memory is refused with RAFT_VERSION, and leaves the state on disk intact', async () => {
+  const { start, c } = await threeProcesses()
+  await c.cluster.close()
+  await expect(start('c', new Counter())).rejects.toMatchObject({ code: 'RAFT_VERSION' })
+  const { cluster, data, memory } = await start('c', new FileCounter())
+  await cluster.sync(PATIENT)
+  expect([data.total, memory.total, data.calls]).toEqual([100, 1, []])
+})
 
 it.each([walStorage, levelStorage])(
   'the directory lock of %o prevents a second node from opening the same on-disk state machine',
