@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, onTestFinished, test } from 'vitest'
 import { has } from '../../../../test/support/facilities.js'
+import { NEWEST_VERSION } from '../../src/state-machine/command.js'
 import { readHistory } from './src/checker/history.js'
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
@@ -79,18 +80,20 @@ test.each([
 )
 
 test.runIf(has('gitHistory'))(
-  "the chaos test's rolling upgrade moves the cluster to a newer state machine version",
-  // This run also builds the earlier release.
+  "the chaos test's rolling upgrade from the previous release, with a rollback, ends at the newest state machine version",
+  // This run also builds the previous release.
   { timeout: 3 * SLOW.timeout },
   async () => {
     const { output } = await run('--seed=2 --seconds=1 --fault=upgrade')
     expect(output).toMatch(PASSED)
-    expect(output).toMatch(/ upgraded=4 rolledBack=1 renewed=0 stateVersions=3,\d+$/m)
+    expect(output).toMatch(
+      new RegExp(` upgraded=4 rolledBack=1 renewed=0 stateVersions=(\\d+,)?${NEWEST_VERSION}$`, 'm'),
+    )
   },
 )
 
 test(
-  'without a git repository to get an older release from, the chaos test skips the rolling upgrade but still exercises TLS and Lua scripts',
+  'without a git repository to get the previous release from, the chaos test skips the rolling upgrade but still exercises TLS and Lua scripts',
   SLOW,
   async () => {
     const args = '--seed=10 --seconds=5 --keep --proxies --fault=upgrade --fault=certificate'

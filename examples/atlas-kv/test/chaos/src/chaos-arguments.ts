@@ -30,7 +30,7 @@ export const CHAOS_USAGE: string = `usage: npm run chaos -- [--minutes M | --sec
   --proxies        cut links with proxies even where network namespaces are available
   --histories DIR  write the history of each round there, for npm run judges
 kinds: ${FAULT_KINDS.join(', ')}
-With certificate, every port has TLS. With upgrade, the cluster starts on an earlier release, which is built from git.`
+With certificate, every port has TLS. With upgrade, the cluster starts on the previous release, which is built from git.`
 
 /** @throws UsageError naming the invalid argument and its value */
 export function parseChaosArguments(argv: readonly string[]): ChaosArguments {

@@ -8,7 +8,7 @@ import { prepareHistories } from '../../../../../test/tools/dist/sim/history-fil
 import { CHAOS_USAGE, parseChaosArguments } from './chaos-arguments.js'
 import { hasPassed, reportOf } from './chaos-report.js'
 import { runChaos } from './chaos-run.js'
-import { buildEarlierServer, EARLIER_RELEASE } from './cluster/earlier-release.js'
+import { buildEarlierServer, PREVIOUS_RELEASE } from './cluster/earlier-release.js'
 import { openRunResources } from './cluster/run-resources.js'
 import type { FaultKind } from './faults/plan.js'
 import { isIsolated, runIsolated, whyNotIsolated } from './network/isolation.js'
@@ -37,7 +37,7 @@ async function main(argv: readonly string[]): Promise<number> {
   const resources = await openRunResources({ hasPasswords: seed % 2n === 1n, hasTls, isIsolated: isIsolated() })
   exitOnSignal(() => resources.close(keeps))
   const setup = `passwords=${resources.logins.length > 0 ? 'yes' : 'no'} tls=${hasTls ? 'yes' : 'no'}`
-  const from = earlierProgram === null ? 'none' : EARLIER_RELEASE
+  const from = earlierProgram === null ? 'none' : PREVIOUS_RELEASE
   console.log(`seed=${seed} minutes=${Number((forMs / 60_000).toFixed(2))} ${setup} upgradeFrom=${from}`)
   let isSuccess = false
   try {
@@ -54,7 +54,7 @@ async function main(argv: readonly string[]): Promise<number> {
 /** @throws UsageError if no kind is left */
 function withoutUpgrade(kinds: readonly FaultKind[]): readonly FaultKind[] {
   if (!kinds.includes('upgrade')) return kinds
-  const reason = `no rolling upgrade: git can't find commit ${EARLIER_RELEASE} here (in a shallow clone, run git fetch --unshallow)`
+  const reason = `no rolling upgrade: git can't find commit ${PREVIOUS_RELEASE} here (in a shallow clone, run git fetch --unshallow)`
   const others = kinds.filter((kind) => kind !== 'upgrade')
   if (others.length === 0) throw new UsageError(reason)
   console.log(reason)
