@@ -26,7 +26,7 @@ jobs:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
           persist-credentials: false
-          # The upgrade tests build earlier releases.
+          # The upgrade tests build the previous release.
           fetch-depth: 0
       # The checkout isn't owned by the container's user.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"

@@ -5,13 +5,12 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSyn
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { extractRevision, ROOT } from '../../test/integration/upgrade/release.mjs'
-import { exitUnlessCloned, PREVIOUS_RELEASE } from './old-releases.mjs'
+import { extractRevision, hasRevision, PREVIOUS_RELEASE, ROOT } from '../../test/integration/upgrade/release.mjs'
 import { CORRECTED_RESULTS, EXCLUSIONS } from './old-tests/exclusions.mjs'
 import { publicTests } from './old-tests/public-tests.mjs'
 
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { list: { type: 'boolean' } } })
-exitUnlessCloned([PREVIOUS_RELEASE])
+exitUnlessCloned()
 
 // Inside the clone, the tests find its node_modules without a link. Node.js sometimes leaves a link unresolved, and then
 // loads a dependency twice.
@@ -27,6 +26,15 @@ try {
   }
 } finally {
   rmSync(checkout, { recursive: true, force: true })
+}
+
+/** Ends the process if a shallow clone lacks the release: with a failure in CI, and with a logged skip elsewhere. */
+function exitUnlessCloned() {
+  if (hasRevision(PREVIOUS_RELEASE)) return
+  const isCi = process.env.CI === 'true'
+  const cause = `this clone lacks ${PREVIOUS_RELEASE}, so nothing was checked`
+  console.error(`${isCi ? 'FAILED' : 'SKIPPED'}: ${cause}. Run \`git fetch --unshallow\`.`)
+  process.exit(isCi ? 1 : 0)
 }
 
 function selectTests() {

@@ -4,6 +4,7 @@ import { realpathSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { PREVIOUS_RELEASE } from './previous-release.mjs'
 import {
   createsNetwork,
   createsSymlink,
@@ -70,9 +71,8 @@ const FACILITIES = {
     probe: createsNetwork,
   },
   gitHistory: {
-    description: 'the earlier releases in git (git fetch --unshallow)',
-    // A clone that has the first release has all later ones.
-    probe: () => succeeds('git', ['-C', ROOT, 'cat-file', '-e', 'dc1e10d^{commit}']),
+    description: 'the previous release in git (git fetch --unshallow)',
+    probe: () => succeeds('git', ['-C', ROOT, 'cat-file', '-e', `${PREVIOUS_RELEASE}^{commit}`]),
   },
   script: {
     description: 'the script program of util-linux, for a terminal (Debian: bsdutils)',

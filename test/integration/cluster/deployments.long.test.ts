@@ -10,7 +10,7 @@ const DEPLOYMENTS = bySize({ standard: 4, full: 10 })
 
 async function startDeployment(options: { readonly aliveMs?: number } = {}): Promise<AppProcesses> {
   const directory = tempDirectory('helios-deployments-')
-  const fleet = new AppProcesses(directory, options)
+  const fleet = new AppProcesses(directory, () => options)
   onTestFinished(() => fleet.end())
   await fleet.bootstrap(INITIAL_MEMBERS)
   await fleet.newWrite()

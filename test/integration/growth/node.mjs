@@ -1,18 +1,13 @@
-// One node in a child process, for the Cluster of ../upgrade. Its argument is a name from releases.mjs, an @, and the
-// directory of the library to use.
-import { createRequire } from 'node:module'
-import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
+// One node in a child process, for the Cluster of ../upgrade. Its argument is a name from releases.mjs.
+import { RaftNode } from 'helios-raft'
+import { TcpTransport } from 'helios-raft/tcp'
+import { walStorage } from 'helios-raft/wal'
 import { answerCalls } from '../support/answer-calls.mjs'
 import { clientSessions, listening } from '../support/node-handlers.mjs'
-import { releaseOf } from './releases.mjs'
+import { RELEASES } from './releases.mjs'
 
-const [, name, library] = /^(\w+)@(.+)$/.exec(process.argv[2])
-const load = (entry) => import(pathToFileURL(createRequire(join(library, 'package.json')).resolve(entry)))
-const { RaftNode } = await load('helios-raft')
-const { TcpTransport } = await load('helios-raft/tcp')
-const { walStorage } = await load('helios-raft/wal')
-const { stateMachine, memory, countOf, visit, move } = await releaseOf(name, load)
+const name = process.argv[2]
+const { stateMachine, memory, countOf, visit, move } = await RELEASES[name]()
 
 const PATIENT = { timeoutMs: 60_000 }
 let node

@@ -1,22 +1,19 @@
 // The releases of two services that count the visits of pages. Each has a `stateMachine`, `countOf(page)`, and
 // `visit(page, proposers)`, where `proposers.first` and `proposers.second` take the first and second command of a visit.
+import { combine, createStateMachine } from 'helios-raft'
+import { LevelState } from 'helios-raft/abstract-level'
+
 const RECIPE = '../../../examples/state-on-disk/dist'
 const JSON_VALUES = { valueEncoding: 'json' }
 
-/** @param load - imports an entry point of the library */
-export async function releaseOf(name, load) {
-  const library = { ...(await load('helios-raft')), ...(await load('helios-raft/abstract-level')) }
-  return await RELEASES[name](library)
-}
-
-const RELEASES = {
-  plain: (library) => alone(countsInMemory(library, { version: 1 })),
-  changedRule: (library) => alone(countsInMemory(library, { version: 2 })),
-  secondPart(library) {
-    const memory = countsInMemory(library, { version: 2 })
+export const RELEASES = {
+  plain: () => alone(countsInMemory({ version: 1 })),
+  changedRule: () => alone(countsInMemory({ version: 2 })),
+  secondPart() {
+    const memory = countsInMemory({ version: 2 })
     return {
       ...alone(memory),
-      stateMachine: library.combine({ memory, notes: notesOf(library) }, { adopt: 'memory', adoptedVersion: 2 }),
+      stateMachine: combine({ memory, notes: notesOf() }, { adopt: 'memory', adoptedVersion: 2 }),
       visit: async (page, { first }) => (await first.propose({ part: 'memory', command: page })).result,
     }
   },
@@ -46,7 +43,7 @@ function alone(memory) {
 }
 
 /** Version 2 awards a bonus for each visit. */
-function countsInMemory({ createStateMachine }, { version, hasMoved = () => false }) {
+function countsInMemory({ version, hasMoved = () => false }) {
   return createStateMachine({
     initialState: { counts: new Map(), bonus: 0 },
     version,
@@ -61,15 +58,15 @@ function countsInMemory({ createStateMachine }, { version, hasMoved = () => fals
   })
 }
 
-function notesOf({ createStateMachine }) {
+function notesOf() {
   return createStateMachine({ initialState: { texts: [] }, apply: ({ texts }, text) => texts.push(text) })
 }
 
-function onDisk(library) {
+function onDisk() {
   const hasMoved = () => disk.database('move').get('begun') !== undefined
-  const memory = countsInMemory(library, { version: 2, hasMoved })
+  const memory = countsInMemory({ version: 2, hasMoved })
   const countOf = (page) => disk.database('counts', JSON_VALUES).get(page) ?? memory.state.counts.get(page) ?? 0
-  const disk = new (class extends library.LevelState {
+  const disk = new (class extends LevelState {
     execute(command, transaction) {
       const counts = transaction.database('counts', JSON_VALUES)
       if (typeof command === 'string') {
@@ -81,7 +78,7 @@ function onDisk(library) {
     }
   })()
   return {
-    stateMachine: library.combine({ memory, notes: notesOf(library), disk }, { adopt: 'memory', adoptedVersion: 2 }),
+    stateMachine: combine({ memory, notes: notesOf(), disk }, { adopt: 'memory', adoptedVersion: 2 }),
     memory,
     countOf,
     visit: async (command, { first, second }) =>

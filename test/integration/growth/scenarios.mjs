@@ -2,32 +2,26 @@
 import { fileURLToPath } from 'node:url'
 import { poll } from '../../support/poll.mjs'
 import { Cluster } from '../upgrade/cluster.mjs'
-import { ROOT } from '../upgrade/release.mjs'
 
 const program = fileURLToPath(new URL('./node.mjs', import.meta.url))
 
-/** @param loneLibrary - the directory of the library that the releases without parts use */
-export async function serviceLife({ directory, loneLibrary = ROOT }) {
-  const plain = `plain@${loneLibrary}`
-  const changedRule = `changedRule@${loneLibrary}`
-  const secondPart = `secondPart@${ROOT}`
-  const onDisk = `onDisk@${ROOT}`
+export async function serviceLife({ directory }) {
   // A short log, so that a restarted process gets a snapshot from the other release.
   const settings = { snapshot: { everyEntries: 100, trailingEntries: 0 } }
-  const cluster = new Cluster({ directory, program, settings, release: plain })
+  const cluster = new Cluster({ directory, program, settings, release: 'plain' })
   const [a, b, c] = cluster.processes
   const codeOf = (call) => call.then(() => 'accepted').catch(({ code }) => code)
   const early = {}
   try {
     await cluster.bootstrap()
-    await deploy(cluster, { from: plain, to: changedRule, version: 2 }, async () => {
+    await deploy(cluster, { from: 'plain', to: 'changedRule', version: 2 }, async () => {
       early.bonus = (await b.ask('summary')).bonus
     })
-    await deploy(cluster, { from: changedRule, to: secondPart, version: 3 }, async () => {
+    await deploy(cluster, { from: 'changedRule', to: 'secondPart', version: 3 }, async () => {
       early.note = await codeOf(b.ask('note', { text: 'early' }))
     })
     await a.ask('note', { text: 'before the move' })
-    await deploy(cluster, { from: secondPart, to: onDisk, version: 4 }, async () => {
+    await deploy(cluster, { from: 'secondPart', to: 'onDisk', version: 4 }, async () => {
       early.move = await codeOf(b.ask('move'))
     })
     await a.ask('move')
@@ -44,8 +38,8 @@ export async function serviceLife({ directory, loneLibrary = ROOT }) {
 
 /** Runs the recipe of examples/state-on-disk on `filled` pages, and kills the process that moves them half-way. */
 export async function recipe({ directory, filled }) {
-  const from = `recipeBefore@${ROOT}`
-  const to = `recipeAfter@${ROOT}`
+  const from = 'recipeBefore'
+  const to = 'recipeAfter'
   const cluster = new Cluster({ directory, program, release: from })
   const [a, b] = cluster.processes
   try {

@@ -1,4 +1,4 @@
-// The state machine used for the release data: one counter per name. Commands are [name, by].
+// The state machine of the release data and the upgrade tests: one counter per name. Commands are [name, by].
 export class Counts {
   #counts = new Map()
 

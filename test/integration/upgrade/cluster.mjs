@@ -1,4 +1,4 @@
-// Three processes, each on any release, and clients that write through all of them. Each client retries a sequence
+// Three processes, each on either release, and clients that write through all of them. Each client retries a sequence
 // number on any node until it is acknowledged, so the final counts must equal the acknowledged writes.
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
@@ -43,11 +43,6 @@ export class Cluster extends ForkedCluster {
       onWrite: (write) => this.#recordWrite(write),
     }
     this.#clients = Array.from({ length: CLIENTS }, (_, at) => new SessionClient(`client-${at}`, options))
-  }
-
-  /** Each client's number of acknowledged writes, by its id. */
-  get acknowledged() {
-    return new Map(this.#clients.map(({ id, acknowledged }) => [id, acknowledged]))
   }
 
   /** Bootstraps the cluster and starts the clients. */

@@ -15,8 +15,7 @@ const BETWEEN_STARTS_MS = 2_000
 const [store, rounds, seed, parent] = process.argv.slice(2)
 const random = new SimulationRandom(BigInt(seed))
 const directory = await mkdtemp(join(parent, 'helios-crash-'))
-const storeSettings = store === 'level-unbatched' ? { store: 'level', maxVersion: 1 } : { store }
-const cluster = new Cluster({ directory, release: ROOT, settings: { ...PUT_BACK_SETTINGS, ...storeSettings } })
+const cluster = new Cluster({ directory, release: ROOT, settings: { ...PUT_BACK_SETTINGS, store } })
 const totals = { putBacks: 0, repaired: 0, hasFailed: false }
 // The parent has exited. Killing the nodes fails the round, which triggers the cleanup.
 process.stdin

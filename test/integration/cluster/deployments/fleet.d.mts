@@ -9,7 +9,7 @@ export interface View {
 }
 
 export class AppProcesses {
-  constructor(directory: string, options?: { readonly aliveMs?: number })
+  constructor(directory: string, optionsOf?: (release: string) => { readonly aliveMs?: number })
   readonly running: readonly string[]
   readonly writes: number
   readonly refusals: readonly string[]
@@ -17,9 +17,9 @@ export class AppProcesses {
   readonly configurations: number
   readonly longestPauseMs: number
   readonly longestCloseMs: number
-  bootstrap(ids: readonly string[], options?: { readonly release?: string }): Promise<void>
+  bootstrap(ids: readonly string[]): Promise<void>
   add(id: string, options?: { readonly address?: string }): Promise<void>
-  start(id: string, options?: { readonly until?: 'isServed'; readonly release?: string }): Promise<void>
+  start(id: string, options?: { readonly until?: 'isServed' }): Promise<void>
   close(id: string): Promise<void>
   kill(id: string): Promise<void>
   ask<Answer = void>(id: string, type: string, args?: object): Promise<Answer>

@@ -32,13 +32,13 @@ export class AppProcesses {
   #hasEnded = false
   #directory
   #log
-  #options
+  #optionsOf
 
-  /** @param options - `openCluster` options for all processes */
-  constructor(directory, options = {}) {
+  /** @param optionsOf - returns the `openCluster` options for a process, given the folder of its release */
+  constructor(directory, optionsOf = () => ({})) {
     this.#directory = directory
     this.#log = join(directory, 'log')
-    this.#options = options
+    this.#optionsOf = optionsOf
     mkdirSync(directory, { recursive: true })
     writeFileSync(this.#log, '')
   }
@@ -176,7 +176,7 @@ export class AppProcesses {
   }
 
   async #run(process, until = 'ready') {
-    await process.run({ ...this.#options, ...process.place, log: this.#log })
+    await process.run({ ...this.#optionsOf(process.args[0]), ...process.place, log: this.#log })
     let last
     const isReady = async () => {
       last = await this.#look(process.id)
@@ -190,7 +190,8 @@ export class AppProcesses {
     const { configuration, ...look } = await this.#processes.get(id).ask('look')
     const having = (wanted) => configuration.members.filter(({ suffrage }) => suffrage === wanted).map(({ id }) => id)
     const isChanging = configuration.votersOutgoing.length > 0
-    return { ...look, id, isChanging, voters: having('voter'), others: having('learner') }
+    const { stateVersion } = configuration
+    return { ...look, id, isChanging, stateVersion, voters: having('voter'), others: having('learner') }
   }
 
   async #write(process) {

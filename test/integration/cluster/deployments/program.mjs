@@ -9,7 +9,6 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { answerCalls } from '../../support/answer-calls.mjs'
-import { countersInMemory, countersOnDisk } from '../../upgrade/counters.mjs'
 
 const release = createRequire(join(process.argv[2], 'package.json'))
 const { openCluster } = await import(pathToFileURL(release.resolve('helios-raft/cluster')))
@@ -17,8 +16,6 @@ const { openCluster } = await import(pathToFileURL(release.resolve('helios-raft/
 /** Reserves the port from the time it is announced to the others until the cluster listens on it. */
 const placeholder = createServer((socket) => socket.destroy())
 let cluster
-/** If set, writes go to this state machine of the application instead of a map. */
-let counters
 
 /** Logs to a file, so that the last lines of a process survive its exit. */
 function loggerTo(file, id) {
@@ -33,36 +30,20 @@ answerCalls({
     await once(placeholder.listen(Number(listen.split(':')[1]), '127.0.0.1'), 'listening')
     return `127.0.0.1:${placeholder.address().port}`
   },
-  /**
-   * Opens the cluster.
-   * @param diskRelease - the directory of a release. If given, the application writes to the state machine `counters`,
-   * which is on disk if this process runs that release, and otherwise in memory
-   */
-  async start({ log, hasDisk, directory, diskRelease, snapshot, maxVersion, ...options }) {
-    if (diskRelease !== undefined) {
-      counters = diskRelease === process.argv[2] ? await countersOnDisk() : countersInMemory()
-    }
+  async start({ log, hasDisk, directory, maxVersion, ...options }) {
     await once(placeholder.close(), 'close')
-    const node = { logger: loggerTo(log, options.id), ...(snapshot && { snapshot }), ...(maxVersion && { maxVersion }) }
-    cluster = await openCluster({
-      ...options,
-      ...(hasDisk && { directory }),
-      ...(counters && { states: { counters } }),
-      node,
-    })
+    const node = { logger: loggerTo(log, options.id), maxVersion }
+    cluster = await openCluster({ ...options, ...(hasDisk && { directory }), node })
   },
   async look() {
     const { role, ready, configuration } = cluster.node.status()
-    // An earlier release has no `health`.
-    return { role, configuration, isServed: ready, ready, ...cluster.health?.() }
+    return { role, configuration, isServed: ready, ...cluster.health() }
   },
   async write({ key }) {
-    await (counters ? cluster.state('counters').propose(key) : cluster.map('writes').set(key, true))
+    await cluster.map('writes').set(key, true)
   },
   async keys({ timeoutMs }) {
     await cluster.sync({ timeoutMs })
-    // Report only keys that were counted exactly once, so that the test also detects a write that was applied twice.
-    if (counters) return [...counters.counts()].filter(([, count]) => count === 1).map(([key]) => key)
     return [...cluster.map('writes')].map(([key]) => key)
   },
   /** Starts a worker. Each job appends one line to the file when it starts and another when it finishes. */
@@ -108,9 +89,6 @@ answerCalls({
   },
   async deleteFailedOrders() {
     return await cluster.queue('orders').deleteFailed()
-  },
-  async takeSnapshot() {
-    await cluster.node.takeSnapshot()
   },
   async transfer({ to }) {
     await cluster.node.transferLeadership(to)

@@ -1,0 +1,17 @@
+// Lists the scenarios of `npm run upgrade-test`. scenarios.d.mts documents what they take and return.
+import { upgradeToNewestVersion } from './newest-version.mjs'
+import { upgradeOpenCluster } from './open-cluster.mjs'
+import { upgradeQueues } from './queues.mjs'
+import { repairRolledBackDisk, rollBackNewCluster, upgradeNodeByNode } from './raft-node.mjs'
+import { upgradeReplicatedLevel } from './replicated-level.mjs'
+
+export const SCENARIOS = {
+  rolling: upgradeNodeByNode,
+  'new-cluster': rollBackNewCluster,
+  repair: repairRolledBackDisk,
+  'leader-first': (options) => upgradeOpenCluster({ ...options, isLeaderFirst: true }),
+  'leader-last': (options) => upgradeOpenCluster({ ...options, isLeaderFirst: false }),
+  queues: upgradeQueues,
+  'newest-version': upgradeToNewestVersion,
+  'replicated-level': upgradeReplicatedLevel,
+}
