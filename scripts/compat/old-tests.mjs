@@ -1,12 +1,13 @@
 // Runs the previous release's tests that use only public entry points against the working tree's build.
 // Usage: node scripts/compat/old-tests.mjs [--list] [PART_OF_A_PATH...]
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { extractRevision, hasRevision, PREVIOUS_RELEASE, ROOT } from '../../test/integration/upgrade/release.mjs'
-import { CORRECTED_RESULTS, EXCLUSIONS } from './old-tests/exclusions.mjs'
+import { faultsOf } from './old-tests/check-exclusions.mjs'
+import { EXCLUSIONS } from './old-tests/exclusions.mjs'
 import { publicTests } from './old-tests/public-tests.mjs'
 
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { list: { type: 'boolean' } } })
@@ -21,7 +22,8 @@ try {
   const files = selectTests()
   if (values.list) console.log(files.join('\n'))
   else if (!runTests(files)) {
-    console.error(`Tests of ${PREVIOUS_RELEASE} fail on today's build. Keep the old behavior working.`)
+    const advice = 'Keep the old behavior working, or add an upgrade step and name it in old-tests/exclusions.mjs.'
+    console.error(`Tests of ${PREVIOUS_RELEASE} fail on today's build. ${advice}`)
     process.exitCode = 1
   }
 } finally {
@@ -39,11 +41,12 @@ function exitUnlessCloned() {
 
 function selectTests() {
   const candidates = publicTests(checkout)
-  const stale = EXCLUSIONS.find(({ path }) => !candidates.some((file) => file.startsWith(path)))
-  if (stale) throw new Error(`The exclusion ${stale.path} matches no test of ${PREVIOUS_RELEASE}. Remove it.`)
-  const files = candidates
-    .filter((file) => !EXCLUSIONS.some(({ path }) => file.startsWith(path)))
-    .filter((file) => positionals.length === 0 || positionals.some((part) => file.includes(part)))
+  const faults = faultsOf(EXCLUSIONS, {
+    changelog: readFileSync(join(ROOT, 'CHANGELOG.md'), 'utf8'),
+    sources: new Map(candidates.map((file) => [file, readFileSync(join(checkout, file), 'utf8')])),
+  })
+  if (faults.length > 0) throw new Error(faults.join('\n'))
+  const files = candidates.filter((file) => positionals.length === 0 || positionals.some((part) => file.includes(part)))
   if (files.length === 0) throw new Error(`No test of ${PREVIOUS_RELEASE} is selected. --list prints the choices.`)
   return files
 }
@@ -54,7 +57,9 @@ function runTests(files) {
   symlinkSync(join(ROOT, 'dist'), join(checkout, 'dist'), 'junction')
   writeFileSync(join(checkout, 'selected.json'), JSON.stringify(files))
   console.log(`Running ${files.length} test files of ${PREVIOUS_RELEASE} on today's build`)
-  for (const { title, reason } of CORRECTED_RESULTS) console.log(`Skipping ${title}: ${reason}`)
+  for (const { step, file, titles } of EXCLUSIONS.filter(({ file }) => files.includes(file))) {
+    console.log(`Excluding ${titles.length} of the tests in ${file}, for the upgrade step "${step}"`)
+  }
   const vitest = join(ROOT, 'node_modules/vitest/vitest.mjs')
   const config = fileURLToPath(new URL('./old-tests/vitest.config.mjs', import.meta.url))
   return (

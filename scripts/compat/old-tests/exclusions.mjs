@@ -1,10 +1,77 @@
-// Lists the previous release's tests that old-tests.mjs leaves out although they import only public entry points.
-// A test that fails because the library behaves differently doesn't belong here, unless it expects a bug.
+// Lists the previous release's tests that old-tests.mjs skips, because a program that does the same must change. Each
+// names the bold title of the step in CHANGELOG.md that tells users how. Without a step, keep the old behavior working.
 
-/** `path` is a test file, or a folder with a trailing slash. */
+const NEW_FINDINGS = 'Handle the new kinds of findings'
+const CONFIRMED_CHANGES = 'Changes of voters are always confirmed in the core'
+
+/** Each of `titles` is a test's title as it stands in `file`, or a part of it without placeholders. */
 export const EXCLUSIONS = [
-  { path: 'test/lint/trees.test.ts', reason: "It tests that release's lint rules and folders." },
+  {
+    step: 'Upgrade older builds through 0.1',
+    file: 'test/integration/node/joining.test.ts',
+    titles: ['a node that tries to join through a follower on an older release'],
+  },
+  {
+    step: 'Rename deprecated options and fields',
+    file: 'test/integration/cluster/queue-threads.test.ts',
+    titles: ['a worker whose module has no default export takes no jobs, and logs why'],
+  },
+  {
+    step: NEW_FINDINGS,
+    file: 'test/unit/node/diagnosis/removed-nodes.test.ts',
+    titles: ['diagnose says to stop or add a removed'],
+  },
+  {
+    step: NEW_FINDINGS,
+    file: 'test/unit/node/snapshots/failure-reports.test.ts',
+    titles: ['failing snapshots are printed once, and appear in the status, diagnose and a metric'],
+  },
+  {
+    step: CONFIRMED_CHANGES,
+    file: 'test/paper/section-6.test.ts',
+    titles: [
+      'a configuration takes effect as soon as it is appended, before it is committed',
+      'a node reverts to the previous cluster configuration when an uncommitted membership change is truncated',
+      'an uncommitted configuration survives a restart',
+      "a new leader completes its predecessor's uncommitted membership change, and then accepts the next one",
+      'a promoted learner votes even before it has received the configuration that promotes it',
+      'a leader that removes itself does not count itself, leads until the removal commits, then transfers',
+      "a two-voter cluster still elects a leader after a restart when only the old leader's log holds its own",
+      'a leader whose removal is committed rejects proposals while its earlier entries are still uncommitted',
+    ],
+  },
+  {
+    step: CONFIRMED_CHANGES,
+    file: 'test/paper/thesis-6.4.1.test.ts',
+    titles: [
+      "only voters in the latest configuration count toward a leader's read lease, even if that configuration is",
+    ],
+  },
+  {
+    step: CONFIRMED_CHANGES,
+    file: 'test/scenarios/membership/changes.test.ts',
+    titles: [
+      'after promoting a learner to voter, the leader waits a full election timeout to hear from it before',
+      'removing a voter shrinks the quorum, which can commit pending entries',
+      'an election uses the latest configuration in the log, and the new leader completes the joint change',
+      'a removed leader appends no configuration after sending TimeoutNow, and leaves a pending membership',
+      'a leader that transfers leadership while removing itself still reports the removal as done',
+      'a removed leader that has sent TimeoutNow reports a retry of its own removal as done',
+      'after a leadership transfer in the middle of a joint-consensus membership change, the new leader',
+    ],
+  },
+  {
+    step: CONFIRMED_CHANGES,
+    file: 'test/scenarios/membership/interrupted-promotion.test.ts',
+    titles: ['two of three voters elect a leader after the next one crashes before its first commit'],
+  },
+  {
+    step: CONFIRMED_CHANGES,
+    file: 'test/scenarios/membership/regressions.test.ts',
+    titles: [
+      'etcd 12359: a new leader is elected if the old leader crashes before followers learn that a membership',
+      'etcd 12136: the cluster leaves the joint configuration even if its leader crashes right after committing',
+      'openraft 1808: installing a snapshot discards a conflicting uncommitted configuration',
+    ],
+  },
 ]
-
-/** Single tests that expect the result of a bug that has since been fixed. `title` matches a part of the test's title. */
-export const CORRECTED_RESULTS = []

@@ -6,7 +6,9 @@ import { join, posix, sep } from 'node:path'
 const TYPE_IMPORT = /^(?:import|export) type [^']*? from '[^']+'/gm
 /** Matches imports, and also the paths of programs that a test starts and of files that it reads. */
 const RELATIVE_PATH = /['`](\.\.?\/[^'`\s]*|[\w/-]+\.mjs)['`]/g
-const PACKAGE_IMPORT = /from 'helios-raft(?:\/[\w-]+)?'/
+const PACKAGE_IMPORT = /from 'helios-raft(?:\/[\w-]+)?'$/m
+/** The code in these folders reads the docs, or checks the fields of the core's state, which are no stable API. */
+const PRIVATE_FOLDERS = ['test/unit/docs/', 'test/unit/core/']
 
 /** Returns the files that reach an entry point, and nothing else outside `test/`, also through their helpers. */
 export function publicTests(checkout) {
@@ -31,6 +33,7 @@ function dependenciesOutsideTests(checkout, testFile) {
   const outside = new Set()
   const modules = new Set([testFile])
   for (const module of modules) {
+    if (PRIVATE_FOLDERS.some((folder) => module.startsWith(folder))) outside.add(module)
     const text = readFileSync(join(checkout, module), 'utf8').replace(TYPE_IMPORT, '')
     if (PACKAGE_IMPORT.test(text)) outside.add('helios-raft')
     for (const [, relative] of text.matchAll(RELATIVE_PATH)) {

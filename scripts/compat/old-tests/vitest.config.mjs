@@ -1,11 +1,13 @@
 // Vitest's configuration for old-tests.mjs, which starts it in a copy of the previous release's tests.
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { dirname, join, relative, resolve, sep } from 'node:path'
 import { COMPILED } from '../../test/compiled-modules.mjs'
-import { CORRECTED_RESULTS } from './exclusions.mjs'
+import { EXCLUSIONS } from './exclusions.mjs'
 
 const checkout = process.cwd()
+const excludedTitles = EXCLUSIONS.flatMap(({ titles }) => titles)
+const escapeRegExp = (text) => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
 
 /** Tests of that release import an entry point by the path of its source, which the copy doesn't have. */
 const buildForSources = {
@@ -25,16 +27,14 @@ export default {
   oxc: { tsconfig: false },
   test: {
     include: JSON.parse(readFileSync('selected.json', 'utf8')),
-    testNamePattern: `^${CORRECTED_RESULTS.map(({ title }) => `(?!.*${title.source})`).join('')}`,
+    testNamePattern: `^${excludedTitles.map((title) => `(?!.*${escapeRegExp(title)})`).join('')}`,
     // Slow tests run too, so their tag needs no definition.
     strictTags: false,
     // The timeouts, workers and setup files are those of that release.
     testTimeout: 90_000,
     hookTimeout: 90_000,
     maxWorkers: Math.max(2, Math.floor(availableParallelism() / 2)),
-    setupFiles: ['same-inputs', 'temp-directory-setup', 'shared-process']
-      .map((name) => `test/support/${name}.ts`)
-      .filter((file) => existsSync(file)),
+    setupFiles: ['test/support/same-inputs.ts', 'test/support/shared-process.ts'],
     server: { deps: { external: [COMPILED] } },
   },
 }
