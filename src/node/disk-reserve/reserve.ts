@@ -12,10 +12,9 @@ import type { LogBudget } from '../log/log-budget.js'
 import { hasAddsData } from '../application/machine-tree.js'
 import { ignore } from '../platform/promises.js'
 import type { ProposalMeter } from '../proposals/proposal-meter.js'
-import type { Peers } from '../peers/peers.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Snapshots } from '../snapshots/snapshots.js'
-import { SpaceReports, STORED_COPIES } from './space-reports.js'
+import { type Connections, SpaceReports, STORED_COPIES } from './space-reports.js'
 import { spaceAdvice } from '../free-space/space-advice.js'
 import { type DiskSpaceStatus, mebibytes, RETRY_ADVICE, spaceText } from '../free-space/space-status.js'
 
@@ -27,7 +26,7 @@ const MAX_HANDOVER_BACKOFF_MS = 600_000
 const NO_DEADLINE = { signal: undefined, timeoutMs: Number.POSITIVE_INFINITY }
 
 interface ReserveContext {
-  readonly peers: Pick<Peers, 'isConnected'>
+  readonly peers: Connections
   readonly budget: Pick<LogBudget, 'usedBytes' | 'unpersistedBytes'>
   readonly transfers: Pick<Transfers, 'offer'>
   readonly snapshots: Pick<Snapshots, 'facts' | 'snapshotter'>

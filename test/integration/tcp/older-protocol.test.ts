@@ -2,34 +2,36 @@
 import { consoleLogger, memoryStorage, RaftError, RaftNode } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { expect, onTestFinished, test } from 'vitest'
-import { decodeHello, encodeHello } from '../../../src/codec/hello.js'
 import { Counter } from '../../support/counter.js'
 
 const OLD_VERSION = 9
+/** The offsets of a hello's range of versions, which follows the magic number and the format. */
+const MIN_VERSION_AT = 5
+const MAX_VERSION_AT = 7
 const REFUSAL = {
   code: 'RAFT_VERSION',
   reason: expect.stringMatching(/'old' speaks versions 1 to 9 .* 0\.1 \(commit 94a8ceae8\).* or stop all members/),
 }
 
-/** Starts a transport that answers handshakes as a node of protocol version 9 does. */
+/** Starts a node without a cluster, whose handshakes are those of protocol version 9. */
 async function startOldPeer() {
   const transport = new TcpTransport({ listen: '127.0.0.1:0' })
-  onTestFinished(() => transport.stop())
   const address = await transport.listen()
-  const identity = { clusterId: '', storeId: 'old-store', nonce: '', bootstrapDigest: '', bootCount: 1 }
-  const versions = { minVersion: 1, maxVersion: OLD_VERSION }
-  await transport.start({
-    ...identity,
-    id: 'old',
-    hello: encodeHello({ ...identity, ...versions, nodeId: 'old', maxMessageBytes: transport.maxMessageBytes }),
-    accept(bytes) {
-      const { nodeId, minVersion } = decodeHello(bytes)
-      if (minVersion > OLD_VERSION) throw new RaftError('RAFT_VERSION', 'upgrade the older of the two')
-      return nodeId
-    },
-    receive() {},
-    peerStatus() {},
-  })
+  const start = transport.start.bind(transport)
+  transport.start = (local) => {
+    const hello = Buffer.from(local.hello)
+    hello.writeUInt16BE(1, MIN_VERSION_AT)
+    hello.writeUInt16BE(OLD_VERSION, MAX_VERSION_AT)
+    const accept = (bytes: Uint8Array) => {
+      if (Buffer.from(bytes).readUInt16BE(MIN_VERSION_AT) <= OLD_VERSION) return local.accept(bytes)
+      throw new RaftError('RAFT_VERSION', 'upgrade the older of the two')
+    }
+    return start(Object.create(local, { hello: { value: hello }, accept: { value: accept } }))
+  }
+  const logger = consoleLogger('silent')
+  const node = new RaftNode({ id: 'old', stateMachine: new Counter(), transport, logger, ...memoryStorage() })
+  onTestFinished(() => node.stop())
+  await node.start()
   return { transport, address }
 }
 

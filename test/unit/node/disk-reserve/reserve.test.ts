@@ -189,10 +189,9 @@ describe('disks that differ', () => {
     expect(cluster.run('a').node.status()).toMatchObject({ role: 'leader', currentTerm })
   })
 
-  it('a voter whose connection has just ended is assumed to be as full as the leader', async () => {
+  it('voters that the transport reports as disconnected are assumed to be as full as the leader', async () => {
     const cluster = await SpaceCluster.start(IDS)
-    await cluster.setFree(RESERVE - MIB, 'b')
-    cluster.network.local('a').peerStatus('c', 'closed')
+    for (const id of ['b', 'c']) cluster.network.local('a').peerStatus(id, 'closed')
     await cluster.setFree(RESERVE - MIB, 'a')
     expect(await errorOf(cluster.propose('b', 'x', ADD))).toMatchObject(REFUSED)
   })
