@@ -32,6 +32,12 @@ export class VersionOrder {
     return this.wantedAt(Number.POSITIVE_INFINITY)
   }
 
+  /** Whether every part's newest version is active. That is the usual case, in which a write needs no arithmetic. */
+  get isComplete(): boolean {
+    for (const part of this.#parts) if (part.version < part.newestVersion) return false
+    return true
+  }
+
   /** Whether some part wants a newer version than its active one. */
   get isUpgradePending(): boolean {
     const wantedOf = this.#wantedVersions(FIRST_VERSION)
@@ -48,6 +54,7 @@ export class VersionOrder {
    * It is 0 for a new part that some member may lack.
    */
   versionsAt(version: number): VersionOf {
+    if (this.isComplete) return activeVersionOf
     const wantedOf = this.#wantedVersions(version)
     const shortfall = Math.max(0, this.sumOf(wantedOf) - version)
     // Up to the adopted version, the numbers aren't sums.
