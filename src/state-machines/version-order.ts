@@ -27,26 +27,35 @@ export class VersionOrder {
     this.#library = library
   }
 
-  /** The combined version that this program wants for a new cluster whose members all run it. */
-  get initialVersion(): number {
-    return this.wantedAt(Number.POSITIVE_INFINITY)
-  }
-
   /** Whether every part's newest version is active. That is the usual case, in which a write needs no arithmetic. */
   get isComplete(): boolean {
     for (const part of this.#parts) if (part.version < part.newestVersion) return false
     return true
   }
 
-  /** Whether some part wants a newer version than its active one. */
-  get isUpgradePending(): boolean {
-    const wantedOf = this.#wantedVersions(FIRST_VERSION)
-    return this.#parts.some((part) => part.version < wantedOf(part))
+  /** The combined version that this program asks for. It leaves out the upgrades that wait for the baseline. */
+  get wantedVersion(): number {
+    return this.sumOf(this.#nextVersionOf)
   }
 
-  /** Returns the combined version that this program wants while the cluster has `version`. */
-  wantedAt(version: number): number {
-    return this.sumOf(this.#wantedVersions(version))
+  /** Whether some part asks for a newer version than its active one. */
+  get isUpgradePending(): boolean {
+    return this.#parts.some((part) => part.version < this.#nextVersionOf(part))
+  }
+
+  /**
+   * Returns the combined version that this program accepts for a new cluster. It counts the baseline without a request
+   * in the log, unless `maxVersion` forbids that.
+   */
+  initialVersion(maxVersion: number): number {
+    const withBaseline = (versionOf: VersionOf): number => this.sumOf(this.#withBaseline(versionOf))
+    if (maxVersion < withBaseline(() => FIRST_VERSION)) return Math.min(this.wantedVersion, maxVersion)
+    return Math.min(withBaseline(wantedVersionOf), maxVersion)
+  }
+
+  /** Returns the combined version at which every part gets the version that it wants, if the cluster has `version`. */
+  neededAt(version: number): number {
+    return this.sumOf(this.#wantedVersionsAt(version))
   }
 
   /**
@@ -55,12 +64,18 @@ export class VersionOrder {
    */
   versionsAt(version: number): VersionOf {
     if (this.isComplete) return activeVersionOf
-    const wantedOf = this.#wantedVersions(version)
+    const wantedOf = this.#wantedVersionsAt(version)
     const shortfall = Math.max(0, this.sumOf(wantedOf) - version)
     // Up to the adopted version, the numbers aren't sums.
     if (shortfall > 0 && this.#adoption !== null) return activeVersionOf
-    // The sum doesn't show which part a member lacks, so each part is held back by the whole shortfall.
-    return (part) => Math.max(part.version, wantedOf(part) - shortfall, this.#baselineShareOf(part, version))
+    const library = this.#library
+    const unused = version - this.sumOf((part) => part.versionInForce)
+    return (part) => {
+      // The sum doesn't show which part a member lacks, so each part is held back by the whole shortfall.
+      const proven = Math.max(part.version, wantedOf(part) - shortfall)
+      if (part !== library?.part || proven < FIRST_VERSION) return proven
+      return Math.max(proven, Math.min(library.baselineVersion, part.versionInForce + unused))
+    }
   }
 
   /** Returns the combined version, given each part's. */
@@ -73,20 +88,22 @@ export class VersionOrder {
     return sum
   }
 
-  #wantedVersions(version: number): VersionOf {
-    const library = this.#library
-    if (library === null || library.part.wantedVersion >= library.baselineVersion) return wantedVersionOf
-    const beforeBaseline: VersionOf = (part) => (part === library.part ? part.wantedVersion : part.versionInForce)
-    if (version <= this.sumOf(beforeBaseline)) return beforeBaseline
-    // A new cluster counts the baseline without a request in the log.
-    return (part) => (part === library.part ? library.baselineVersion : part.wantedVersion)
+  /** Whether the library's part has yet to request its baseline. */
+  get #isBelowBaseline(): boolean {
+    return this.#library !== null && this.#library.part.wantedVersion < this.#library.baselineVersion
   }
 
-  /** Returns what `version` leaves for the library's part, up to its baseline; 0 for any other part. */
-  #baselineShareOf(part: Part, version: number): number {
-    if (part !== this.#library?.part) return 0
-    const unused = version - this.sumOf((each) => each.versionInForce)
-    return Math.min(this.#library.baselineVersion, part.versionInForce + unused)
+  readonly #nextVersionOf: VersionOf = (part) =>
+    this.#isBelowBaseline && part !== this.#library?.part ? part.versionInForce : part.wantedVersion
+
+  #wantedVersionsAt(version: number): VersionOf {
+    // A higher version than this program asks for is that of a new cluster, which has counted the baseline.
+    return this.#isBelowBaseline && version > this.wantedVersion ? this.#withBaseline(wantedVersionOf) : wantedVersionOf
+  }
+
+  #withBaseline(versionOf: VersionOf): VersionOf {
+    const library = this.#library
+    return (part) => (part === library?.part ? library.baselineVersion : versionOf(part))
   }
 }
 

@@ -23,7 +23,8 @@ interface EarlyContext {
  * @throws the error with which the state machine rejects the commands under both versions
  */
 export function encodeEarly({ state, maxVersion, encode }: EarlyContext): Pick<Proposal, 'commands' | 'choice'> {
-  const wanted = Math.min(state.wantedVersion, maxVersion)
+  const { wantedVersion } = state
+  const wanted = Math.min(wantedVersion, maxVersion)
   const mayUpgrade = state.hasBeforePropose && wanted > state.version
   // At the first version, only the configuration shows whether every member has a part.
   const needsLists =
@@ -41,7 +42,7 @@ export function encodeEarly({ state, maxVersion, encode }: EarlyContext): Pick<P
     const now = encodeFor(state.version)
     if ('error' in now && isRaftError(now.error, 'RAFT_VERSION') && now.error.retryable) throw now.error
     // If the entries applied meanwhile want a still newer version, the same number may stand for other parts' versions.
-    const isUpgraded = state.version >= wanted && Math.min(state.wantedVersion, maxVersion) === wanted
+    const isUpgraded = state.version >= wanted && state.wantedVersion === wantedVersion
     const chosen = isUpgraded ? upgraded : current
     if ('error' in chosen) throw fromApplication(chosen.error)
     return chosen.value

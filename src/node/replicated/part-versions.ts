@@ -18,7 +18,7 @@ export const PART_VERSIONS: unique symbol = Symbol.for('helios-raft/part-version
 export const INITIAL_VERSION: unique symbol = Symbol('initial version')
 
 interface HasParts {
-  readonly [INITIAL_VERSION]?: () => number | null
+  readonly [INITIAL_VERSION]?: (maxVersion: number) => number | null
   readonly [PART_VERSIONS]?: (version: number) => readonly PartVersion[]
 }
 
@@ -30,7 +30,7 @@ export function partVersionsOf(machine: object, version: number): readonly PartV
   return (machine as HasParts)[PART_VERSIONS]?.(version) ?? []
 }
 
-/** Returns the version that a state machine wants for a new cluster; null if that is simply its `wantedVersion`. */
-export function initialVersionOf(machine: object): number | null {
-  return (machine as HasParts)[INITIAL_VERSION]?.() ?? null
+/** Returns the version that a state machine accepts for a new cluster; null if it has no rule of its own for that. */
+export function initialVersionOf(machine: object, maxVersion: number): number | null {
+  return (machine as HasParts)[INITIAL_VERSION]?.(maxVersion) ?? null
 }

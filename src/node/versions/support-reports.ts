@@ -114,8 +114,8 @@ export class SupportReports {
   }
 
   get #ownReport(): SupportReport {
-    const program = { wantedVersion: this.#wantedVersion, lists: this.#lists }
-    return memberReport(this.#runtime, this.#runtime.state.currentTerm, program)
+    const { state, settings } = this.#runtime
+    return memberReport(state.currentTerm, Math.min(this.#wantedVersion, settings.maxVersion), this.#lists)
   }
 
   get #entryBytes(): number | undefined {

@@ -3,11 +3,11 @@ import { onTestFinished, vi } from 'vitest'
 import { ClusterState } from '../../../src/cluster/state/cluster-state.js'
 import { ReplicatedState } from '../../../src/node/replicated/replicated-state.js'
 
-/** Makes new clusters start as they do if their members' programs differ: they then request the newest version. */
+/** Makes new clusters start as they do if a member doesn't answer: they then request the newest version. */
 export function startBelowNewestVersion(): void {
-  const spy = vi.spyOn(ReplicatedState.prototype, 'initialVersion', 'get')
-  spy.mockImplementation(function (this: ReplicatedState) {
-    return this.wantedVersion
+  const spy = vi.spyOn(ReplicatedState.prototype, 'initialVersion')
+  spy.mockImplementation(function (this: ReplicatedState, maxVersion) {
+    return Math.min(this.wantedVersion, maxVersion)
   })
   onTestFinished(() => spy.mockRestore())
 }

@@ -177,3 +177,26 @@ describe('the version of a new cluster', () => {
     },
   )
 })
+
+it("a command proposed during the replay doesn't spend another part's version on one that maxVersion postpones", async () => {
+  const storage = memoryStorage()
+  const startNode = async (ordersVersion: number, maxVersion?: number) => {
+    let wantedVersion = 1
+    const lazy = createStateMachine({ initialState: {}, version: 2, apply: () => (wantedVersion = 2) })
+    Object.defineProperty(lazy, 'wantedVersion', { get: () => wantedVersion })
+    const stateMachine = combine({ lazy, orders: program(ordersVersion) })
+    const transport = new MemoryNetwork().transport('a')
+    const bootstrap = [{ id: 'a', address: 'a' }]
+    const clock = new PacedClock()
+    const node = new RaftNode({ id: 'a', bootstrap, stateMachine, maxVersion, transport, clock, ...storage })
+    onTestFinished(() => node.stop())
+    await node.start()
+    return node
+  }
+  const first = await startNode(1)
+  await first.propose({ part: 'lazy', command: 1 }, CALL)
+  await first.waitFor(({ stateVersion }) => stateVersion?.inForce === 4, CALL)
+  await first.stop()
+  const second = await startNode(2, 4)
+  expect((await second.propose({ part: 'orders', command: ['old'] }, CALL)).result).toBe('old by 1')
+})

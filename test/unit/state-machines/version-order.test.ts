@@ -18,6 +18,7 @@ function divide(version: number, newest: readonly number[], library?: Part): num
     null,
     library === undefined ? null : { part: library, baselineVersion: BASELINE },
   )
+  library?.follow(1)
   return parts.map(order.versionsAt(version))
 }
 
@@ -35,8 +36,15 @@ it("a version of the library's part above the baseline is not counted before it 
   const library = partOf('library', BASELINE + 1, 1)
   const orders = partOf('orders', 2)
   expect(divide(9, [2], library)).toEqual([BASELINE, 2])
-  expect(new VersionOrder([library, orders], null, { part: library, baselineVersion: BASELINE }).initialVersion).toBe(9)
+  expect(
+    new VersionOrder([library, orders], null, { part: library, baselineVersion: BASELINE }).initialVersion(Infinity),
+  ).toBe(9)
   expect(divide(10, [2], partOf('library', BASELINE + 1))).toEqual([BASELINE + 1, 2])
+})
+
+it("a version that other members have spent on an upgrade doesn't prove that they have a new part", () => {
+  // A member with only the first part, at version 2, wants 4 before the baseline is requested.
+  expect(divide(4, [2, 1], partOf('library', BASELINE, 1))).toEqual([1, 1, 0])
 })
 
 it('a part rises as far as a combined version below the wanted one proves', () => {

@@ -61,7 +61,7 @@ describe('a new cluster of openCluster', () => {
     'a new cluster in which only %s has version %i of a state never activates that version',
     { tags: 'slow' },
     async (newer, version) => {
-      expect(await firstVersion(IDS, (id) => withOrders(id === newer ? version : 1))).toBe(3)
+      expect(await firstVersion(IDS, (id) => withOrders(id === newer ? version : 1))).toBe(2 + NEWEST_VERSION)
       await sim.run(2 * ALIVE_MS)
       expect([await ordersVersion(newer), engineOf(newer).state.versionInForce]).toEqual([1, NEWEST_VERSION])
     },
@@ -101,11 +101,12 @@ describe('a new cluster of openCluster', () => {
     },
   )
 
-  it('a state that maxVersion does not postpone takes commands in a new cluster at once', async () => {
-    const stock = () => withOrders(1).states!['orders']!
-    await sim.openAll(IDS, () => ({ states: { ...withOrders(2).states, stock: stock() }, maxVersion: 9 }))
-    const firsts = ['stock', 'orders'].map((name) => sim.of('a').state(name).propose(1))
-    expect(await sim.settled(Promise.all(firsts))).toEqual([1, 1])
+  it('a new cluster in which one member has a further state runs the common one at its newest version', async () => {
+    const stock = withOrders(1).states!['orders']!
+    const optionsOf = (id: string) => ({ states: { ...withOrders(2).states, ...(id === 'a' && { stock }) } })
+    expect(await firstVersion(IDS, optionsOf)).toBe(3 + NEWEST_VERSION)
+    expect(await ordersVersion('b')).toBe(2)
+    await expect(sim.settled(sim.of('a').state('stock').propose(1))).rejects.toMatchObject({ code: 'RAFT_VERSION' })
   })
 
   it('a new cluster starts at the version that a state wants, even if that is not its newest', async () => {

@@ -141,6 +141,29 @@ describe('a new cluster of three processes that starts below the newest version'
   })
 })
 
+describe('a new cluster whose maxVersion postpones one of two states', () => {
+  const options = (): ProcessOptions => ({
+    states: { ...withOrders(3).states, stock: withOrders(1).states!['orders']! },
+    maxVersion: 10,
+  })
+
+  it('the first command for the other state waits for a member that registers late', async () => {
+    const register = delayRegistration('c')
+    await sim.openAll(IDS, options)
+    const first = sim.of('a').state('stock').propose([])
+    await sim.until(() => stateOf(sim.of('a')).processes.of('a') !== undefined)
+    await sim.run(500)
+    register()
+    expect(await sim.settled(first)).toBe(1)
+  })
+
+  it('the postponed state has the version that maxVersion allows, even if a member never registers', async () => {
+    delayRegistration('c')
+    await sim.openAll(IDS, options)
+    expect(await sim.settled(sim.of('a').state('orders').propose([]))).toBe(2)
+  })
+})
+
 describe('while the newest version is held back', () => {
   const HOLDS: Readonly<Record<string, () => ProcessOptions>> = {
     'an older release': () => {
@@ -294,7 +317,7 @@ describe('a rolling upgrade', () => {
     }
     for (const id of IDS) {
       await sim.run(RESTART_MS)
-      expect([versions(), sim.leader.node.status().configuration.stateVersion]).toEqual([[1], 2])
+      expect(stateOf(sim.leader).wantedVersion).toBe(1)
       sim.of(id).node.reconfigure({ maxVersion: Number.POSITIVE_INFINITY })
     }
     await sim.run(ALIVE_MS)
