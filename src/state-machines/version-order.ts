@@ -1,6 +1,7 @@
 // Divides the cluster's combined version among the parts of a combined state machine. The members agree only on that
 // sum, so a part may rise only as far as every program with that sum supports it. This assumes that a later program
 // lowers no part's version.
+import { memberPartsOf } from '../node/replicated/member-parts.js'
 import type { Adoption } from './adoption.js'
 import type { Part } from './part.js'
 
@@ -60,20 +61,22 @@ export class VersionOrder {
 
   /**
    * Returns the version of each part by which a command is applied that is proposed while the cluster has `version`.
-   * It is 0 for a new part that some member may lack.
+   * It is 0 for a new part that some member may lack. Parts in use rise together, once `version` covers them all; only
+   * the library's part rises to its baseline before them.
    */
   versionsAt(version: number): VersionOf {
     if (this.isComplete) return activeVersionOf
     const wantedOf = this.#wantedVersionsAt(version)
     const shortfall = Math.max(0, this.sumOf(wantedOf) - version)
-    // Up to the adopted version, the numbers aren't sums.
-    if (shortfall > 0 && this.#adoption !== null) return activeVersionOf
+    if (shortfall === 0) return wantedOf
     const library = this.#library
+    if (library === null) return activeVersionOf
     const unused = version - this.sumOf((part) => part.versionInForce)
     return (part) => {
       // The sum doesn't show which part a member lacks, so each part is held back by the whole shortfall.
       const proven = Math.max(part.version, wantedOf(part) - shortfall)
-      if (part !== library?.part || proven < FIRST_VERSION) return proven
+      if (part !== library.part) return part.isNew ? firstVersionOf(part, proven) : part.version
+      if (proven < FIRST_VERSION) return proven
       return Math.max(proven, Math.min(library.baselineVersion, part.versionInForce + unused))
     }
   }
@@ -105,6 +108,14 @@ export class VersionOrder {
     const library = this.#library
     return (part) => (part === library?.part ? library.baselineVersion : versionOf(part))
   }
+}
+
+/**
+ * Returns the version at which a new part starts while a later one is postponed. A nested combined state machine starts
+ * at the first, because under a higher one it would refuse the commands of those parts that the number doesn't cover.
+ */
+function firstVersionOf(part: Part, provenVersion: number): number {
+  return memberPartsOf(part.machine) === undefined ? provenVersion : Math.min(FIRST_VERSION, provenVersion)
 }
 
 function activeVersionOf(part: Part): number {

@@ -47,9 +47,17 @@ it("a version that other members have spent on an upgrade doesn't prove that the
   expect(divide(4, [2, 1], partOf('library', BASELINE, 1))).toEqual([1, 1, 0])
 })
 
-it('a part rises as far as a combined version below the wanted one proves', () => {
-  expect([2, 3, 4].map((version) => divide(version, [3]))).toEqual([[1], [2], [3]])
-  expect(divide(5, [3, 2])).toEqual([2, 1])
+it('a part that is in use rises only once the combined version covers every upgrade', () => {
+  const library = partOf('library', BASELINE)
+  const orders = partOf('orders', 3)
+  library.follow(BASELINE)
+  orders.follow(1)
+  const order = new VersionOrder([library, orders], null, { part: library, baselineVersion: BASELINE })
+  expect([9, 10].map((version) => order.versionsAt(version)(orders))).toEqual([1, 3])
+})
+
+it('without a part of the library, no part rises before the combined version covers every upgrade', () => {
+  expect([3, 4].map((version) => divide(version, [3]))).toEqual([[0], [3]])
 })
 
 it('a later program never activates a version or part that an earlier program with that combined version lacks', () => {

@@ -109,6 +109,13 @@ describe('a new cluster of openCluster', () => {
     await expect(sim.settled(sim.of('a').state('stock').propose(1))).rejects.toMatchObject({ code: 'RAFT_VERSION' })
   })
 
+  it('every part of a nested state takes commands in a new cluster whose maxVersion postpones one of them', async () => {
+    const partOf = (version: number) => withOrders(version).states!['orders']!
+    await sim.openAll(['a'], () => ({ states: { shop: combine({ one: partOf(1), two: partOf(2) }) }, maxVersion: 9 }))
+    const propose = (part: string) => sim.settled(sim.of('a').state('shop').propose({ part, command: 1 }))
+    expect([await propose('one'), await propose('two')]).toEqual([1, 1])
+  })
+
   it('a new cluster starts at the version that a state wants, even if that is not its newest', async () => {
     const optionsOf = () => ({
       states: { orders: Object.assign(withOrders(3).states!['orders']!, { wantedVersion: 2 }) },
