@@ -42,6 +42,11 @@ async function refusalOf(credentials: TcpCredentials): Promise<string> {
 
 const withMarkAndCrlf = (text: string): Buffer => Buffer.from(`\uFEFF${text}\n`.replaceAll('\n', '\r\n'))
 
+it('a secret that a program has read from a UTF-16 file is refused with the advice to save it as UTF-8', async () => {
+  const secret = Buffer.from(`\uFEFF${'a'.repeat(32)}\r\n`, 'utf16le').toString('utf8')
+  expect(await refusalOf({ secret })).toContain('save it as UTF-8')
+})
+
 it('a secret file with a byte order mark and CRLF matches the same secret given as a string', async () => {
   const secret = `${SECRET}, für alle`
   await expectToTalk({ secret: await fileWith(withMarkAndCrlf(secret)) }, { secret })
