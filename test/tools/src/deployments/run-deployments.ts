@@ -31,6 +31,8 @@ import { Writer } from './writer.js'
  * backoff of a joining process.
  */
 const SETTLING = 25
+/** Time allowed for an upgrade, as a multiple of `aliveMs`. It waits six for a replaced process that may return. */
+const UPGRADING = 8
 /** The leader polls ten times per `aliveMs`, so after this fraction of `aliveMs` without a change, none is pending. */
 const AT_REST = 0.25
 /** Fraction of runs that stay idle until a new leader's grace period has passed. */
@@ -75,6 +77,7 @@ export async function runChurn(seed: bigint, options: LayerRunOptions): Promise<
 }
 
 async function run(fleet: Fleet, random: SimulationRandom): Promise<LayerCluster> {
+  const beginsOnOldVersion = fleet.programVersion !== undefined
   await bootstrapFleet(fleet, random.fork('bystander'))
   const checker = new VotesChecker(fleet)
   const readiness = new ReadinessChecker(fleet)
@@ -90,6 +93,7 @@ async function run(fleet: Fleet, random: SimulationRandom): Promise<LayerCluster
   fleet.recordEvent('world', 'settle')
   await settle(fleet)
   await expectRest(fleet, checker, random.fork('rest'))
+  if (beginsOnOldVersion) await fleet.poll(UPGRADING, () => (fleet.configuration.stateVersion ?? 1) > 1)
   writer.end()
   await expectApplication(fleet, checker)
   await expectService(fleet, writer)
