@@ -237,11 +237,9 @@ describe('a second copy of another build', () => {
     expect(warn).toHaveBeenCalledWith(expect.anything(), expect.stringContaining('its snapshots are in memory'))
   })
 
-  it("combine warns of another build's part that uses the option adopt", () => {
+  it("combine refuses another build's part that uses the option adopt", () => {
     const lone = original.createStateMachine({ initialState: {}, apply() {} })
     const inner = otherBuild.combine({ lone }, { adopt: 'lone' })
-    const error = vi.spyOn(console, 'error').mockImplementation(() => {})
-    original.combine({ inner })
-    expect(error).toHaveBeenCalledWith(expect.stringContaining("the part 'inner' uses the option adopt"))
+    expect(() => original.combine({ inner })).toThrow("the part 'inner' uses the option adopt")
   })
 })

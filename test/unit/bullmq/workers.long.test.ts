@@ -162,7 +162,7 @@ describe('jobs of a BullMQ worker', () => {
 })
 
 it('worker.close() resolves for a worker that never reached a majority', async () => {
-  await restartWith(3)
+  await restartWith(2)
   sim.cutOff(b)
   const worker = work(b, never)
   await sim.run(100)

@@ -3,6 +3,7 @@
 import { beforeAll, describe, expect, it } from 'vitest'
 import { OpenError, runOfFile, runOfUrl } from '../../../playground/src/play/fetch-run.js'
 import type { RecordedRun } from '../../../playground/src/play/recorded-run.js'
+import { LIBRARY_VERSION } from '../../../src/testing/trace/library-version.js'
 import { runSeed } from '../../tools/src/sim/run-seed.js'
 
 const nothing = (): undefined => undefined
@@ -87,7 +88,7 @@ describe('invalid input', () => {
     const header = {
       format: 'helios-raft-trace',
       version: 1,
-      library: '0.1.0',
+      library: LIBRARY_VERSION,
       source: 'sim',
       seed: '1',
       bug: null,

@@ -12,6 +12,7 @@ import { unpackSnappy } from '../../../src/stores/level/snappy.js'
 import { command, commands } from '../../../src/testing/suites/log-fixture.js'
 import { WITHOUT_LOCKS } from '../../support/directory-locks.js'
 import { tempDirectory } from '../../support/temp-directory.js'
+import { withFormat } from '../../tools/src/base/level-formats.js'
 
 let root = ''
 beforeEach(() => {
@@ -192,7 +193,7 @@ describe('a LevelDB log after a power cut', () => {
   test('a damaged deletion record in a LevelDB journal is accepted as crash damage if one write follows it, but reported as corruption if two writes do', async () => {
     const living = join(root, 'living')
     const { logStore } = levelStorage({ directory: living })
-    await logStore.open()
+    await withFormat(logStore, { allowsBatchRecords: false }).open()
     await logStore.write({ entries: commands(1, 5, 1) })
     await logStore.compact(3)
     for (const [at, directory] of [join(root, 'one'), join(root, 'two')].entries()) {

@@ -8,6 +8,7 @@ import { copyDatabase } from '../../../src/stores/level/scratch-copy.js'
 import { command } from '../../../src/testing/suites/log-fixture.js'
 import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
+import { withFormat } from '../../tools/src/base/level-formats.js'
 import { flipBit, hashesOf } from '../cli/helios.js'
 
 const ENTRY_BYTES = 20_000
@@ -20,7 +21,8 @@ beforeEach(async () => {
   scratch = tempDirectory()
   folder = join(directory, 'log')
   const { logStore } = levelStorage({ directory })
-  await logStore.open()
+  // With a record for each entry, the tests can damage single entries.
+  await withFormat(logStore, { allowsBatchRecords: false }).open()
   const entries = Array.from({ length: 10 }, (_, at) => {
     const data = randomBytes(ENTRY_BYTES)
     data.write(`entry ${at + 1}.`, ENTRY_BYTES / 2)
