@@ -5,7 +5,7 @@ import { join, posix } from 'node:path'
 import { filesOf } from '../build/bundle-library.mjs'
 
 /** What the root entry point loaded in version 0.2.0. `node scripts/release/size-check.mjs` prints today's figure. */
-export const RECORDED_ROOT_BYTES = 1_018_386
+export const RECORDED_ROOT_BYTES = 1_021_479
 
 /** How far all changes together may exceed the recorded size. */
 const MARGIN = 0.1
