@@ -67,14 +67,16 @@ export class VersionOrder {
   versionsAt(version: number): VersionOf {
     if (this.isComplete) return activeVersionOf
     const wantedOf = this.#wantedVersionsAt(version)
-    const shortfall = Math.max(0, this.sumOf(wantedOf) - version)
-    if (shortfall === 0) return wantedOf
+    if (version >= this.sumOf(wantedOf)) return wantedOf
     const library = this.#library
     if (library === null) return activeVersionOf
+    // The sum doesn't show which part a member lacks, so each part is held back by the whole shortfall. That counts the
+    // newest versions, because another member's program may want one that this program doesn't.
+    const highestOf: VersionOf = (part) => (part === library.part ? wantedOf(part) : part.newestVersion)
+    const shortfall = this.sumOf(highestOf) - version
     const unused = version - this.sumOf((part) => part.versionInForce)
     return (part) => {
-      // The sum doesn't show which part a member lacks, so each part is held back by the whole shortfall.
-      const proven = Math.max(part.version, wantedOf(part) - shortfall)
+      const proven = Math.max(part.version, highestOf(part) - shortfall)
       if (part !== library.part) return part.isNew ? firstVersionOf(part, proven) : part.version
       if (proven < FIRST_VERSION) return proven
       return Math.max(proven, Math.min(library.baselineVersion, part.versionInForce + unused))

@@ -47,6 +47,16 @@ it("a version that other members have spent on an upgrade doesn't prove that the
   expect(divide(4, [2, 1], partOf('library', BASELINE, 1))).toEqual([1, 1, 0])
 })
 
+it("a version that this program doesn't want yet may be what other members count, so it proves no new part", () => {
+  const library = partOf('library', BASELINE)
+  const added = partOf('added', 2)
+  const order = new VersionOrder([library, partOf('orders', 2, 1), added], null, {
+    part: library,
+    baselineVersion: BASELINE,
+  })
+  expect(order.versionsAt(9)(added)).toBe(0)
+})
+
 it('a part that is in use rises only once the combined version covers every upgrade', () => {
   const library = partOf('library', BASELINE)
   const orders = partOf('orders', 3)

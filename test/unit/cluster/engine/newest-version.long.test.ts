@@ -142,8 +142,9 @@ describe('a new cluster of three processes that starts below the newest version'
 })
 
 describe('a new cluster whose maxVersion postpones one of two states', () => {
+  const stock = () => withOrders(1).states!['orders']!
   const options = (): ProcessOptions => ({
-    states: { ...withOrders(3).states, stock: withOrders(1).states!['orders']! },
+    states: { ...withOrders(3).states, stock: stock() },
     maxVersion: 10,
   })
 
@@ -155,6 +156,15 @@ describe('a new cluster whose maxVersion postpones one of two states', () => {
     await sim.run(500)
     register()
     expect(await sim.settled(first)).toBe(1)
+  })
+
+  it('the other state still takes its first command after a deployment has added a state that is postponed', async () => {
+    await sim.bootstrap(['a'], () => ({ states: { ...withOrders(2).states, stock: stock() }, maxVersion: 9 }))
+    await sim.run(ALIVE_MS)
+    const states = { ...withOrders(2).states, stock: stock(), added: stock() }
+    const cluster = await restart('a', { states, maxVersion: 9 })
+    expect(await sim.settled(cluster.state('stock').propose([]))).toBe(1)
+    await expect(sim.settled(cluster.state('added').propose([]))).rejects.toMatchObject({ code: 'RAFT_VERSION' })
   })
 
   it('the postponed state has the version that maxVersion allows, even if a member never registers', async () => {
@@ -229,6 +239,14 @@ describe('while the newest version is held back', () => {
     await sim.run(ALIVE_MS)
     const cluster = await restart('a', { ...withOrders(1), maxVersion: 1 + NEWEST_VERSION })
     await expect(sim.settled(cluster.state('orders').propose(1))).rejects.toMatchObject({ code: 'RAFT_VERSION' })
+  })
+
+  it("an added state is refused without a wait while maxVersion allows only a part of the library's upgrade", async () => {
+    await sim.bootstrap(['a'], () => ({ maxVersion: 4 }))
+    const cluster = await restart('a', { ...withOrders(1), maxVersion: 4 })
+    const began = sim.clock.now()
+    await expect(sim.settled(cluster.state('orders').propose(1))).rejects.toMatchObject({ code: 'RAFT_VERSION' })
+    expect([versions(), sim.clock.now() - began < 100]).toEqual([[3], true])
   })
 
   it("a maxVersion below the cluster's state version is logged once, and only if it blocks an upgrade", async () => {
