@@ -30,7 +30,7 @@ For a stopped node or a backup:
   inspect DIRECTORY         show what a node has stored
   verify DIRECTORY|BACKUP   look for damage
   dump DIRECTORY            print log entries
-  export DIRECTORY|BACKUP   print the keys and values of a Level database
+  export DIRECTORY|BACKUP   print a plain state or a Level database as JSON lines
   restore BACKUP DIRECTORY  create a new cluster from a backup
   recover DIRECTORY         continue with one survivor after a majority is lost
 

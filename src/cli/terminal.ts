@@ -73,8 +73,13 @@ export class Terminal {
 
   /** Like `print`, with one line of JSON for each value. */
   printJson(values: readonly unknown[]): Promise<boolean> {
+    return this.printJsonLines(values.map((value) => JSON.stringify(value)))
+  }
+
+  /** Like `printJson`, for values that are JSON text already. */
+  printJsonLines(lines: readonly string[]): Promise<boolean> {
     const escaped = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
-    return this.#write(values.map((value) => JSON.stringify(value).replace(UNSEEN_IN_JSON, escaped)))
+    return this.#write(lines.map((line) => line.replace(UNSEEN_IN_JSON, escaped)))
   }
 
   warn(text: string): void {

@@ -173,8 +173,12 @@ function startOf(fields: readonly string[]): Uint8Array {
   return msgpackCodec.encode([FORMAT, fields, []]).subarray(0, -1)
 }
 
-/** Empties `pieces`, so that each can be collected as soon as it is copied. */
-function* decode(pieces: Uint8Array[], state: object): Steps<DecodedState> {
+/**
+ * Decodes a snapshot. Empties `pieces`, so that each can be collected as soon as it is copied.
+ * @param state - the target for any reference from the state to its own root; it isn't changed
+ * @throws RaftError RAFT_VERSION
+ */
+export function* decode(pieces: Uint8Array[], state: object): Steps<DecodedState> {
   let end = pieces.reduce((sum, { length }) => sum + length, 0)
   const reader = new MsgpackReader(new Uint8Array(end))
   for (let piece = pieces.pop(); piece !== undefined; piece = pieces.pop()) {

@@ -8,7 +8,7 @@ import { BackupReader } from '../../node/recovery/backup-reader.js'
 import { hasCode } from '../../base/values.js'
 import { CommandError, UsageError } from '../command.js'
 import type { Terminal } from '../terminal.js'
-import { type LevelVisitor, type SnapshotParts, walkSnapshot } from './snapshot-parts.js'
+import { type SnapshotParts, type StateVisitor, walkSnapshot } from './snapshot-parts.js'
 import { dateText, membersText } from './summary.js'
 
 const READ_BYTES = 256 * 1024
@@ -38,13 +38,13 @@ export async function isFile(path: string): Promise<boolean> {
 }
 
 /** Reads a whole backup. @throws UsageError; RaftError RAFT_CORRUPTION, RAFT_VERSION */
-export async function readBackup(file: string, terminal: Terminal, onLevel?: LevelVisitor): Promise<BackupSummary> {
+export async function readBackup(file: string, terminal: Terminal, onState?: StateVisitor): Promise<BackupSummary> {
   await refuseOtherFormat(file)
   const reader = new BackupReader(bytesOf(file, 'reading the backup', terminal))
   try {
     const { clusterId, meta }: BackupHeader = await reader.header()
     const { lastIncludedIndex: index, lastIncludedTerm: term, lastIncludedTimestamp: timestamp, configuration } = meta
-    const parts = await walkSnapshot(reader.chunks(), onLevel)
+    const parts = await walkSnapshot(reader.chunks(), onState)
     return { file, clusterId, index, term, timestamp, configuration, sizeBytes: (await stat(file)).size, ...parts }
   } finally {
     await reader.close()

@@ -1,35 +1,94 @@
-// `helios-raft export`: prints a Level database as JSON lines, each of which is an operation for `db.batch`.
+// `helios-raft export`: prints the plain states of a backup, or a Level database, as JSON lines. Each line of a database
+// is an operation for `db.batch`.
 import { isUtf8 } from 'node:buffer'
 import { ALL_KEYS, databaseOf, KeySpace, splitKey, withPrefix } from '../../abstract-level/keys.js'
 import { bytesOf, ExtendedValue } from '../../abstract-level/state/extended-values.js'
 import type { LevelStore } from '../../abstract-level/state/level-store.js'
 import type { ValueEntry } from '../../abstract-level/state/merged-view.js'
 import { EXTENDED } from '../../abstract-level/state/system-keys.js'
-import { EXIT, parseArguments } from '../command.js'
+import { CommandError, EXIT, parseArguments, UsageError } from '../command.js'
 import type { Terminal } from '../terminal.js'
-import { choose, type LevelSource, withLevelSource } from './level-source.js'
+import { isFile } from './backup-file.js'
+import { choose, type LevelSource, withLevelOfBackup, withLevelOfNode } from './level-source.js'
+import { type BackupState, printPlainState, readStates } from './plain-source.js'
 
 export const HELP: string = `Usage: helios-raft export DIRECTORY|BACKUP [OPTION...] > FILE
 
-Prints the keys and values of one Level database from a stopped node or a backup. Each line is a put for db.batch, as JSON.
-It changes nothing. A backup is unpacked in TMPDIR.
+Prints a state as JSON lines. It changes nothing.
 
-  --state NAME      which LevelState, if there are several
-  --database NAME   which database, if there are several
+From a backup, it prints the states from createStateMachine, one record per line in a stable order. To see how two members
+differ, compare backups that end at the same entry, which stderr shows:
+
+  diff <(helios-raft export a.backup) <(helios-raft export b.backup)
+
+If a backup or a stopped node has a LevelState, it prints the keys and values of one database instead. Each line is a put
+for db.batch. A backup is unpacked in TMPDIR.
+
+  --state NAME      print only this state, such as shop/orders
+  --database NAME   which database of a LevelState, if there are several
   --allow-stale     export a node's state even if its log has later commands for it, or is damaged`
 
 const FLAGS = { state: 'string', database: 'string', 'allow-stale': 'boolean' } as const
 /** Larger values are always in base64. Escaped as text, they could exceed the longest possible string. */
 const MAX_TEXT_BYTES = 16 * 1024 * 1024
+const UNKNOWN_FORMAT = 'it is neither from createStateMachine nor a LevelState'
+
+interface ExportRequest {
+  readonly state: string | undefined
+  readonly database: string | undefined
+  readonly terminal: Terminal
+}
 
 export async function run(args: readonly string[], terminal: Terminal): Promise<number> {
   const { flags, operands } = parseArguments(args, FLAGS, ['DIRECTORY|BACKUP'])
-  const request = { state: flags.state, allowsStale: flags['allow-stale'] === true, terminal }
-  await withLevelSource(operands['DIRECTORY|BACKUP'], request, async (source) => {
-    const database = choose(await databasesIn(source.store), { flag: 'database', given: flags.database })
-    await printDatabase(source, database, terminal)
-  })
+  const path = operands['DIRECTORY|BACKUP']
+  const request = { state: flags.state, database: flags.database, terminal }
+  if (await isFile(path)) {
+    await exportBackup(path, request)
+  } else {
+    const allowsStale = flags['allow-stale'] === true
+    await withLevelOfNode(path, { ...request, allowsStale }, (source) => exportLevel(source, request))
+  }
   return EXIT.ok
+}
+
+async function exportBackup(file: string, request: ExportRequest): Promise<void> {
+  const { terminal } = request
+  const { backup, states } = await readStates(file, terminal)
+  const chosen = chooseStates(states, request.state)
+  const level = chosen.find(({ format }) => format === 'level')
+  if (level === undefined && request.database !== undefined) {
+    throw new UsageError('--database is only for a LevelState: leave it out')
+  }
+  for (const { name, format } of request.state === undefined ? states : []) {
+    if (format === 'unknown') terminal.warn(`skipped the state '${name}': ${UNKNOWN_FORMAT}`)
+    else if (format === 'plain' && level) terminal.warn(`skipped the state '${name}': export it with --state ${name}`)
+  }
+  if (level) return await withLevelOfBackup(backup, { ...level, terminal }, (source) => exportLevel(source, request))
+  // Not on stdout, where it would be a difference between equal states.
+  terminal.warn(`'${file}' holds the state up to entry ${backup.index} of cluster ${backup.clusterId}`)
+  for (const state of chosen) if (!(await printPlainState(state, terminal))) return
+}
+
+/** Returns the state that `--state` names; by default the LevelState, or without one, all plain states. */
+function chooseStates(states: readonly BackupState[], given: string | undefined): readonly BackupState[] {
+  const namesOf = (some: readonly BackupState[]): readonly string[] => some.map(({ name }) => name)
+  const readable = states.filter(({ format }) => format !== 'unknown')
+  if (readable.length === 0) {
+    throw new CommandError(
+      `nothing to export from the state ${namesOf(states).join(', ')}: ${UNKNOWN_FORMAT}. ` +
+        'Restore the backup into a new directory with `helios-raft restore`, and read the state with your program',
+    )
+  }
+  const levels = readable.filter(({ format }) => format === 'level')
+  if (given === undefined && levels.length <= 1) return levels.length === 1 ? levels : readable
+  const chosenName = choose(namesOf(readable), { flag: 'state', given })
+  return readable.filter(({ name }) => name === chosenName)
+}
+
+async function exportLevel(source: LevelSource, { database, terminal }: ExportRequest): Promise<void> {
+  const name = choose(await databasesIn(source.store), { flag: 'database', given: database })
+  await printDatabase(source, name, terminal)
 }
 
 async function printDatabase(

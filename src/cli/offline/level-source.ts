@@ -10,10 +10,10 @@ import { lastTimestamp } from '../../node/recovery/stored-log.js'
 import { type LogKind, logKindIn } from '../../stores/files/log-kind.js'
 import { CommandError, UsageError } from '../command.js'
 import type { Terminal } from '../terminal.js'
-import { isFile, readBackup } from './backup-file.js'
+import { type BackupSummary, readBackup } from './backup-file.js'
 import { commandsIn, decoded } from './entry-text.js'
 import { LevelCopy } from './level-copy.js'
-import { type LevelVisitor, MAIN, type SnapshotParts, walkSnapshot } from './snapshot-parts.js'
+import { MAIN, type SnapshotParts, type StateVisitor, walkSnapshot } from './snapshot-parts.js'
 import { statesIn, withState } from './states.js'
 import {
   asDamage,
@@ -25,6 +25,10 @@ import {
   storageOf,
   withNode,
 } from './stopped-node.js'
+
+const NO_LEVEL_STATE =
+  'there is no LevelState here. To export a state from createStateMachine, save a backup of the running member ' +
+  'with `helios-raft backup FILE --member ID`, and export that file'
 
 export interface LevelSource {
   readonly store: LevelStore
@@ -42,27 +46,26 @@ interface SourceRequest {
 
 type Use = (source: LevelSource) => Promise<void>
 
-/** @throws CommandError; RaftError */
-export async function withLevelSource(path: string, request: SourceRequest, use: Use): Promise<void> {
-  const { terminal } = request
-  if (!(await isFile(path))) {
-    const found = await findNode(path, storeIn)
-    let isOpen = false
-    return await withNode(found, terminal, (node) => {
-      isOpen = true
-      return fromNode(node, request, use)
-    }).catch((error: unknown) => {
-      if (isOpen) throw error
-      return withoutLog(
-        { ...found, damage: isRaftError(error, 'RAFT_IDENTITY') ? error : asDamage(error) },
-        request,
-        use,
-      )
-    })
-  }
-  const { levelStates, index, timestamp } = await readBackup(path, terminal)
-  const name = choose(levelStates, { flag: 'state', given: request.state })
-  const read = (onLevel: LevelVisitor): Promise<SnapshotParts> => readBackup(path, terminal, onLevel)
+/** Opens a LevelState in a stopped node's directory. @throws CommandError; RaftError */
+export async function withLevelOfNode(directory: string, request: SourceRequest, use: Use): Promise<void> {
+  const found = await findNode(directory, storeIn)
+  let isOpen = false
+  await withNode(found, request.terminal, (node) => {
+    isOpen = true
+    return fromNode(node, request, use)
+  }).catch((error: unknown) => {
+    if (isOpen) throw error
+    return withoutLog({ ...found, damage: isRaftError(error, 'RAFT_IDENTITY') ? error : asDamage(error) }, request, use)
+  })
+}
+
+/** Opens one of the `levelStates` of a backup. @throws CommandError; RaftError */
+export async function withLevelOfBackup(
+  { file, index, timestamp }: BackupSummary,
+  { name, terminal }: { readonly name: string; readonly terminal: Terminal },
+  use: Use,
+): Promise<void> {
+  const read = (onState: StateVisitor): Promise<SnapshotParts> => readBackup(file, terminal, onState)
   await withRestored(name, read, (store) => use({ store, index, timestamp }))
 }
 
@@ -73,7 +76,7 @@ export function choose(
 ): string {
   const [first] = names
   if (first === undefined) {
-    throw new CommandError(flag === 'state' ? 'there is no LevelState here' : 'this LevelState has no keys')
+    throw new CommandError(flag === 'state' ? NO_LEVEL_STATE : 'this LevelState has no keys')
   }
   if (given === undefined ? names.length === 1 : names.includes(given)) return given ?? first
   const problem = given === undefined ? `Which ${flag}?` : `There is no ${flag} '${given}' with data.`
@@ -87,11 +90,11 @@ async function fromNode(node: StoppedNode, request: SourceRequest, use: Use): Pr
   const snapshot = isRaftError(found) ? null : found
   const meta = snapshot?.stored.meta ?? null
   const snapshotIndex = meta?.lastIncludedIndex ?? 0
-  const read = async (onLevel?: LevelVisitor): Promise<SnapshotParts> => {
+  const read = async (onState?: StateVisitor): Promise<SnapshotParts> => {
     if (isRaftError(found)) throw found
     if (found === null) return { parts: [], levelStates: [] }
     const { stored } = found
-    return await walkSnapshot(terminal.reading('reading the snapshot', stored.read(), stored.sizeBytes), onLevel)
+    return await walkSnapshot(terminal.reading('reading the snapshot', stored.read(), stored.sizeBytes), onState)
   }
   const onDisk = await levelStatesIn(node)
   const name = choose(onDisk.length > 0 ? onDisk : (await read()).levelStates, { flag: 'state', given: request.state })
@@ -144,14 +147,14 @@ async function levelStatesIn({ directory }: Pick<NodeDirectory, 'directory'>): P
 /** Restores one LevelState from a snapshot into a temporary folder. `use` is called once all of it is verified. */
 async function withRestored(
   name: string,
-  read: (onLevel: LevelVisitor) => Promise<SnapshotParts>,
+  read: (onState: StateVisitor) => Promise<SnapshotParts>,
   use: (store: LevelStore) => Promise<void>,
 ): Promise<void> {
   const copy = new LevelCopy()
   try {
     await copy.open({ folder: undefined, reportCorruption: ignore })
     const { levelStates } = await read(async (found, chunks) => {
-      if (found === name) await copy.state.restore(chunks)
+      if (found.name === name && found.format === 'level') await copy.state.restore(chunks)
     })
     if (!levelStates.includes(name)) {
       throw new CommandError(`the snapshot is newer than the state '${name}', and doesn't name it: export a backup`)

@@ -5,9 +5,10 @@ import { ChunkBuffer } from '../../node/platform/chunk-buffer.js'
 import { takeSessions } from '../../node/replicated/session-snapshot.js'
 import { readTable, SectionReader } from '../../state-machines/sections.js'
 
-const MAGIC_BYTES = 8
 const COMBINED = 'HRSTPART'
 const LEVEL_STATE = 'HRSTLEVL'
+/** A MessagePack array of three, and the name of the format up to its number. */
+const PLAIN_STATE = '\x93\xb3helios-raft/state/'
 /** The name of a state that isn't a part, as for its folder. */
 export const MAIN = 'main'
 
@@ -17,24 +18,31 @@ export interface SnapshotParts {
   readonly levelStates: readonly string[]
 }
 
-/** Receives the snapshot of a LevelState, and may leave it unread. */
-export type LevelVisitor = (name: string, chunks: AsyncIterable<Uint8Array>) => Promise<void>
+/** A state that has no parts. A plain one is from `createStateMachine`. */
+export interface FoundState {
+  readonly name: string
+  readonly format: 'level' | 'plain' | 'unknown'
+}
+
+/** Receives the snapshot of each state, and may leave it unread. */
+export type StateVisitor = (state: FoundState, chunks: AsyncIterable<Uint8Array>) => Promise<void>
 
 /** Reads the stream to its end, where its digest is checked. @throws RaftError RAFT_CORRUPTION, RAFT_VERSION */
-export async function walkSnapshot(chunks: AsyncIterable<Uint8Array>, onLevel?: LevelVisitor): Promise<SnapshotParts> {
+export async function walkSnapshot(chunks: AsyncIterable<Uint8Array>, onState?: StateVisitor): Promise<SnapshotParts> {
   const parts: string[] = []
   const levelStates: string[] = []
   const walk = async (pieces: ChunkBuffer, path: readonly string[]): Promise<void> => {
-    const magic = (await pieces.has(MAGIC_BYTES)) ? String.fromCharCode(...pieces.peek(MAGIC_BYTES)) : ''
-    if (magic === LEVEL_STATE) {
+    if (await beginsWith(pieces, COMBINED)) {
+      for (const { name } of await readTable(pieces)) {
+        parts.push([...path, name].join('/'))
+        // No section counts as the last one, because a wrapper may have appended bytes of its own.
+        await walk(new ChunkBuffer(new SectionReader(pieces, false).chunks(), 'a part'), [...path, name])
+      }
+    } else {
       const name = path.join('/') || MAIN
-      levelStates.push(name)
-      await onLevel?.(name, pieces.rest())
-    }
-    for (const { name } of magic === COMBINED ? await readTable(pieces) : []) {
-      parts.push([...path, name].join('/'))
-      // No section counts as the last one, because a wrapper may have appended bytes of its own.
-      await walk(new ChunkBuffer(new SectionReader(pieces, false).chunks(), 'a part'), [...path, name])
+      const format = await formatOf(pieces)
+      if (format === 'level') levelStates.push(name)
+      await onState?.({ name, format }, pieces.rest())
     }
     for await (const _ of pieces.rest());
   }
@@ -47,4 +55,13 @@ export async function walkSnapshot(chunks: AsyncIterable<Uint8Array>, onLevel?: 
   } finally {
     await pieces.close()
   }
+}
+
+async function formatOf(pieces: ChunkBuffer): Promise<FoundState['format']> {
+  if (await beginsWith(pieces, LEVEL_STATE)) return 'level'
+  return (await beginsWith(pieces, PLAIN_STATE)) ? 'plain' : 'unknown'
+}
+
+async function beginsWith(pieces: ChunkBuffer, magic: string): Promise<boolean> {
+  return (await pieces.has(magic.length)) && String.fromCharCode(...pieces.peek(magic.length)) === magic
 }
