@@ -26,9 +26,8 @@ export interface PlainStateMachineOptions<State extends object, Command, Result>
    */
   readonly initialState: State
   /**
-   * Changes `state` in place, and returns the command's result. The rules of `StateMachine.apply` hold. Don't return an
-   * object that belongs to the state, and don't put an outside object, such as a constant, into the state. Use a copy
-   * in both cases.
+   * Changes `state` in place, and returns the command's result. The rules of `StateMachine.apply` hold. Don't put an
+   * outside object, such as a constant, into the state: use a copy.
    */
   readonly apply: (state: State, command: Command, context: ApplyContext) => Result | Promise<Result>
   /** Checks or converts a command before it is proposed, as `StateMachine.beforePropose` does. @defaultValue none */

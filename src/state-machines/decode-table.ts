@@ -1,8 +1,9 @@
 // Rebuilds the state of `createStateMachine` from its encoded table, in steps. The table is never decoded as a whole,
 // which would block the event loop, and take more memory than the state.
+import type { Kind } from '../node/application/plain-data.js'
 import type { Steps } from '../node/application/steps.js'
 import type { MsgpackReader } from './msgpack-reader.js'
-import { fill, isBinary, type Kind, KINDS, TAGS } from './state-table.js'
+import { fill, isBinary, KINDS, TAGS } from './state-table.js'
 
 /** A batch ends after this many bytes. A row has at least two, so their number fits in 16 bits. */
 const BATCH_BYTES = 64 * 1024

@@ -2,19 +2,12 @@
 // references that the application took before its first start stay valid. Only a large state is held encoded,
 // and gets new objects.
 import type { Reset } from '../node/application/machine-tree.js'
+import { type Kind, kindOfObject } from '../node/application/plain-data.js'
 import { finish } from '../node/application/steps.js'
 import { isBytes, isDate, isMap, isSet, joined } from '../base/values.js'
 import { decodeTable } from './decode-table.js'
 import { MsgpackReader } from './msgpack-reader.js'
-import {
-  contentsOf,
-  encodeTable,
-  fill,
-  findLostProperty,
-  type Kind,
-  kindOfObject,
-  replaceFields,
-} from './state-table.js'
+import { contentsOf, encodeTable, fill, findLostProperty, replaceFields } from './state-table.js'
 
 /**
  * A state with more objects is held encoded, because the copy of a small object takes twice its memory. Strings, numbers

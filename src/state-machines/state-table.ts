@@ -3,9 +3,10 @@
 // at the next change to a shared object.
 import { isWellFormed } from '../codec/plain-value.js'
 import { isRaftError } from '../base/errors.js'
+import { classOf, isFakeDate, type Kind, kindOfObject, setField } from '../node/application/plain-data.js'
 import type { Steps } from '../node/application/steps.js'
 import { refuse } from '../base/option-checks.js'
-import { isBytes, isDate, isMap, isPlainObject, isSet, withArticle, unguardedMethodsOf } from '../base/values.js'
+import { isMap, isSet, withArticle, unguardedMethodsOf } from '../base/values.js'
 import { isGuard } from './map-guard.js'
 import { MsgpackWriter } from './msgpack-writer.js'
 import { RowNumbers } from './row-numbers.js'
@@ -16,11 +17,8 @@ export interface Row {
   readonly contents: readonly unknown[]
 }
 
-/**
- * A row's kind is an index into this list. Snapshots store it, so never reorder the list. A `KeyedArray` has holes or
- * named properties.
- */
-export const KINDS = [
+/** A row's kind is an index into this list. Snapshots store it, so never reorder the list. */
+export const KINDS: readonly Kind[] = [
   'Object',
   'NullPrototype',
   'Array',
@@ -30,8 +28,7 @@ export const KINDS = [
   'Uint8Array',
   'Buffer',
   'KeyedArray',
-] as const
-export type Kind = (typeof KINDS)[number]
+]
 
 /**
  * Tags for values that MessagePack can't represent directly. Such a value is stored as an array of a tag and a payload.
@@ -142,46 +139,6 @@ function primitiveCell(value: unknown): unknown {
   return typeof value === 'string' && !isWellFormed(value) ? [TAGS.illFormedString, JSON.stringify(value)] : value
 }
 
-/** Returns the kind of a supported object; null for any other class, including a subclass of a supported one. */
-export function kindOfObject(value: object): Kind | null {
-  // Each lookup of a prototype is slow, so the most common ones are compared first.
-  const prototype: unknown = Object.getPrototypeOf(value)
-  if (prototype === Object.prototype) return 'Object'
-  if (prototype === null) return 'NullPrototype'
-  const isLocalArray = prototype === Array.prototype
-  if (!isLocalArray && isPlainObject(value)) return 'Object'
-  const name = isLocalArray ? 'Array' : classOf(value)
-  if (name === 'Array' && Array.isArray(value)) return isDense(value) ? name : 'KeyedArray'
-  if (name === 'Buffer' && globalThis.Buffer?.isBuffer(value)) return name
-  if ((name === 'Map' && isMap(value)) || (name === 'Set' && isSet(value))) return name
-  if (name === 'Uint8Array' && isBytes(value)) return name
-  return isDate(value) && (name === 'Date' || isFakeDate(value)) ? 'Date' : null
-}
-
-/**
- * Returns whether a date's class is one that a test runner puts in place of `Date`: that of the fake timers of Jest and
- * Vitest, or that of Vitest's `setSystemTime`. The global `Date` can't tell, because the date outlives the fake.
- */
-function isFakeDate(date: object): boolean {
-  const { constructor } = Object.getPrototypeOf(date) as object
-  // A user's subclass of a fake only inherits these properties.
-  return (
-    typeof constructor === 'function' && Object.hasOwn(constructor, classOf(date) === 'MockDate' ? 'now' : 'isFake')
-  )
-}
-
-function isDense(array: readonly unknown[]): boolean {
-  // An array's own keys are its indexes, then `length`, then any named properties.
-  const keys = Reflect.ownKeys(array)
-  return keys.length === array.length + 1 && keys.at(-1) === 'length'
-}
-
-function classOf(value: object): string {
-  const name = (Object.getPrototypeOf(value) as { constructor?: { name?: unknown } }).constructor?.name
-  if (name === 'Object') return 'object with inherited fields'
-  return typeof name === 'string' && name !== '' ? name : 'class instance'
-}
-
 /** Describes a property of the object that a snapshot would lose; null if there is none. */
 export function findLostProperty(value: object, kind: Kind): string | null {
   // Don't inspect byte arrays, because listing their keys would create a string per byte.
@@ -255,10 +212,4 @@ export function fill(target: object, kind: Kind, contents: readonly unknown[]): 
     // Only the last batch of a `KeyedArray` has a cell without a partner.
     if (contents.length % 2 === 1 && Array.isArray(target)) target.length = contents.at(-1) as number
   }
-}
-
-function setField(target: object, key: string, value: unknown): void {
-  // Assigning to `__proto__` would replace the prototype.
-  if (key in target) Object.defineProperty(target, key, { value, enumerable: true, writable: true, configurable: true })
-  else (target as Record<string, unknown>)[key] = value
 }

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { asBuffer } from '../../abstract-level/encodings.js'
 import { isBytes, isDate } from '../../base/values.js'
-import { kindOfObject } from '../../state-machines/state-table.js'
+import { kindOfObject } from '../../node/application/plain-data.js'
 
 /** An object with a longer text is large. This bounds both the recursion, and what a shared object adds to a line. */
 const MAX_TEXT_LENGTH = 1_000

@@ -49,6 +49,13 @@ export class AppendedCalls {
     }
   }
 
+  /** Whether a call still waits for the result at `index`, which is the next to be applied. */
+  awaits(index: LogIndex): boolean {
+    const own = this.#own.first
+    if (own !== undefined && own.firstIndex <= index && !own.isSettled) return true
+    return this.#scattered.get(index)?.some((call) => !call.isSettled) === true
+  }
+
   /** Settles the calls waiting for the applied entry at `index`. Called once per index, in order. */
   onApplied(index: LogIndex, term: Term, result: unknown): void {
     this.#applyOwn(index, term, result)

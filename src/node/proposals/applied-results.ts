@@ -20,7 +20,7 @@ export class AppliedResults {
   /** Stores a result. Called once per index, in order, while results are being kept. */
   add(index: LogIndex, term: Term, result: unknown): void {
     if (index !== this.#last + 1) {
-      this.clear()
+      this.dropUpTo(this.#last)
       this.#first = index
     }
     const slot = index % APPLIED_RESULTS
@@ -36,10 +36,9 @@ export class AppliedResults {
     return { type: 'held', term: this.#terms[slot] ?? 0, result: this.#results[slot] }
   }
 
-  /** Drops all stored results. Called once no forwarded proposal is waiting for the leader's response. */
-  clear(): void {
-    for (let index = this.#first; index <= this.#last; index++) this.#results[index % APPLIED_RESULTS] = undefined
-    this.#last = 0
-    this.#first = 1
+  /** Drops the results up to `index`, which no unanswered forward can claim. */
+  dropUpTo(index: LogIndex): void {
+    const last = Math.min(index, this.#last)
+    for (; this.#first <= last; this.#first++) this.#results[this.#first % APPLIED_RESULTS] = undefined
   }
 }

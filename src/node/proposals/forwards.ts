@@ -22,6 +22,8 @@ interface Forward {
   readonly leader: NodeId | null
   /** When that leader had last been heard from, at the time of sending. */
   readonly heardAt: number
+  /** The last index that was applied at the time of sending. The leader appends the calls after it. */
+  readonly appliedIndex: LogIndex
   readonly calls: readonly ProposalCall[]
   unsettled: number
 }
@@ -49,7 +51,8 @@ export class Forwards {
     if (unsettled.length === 0) return
     for (const call of unsettled) call.forwarded(number)
     const { leaderId: leader, leaderContactAt: heardAt } = this.#runtime.state
-    this.#open.set(number, { term, leader, heardAt, calls, unsettled: unsettled.length })
+    const { appliedIndex } = this.#runtime
+    this.#open.set(number, { term, leader, heardAt, appliedIndex, calls, unsettled: unsettled.length })
   }
 
   /** Handles the leader's confirmation that it appended the calls starting at `firstIndex`. */
@@ -62,7 +65,7 @@ export class Forwards {
       index += call.commandCount
       if (!call.isSettled) this.#await(call)
     }
-    this.#clearIfIdle()
+    this.#dropOldResults()
   }
 
   /**
@@ -73,7 +76,7 @@ export class Forwards {
     const forward = this.#close(number)
     const calls = (forward?.calls ?? []).filter((call) => !call.isSettled)
     for (const call of calls) call.takenBack()
-    this.#clearIfIdle()
+    this.#dropOldResults()
     return { term: forward?.term ?? 0, calls }
   }
 
@@ -115,7 +118,7 @@ export class Forwards {
   refused(number: number, refusal: ProposeRefusal): void {
     const forward = this.#close(number)
     for (const call of forward?.calls ?? []) call.reject(refusalError(refusal))
-    this.#clearIfIdle()
+    this.#dropOldResults()
   }
 
   /**
@@ -157,7 +160,7 @@ export class Forwards {
         )
       }
     }
-    this.#clearIfIdle()
+    this.#dropOldResults()
   }
 
   #mayBeAnswered({ leader, heardAt }: Forward): boolean {
@@ -171,11 +174,16 @@ export class Forwards {
     if (forward === undefined) return
     forward.unsettled -= 1
     if (forward.unsettled === 0) this.#open.delete(call.forwardNumber)
-    this.#clearIfIdle()
+    this.#dropOldResults()
+  }
+
+  /** Whether results are kept, because any entry may turn out to belong to an unanswered forward. */
+  get keepsResults(): boolean {
+    return this.#runtime.rules.keepsResults(this.#open.size)
   }
 
   onApplied(index: LogIndex, term: Term, result: unknown): void {
-    if (this.#runtime.rules.keepsResults(this.#open.size)) this.#results.add(index, term, result)
+    if (this.keepsResults) this.#results.add(index, term, result)
   }
 
   #close(number: number): Forward | undefined {
@@ -205,8 +213,10 @@ export class Forwards {
     if (!call.isSettled) this.#appended.addScattered(call)
   }
 
-  #clearIfIdle(): void {
-    if (this.#open.size === 0) this.#results.clear()
+  /** Each kept result is a copy that may be large, and a busy follower always has some forward open. */
+  #dropOldResults(): void {
+    const [oldest] = this.#open.values()
+    this.#results.dropUpTo(oldest?.appliedIndex ?? Number.POSITIVE_INFINITY)
   }
 }
 

@@ -134,7 +134,7 @@ export class SessionTable {
     this.#bytes -= session.acknowledge(command.acknowledged)
     if (sequence <= session.acknowledged) return { type: 'refused', reason: 'acknowledged' }
     const answer = answerTo(session, sequence)
-    if (answer !== undefined) return { type: 'answered', answer }
+    if (answer !== undefined) return new EncodedReply(answer)
     if (sequence <= session.lastSequence) return { type: 'refused', reason: 'overtaken' }
     const isFull = session.answers.length >= MAX_ANSWERS || session.answersBytes >= MAX_ANSWER_BYTES
     if (isFull) return { type: 'refused', reason: 'answersFull' }
@@ -147,7 +147,7 @@ export class SessionTable {
     const editable = this.#sessions.editable(session)
     editable.lastSequence = answer.sequence
     if (this.#rules.isSessionAnswerKept()) this.#bytes += editable.keep(answer)
-    return { type: 'answered', answer }
+    return new EncodedReply(answer)
   }
 
   /**
@@ -205,6 +205,16 @@ export class SessionTable {
     if (held === undefined) return
     this.#sessions.delete(id)
     this.#bytes -= recordBytes(held)
+  }
+}
+
+/** A class, so that `copyResult` passes it unchanged: an encoded result never changes, and may be large. */
+class EncodedReply {
+  readonly type = 'answered'
+  readonly answer: SessionAnswer
+
+  constructor(answer: SessionAnswer) {
+    this.answer = answer
   }
 }
 

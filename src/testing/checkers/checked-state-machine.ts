@@ -17,6 +17,7 @@ import { print } from '../states/difference.js'
 import { isVerdict, VERDICT_WARNING } from '../states/likely-mistakes.js'
 import type { Invariants } from './invariants.js'
 import type { ProcessGate } from '../world/process-gate.js'
+import { copyResult } from '../../node/application/copy-result.js'
 import { snapshotChunks } from '../../node/application/snapshot-chunks.js'
 import { callAddsData, callBeforePropose } from '../../node/application/reserved-names.js'
 
@@ -140,10 +141,12 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     if (!gate.isDead && this.disk === undefined) invariants.snapshots.checkStateDigest(id, index, digest)
   }
 
-  #settle(context: ApplyContext, result: Result): void {
+  #settle(context: ApplyContext, returned: Result): void {
     const { id, invariants, gate, onApplied } = this.#options
     // Don't check results computed after the simulated process crashed, because no client can see them.
     if (gate.isDead) return
+    // The result is compared after later commands, which may change the original.
+    const result = copyResult(returned)
     const batch = this.#batch
     if (batch !== null && batch.results.push(result) < batch.size) return
     this.#batch = null

@@ -156,11 +156,7 @@ export class History {
       if (applied === undefined) this.#fail('call-place', record, `it resolved, but ${index} was applied nowhere`)
       // Skip the comparison for calls made through a session: their results were encoded and decoded, so they may
       // differ from what the state machine returned.
-      else if (
-        record.isOnce !== true &&
-        !Object.is(applied.result, result) &&
-        JSON.stringify(applied.result) !== JSON.stringify(result)
-      ) {
+      else if (record.isOnce !== true && !isDeepStrictEqual(applied.result, result)) {
         this.#fail('call-result', record, `its result at ${index} is not what the state machines returned there`)
       }
       this.#knownIndex = Math.max(this.#knownIndex, index)

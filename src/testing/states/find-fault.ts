@@ -3,10 +3,20 @@
 // its name in the user's program.
 import { inspect, isDeepStrictEqual } from 'node:util'
 import { textOf } from '../../base/errors.js'
+import { copyResult } from '../../node/application/copy-result.js'
 import { isThenable } from '../../node/platform/promises.js'
 import { isSet } from '../../base/values.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
-import { type Contrast, differenceOf, digestDifferenceOf, type Pair, Printed, print, printPair } from './difference.js'
+import {
+  type Contrast,
+  differenceOf,
+  digestDifferenceOf,
+  type Pair,
+  Printed,
+  print,
+  printPair,
+  printSorted,
+} from './difference.js'
 import {
   adviceFor,
   describeCallers,
@@ -113,12 +123,12 @@ export async function findMutatedResult({
   }[] = []
   for (const command of log.slice(0, MAX_COMMANDS)) {
     const answer = await replica.apply(command)
-    given.push({ command, answer, first: new Printed(answer), text: textOfState(answer) })
+    given.push({ command, answer, first: new Printed(answer), text: printSorted(answer) })
   }
-  const changed = given.find(({ answer, text }) => textOfState(answer) !== text)
+  const changed = given.find(({ answer, text }) => printSorted(answer) !== text)
   if (changed === undefined) return null
   const change = BEFORE_AND_AFTER(...printPair([changed.first, changed.answer]))
-  const advice = '`apply` must return a copy of any object that it mutates later'
+  const advice = 'only plain data is copied, so `apply` must not return a class instance that it mutates later'
   return `the answer to ${print(changed.command.decode())} ${change} after later commands: ${advice}`
 }
 
@@ -215,7 +225,7 @@ class Trial {
     const results: unknown[] = []
     for (const { context, decode } of log) {
       const result = replica.applyIn(context, decode())
-      results.push(isThenable(result) ? await result : result)
+      results.push(copyResult(isThenable(result) ? await result : result))
     }
     await this.#release(replica)
     const difference = resultThatDiffers(log, [answers, results], WITH_PAUSES_AND_WITHOUT)

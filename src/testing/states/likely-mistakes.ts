@@ -18,7 +18,7 @@ export const VERDICT_WARNING =
   '`beforePropose` turned an object into a boolean, which replaces the command in the log: return the command, and throw to refuse it'
 
 const SHARED_RESULT_WARNING =
-  '`apply` returned an object that the state also holds, so a caller that changes the result makes its node diverge: return a deep copy, as `structuredClone` makes'
+  '`apply` returned a class instance that the state also holds, or that refers to it, so a caller that changes the result makes its node diverge: return plain data, which is copied'
 
 const RESTORE_WARNING =
   'after `restore` these fields of class instances differ: add them to the snapshot if they are state. The option `digest` defines what must be equal'
@@ -28,7 +28,7 @@ export function isVerdict(command: unknown, prepared: unknown): boolean {
   return typeof innerCommandOf(prepared) === 'boolean' && isObject(innerCommandOf(command))
 }
 
-/** Returns warnings of a result that belongs to the state, and of a field of a class instance that a restore changes. */
+/** Returns warnings of class instances: one in a result that exposes the state, and a field that a restore changes. */
 export async function findLikelyMistakes({ create, log, digest }: TriedMachine): Promise<ReadonlySet<string>> {
   const warnings = new Set<string>()
   try {

@@ -5,6 +5,7 @@ import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { textOf } from '../../base/errors.js'
 import { isBytes, kindOf } from '../../base/values.js'
 import { ignore } from '../../node/platform/promises.js'
+import { copyResult } from '../../node/application/copy-result.js'
 import { snapshotChunks } from '../../node/application/snapshot-chunks.js'
 import { stepHosts } from '../../node/application/steps.js'
 import { ownStateOf, textOfState } from './own-state.js'
@@ -34,8 +35,9 @@ export class Replica {
     this.#atFirst = textsOf(stateMachine)
   }
 
+  /** Applies a command, and resolves with the copy of its result that a caller would get. */
   async apply({ decode, context }: LoggedCommand): Promise<unknown> {
-    return await this.applyIn(context, decode())
+    return copyResult(await this.applyIn(context, decode()))
   }
 
   /** Applies a command and returns the state machine's result as is, whether or not it is a promise. */

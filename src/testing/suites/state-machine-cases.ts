@@ -95,7 +95,7 @@ const applying: readonly StateMachineCase[] = [
   }),
   rule({
     name: 'a result does not change when later commands are applied',
-    contract: 'the result of apply is handed to the caller of propose: it is a value, not a view of the state',
+    contract: 'the caller of propose gets a copy of plain data only: any other result must not be a view of the state',
     input: (fixture) => fixture.longLog(),
     body: async (fixture, log) => {
       const results: { readonly result: unknown; readonly first: Printed; readonly text: string }[] = []
@@ -109,7 +109,7 @@ const applying: readonly StateMachineCase[] = [
           if (fixture.fc.stringify(result) === text) return
           const [before, now] = printPair([first, result])
           const change = `the result of command ${at + 1} was ${before}, it became ${now}`
-          throw new Error(`${change} when command ${results.length} was applied: return a copy`)
+          throw new Error(`${change} when command ${results.length} was applied: return plain data, which is copied`)
         })
       }
     },

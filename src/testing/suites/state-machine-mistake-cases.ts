@@ -21,7 +21,7 @@ export const MISTAKE_CASES: readonly StateMachineCase[] = [
   { name: 'a warning if apply returns a new state and never changes the real one', body: warnOfReducer },
 ]
 
-/** Warns of a result that belongs to the state, and of a class instance that a restore changes. */
+/** Warns of a class instance that exposes the state in a result, or that a restore changes. */
 export async function warnOfLikelyMistakes(fixture: Fixture): Promise<void> {
   if ((await fixture.traits()).hasDisk) return
   // The logs reveal different fields, and one warning lists them all.

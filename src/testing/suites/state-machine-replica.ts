@@ -3,6 +3,7 @@
 import type { LogIndex } from '../../core/types.js'
 import { textOf } from '../../base/errors.js'
 import type { ApplyContext, SnapshotMeta } from '../../interfaces/state-machine.js'
+import { copyResult } from '../../node/application/copy-result.js'
 import { ignore } from '../../node/platform/promises.js'
 import { isBytes, kindOf } from '../../base/values.js'
 import { print } from '../states/difference.js'
@@ -297,7 +298,7 @@ export class Replica {
       throw new Error(`${message}. The command was ${print(proposal.decode?.())}`, { cause: error })
     }
     this.#position = history.after(this.instance.machine, position, proposal)
-    return result
+    return copyResult(result)
   }
 
   #applyIn(context: ApplyContext, command: unknown): unknown {

@@ -386,7 +386,7 @@ describe('cached session responses', () => {
   it("a session command's result that resultCodec cannot encode is returned to the original caller, but a retry of the command gets an error", async () => {
     const given = new Date(0)
     const { node, session, settled } = await begin([given], { resultCodec: bytesCodec as unknown as Codec<number> })
-    expect((await settled(session.propose(bytes(1)))).result).toBe(given)
+    expect((await settled(session.propose(bytes(1)))).result).toStrictEqual(given)
     const error = await errorOf(settled(session.propose(bytes(1), { sequence: 1 })))
     expect(error).toMatchObject({ code: 'RAFT_INVALID_OPTION', outcome: 'unknown', sequence: 1 })
     expect(error.message).toMatch(/was applied at index \d+, but its result was not kept/)

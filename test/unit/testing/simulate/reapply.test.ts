@@ -61,11 +61,14 @@ describe('simulate', () => {
     expect(restored).toEqual({ restarts: 1, installs: 1 })
   })
 
-  it('simulate reports a state machine whose apply returns an object that later commands mutate', {
+  it('simulate reports a state machine whose apply returns a class instance that later commands mutate', {
     tags: 'slow',
   }, async () => {
+    class Total {
+      sum = 0
+    }
     class Live extends Counter {
-      readonly #total = { sum: 0 }
+      readonly #total = new Total()
       override readonly apply = ({ add }: Add): number => {
         this.sum = this.#total.sum += add
         return this.#total as unknown as number
@@ -77,7 +80,7 @@ describe('simulate', () => {
     }
     const run = simulate({ stateMachine: () => new Live(), workload, seed: 1, shrink: false })
     const violation = expect.stringMatching(
-      /^the answer to { add: 1 } was { sum: 1 } and is { sum: \d } after later commands: `apply` must return a copy/,
+      /^the answer to { add: 1 } was Total { sum: 1 } and is Total { sum: \d } after later commands: only plain data is copied/,
     )
     await expect(run).rejects.toMatchObject({ violation })
   })

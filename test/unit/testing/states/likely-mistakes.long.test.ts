@@ -41,6 +41,13 @@ class Bank {
 
 const validating = () => createStateMachine({ initialState: {}, beforePropose: Boolean, apply: () => null })
 
+class Reply {
+  readonly user: object
+  constructor(user: object) {
+    this.user = user
+  }
+}
+
 const returning = (resultOf: (user: object) => unknown) => () =>
   createStateMachine({
     initialState: { users: new Map<number, object>() },
@@ -58,7 +65,7 @@ async function simulatedWarnings(stateMachine: () => AnyStateMachine, command: u
 it.each<[string, () => AnyStateMachine, string]>([
   ['a beforePropose that returns a verdict', validating, 'into a boolean'],
   ['a snapshot that omits a field of an instance', () => new Bank(), '`Account.#history`'],
-  ['a result that the state also holds', returning((user) => ({ user })), 'the state also holds'],
+  ['an instance that refers to the state', returning((user) => new Reply(user)), 'the state also holds'],
 ])('testStateMachine and simulate pass %s with a warning', async (_, create, text) => {
   const warnings = recordWarnings()
   const expected = [expect.stringContaining(text)]
@@ -72,10 +79,27 @@ it.each<[string, () => AnyStateMachine, string]>([
 it.each<[string, () => AnyStateMachine, object]>([
   ['a command that is a boolean', validating, {}],
   ['a field of an instance that the digest omits', () => new Bank(), { digest: (bank: Bank) => bank.account.balance }],
-  ['a copied result', returning((user) => ({ ...user })), {}],
-  ['a frozen result', returning(Object.freeze), {}],
+  ['plain data that the state also holds', returning((user) => ({ user })), {}],
+  ['an instance that refers to a frozen record', returning((user) => new Reply(Object.freeze(user))), {}],
 ])("simulate doesn't warn of %s", async (_, create, options) => {
   expect(await simulatedWarnings(create, true, options)).toEqual([])
+})
+
+it('testStateMachine and simulate pass a plain result that later commands change, without a warning', async () => {
+  const create = () =>
+    createStateMachine({
+      initialState: { account: { cents: 0n } },
+      apply({ account }) {
+        account.cents += 10n
+        return account
+      },
+    })
+  const warnings = recordWarnings()
+  for (const name of [SAME_STATE, 'a result does not change when later commands are applied']) {
+    expect(await caseOutcome(name, create, { command: fc.constant(1) })).toBe('passed')
+  }
+  expect(warnings).toEqual([])
+  expect(await simulatedWarnings(create, 1)).toEqual([])
 })
 
 it('simulate warns of random numbers in a field that the digest omits', async () => {

@@ -8,6 +8,9 @@ import { Bank, outcomeOf, payment } from './disk-machines.js'
 const outcome = (name: string, create: () => object) =>
   outcomeOf(name, create as never, { command: fc.constant(1), numRuns: 10 })
 
+/** A class, because plain data would be copied. */
+class View {}
+
 describe('long logs', () => {
   const late =
     (rule: (items: number[]) => unknown, count = 20) =>
@@ -20,7 +23,11 @@ describe('long logs', () => {
 
   it.each([
     ['apply reads no clock', () => Date.now(), 'apply read '],
-    ['a result does not change', (items: number[]) => ({ items }), 'the result of command 20 was'],
+    [
+      'a result does not change',
+      (items: number[]) => Object.assign(new View(), { items }),
+      'the result of command 20 was',
+    ],
   ])('the case "%s" finds a fault that needs 20 commands', async (name, rule, message) => {
     expect(await outcome(name, late(rule))).toContain(message)
   })

@@ -118,7 +118,7 @@ const WRONG: readonly [name: string, found: string, message: RegExp][] = [
   [
     'AliasedResult',
     'a result does not change when later commands are applied',
-    /the result of command 1 was Map\(1\) .+, it became .+: return a copy/,
+    /the result of command 1 was View .+, it became .+: return plain data/,
   ],
   ['ReusesBuffer', CHUNKS, /chunk 1, looked at when the snapshot was over, is/],
   ['TextChunks', CHUNKS, /snapshot gave a chunk that is a string, not a Uint8Array/],

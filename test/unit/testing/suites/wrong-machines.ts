@@ -139,7 +139,14 @@ export class MapOrder extends Notes {
 export class AliasedResult extends Notes {
   override apply(note: Note) {
     super.apply(note)
-    return this.notes
+    // Plain data would be copied.
+    return new View(this.notes)
+  }
+}
+class View {
+  readonly notes: unknown
+  constructor(notes: unknown) {
+    this.notes = notes
   }
 }
 export class ReusesBuffer extends Notes {

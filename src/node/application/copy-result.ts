@@ -1,0 +1,138 @@
+// Copies the plain data in the result of `apply`, so that later commands can't change what a caller gets, and a caller
+// can't change a replica. It never calls a getter, which could change the state on this node alone.
+import { unguardedMethodsOf } from '../../base/values.js'
+import { kindOfObject, setField } from './plain-data.js'
+
+/** Completes a shallow copy, given the function that returns the copy of a nested value. */
+type Link = (copyOf: (value: unknown) => unknown) => void
+
+/**
+ * Returns a deep copy of plain data, with the same shared references and cycles, and nothing frozen. Any other object
+ * is kept as it is, and so is one that can't be read, such as a revoked proxy.
+ */
+export function copyResult<Result>(result: Result): Result {
+  if (!isObject(result)) return result
+  const links: Link[] = []
+  const root = tryShallowCopy(result, links)
+  // Most results are flat, and need no table of copies.
+  if (links.length === 0) return root as Result
+  try {
+    copyNested(links, new Map([[result, root]]))
+    return root as Result
+  } catch {
+    // The result has more objects than a Map can hold, which is 2^24 in V8.
+    return result
+  }
+}
+
+function copyNested(links: Link[], copies: Map<object, object>): void {
+  const copyOf = (value: unknown): unknown => {
+    if (!isObject(value)) return value
+    const copy = copies.get(value) ?? tryShallowCopy(value, links)
+    copies.set(value, copy)
+    return copy
+  }
+  // The list grows during the loop. Unlike recursion, this can't overflow the stack on a long chain of objects.
+  for (let link = links.pop(); link !== undefined; link = links.pop()) link(copyOf)
+}
+
+/** Never throws, because the command has been applied, and an error would stop the node. */
+function tryShallowCopy(value: object, links: Link[]): object {
+  try {
+    return shallowCopy(value, links)
+  } catch {
+    return value
+  }
+}
+
+/** Reads all that `value` holds, so that the links, which it adds for the nested values, touch only the copy. */
+function shallowCopy(value: object, links: Link[]): object {
+  switch (kindOfObject(value)) {
+    case 'Object':
+      return copyFields(value, {}, links)
+    case 'NullPrototype':
+      return copyFields(value, Object.create(null) as object, links)
+    case 'Array':
+      return copyArray(value as unknown[], links)
+    case 'KeyedArray':
+      return copyFields(value, [], links)
+    case 'Map':
+      return copyVisibleFields(value, copyMap(value as Map<unknown, unknown>, links), links)
+    case 'Set':
+      return copyVisibleFields(value, copySet(value as Set<unknown>, links), links)
+    case 'Date':
+      return copyVisibleFields(value, new Date((value as Date).getTime()), links)
+    case 'Uint8Array':
+      return new Uint8Array(value as Uint8Array)
+    case 'Buffer':
+      return globalThis.Buffer.from(value as Uint8Array)
+    case null:
+      return value
+  }
+}
+
+function copyArray(array: readonly unknown[], links: Link[]): unknown[] {
+  const copy = [...array]
+  links.push((copyOf) => {
+    for (let at = 0; at < copy.length; at++) copy[at] = copyOf(copy[at])
+  })
+  return copy
+}
+
+function copyMap(map: Map<unknown, unknown>, links: Link[]): Map<unknown, unknown> {
+  const copy = new Map<unknown, unknown>()
+  const entries: (readonly [unknown, unknown])[] = []
+  // A loop over a guarded Map would finish a concurrent snapshot in one step.
+  unguardedMethodsOf(map).forEach.call(map, (item, key) => entries.push([key, item]))
+  links.push((copyOf) => {
+    for (const [key, item] of entries) copy.set(copyOf(key), copyOf(item))
+  })
+  return copy
+}
+
+function copySet(set: ReadonlySet<unknown>, links: Link[]): Set<unknown> {
+  const copy = new Set<unknown>()
+  const items = [...set]
+  links.push((copyOf) => {
+    for (const item of items) copy.add(copyOf(item))
+  })
+  return copy
+}
+
+function copyFields(source: object, target: object, links: Link[]): object {
+  // V8 caches the names of an object's shape, but not the result of `Reflect.ownKeys`.
+  for (const key of Object.getOwnPropertyNames(source)) copyField({ source, target, key }, links)
+  for (const key of Object.getOwnPropertySymbols(source)) copyField({ source, target, key }, links)
+  return target
+}
+
+/** Omits hidden properties, which are the guards of a Map, or the `constructor` that fake timers give a date. */
+function copyVisibleFields(source: object, target: object, links: Link[]): object {
+  for (const key of Object.keys(source)) copyField({ source, target, key }, links)
+  return target
+}
+
+interface Field {
+  readonly source: object
+  readonly target: object
+  readonly key: string | symbol
+}
+
+function copyField({ source, target, key }: Field, links: Link[]): void {
+  const field = Object.getOwnPropertyDescriptor(source, key) as PropertyDescriptor
+  const value: unknown = field.value
+  if (!('value' in field)) Object.defineProperty(target, key, { ...field, configurable: true })
+  else if (field.enumerable === true) setField(target, key, value)
+  // The `length` of an array is the only property that exists already, and it can't become configurable.
+  else Object.defineProperty(target, key, { value, writable: true, configurable: !Object.hasOwn(target, key) })
+  if (isObject(value)) linkField(target, key, links)
+}
+
+/** A separate function, because a closure in `copyField` would make V8 allocate a context for every field. */
+function linkField(target: object, key: string | symbol, links: Link[]): void {
+  links.push((copyOf) => Reflect.set(target, key, copyOf(Reflect.get(target, key))))
+}
+
+function isObject(value: unknown): value is object {
+  return typeof value === 'object' && value !== null
+}
