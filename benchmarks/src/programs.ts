@@ -17,6 +17,7 @@ import { mapWritesBenchmark } from './scenarios/map-writes.js'
 import { memoryBenchmark } from './scenarios/memory.js'
 import { nodesBenchmark } from './scenarios/nodes.js'
 import type { BenchmarkName, OptionsOf } from './scenarios/options.js'
+import { plainClusterBenchmark } from './scenarios/plain-cluster.js'
 import { plainPausesBenchmark } from './scenarios/plain-pauses.js'
 import { plainServiceBenchmark } from './scenarios/plain-service.js'
 import { plainStateBenchmark } from './scenarios/plain-state.js'
@@ -69,6 +70,7 @@ const PROGRAMS: Programs = {
   'queue-kills': queueKillsBenchmark,
   web: webBenchmark,
   comparison: comparisonBenchmark,
+  'plain-cluster': plainClusterBenchmark,
   'plain-state': plainStateBenchmark,
   'plain-pauses': plainPausesBenchmark,
   'plain-service': plainServiceBenchmark,

@@ -34,6 +34,8 @@ export interface Setup {
 export interface StateShape {
   readonly keys: number | null
   readonly valueBytes: number
+  /** Replaces either with a few accounts in `createStateMachine`. @defaultValue false */
+  readonly isPlain?: boolean
 }
 
 /** Between these two calls, the process records timestamps of its socket and disk activity. */

@@ -4,9 +4,10 @@ import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import type { Codec, RaftNode } from 'helios-raft'
+import type { Codec, RaftNode, StateMachine } from 'helios-raft'
 import type { TcpTransport } from 'helios-raft/tcp'
 import type { Calls, HoldRequest, LoadRequest, NodeView, Setup, Started, StartRequest, Usage } from './calls.js'
+import { createAccounts } from './accounts.js'
 import { Counter } from './counter.js'
 import { Hashes } from './hashes.js'
 import { KeyedState } from './keyed-state.js'
@@ -17,7 +18,7 @@ import { Profiler } from '../measure/profiler.js'
 import { watchStalls } from '../measure/stalls.js'
 import type { Library } from './library.js'
 
-type Node = RaftNode<Uint8Array, number>
+type Node = RaftNode<Uint8Array, unknown>
 type Handlers = { readonly [C in keyof Calls]: (request: Calls[C][0]) => Promise<Calls[C][1]> }
 
 const DEFAULT_BYTES = 256
@@ -90,7 +91,7 @@ export class Host {
     const { MemoryNetwork, RaftNode, storages } = this.#library
     const codec = this.#library[this.#setup.codec] as Codec<Uint8Array>
     const network = new MemoryNetwork()
-    const { ids, store, directory, state, takesSnapshots, largestCommandBytes } = this.#setup
+    const { ids, store, directory, takesSnapshots, largestCommandBytes } = this.#setup
     const limits = largestCommandBytes === undefined ? {} : { commandBytes: largestCommandBytes }
     const never = Number.POSITIVE_INFINITY
     for (const id of ids) {
@@ -98,7 +99,7 @@ export class Host {
       const transport = this.#tcp ?? network.transport(id)
       count(storage.logStore, 'write', () => (this.#counted.logWrites += 1))
       count(transport, 'send', () => (this.#counted.messages += 1))
-      const stateMachine = state.keys === null ? new Counter() : new KeyedState(state.keys, state.valueBytes)
+      const stateMachine = this.#createStateMachine()
       let createdAt: number | null = null
       count(storage.snapshotStore, 'create', () => (createdAt = performance.now()))
       count(stateMachine, 'restore', () => {
@@ -124,6 +125,12 @@ export class Host {
     if (untilReady) await Promise.all(nodes.map((node) => node.ready({ timeoutMs: READY_MS })))
     const readyMs = untilReady ? performance.now() - began : Number.NaN
     return { leader: nodes[0]?.leader?.id ?? null, startMs, readyMs }
+  }
+
+  #createStateMachine(): StateMachine<Uint8Array, unknown> {
+    const { keys, valueBytes, isPlain = false } = this.#setup.state
+    if (isPlain) return createAccounts(this.#library)
+    return keys === null ? new Counter() : new KeyedState(keys, valueBytes)
   }
 
   #load({ on, callers, seconds, commandBytes = DEFAULT_BYTES, keys, read, watchesStalls }: LoadRequest): Promise<Load> {

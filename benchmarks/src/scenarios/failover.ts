@@ -40,7 +40,7 @@ export async function failoverBenchmark(options: OptionsOf<'failover'>, progress
   await cluster.load({ callers: 16, seconds: 1 })
   for (let round = 1; round <= rounds; round += 1) {
     for (const fault of orderForRound(faults, round)) {
-      const ms = await failover(cluster, FAULTS[fault])
+      const ms = await failover(cluster, fault)
       progress(`round ${round} of ${rounds}: ${FAULTS[fault].name}: ${ms.toFixed(0)} ms`)
       times.get(fault)?.push(ms)
     }
@@ -69,7 +69,8 @@ export async function failoverBenchmark(options: OptionsOf<'failover'>, progress
 }
 
 /** Measures one failover, in ms. Resolves after the cluster has recovered. */
-async function failover(cluster: Cluster, fault: Fault): Promise<number> {
+export async function failover(cluster: Cluster, faultName: FaultName): Promise<number> {
+  const fault = FAULTS[faultName]
   const { leader } = cluster
   const began = performance.now()
   await untilCommit(cluster, fault)

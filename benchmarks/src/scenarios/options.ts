@@ -203,6 +203,10 @@ export const BENCHMARKS = {
     description: 'CPU time and pause of comparing plain states between members',
     defaults: { ...COMMON, rounds: 7, records: [1_000, 30_000, 1_000_000] },
   },
+  'plain-cluster': {
+    description: 'CPU time of a write, restart and failover, with a small state from createStateMachine',
+    defaults: { ...COMMON, ...CHECKOUTS, ...ROUNDS, rounds: 15, store: BEST_STORE, proposers: [1, 64] },
+  },
   'plain-state': {
     description: 'pause for a snapshot of createStateMachine, and for a first start with a filled state',
     defaults: { ...COMMON, ...CHECKOUTS, rounds: 7, records: [100_000] },
