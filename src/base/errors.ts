@@ -25,6 +25,7 @@ export type RaftErrorCode =
   | 'RAFT_VERSION'
   | 'RAFT_JOB_FAILED'
   | 'RAFT_STATE_MACHINE'
+  | 'RAFT_DIVERGED'
   | 'RAFT_STORAGE'
   | 'RAFT_LOCKED'
   | 'RAFT_CORRUPTION'

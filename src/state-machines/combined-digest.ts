@@ -16,7 +16,10 @@ export function combinedDigest(parts: readonly Part[]): string | Promise<string>
 }
 
 function digestOf(part: Part): string | Promise<string> {
-  const named = (digest: string): string => `${part.name}=${digest}`
+  const named = (digest: string): string => {
+    part.isDigestEmpty = digest === ''
+    return `${part.name}=${digest}`
+  }
   const digest = part.machine.digest?.({ version: part.versionInForce }) ?? ''
   return typeof digest === 'string' ? named(digest) : digest.then(named)
 }

@@ -38,7 +38,7 @@ export interface PlainStateMachineOptions<State extends object, Command, Result>
   readonly version?: number | undefined
   /**
    * Returns a hash of the state for comparing replicas, as `StateMachine.digest` does.
-   * @defaultValue none: the node hashes each top-level field, and only reports a difference
+   * @defaultValue none: the node hashes each top-level field
    */
   readonly digest?: ((state: State, context: { readonly version: number }) => string | Promise<string>) | undefined
   /**

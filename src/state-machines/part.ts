@@ -34,6 +34,8 @@ export class Part {
   damage: string | null = null
   /** Whether a restored snapshot contained this part. One from before the part was added doesn't. */
   wasInSnapshot = false
+  /** Whether the part's latest digest was empty, by which it abstains from a comparison. */
+  isDigestEmpty = false
   readonly isAdopted: boolean
   readonly #beforePropose: ReturnType<typeof beforeProposeOf>
 

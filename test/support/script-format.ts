@@ -66,6 +66,9 @@ function describeMessage(message: Message): string {
       return `${term} number=${message.number} count=${message.count}`
     case 'stateVersionRequest':
       return term
+    case 'digestVerdict':
+      return `${term} index=${message.index} ${message.outcome}`
+    case 'digestCheckRequest':
     case 'digestRequest':
       return `${term} index=${message.index}`
     case 'digestResponse':

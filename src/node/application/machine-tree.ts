@@ -39,6 +39,8 @@ export interface Subtree {
   readonly isNew?: boolean
   /** True for a part that once ran alone. */
   readonly isAdopted?: boolean
+  /** True for a part whose latest digest was empty, by which it abstains from a comparison. */
+  readonly isDigestEmpty?: boolean
 }
 
 /** Maps a state machine to the function that logs a warning on its latest node. */

@@ -20,7 +20,8 @@ export const CHECK_ADVICE = 'check whether it took effect before you retry'
 const RESOLUTION_MS = 10
 
 /** The subset of a call needed to end it on timeout or shutdown. */
-interface EndedCall extends Pick<PendingCall<unknown>, 'end' | 'endError' | 'isAwaited' | 'isSettled'> {
+interface EndedCall
+  extends Pick<PendingCall<unknown>, 'end' | 'endError' | 'isAwaited' | 'isSettled' | 'needsAgreement'> {
   /** Links to the neighboring calls in the bucket. */
   earlier: EndedCall | null
   later: EndedCall | null
@@ -111,6 +112,11 @@ export abstract class PendingCall<T> {
     return true
   }
 
+  /** Whether the call ends when this node's state is contradicted, because its answer would come from that state. */
+  get needsAgreement(): boolean {
+    return false
+  }
+
   /** Builds the error for a call that ends early. Its code and outcome depend on how far the call got. */
   abstract endError(reason: EndReason, cause: unknown): RaftError
 
@@ -157,6 +163,8 @@ export function earlyEnd(
       return { code: 'RAFT_ABORTED', how: 'the call was aborted' }
     case 'stopped':
       return { code: 'RAFT_STOPPED', how: 'the node stopped' }
+    case 'diverged':
+      return { code: 'RAFT_DIVERGED', how: "this node's state was contradicted" }
     case 'timeout':
       return { code: isLeaderless ? 'RAFT_NO_LEADER' : 'RAFT_TIMEOUT', how: 'the deadline passed' }
     case 'innerCall': {
@@ -185,7 +193,7 @@ export class PendingCalls {
   readonly #rules: NodeRules
   readonly #reentrant: ReentrantCalls | null
   readonly #explain: () => string | null
-  readonly #isLeaderSilent: () => boolean
+  readonly #isHeldUp: () => boolean
   /**
    * Buckets keyed by `endsAt`. Empty ones are dropped, except `#latest`: most calls have the same timeout and go into
    * the previous call's bucket.
@@ -200,28 +208,29 @@ export class PendingCalls {
 
   /**
    * @param explain - returns what the node is waiting for, as worded in its status
-   * @param isLeaderSilent - whether the node knows a leader but hasn't heard from it for an election timeout
+   * @param isHeldUp - whether the node knows a leader, but hasn't heard from it for an election timeout, or waits for a
+   * comparison to agree
    */
   constructor(
     clock: Clock,
     rules: NodeRules,
     reentrant: ReentrantCalls | null = null,
     explain: () => string | null = () => null,
-    isLeaderSilent: () => boolean = () => false,
+    isHeldUp: () => boolean = () => false,
   ) {
     this.#clock = clock
     this.#rules = rules
     this.#reentrant = reentrant
     this.#explain = explain
-    this.#isLeaderSilent = isLeaderSilent
+    this.#isHeldUp = isHeldUp
   }
 
   /**
-   * Returns the explanation to append to the error of a call that no leader answered; empty while a leader is
-   * responding.
+   * Returns the explanation to append to the error of a call that no leader answered; empty while the node is
+   * serving and a leader is responding.
    */
   whyUnanswered(isLeaderless: boolean): string {
-    return isLeaderless || this.#isLeaderSilent() ? `. ${this.#explain() ?? 'No leader is known.'}` : ''
+    return isLeaderless || this.#isHeldUp() ? `. ${this.#explain() ?? 'No leader is known.'}` : ''
   }
 
   /** Whether the node has stopped and ended all calls. */
@@ -287,6 +296,12 @@ export class PendingCalls {
     for (const bucket of [...this.#buckets.values()]) {
       for (const call of bucket.toArray()) call.end('stopped', cause)
     }
+  }
+
+  /** Ends the calls that would be answered from a state that another member contradicts. */
+  endForDivergence(): void {
+    const calls = [...this.#buckets.values()].flatMap((bucket) => bucket.toArray())
+    for (const call of calls) if (call.needsAgreement) call.end('diverged', undefined)
   }
 
   #bucketOf(endsAt: number): Bucket {

@@ -36,6 +36,8 @@ export class ReadCall extends PendingCall<ReadResult<unknown>> {
   takesLease: boolean
   /** Whether the read index came from this node's own lease, without a heartbeat round. */
   isByOwnLease: boolean = false
+  /** False for the node's own reads, such as that of a backup. */
+  isOfClient: boolean = false
   #isRunning = false
   #onEnd: (() => void) | undefined
 
@@ -50,6 +52,10 @@ export class ReadCall extends PendingCall<ReadResult<unknown>> {
 
   override get isAwaited(): boolean {
     return this.options.isOfNode !== true
+  }
+
+  override get needsAgreement(): boolean {
+    return this.isOfClient && this.options.consistency !== 'local'
   }
 
   /** Runs the query now. If the query needs the state to stay unchanged for longer, returns a promise that never rejects. */

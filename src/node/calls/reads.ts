@@ -25,6 +25,8 @@ interface Attempt {
 export class Reads implements ReadOwner {
   readonly calls: PendingCalls
   readonly #runtime: CallsRuntime
+  /** Clients' reads that wait until the state has been compared. */
+  #held: ReadCall[] = []
   /** Reads that need a read index. */
   #needingIndex: ReadCall[] = []
   /** Reads whose read index request is in flight, by attempt id. */
@@ -50,16 +52,30 @@ export class Reads implements ReadOwner {
     return appliedIndex >= this.#dueAt
   }
 
-  /** Queues one read. @throws RaftError RAFT_OVERLOADED */
+  /** Queues one of the node's own reads. @throws RaftError RAFT_OVERLOADED */
   read<T>(query: () => T, options: ResolvedReadOptions): ReadCall {
-    if (this.#pendingCount >= MAX_PENDING_READS) {
-      throw new RaftError('RAFT_OVERLOADED', `${MAX_PENDING_READS} reads are waiting on this node: read again later`)
-    }
-    const call = new ReadCall(this, options, query)
-    this.#pendingCount += 1
-    if (options.consistency === 'local') this.#await(call, this.#localIndex(call))
-    else this.#requestIndex(call)
+    const call = this.#admit(query, options)
+    this.#begin(call)
     return call
+  }
+
+  /** Queues a client's read. A held one begins only at `release`. @throws RaftError RAFT_OVERLOADED */
+  readForClient<T>(query: () => T, options: ResolvedReadOptions, isHeld: boolean): ReadCall {
+    const call = this.#admit(query, options)
+    call.isOfClient = true
+    if (isHeld) this.#held.push(call)
+    else this.#begin(call)
+    if (this.#held.length > MAX_PENDING_READS) this.#held = this.#held.filter((held) => !held.isSettled)
+    return call
+  }
+
+  /** Begins the held reads, except those that are still held. */
+  release(isHeld: (options: ResolvedReadOptions) => boolean): void {
+    for (const call of this.#held.splice(0)) {
+      if (call.isSettled) continue
+      if (isHeld(call.options)) this.#held.push(call)
+      else this.#begin(call)
+    }
   }
 
   /**
@@ -128,6 +144,7 @@ export class Reads implements ReadOwner {
 
   close(): void {
     this.#retryTimer?.cancel()
+    this.#held = []
     this.#needingIndex = []
     this.#waiting = []
     this.#attempts.clear()
@@ -155,6 +172,19 @@ export class Reads implements ReadOwner {
 
   released(): void {
     this.#pendingCount -= 1
+  }
+
+  #admit(query: () => unknown, options: ResolvedReadOptions): ReadCall {
+    if (this.#pendingCount >= MAX_PENDING_READS) {
+      throw new RaftError('RAFT_OVERLOADED', `${MAX_PENDING_READS} reads are waiting on this node: read again later`)
+    }
+    this.#pendingCount += 1
+    return new ReadCall(this, options, query)
+  }
+
+  #begin(call: ReadCall): void {
+    if (call.options.consistency === 'local') this.#await(call, this.#localIndex(call))
+    else this.#requestIndex(call)
   }
 
   #requestIndex(call: ReadCall): void {

@@ -3,7 +3,7 @@
 // both have hashed. Of a `Map`, `Set` or array that is too large, the leader asks for one window at a time.
 import { isMap, isSet } from '../../base/values.js'
 import { ORIGIN, type Subtree } from '../application/machine-tree.js'
-import { fieldOf, hashOfText, StructuralHash } from './structural-hash.js'
+import { fieldOf, hashOfText, isInstance, StructuralHash } from './structural-hash.js'
 import { type CollectionField, type HashWindow, idOfWindow, isCollection, WindowHasher } from './window-hash.js'
 
 /** The most work for all fields together, in the units of `StructuralHash`. */
@@ -15,7 +15,9 @@ const MAX_WHOLE_SHARE = 0.75
 /** Maximum number of fields in all parts. With two hashes each, they fit into the smallest TCP frame. */
 export const MAX_FIELDS = 200
 
-/** The key of the hash that identifies the parts which a member's digest covers. A member without a digest omits it. */
+const INSTANCE_REASON = 'it holds a value that is not plain data, such as a class instance'
+
+/** The key of the hash that identifies the parts which a member's digest covers. A member that abstains omits it. */
 export const DIGEST_SCOPE = 0
 /** The keys of the answer to a window: its id, and the parts of its `WindowHash`. A member that abstains omits the last two. */
 export const WINDOW = { id: 1, capacity: 2, keys: 3, records: 4 } as const
@@ -27,6 +29,13 @@ export function sizeKeyOf(key: number): number {
 
 /** One member's hashes at one index, by key. */
 export type Hashes = Map<number, number>
+
+/** What a comparison asks for, beyond or instead of all fields. */
+export interface HashSelection {
+  readonly window?: HashWindow | undefined
+  /** If set, only the fields with these keys are hashed whole. */
+  readonly keys?: ReadonlySet<number> | undefined
+}
 
 interface Field {
   readonly key: number
@@ -41,6 +50,8 @@ export class StateHashes {
   readonly names: Map<number, string> = new Map()
   /** Why a field, or some of it, isn't compared, by the field's name. */
   readonly uncompared: Map<string, string> = new Map()
+  /** Whether the latest hashes lack a field only because an earlier one has used up the limit. */
+  isPartial = false
   readonly #tree: Subtree
   readonly #onSkipped: (field: string, reason: string) => void
   /** The fields that aren't hashed whole. */
@@ -55,25 +66,30 @@ export class StateHashes {
   }
 
   /** Hashes the current state. Called between two applies. */
-  compute(electionTimeoutMs: number, window?: HashWindow): Hashes {
+  compute(electionTimeoutMs: number, window?: HashWindow, keys?: HashSelection['keys']): Hashes {
     const maxCost = MAX_COST * Math.min(1, electionTimeoutMs / SHORT_TIMEOUT_MS)
     const hashes: Hashes = new Map()
     const fields = this.#listFields(this.#tree, '', [])
     const collectionKeys = new Set<number>()
     this.names.clear()
+    this.isPartial = false
     let totalCost = 0
     let largest = { key: 0, cost: 0 }
-    for (const { key, name, value, state } of fields) {
+    for (const field of fields) {
+      const { key, name, value, state } = field
       this.names.set(sizeKeyOf(key), name).set(key, name)
       const hasher = new StructuralHash(state, maxCost)
+      const isWanted = !this.#skippedKeys.has(key) && keys?.has(key) !== false
+      // The fields after the limit wait for the next comparison.
+      this.isPartial ||= isWanted && totalCost > maxCost
       try {
-        hashes.set(sizeKeyOf(key), sizeOf(value) >>> 0)
         if (isCollection(value)) collectionKeys.add(key)
-        // The fields after the limit wait for the next comparison.
-        if (totalCost <= maxCost && !this.#skippedKeys.has(key)) hashes.set(key, hasher.of(value) >>> 0)
+        // An instance has no size to compare with the collection by which a later program may replace it.
+        if (isCollection(value) || !isInstance(value)) hashes.set(sizeKeyOf(key), sizeOf(value) >>> 0)
+        if (isWanted && totalCost <= maxCost) this.#addField(hashes, field, hasher)
       } catch {
         // It is past a limit, or can't be read, like a revoked proxy.
-        if (!this.#skippedKeys.has(key)) hasher.cost = Number.POSITIVE_INFINITY
+        if (isWanted) hasher.cost = Number.POSITIVE_INFINITY
       }
       totalCost += hasher.cost
       if (hasher.cost > largest.cost) largest = { key, cost: hasher.cost }
@@ -93,14 +109,23 @@ export class StateHashes {
         else this.#report(field.name, 'the other fields leave work for only a few of its records at a time')
       }
     }
-    if (this.#tree.given.digest !== undefined) hashes.set(DIGEST_SCOPE, digestScopeOf(this.#tree, '') >>> 0)
     return hashes
   }
 
+  /** @throws RangeError past a limit */
+  #addField(all: Hashes, { key, name, value }: Field, hasher: StructuralHash): void {
+    const hash = hasher.of(value) >>> 0
+    // The fix for such a state replaces the instance with plain data, node by node.
+    if (hasher.hasInstance) this.#report(name, INSTANCE_REASON)
+    else all.set(key, hash)
+  }
+
   #addWindow(all: Hashes, field: Field, window: HashWindow, maxCost: number): void {
-    const { hashes, capacity } = this.#windowHasher.hash(field as CollectionField, window, maxCost)
+    const { hashes, capacity, hasInstance } = this.#windowHasher.hash(field as CollectionField, window, maxCost)
     all.set(WINDOW.id, idOfWindow(window)).set(WINDOW.capacity, capacity)
-    if (hashes !== null) all.set(WINDOW.keys, hashes.keys).set(WINDOW.records, hashes.records)
+    if (hashes !== null) all.set(WINDOW.keys, hashes.keys)
+    if (hasInstance === true) this.#report(field.name, INSTANCE_REASON)
+    else if (hashes !== null) all.set(WINDOW.records, hashes.records)
     if (capacity === 0) this.#report(field.name, 'a record in it was too large or too deeply nested')
   }
 
@@ -141,12 +166,13 @@ function sizeOf(value: unknown): number {
 }
 
 /**
- * Hashes the paths of the parts that have a digest. An adopted part has the empty path, and its `combine` doesn't count,
- * because its digest starts out as that of the lone state machine.
+ * Hashes the paths of the parts that have a digest, and whether each has just abstained. An adopted part has the empty
+ * path, and its `combine` doesn't count, because its digest starts out as that of the lone state machine.
  */
-function digestScopeOf({ given }: Subtree, path: string): number {
+export function digestScopeOf({ given, isDigestEmpty }: Subtree, path = ''): number {
   if (given.digest === undefined) return 0
+  if (isDigestEmpty === true) return hashOfText(`${path}=`) >>> 0
   let sum = path === '' && given[ORIGIN]?.parts !== undefined ? 0 : hashOfText(path)
   for (const [name, part] of usedPartsOf(given)) sum += digestScopeOf(part, part.isAdopted ? path : `${path}${name}/`)
-  return sum
+  return sum >>> 0
 }

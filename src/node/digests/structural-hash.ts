@@ -31,6 +31,8 @@ export class StructuralHash {
   cost = 0
   /** Whether a value has led to a cycle, whose hash depends on the order in which its objects were reached. */
   hasCycle = false
+  /** Whether a value was no plain data, and so has counted only as a placeholder. */
+  hasInstance = false
   readonly #maxCost: number
   /** The objects that are being hashed, outermost first. */
   readonly #ancestors: object[] = []
@@ -57,6 +59,7 @@ export class StructuralHash {
     if (typeof value === 'number') return hashOfNumber(value)
     if (typeof value === 'object' && value !== null) return this.#ofObject(value)
     if (typeof value === 'bigint') return mix(SEEDS.bigint, this.of(value.toString(16)))
+    this.hasInstance ||= isInstance(value)
     return mix(SEEDS.other, [undefined, null, false, true].indexOf(value as boolean))
   }
 
@@ -121,6 +124,7 @@ export class StructuralHash {
       return mix(SEEDS.bytes, hash)
     }
     // Any other class may hold data of its process, and fails snapshots anyway.
+    this.hasInstance ||= isInstance(value)
     return isDate(value) ? mix(SEEDS.date, hashOfNumber(value.getTime())) : SEEDS.other
   }
 
@@ -128,6 +132,19 @@ export class StructuralHash {
     this.cost += cost
     if (this.cost > this.#maxCost) throw new RangeError('the value is too large to hash')
   }
+}
+
+/** Whether a value is none of the plain data that the hash reads. */
+export function isInstance(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return typeof value === 'function' || typeof value === 'symbol'
+  return !(
+    Array.isArray(value) ||
+    isPlainObject(value) ||
+    isMap(value) ||
+    isSet(value) ||
+    isBytes(value) ||
+    isDate(value)
+  )
 }
 
 /** Reads a field without calling a getter, which could change the state. */

@@ -91,7 +91,13 @@ export class WindowComparison {
 
   #compare({ key, start, count }: HashWindow, answers: readonly Answer[], { index, members, names }: Round): void {
     const groupBy = (hashKey: number, ids = members): Divergence['groups'] =>
-      groupsOf(new Map(answers.filter(([id]) => ids.includes(id)).map(([id, each]) => [id, String(each.get(hashKey))])))
+      groupsOf(
+        new Map(
+          answers
+            .filter(([id, each]) => ids.includes(id) && each.has(hashKey))
+            .map(([id, each]) => [id, each.get(hashKey)]),
+        ),
+      )
     /** Records the groups of this window. Returns their divergence, if there are several and they are new. */
     const record = (differences: Map<number, Difference>, groups: Divergence['groups']): Divergence | null => {
       const earlier = differences.get(key)

@@ -21,6 +21,8 @@ interface WindowHash {
   readonly hashes: { readonly keys: number; readonly records: number } | null
   /** How many records like these fit into a window; 0 if the first is past the limit by itself. */
   readonly capacity: number
+  /** Whether a record holds a value that the hashes ignore. */
+  readonly hasInstance?: boolean
 }
 
 export function isCollection(value: unknown): value is Collection {
@@ -60,7 +62,11 @@ export class WindowHasher {
     // A member without records here must not limit the others.
     const capacity = Math.ceil(count === 0 ? plannedCost : (count * plannedCost) / hasher.cost)
     // Records on a cycle can be compared only if they were hashed in the same order.
-    return { hashes: { keys: hasher.hasCycle ? orderedKeys : keys, records }, capacity }
+    return {
+      hashes: { keys: hasher.hasCycle ? orderedKeys : keys, records },
+      capacity,
+      hasInstance: hasher.hasInstance,
+    }
   }
 
   #hashOf(value: unknown, hasher: StructuralHash, maxCost: number): number {

@@ -1,9 +1,7 @@
 // Builds the RaftError that stops a node from an error of a store, the core or the transport: one code for each kind, with its cause.
 import { HistoryConflict, InvariantViolation } from '../../core/assert.js'
-import type { LogIndex, NodeId } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../base/errors.js'
 import { causesOf } from '../../base/values.js'
-import { KEEP_COPIES_ADVICE } from './advice.js'
 
 /** Advice for a node whose directory can't be trusted. Worded to follow a colon. */
 export const CORRUPTION_ADVICE: string =
@@ -53,13 +51,9 @@ export function damageText({ message }: Error): string {
   return message.split(/[.:] (?:leave this node off|it was left where it is)/i)[0] ?? message
 }
 
-/** Returns the error for a node whose state differs from the majority's after the same entries. */
-export function divergedError(id: NodeId, index: LogIndex): RaftError {
-  return new RaftError(
-    'RAFT_STATE_MACHINE',
-    `at index ${index} a majority of the voters had a different state from '${id}' after the same entries: apply is not deterministic, or ` +
-      `another program ran here; this node stops as the option onDivergence asks. ${KEEP_COPIES_ADVICE}`,
-  )
+/** Returns the error for a node that stops or refuses a call because states differ. `divergence-text.ts` has the texts. */
+export function divergedError(text: string): RaftError {
+  return new RaftError('RAFT_DIVERGED', text)
 }
 
 /** Wraps a failure to start the transport. */

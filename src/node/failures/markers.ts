@@ -15,6 +15,8 @@ export const CONFLICT_MARKER = 'history-conflict'
 export const KNOWN_COMMIT_MARKER = 'known-commit'
 /** The marker written when a state on disk is found damaged. It describes the damage. */
 export const DAMAGED_STATE_MARKER = 'damaged-state'
+/** The marker with the last answer on which a majority agreed, which the node must reproduce at its next start. */
+export const AGREED_STATE_MARKER = 'agreed-state'
 
 /** The part of a store's `LogMarkers` that startup uses. */
 interface StoredMarkers {

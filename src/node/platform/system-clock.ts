@@ -79,6 +79,34 @@ export function nextTurnOfEitherClock(clock: Clock): Promise<void> {
   })
 }
 
+/** A clock counts as stopped once it has shown the same time for this many turns of the event loop: a few ms. */
+const STOPPED_CLOCK_TURNS = 2_000
+
+/**
+ * Waits for work that a node can do without, but not if a test has stopped its clock: the node then gets no turns, and
+ * no deadline passes. `work` must not reject.
+ */
+export function whileClockRuns(clock: Clock, work: Promise<void>): Promise<void> {
+  if (systemClocks.has(clock)) return work
+  const scheduleTurn = turnScheduler(systemClock)
+  return new Promise((resolve) => {
+    let lastSeen = clock.now()
+    let turnsLeft = STOPPED_CLOCK_TURNS
+    let isDone = false
+    const check = (): void => {
+      turnsLeft = clock.now() === lastSeen ? turnsLeft - 1 : STOPPED_CLOCK_TURNS
+      lastSeen = clock.now()
+      if (turnsLeft === 0) resolve()
+      else if (!isDone) scheduleTurn(check)
+    }
+    scheduleTurn(check)
+    void work.then(() => {
+      isDone = true
+      resolve()
+    })
+  })
+}
+
 /** Browsers have no setImmediate and delay nested timeouts: a message to oneself is their shortest macrotask. */
 function messageChannelScheduler(): (turn: () => void) => void {
   const { port1, port2 } = new MessageChannel()

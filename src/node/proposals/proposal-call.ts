@@ -149,6 +149,10 @@ export class ProposalCall extends PendingCall<unknown> {
     if (!this.#owner.runtime.rules.isOwnEntry(this.term, term)) this.reject(this.#overwritten(index, term))
   }
 
+  override get needsAgreement(): boolean {
+    return true
+  }
+
   override endError(reason: EndReason, cause: unknown): RaftError {
     const isLeaderless = this.#stage === 'waiting' && this.#owner.runtime.state.leaderId === null
     const { code, how } = earlyEnd(reason, isLeaderless)

@@ -15,7 +15,7 @@ import { findDisks } from '../states-on-disk/find-disks.js'
 import { DISK_RULES } from '../rules/disk-rules.js'
 import { makeRecoveredNonce } from '../identity/store-identity.js'
 import { resolveMember } from '../options/member-spec.js'
-import { CONFLICT_MARKER, KNOWN_COMMIT_MARKER } from '../failures/markers.js'
+import { AGREED_STATE_MARKER, CONFLICT_MARKER, KNOWN_COMMIT_MARKER } from '../failures/markers.js'
 import { ignore } from '../platform/promises.js'
 import { isCoveredBySnapshot } from '../snapshots/log-repair.js'
 import { checkKeys, checkMethods, refuse, show } from '../../base/option-checks.js'
@@ -274,7 +274,9 @@ async function takeOver(
     entries: [entry],
     identity: { ...identity, nonce: makeRecoveredNonce(), bootstrapDigest: '' },
   })
-  // The recovered node's log is now authoritative, so the markers that record a history conflict and a known commit
-  // index are obsolete. Delete them last, so that they still protect the node if a crash interrupts the recovery.
-  for (const name of [CONFLICT_MARKER, KNOWN_COMMIT_MARKER]) await logStore.markers?.write(name, null)
+  // The recovered node's log is now authoritative, so the markers that record a history conflict, a known commit index
+  // and the majority's state are obsolete. Delete them last, so that they still protect the node if a crash interrupts
+  // the recovery.
+  for (const name of [CONFLICT_MARKER, KNOWN_COMMIT_MARKER, AGREED_STATE_MARKER])
+    await logStore.markers?.write(name, null)
 }

@@ -1,9 +1,49 @@
-// The wording for members whose states differ, shared by the log, the status and `diagnose`.
+// The wording for members whose states differ, shared by errors, the log, the status and `diagnose`.
+import type { Dispute } from '../../core/digest-messages.js'
+import type { NodeId } from '../../core/types.js'
 import type { Divergence } from '../digests/divergence.js'
+
+type Difference = Pick<Divergence, 'index' | 'fields'>
+
+const CAUSES =
+  'Probably a release has changed apply without a new version, apply is not deterministic, or other code has changed the state'
+const GUIDE = 'docs/how-to/repair-a-divergence.md'
+
+/** It gives no further steps: in another order than the manual's, they destroy the right state. */
+export const DIVERGENCE_ADVICE: string = `If this began with a deployment, roll that back. Otherwise keep a copy of each member's data, and restart nothing: the majority may be wrong. Follow ${GUIDE}`
 
 export function divergenceText({ index, agreedIndex, groups, fields }: Divergence): string {
   const where = fields ? ` in '${fields.join("', '")}'` : ''
   const agreed = agreedIndex === 0 ? '' : `, and agreed at index ${agreedIndex}`
   const members = groups.map((group) => group.join(', ')).join(' | ')
-  return `The states of members differ${where} at index ${index}${agreed}: ${members}. The members run different code, or the state machine is not deterministic.`
+  return `The states of members differ${where} at index ${index}${agreed}: ${members}. ${CAUSES}.`
+}
+
+/** For a member that is contradicted. The dispute is null if it didn't fit into the leader's message. */
+export function refusalText(id: NodeId, dispute: Dispute | null): string {
+  const difference = dispute === null ? `The states of members differ. ${CAUSES}.` : divergenceText(dispute)
+  const who = dispute?.isSplit === true ? 'No state has a majority that can be trusted, so every member' : `'${id}'`
+  return `${difference} ${who} refuses proposals and non-local reads until a comparison agrees. ${DIVERGENCE_ADVICE}`
+}
+
+export function outvotedText(id: NodeId, difference: Difference): string {
+  return `'${id}' stops, because its state differs from the majority's ${whereText(difference)}. ${CAUSES}. ${DIVERGENCE_ADVICE}`
+}
+
+export function replayText(id: NodeId, difference: Difference): string {
+  return (
+    `'${id}' stops, because replaying its log gives another state than the majority had, ${whereText(difference)}. ` +
+    `${CAUSES}. Its log is intact: start it with the program that it ran before. If that doesn't help, follow ${GUIDE}`
+  )
+}
+
+export function stayOffText(id: NodeId, difference: Difference): string {
+  return (
+    `'${id}' stays off, because its state differed from the majority's ${whereText(difference)}, and replaying its log ` +
+    `can't show that it no longer does. ${CAUSES}. Keep its directory, and replace the member as in ${GUIDE}`
+  )
+}
+
+function whereText({ index, fields }: Difference): string {
+  return `in ${fields ? `'${fields.join("', '")}'` : 'its digest'} at index ${index}`
 }

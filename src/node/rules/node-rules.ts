@@ -14,7 +14,7 @@ const NEW_CLUSTER_MS = 300_000
  * Why a call ends early. `innerCall` means that the call was made from inside an `apply` that is now hung, possibly
  * because it is awaiting that call.
  */
-export type EndReason = 'timeout' | 'aborted' | 'stopped' | 'innerCall'
+export type EndReason = 'timeout' | 'aborted' | 'stopped' | 'innerCall' | 'diverged'
 
 /** The stage that a proposal has reached. */
 export type ProposalStage =

@@ -198,7 +198,8 @@ export class NodeObserver {
     const { hardState } = this.#disk
     const asksAhead = message.type === 'preVote' || (message.type === 'preVoteResponse' && message.voteGranted)
     // A report needs no durable term, because no node adopts its term and it acknowledges nothing.
-    const isReport = message.type === 'spaceReport' || message.type === 'supportReport'
+    const isReport =
+      message.type === 'spaceReport' || message.type === 'supportReport' || message.type.startsWith('digest')
     const isExempt = asksAhead || isReport || isJoinRequest(this.id, message)
     if (!isExempt && message.term > hardState.currentTerm) {
       this.#fail(

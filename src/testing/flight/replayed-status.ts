@@ -65,7 +65,7 @@ export function statusOf(
     refusalOf: () => null,
     withLaterStore: [],
     roundTripMs: () => null,
-    digests: { divergence: null, outvotedAt: 0 },
+    digests: { divergence: null, outvotedAt: 0, phase: 'serving', refusal: null } as const,
   }
   return runningStatus(state, {
     options: { id, ownAddress: null, joinAs: { suffrage: 'voter' } },

@@ -2,7 +2,7 @@
 // state machine lacks the member. All other cases use these members too, and compare digests along with states.
 import { isDeepStrictEqual } from 'node:util'
 import { textOf } from '../../base/errors.js'
-import { MAX_DIGEST_LENGTH } from '../../node/digests/digest-check.js'
+import { MAX_DIGEST_LENGTH } from '../../node/digests/state-summary.js'
 import { kindOf } from '../../base/values.js'
 import { type Contrast, type Pair, print } from '../states/difference.js'
 import { hasSameBytes, inPart, snapshotDifferenceOf, splitSnapshot } from '../states/snapshot-difference.js'

@@ -78,6 +78,8 @@ export const samples: { readonly [M in Message as M['type']]: M } = {
   stateVersionResponse: { type: 'stateVersionResponse', term: 7, addedAt: 2, boot: 3, version: 2 },
   digestRequest: { type: 'digestRequest', term: 7, index: 9, outvotedAt: 3 },
   digestResponse: { type: 'digestResponse', term: 7, index: 9, digest: 'd1' },
+  digestCheckRequest: { type: 'digestCheckRequest', term: 7, index: 9 },
+  digestVerdict: { type: 'digestVerdict', term: 7, index: 9, number: 2, outcome: 'outvoted', hashes: [[5, 6]] },
   spaceReport: { type: 'spaceReport', term: 7, isAnnouncement: true, isFull: false, spareBytes: 5_000 },
   supportReport: { type: 'supportReport', term: 7, version: 2, withoutCommands: 'a', parts: 'a,b' },
   unansweredForward: { type: 'unansweredForward', term: 7, sizeBytes: 5_000 },

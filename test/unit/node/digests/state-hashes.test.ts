@@ -3,7 +3,7 @@ import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
 import { combine, createStateMachine, encodeMessage } from 'helios-raft'
 import { expect, it, vi } from 'vitest'
-import { summarizeHashes } from '../../../../src/node/digests/divergence.js'
+import { groupByKeys } from '../../../../src/node/digests/divergence.js'
 import { DIGEST_SCOPE, MAX_COST, StateHashes, WINDOW } from '../../../../src/node/digests/state-hashes.js'
 import { hashOfText, StructuralHash } from '../../../../src/node/digests/structural-hash.js'
 import { WindowHasher } from '../../../../src/node/digests/window-hash.js'
@@ -245,8 +245,14 @@ it("a Map whose size isn't a number still gives hashes that can be sent", () => 
 })
 
 it.each([
-  [['total', 'refunds'], { a: '1', b: '2', old: '1' }],
-  [['refunds', 'total'], { a: '3,1', b: '4,2' }],
+  [
+    ['total', 'refunds'],
+    [['a', 'old'], ['b']],
+  ],
+  [
+    ['refunds', 'total'],
+    [['a'], ['b']],
+  ],
 ])('a member that lacks one of the differing fields %j never gets a group of its own for that', (order, expected) => {
   const hashesOf = (fields: object) =>
     new Map(Object.entries(fields).map(([name, hash]) => [order.indexOf(name), hash]))
@@ -255,8 +261,8 @@ it.each([
     b: hashesOf({ total: 2, refunds: 4 }),
     old: hashesOf({ total: 1 }),
   }
-  const { summaries } = summarizeHashes(new Map(Object.entries(members)), new Map(order.entries()))
-  expect(Object.fromEntries(summaries)).toEqual(expected)
+  const answers = new Map(Object.entries(members).map(([id, hashes]) => [id, { hashes }]))
+  expect(groupByKeys(answers, [...order.keys()]).groups).toEqual(expected)
 })
 
 it('an election timeout below 150 ms lowers the limit in proportion', () => {

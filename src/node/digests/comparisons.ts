@@ -1,0 +1,306 @@
+// The leader's side of a comparison: asks each member to summarize its state at the log's last index, and sends each its
+// verdict. Under load no member can have passed that index, and in an idle cluster every member has reached it. A member
+// that is past the index, or doesn't reach it soon, is asked again later. `divergence-rules.ts` decides the verdicts.
+import { encodedSize } from '../../codec/message-codec.js'
+import type { DigestRequest, DigestResponse, DigestVerdict, Dispute } from '../../core/digest-messages.js'
+import { heardAt } from '../../core/progress.js'
+import { hasQuorum } from '../../core/quorum.js'
+import type { LogIndex, NodeId, Term } from '../../core/types.js'
+import { isCompared } from '../application/machine-tree.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
+import { answerOf, type KeyedAnswer } from './answers.js'
+import { type Divergence, groupByKeys, type UncomparedField } from './divergence.js'
+import {
+  ANSWER_TIMEOUTS,
+  type Ballot,
+  DISPUTE_TIMEOUTS,
+  evaluate,
+  type Evaluation,
+  isConclusive,
+} from './divergence-rules.js'
+import type { Hashes } from './state-hashes.js'
+import type { StateSummaries } from './state-summary.js'
+import { WindowComparison } from './window-comparison.js'
+import type { HashWindow } from './window-hash.js'
+
+/** Interval between two comparisons, in election timeouts. */
+const INTERVAL_TIMEOUTS = 20
+/** What other members are told of a difference is limited to this many fields, with names of this length. */
+const MAX_SENT_FIELDS = 8
+const MAX_SENT_NAME_LENGTH = 100
+
+/** The node runtime, plus what the comparison needs from the components above it. */
+export interface DigestCheckRuntime extends NodeRuntime {
+  readonly peers: {
+    isConnected(peer: NodeId): boolean
+    supportsVerdicts(peer: NodeId): boolean
+    maxMessageBytesOf(peer: NodeId): number
+  }
+  onDiverged(divergence: Divergence): void
+}
+
+/** The leader's own part in its comparisons. */
+interface OwnMember {
+  readonly summaries: StateSummaries
+  /** Delivers a message that the leader sends to itself. */
+  receive(message: DigestRequest | DigestVerdict): void
+}
+
+interface Comparison {
+  readonly term: Term
+  readonly index: LogIndex
+  readonly window: HashWindow | undefined
+  readonly endsAt: number
+  readonly answers: Map<NodeId, KeyedAnswer>
+  /** The hashes as they were reported, from which the next window is chosen. */
+  readonly hashes: Map<NodeId, Hashes>
+  /** What each member was last told, so that a late answer repeats no verdict. */
+  readonly told: Map<NodeId, string>
+  earlier: Dispute | null
+  /** Until it is closed, no other comparison begins, because slow answers would be lost. */
+  isOpen: boolean
+}
+
+export class Comparisons {
+  /** The latest unresolved difference that this node knows of, from its own comparisons or from a leader. */
+  dispute: Dispute | null = null
+  readonly windows: WindowComparison
+  readonly #runtime: DigestCheckRuntime
+  readonly #own: OwnMember
+  readonly #isCompared: boolean
+  readonly #isReporting: boolean
+  /** The members that have asked for a comparison, each with the index that it must cover. */
+  readonly #requests = new Map<NodeId, LogIndex>()
+  #comparison: Comparison | null = null
+  /** The term that this node leads; null if it doesn't lead. */
+  #ledTerm: Term | null = null
+  /** The last index at which this leader saw all members agree. */
+  #agreedIndex: LogIndex = 0
+  /** The members that the last comparison has outvoted by their digests. A member of 0.1 learns that from a request. */
+  #outvotedByDigest: readonly NodeId[] = []
+  #verdictCount = 0
+  #nextAt = 0
+
+  constructor(runtime: DigestCheckRuntime, own: OwnMember) {
+    const { stateMachine, onDivergence } = runtime.options
+    this.#runtime = runtime
+    this.#own = own
+    this.#isCompared = isCompared(stateMachine.tree.given)
+    this.#isReporting = onDivergence === 'report'
+    this.windows = new WindowComparison(
+      (found) => void (this.#isReporting && runtime.onDiverged(found)),
+      (uncompared) => own.summaries.warnOnce(uncompared),
+    )
+  }
+
+  /** The difference that the status reports; null if none is known. */
+  get divergence(): Divergence | null {
+    const { dispute } = this
+    if (!this.#isReporting) return dispute && divergenceOf(dispute)
+    return dispute !== null && dispute.window === undefined ? divergenceOf(dispute) : this.windows.divergence
+  }
+
+  /** The fields in which this leader can't compare the members. */
+  get uncomparedFields(): readonly UncomparedField[] {
+    return this.windows.fieldsWithOtherKeys
+  }
+
+  /** On the leader: whether enough voters are up for a comparison to agree. */
+  get mayAgree(): boolean {
+    return hasQuorum(this.#runtime.state.quorum, new Set(this.#awaited))
+  }
+
+  /** Evaluates and begins comparisons as they become due. Called in each turn. */
+  advance(): void {
+    const { state, settings } = this.#runtime
+    const ledTerm = state.role === 'leader' ? state.currentTerm : null
+    if (ledTerm !== this.#ledTerm) this.#onLeadership(ledTerm)
+    const comparison = this.#comparison
+    if (comparison?.isOpen === true && this.#isOver(comparison)) this.#close(comparison)
+    if (this.#comparison?.isOpen === true) return
+    const isDue = state.now >= this.#nextAt && this.#isCompared
+    if (isDue) this.#nextAt = state.now + INTERVAL_TIMEOUTS * settings.electionTimeoutMs
+    if (ledTerm !== null && (isDue || this.#requests.size > 0)) this.#begin()
+  }
+
+  onCheckRequest(from: NodeId, index: LogIndex): void {
+    const { state } = this.#runtime
+    if (state.role !== 'leader' || !this.#members.includes(from)) return
+    this.#requests.set(from, index)
+    this.#runtime.wake()
+  }
+
+  onResponse(from: NodeId, response: DigestResponse): void {
+    const { state } = this.#runtime
+    const comparison = this.#comparison
+    if (comparison?.term !== response.term || comparison.index !== response.index) return
+    if (state.role !== 'leader' || state.currentTerm !== comparison.term || !this.#members.includes(from)) return
+    comparison.answers.set(from, answerOf(response))
+    comparison.hashes.set(from, new Map(response.hashes))
+    // A member may know of a difference that an earlier leader has found.
+    const { dispute } = response
+    if (dispute !== undefined && dispute.index > Math.max(this.#agreedIndex, comparison.earlier?.index ?? 0)) {
+      comparison.earlier = dispute
+    }
+    if (comparison.isOpen && this.#isOver(comparison)) this.#close(comparison)
+    else if (!comparison.isOpen || isConclusive(this.#ballotOf(comparison), this.#awaited)) this.#evaluate(comparison)
+    this.#runtime.wake()
+  }
+
+  #onLeadership(ledTerm: Term | null): void {
+    this.#ledTerm = ledTerm
+    this.#comparison = null
+    this.#agreedIndex = 0
+    this.#outvotedByDigest = []
+    this.windows.reset()
+    if (ledTerm === null) this.#requests.clear()
+    if (this.#isReporting) this.dispute = null
+  }
+
+  /** All members, this leader first. */
+  get #members(): readonly NodeId[] {
+    return [this.#runtime.options.id, ...this.#runtime.state.progress.keys()]
+  }
+
+  /** The members that are up, and so will probably answer. */
+  get #awaited(): readonly NodeId[] {
+    const { options, state, settings, peers } = this.#runtime
+    const isUp = (id: NodeId): boolean =>
+      peers.isConnected(id) && state.now - heardAt(state, state.progress.get(id)) < settings.electionTimeoutMs
+    return this.#members.filter((id) => id === options.id || isUp(id))
+  }
+
+  /** Whether a running member has yet to show that it no longer differs. */
+  get #hasRunningSuspect(): boolean {
+    const { dispute } = this
+    return !this.#isReporting && dispute !== null && this.#awaited.some((id) => dispute.suspects.includes(id))
+  }
+
+  #begin(): void {
+    const { options, state, settings, peers } = this.#runtime
+    const term = state.currentTerm
+    const index = state.log.lastIndex
+    // A lone node compares itself only to store its answer.
+    if (state.progress.size === 0 && (this.#isReporting || options.logStore.markers === undefined)) {
+      this.dispute = null
+      this.#requests.clear()
+      return
+    }
+    // A difference in a window can be resolved only by that window.
+    const isRepeated = this.#hasRunningSuspect || (this.dispute?.isSplit === true && !this.#isReporting)
+    const window = (isRepeated ? this.dispute?.window : undefined) ?? this.windows.next
+    const request = { type: 'digestRequest', term, index, wantsHashes: true, ...(window && { window }) } as const
+    for (const peer of state.progress.keys()) {
+      const isOutvoted = this.#outvotedByDigest.includes(peer) && !peers.supportsVerdicts(peer)
+      this.#runtime.send(peer, { ...request, outvotedAt: isOutvoted ? (this.#comparison?.index ?? 0) : 0 })
+    }
+    this.#requests.clear()
+    this.#outvotedByDigest = []
+    this.#comparison = {
+      term,
+      index,
+      window,
+      endsAt: state.now + ANSWER_TIMEOUTS * settings.electionTimeoutMs,
+      answers: new Map(),
+      hashes: new Map(),
+      told: new Map(),
+      earlier: this.dispute,
+      isOpen: true,
+    }
+    this.#own.receive({ ...request, outvotedAt: 0 })
+  }
+
+  #isOver({ endsAt, answers }: Comparison): boolean {
+    const { state } = this.#runtime
+    if (state.now >= endsAt) return true
+    return hasQuorum(state.quorum, new Set(answers.keys())) && this.#awaited.every((id) => answers.has(id))
+  }
+
+  #close(comparison: Comparison): void {
+    comparison.isOpen = false
+    this.windows.evaluate({ ...comparison, members: this.#members, names: this.#own.summaries.names })
+    this.#evaluate(comparison)
+  }
+
+  #ballotOf({ answers, earlier }: Comparison): Ballot {
+    const members = this.#members
+    const current = new Map([...answers].filter(([id]) => members.includes(id)))
+    return { answers: current, members, quorum: this.#runtime.state.quorum, earlier }
+  }
+
+  #evaluate(comparison: Comparison): void {
+    const { state, settings } = this.#runtime
+    const ballot = this.#ballotOf(comparison)
+    const evaluation = evaluate(ballot)
+    const before = this.dispute
+    const dispute = this.#disputeOf(comparison, evaluation)
+    this.dispute = dispute
+    if (dispute === null && ballot.answers.size === ballot.members.length) this.#agreedIndex = comparison.index
+    if (this.#hasRunningSuspect) {
+      this.#nextAt = Math.min(this.#nextAt, state.now + DISPUTE_TIMEOUTS * settings.electionTimeoutMs)
+    }
+    if (dispute !== null && evaluation.differingKeys.length > 0) {
+      const outvoted = [...evaluation.outcomes].filter(([, outcome]) => outcome === 'outvoted').map(([id]) => id)
+      this.#outvotedByDigest = dispute.fields === undefined ? outvoted : []
+      // Under 'report', `windows` logs its own differences, because it remembers them from one pass to the next.
+      const isLogged = describes(before, dispute) || (this.#isReporting && dispute.window !== undefined)
+      if (!isLogged) this.#runtime.onDiverged(divergenceOf(dispute))
+    }
+    this.#sendVerdicts(comparison, evaluation)
+  }
+
+  #disputeOf(comparison: Comparison, { differingKeys, suspects, isSplit }: Evaluation): Dispute | null {
+    const { index, window, answers, earlier } = comparison
+    if (differingKeys.length === 0) return earlier && suspects.length > 0 ? { ...earlier, suspects, isSplit } : null
+    const all = [...answers.values()]
+    const digestKeys = differingKeys.filter((key) => all.some(({ digestKey }) => digestKey === key))
+    const isOfWindow = (key: number): boolean => all.some(({ windowKey }) => windowKey === key)
+    const { groups, keys } = groupByKeys(answers, digestKeys.length > 0 ? digestKeys : differingKeys)
+    const dispute = { index, agreedIndex: this.#agreedIndex, groups, suspects, isSplit }
+    if (digestKeys.length > 0) return dispute
+    const nameOf = (key: number): string =>
+      this.#own.summaries.names.get(window && isOfWindow(key) ? window.key : key) ?? '…'
+    const fields = [...new Set(keys.map(nameOf))]
+    // Other records of the field may have differed when the members last agreed.
+    return window && differingKeys.every(isOfWindow)
+      ? { ...dispute, agreedIndex: 0, fields, window }
+      : { ...dispute, fields }
+  }
+
+  #sendVerdicts({ term, index, told }: Comparison, { outcomes, majority }: Evaluation): void {
+    const { options, peers } = this.#runtime
+    const { dispute } = this
+    this.#verdictCount += 1
+    const common = { type: 'digestVerdict', term, index, number: this.#verdictCount, hashes: [...majority] } as const
+    // The leader comes last, because its verdict may stop it.
+    for (const id of this.#members.toReversed()) {
+      const outcome = outcomes.get(id)
+      if (outcome === undefined) continue
+      if ((this.#requests.get(id) ?? 0) <= index) this.#requests.delete(id)
+      const news = JSON.stringify([outcome, majority.size, dispute])
+      if (told.get(id) === news) continue
+      told.set(id, news)
+      const verdict = { ...common, outcome }
+      if (id === options.id) this.#own.receive(verdict)
+      else if (peers.supportsVerdicts(id)) this.#runtime.send(id, this.withDispute(id, verdict))
+    }
+  }
+
+  /** Adds what this node knows of a difference to a message, provided that the peer can still receive it. */
+  withDispute<M extends DigestResponse | DigestVerdict>(peer: NodeId, message: M): M {
+    const { dispute } = this
+    if (dispute === null) return message
+    const fields = dispute.fields?.slice(0, MAX_SENT_FIELDS).map((name) => name.slice(0, MAX_SENT_NAME_LENGTH))
+    const extended = { ...message, dispute: { ...dispute, ...(fields && { fields }) } }
+    return encodedSize(extended) <= this.#runtime.peers.maxMessageBytesOf(peer) ? extended : message
+  }
+}
+
+function divergenceOf({ index, agreedIndex, groups, fields }: Dispute): Divergence {
+  return { index, agreedIndex, groups, ...(fields && { fields }) }
+}
+
+/** Whether a known dispute already describes this one. */
+function describes(known: Dispute | null, { groups, fields }: Dispute): boolean {
+  return known?.groups.join('|') === groups.join('|') && (known.fields === undefined) === (fields === undefined)
+}

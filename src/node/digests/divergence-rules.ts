@@ -1,0 +1,248 @@
+// The rules for members whose states differ: how a leader evaluates a comparison, what a member does with its verdict,
+// and what it must reproduce at its next start. Pure functions; the other files of this folder do the I/O.
+//
+// A member is *starting* until it has agreed with a majority once, and *established* from then on. A starting member has
+// rebuilt its state with a program that may be new, while an established one holds what clients were told. So starting
+// members never outvote an established voter.
+import type { Dispute, DigestVerdict, Standing } from '../../core/digest-messages.js'
+import { hasQuorum, isVoter, type Quorum } from '../../core/quorum.js'
+import type { LogIndex, NodeId } from '../../core/types.js'
+import { groupsOf } from './divergence.js'
+import type { Hashes } from './state-hashes.js'
+
+/** How long a leader waits for answers, in election timeouts. A member gives up on its answer a little earlier. */
+export const ANSWER_TIMEOUTS = 2.5
+/** How long a starting member that has caught up waits for its first verdict, in election timeouts. */
+export const STARTUP_TIMEOUTS = 6
+/** Interval between two comparisons while a running member is contradicted, in election timeouts. */
+export const DISPUTE_TIMEOUTS = 4
+
+export type Outcome = DigestVerdict['outcome']
+
+/** A member's state at one index. Two members are compared only by the keys that both have. */
+export interface Answer {
+  readonly hashes: Hashes
+  readonly standing: Standing
+}
+
+/** What a leader knows about one comparison. */
+export interface Ballot {
+  readonly answers: ReadonlyMap<NodeId, Answer>
+  readonly members: readonly NodeId[]
+  readonly quorum: Quorum
+  /** The latest unresolved dispute of an earlier comparison; null if there is none. */
+  readonly earlier: Dispute | null
+}
+
+export interface Evaluation {
+  /** A member without an outcome waits for a later answer or comparison: silence is no agreement. */
+  readonly outcomes: ReadonlyMap<NodeId, Outcome>
+  /** The hashes that a majority of the voters share. */
+  readonly majority: Hashes
+  /** The keys in which the answers differ. */
+  readonly differingKeys: readonly number[]
+  /** The members that must agree again before the difference, which may be an earlier one, is resolved. */
+  readonly suspects: readonly NodeId[]
+  /** Whether every member is contradicted, because no state has a majority that may outvote the others. */
+  readonly isSplit: boolean
+}
+
+type Group = readonly NodeId[]
+
+/**
+ * Whether a comparison may be evaluated before its deadline. A majority that needs starting members isn't enough,
+ * because an established voter that answers a moment later may contradict it.
+ * @param awaited - the members that are up, and so will probably answer
+ */
+export function isConclusive({ answers, quorum }: Ballot, awaited: readonly NodeId[]): boolean {
+  if (awaited.every((id) => answers.has(id) || !isVoter(quorum, id))) return true
+  const established = [...answers].filter(([, { standing }]) => standing === 'established').map(([id]) => id)
+  return hasQuorum(quorum, new Set(established)) && differencesOf(answers).size === 0
+}
+
+/** Decides each member's outcome. */
+export function evaluate(ballot: Ballot): Evaluation {
+  const { answers, members, earlier } = ballot
+  const votes = new Votes(ballot)
+  const differences = differencesOf(answers)
+  const { outvoted, contradicted, isSplit: isSplitNow } = votes.count([...differences.values()])
+  const agreeing = [...answers]
+    .filter(([id, { standing }]) => standing !== 'partial' && !outvoted.has(id) && !contradicted.has(id))
+    .map(([id]) => id)
+  const unresolved = earlier?.suspects.filter((id) => members.includes(id) && !agreeing.includes(id)) ?? []
+  // A voter that falls silent hasn't withdrawn its objection, and may hold the only state that clients have seen.
+  const objectors = earlier?.isSplit === true ? unresolved.filter((id) => votes.isProtected(id)) : []
+  const isSplit = isSplitNow || (objectors.length > 0 && !votes.isEstablishedMajority(agreeing))
+  const differingKeys = [...differences.keys()]
+  if (isSplit) {
+    const involved = [...differences.values()].flat(2).filter((id) => votes.isProtected(id))
+    const outcomes = new Map(members.map((id) => [id, 'contradicted' as const]))
+    return {
+      outcomes,
+      majority: new Map(),
+      differingKeys,
+      suspects: [...new Set([...involved, ...objectors])],
+      isSplit,
+    }
+  }
+  const outcomes = new Map<NodeId, Outcome>()
+  if (votes.isMajority(agreeing)) for (const id of agreeing) outcomes.set(id, 'agreed')
+  for (const id of contradicted) outcomes.set(id, 'contradicted')
+  for (const id of outvoted) outcomes.set(id, 'outvoted')
+  const suspects = [...new Set([...outvoted, ...contradicted, ...unresolved])]
+  return { outcomes, majority: votes.majorityAmong(agreeing), differingKeys, suspects, isSplit }
+}
+
+/** Counts the votes of one comparison. */
+class Votes {
+  readonly #ballot: Ballot
+
+  constructor(ballot: Ballot) {
+    this.#ballot = ballot
+  }
+
+  /** @param differences - for each key in which members differ, those members grouped by their hash */
+  count(differences: readonly (readonly Group[])[]): {
+    readonly outvoted: ReadonlySet<NodeId>
+    readonly contradicted: ReadonlySet<NodeId>
+    readonly isSplit: boolean
+  } {
+    const outvoted = new Set<NodeId>()
+    const contradicted = new Set<NodeId>()
+    const winners: Group[] = []
+    let isSplit = false
+    for (const groups of differences) {
+      const winner = groups.find((group) => this.isMajority(group))
+      if (winner === undefined) {
+        isSplit ||= groups.filter((group) => group.some((id) => this.isProtected(id))).length > 1
+        for (const id of this.#contradictedIn(groups)) contradicted.add(id)
+      } else {
+        winners.push(winner)
+        for (const id of groups.flat()) if (!winner.includes(id)) outvoted.add(id)
+      }
+    }
+    // Each field may have another majority, while no whole state has one.
+    const remaining = winners.map((group) => group.filter((id) => !outvoted.has(id) && !contradicted.has(id)))
+    if ([...outvoted].some((id) => this.isProtected(id))) {
+      isSplit ||= !remaining.every((group) => this.isEstablishedMajority(group))
+    }
+    if (remaining.every((group) => this.isMajority(group))) return { outvoted, contradicted, isSplit }
+    return { outvoted: new Set(), contradicted: new Set([...contradicted, ...outvoted]), isSplit }
+  }
+
+  isMajority(ids: Group): boolean {
+    return hasQuorum(this.#ballot.quorum, new Set(ids))
+  }
+
+  isEstablishedMajority(ids: Group): boolean {
+    return this.isMajority(ids.filter((id) => this.#isEstablished(id)))
+  }
+
+  /** Whether only established voters may outvote this member. A restart during a split doesn't end that. */
+  isProtected(id: NodeId): boolean {
+    const { quorum, earlier } = this.#ballot
+    return (
+      isVoter(quorum, id) && (this.#isEstablished(id) || (earlier?.isSplit === true && earlier.suspects.includes(id)))
+    )
+  }
+
+  /** Returns the hashes that a majority of the voters has among these members, which agree with each other. */
+  majorityAmong(ids: Group): Hashes {
+    const hashesOf = (id: NodeId): Hashes => this.#ballot.answers.get(id)?.hashes ?? new Map()
+    const all: Hashes = new Map()
+    for (const id of ids) for (const [key, hash] of hashesOf(id)) all.set(key, hash)
+    return new Map([...all].filter(([key]) => this.isMajority(ids.filter((id) => hashesOf(id).has(key)))))
+  }
+
+  /** Without a majority, a group is contradicted unless it has a more senior member than every other group. */
+  #contradictedIn(groups: readonly Group[]): Group {
+    const seniorityOf = (id: NodeId): number => (this.isProtected(id) ? 2 : Number(this.#isEstablished(id)))
+    const ranks = groups.map((group) => Math.max(...group.map(seniorityOf)))
+    const highest = Math.max(...ranks)
+    const senior = groups.filter((_, at) => ranks[at] === highest)
+    return groups.filter((group) => senior.length > 1 || group !== senior[0]).flat()
+  }
+
+  #isEstablished(id: NodeId): boolean {
+    return this.#ballot.answers.get(id)?.standing === 'established'
+  }
+}
+
+/** Returns each key in which the answers differ, with the members that have it, grouped by their hash. */
+function differencesOf(answers: Ballot['answers']): Map<number, readonly Group[]> {
+  const byKey = new Map<number, Map<NodeId, number>>()
+  for (const [id, { hashes }] of answers) {
+    for (const [key, hash] of hashes) byKey.set(key, (byKey.get(key) ?? new Map<NodeId, number>()).set(id, hash))
+  }
+  const differing = [...byKey].filter(([, holders]) => new Set(holders.values()).size > 1)
+  return new Map(differing.map(([key, holders]) => [key, groupsOf(holders)]))
+}
+
+/** Returns the keys that both have, with different hashes. */
+export function conflictingKeys(own: Hashes, { hashes }: Pick<DigestVerdict, 'hashes'>): readonly number[] {
+  return hashes.filter(([key, hash]) => (own.get(key) ?? hash) !== hash).map(([key]) => key)
+}
+
+/**
+ * What a member may do.
+ * - `replaying`: it hasn't reached the index of its stored answer. It serves nothing, and takes no snapshot.
+ * - `starting`: it holds back proposals, non-local reads, readiness and automatic snapshots.
+ * - `contradicted`: likewise, but it refuses those calls, and waits without a limit.
+ * - `outvoted`: it is about to stop.
+ */
+export type Phase = 'replaying' | 'starting' | 'serving' | 'contradicted' | 'outvoted'
+
+/**
+ * Returns the outcome of a verdict for this member; null if the verdict is about another state than the member's, such
+ * as the one before its restart.
+ * @param own - the member's latest answer
+ */
+export function outcomeOf(
+  verdict: Pick<DigestVerdict, 'index' | 'outcome' | 'hashes'>,
+  own: { readonly index: LogIndex; readonly hashes: Hashes } | null,
+): Outcome | null {
+  // In a split, a member is contradicted even if it hasn't answered.
+  if (verdict.outcome === 'contradicted') return verdict.outcome
+  if (own?.index !== verdict.index) return null
+  const differs = conflictingKeys(own.hashes, verdict).length > 0
+  return differs === (verdict.outcome === 'outvoted') ? verdict.outcome : null
+}
+
+export function phaseAfterVerdict(phase: Phase, outcome: Outcome): Phase {
+  if (phase === 'replaying' || phase === 'outvoted') return phase
+  return outcome === 'agreed' ? 'serving' : outcome
+}
+
+/** The circumstances of a member that has caught up and waits for a verdict. */
+export interface Wait {
+  readonly isSoleMember: boolean
+  /** Whether its state has nothing to compare, or its leader is of a release that sends no verdicts. */
+  readonly isFutile: boolean
+  /** Election timeouts since it caught up. */
+  readonly timeoutCount: number
+}
+
+export function phaseAfterWait(phase: Phase, { isSoleMember, isFutile, timeoutCount }: Wait): Phase {
+  if (phase === 'contradicted') return isSoleMember ? 'serving' : phase
+  const isOver = isSoleMember || isFutile || timeoutCount >= STARTUP_TIMEOUTS
+  return phase === 'starting' && isOver ? 'serving' : phase
+}
+
+/** The majority's last answer, as a member stores it. */
+export interface AgreedState extends Pick<DigestVerdict, 'index' | 'hashes'> {
+  /** Set if the member was outvoted: in `hashes`, or only in a window, which a replay doesn't check. */
+  readonly outvotedIn?: 'hashes' | 'window' | undefined
+}
+
+/**
+ * Decides whether a starting member checks its replay against its stored answer. If it can't, it has no way to show that
+ * it no longer differs, so an outvoted member stays off.
+ * @param restoredIndex - the highest index that its snapshot or a state on disk contains
+ */
+export function replayPlanOf(
+  { index, outvotedIn }: AgreedState,
+  { restoredIndex, isInLog }: { readonly restoredIndex: LogIndex; readonly isInLog: boolean },
+): 'check' | 'skip' | 'refuse' {
+  if (isInLog && restoredIndex <= index && outvotedIn !== 'window') return 'check'
+  return outvotedIn === undefined ? 'skip' : 'refuse'
+}

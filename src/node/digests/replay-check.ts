@@ -1,0 +1,80 @@
+// Checks that replaying the log gives the answer on which a majority has agreed before the restart. It needs no peer, so
+// it catches a release that changes the effect of a command even on a lone node, or when all members restart together.
+import type { Timer } from '../../interfaces/clock.js'
+import { divergedError } from '../failures/failures.js'
+import { replayText } from '../reporting/divergence-text.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
+import { answerOf } from './answers.js'
+import { conflictingKeys } from './divergence-rules.js'
+import type { StateSummaries, Summary } from './state-summary.js'
+import type { StoredAnswer } from './stored-answer.js'
+
+/** How long the replay waits for an asynchronous digest, in election timeouts. */
+const DIGEST_TIMEOUTS = 2
+
+interface ReplayCheckContext {
+  readonly summaries: StateSummaries
+  readonly storedAnswer: StoredAnswer
+  /** Called with the part of the stored answer that the replay has reproduced. */
+  onPassed(kept: StoredAnswer): void
+}
+
+export class ReplayCheck {
+  /** Resolves when the check has passed, or the node has stopped. */
+  readonly ended: Promise<void>
+  readonly #runtime: NodeRuntime
+  readonly #context: ReplayCheckContext
+  #end: (() => void) | null = null
+  #timer: Timer | undefined
+
+  constructor(runtime: NodeRuntime, context: ReplayCheckContext) {
+    this.#runtime = runtime
+    this.#context = context
+    this.ended = new Promise((resolve) => {
+      this.#end = resolve
+    })
+  }
+
+  /**
+   * Compares the state once it has reached the stored index. Called between two applies; the next apply waits for the
+   * promise, unless it is null.
+   */
+  betweenApplies(): Promise<void> | null {
+    const { appliedIndex, clock, settings } = this.#runtime
+    const { summaries, storedAnswer } = this.#context
+    if (appliedIndex !== storedAnswer.index) return null
+    const summary = summaries.summarize({ keys: new Set(storedAnswer.hashes.map(([key]) => key)) })
+    if (!(summary instanceof Promise)) {
+      this.#compare(summary)
+      return null
+    }
+    this.#timer = clock.schedule(clock.now() + DIGEST_TIMEOUTS * settings.electionTimeoutMs, () => {
+      this.#runtime.report('warn', 'Digest took too long, so the replay is not checked', { index: appliedIndex })
+      this.#compare({ digest: '', hashes: [], isPartial: true })
+    })
+    void summary.then((settled) => this.#compare(settled))
+    return this.ended
+  }
+
+  close(): void {
+    this.#timer?.cancel()
+    this.#end?.()
+    this.#end = null
+  }
+
+  #compare(summary: Summary): void {
+    if (this.#end === null) return
+    this.close()
+    const { summaries, storedAnswer } = this.#context
+    const { storeId, index, term } = storedAnswer
+    const { hashes: own, digestKey } = answerOf(summary)
+    const keys = conflictingKeys(own, storedAnswer)
+    if (keys.length === 0) {
+      this.#context.onPassed({ storeId, index, term, hashes: storedAnswer.hashes.filter(([key]) => own.has(key)) })
+      return
+    }
+    const names = keys.filter((key) => key !== digestKey).map((key) => summaries.names.get(key) ?? '…')
+    const fields = names.length === 0 ? undefined : [...new Set(names)]
+    this.#runtime.fail(divergedError(replayText(this.#runtime.options.id, { index, fields })))
+  }
+}
