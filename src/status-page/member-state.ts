@@ -1,5 +1,6 @@
 // The state of a member as a label and a shape, from its own status and the leader's view of it. Pure.
 import type { Member, NodeId } from '../core/types.js'
+import { hasStoppedForDivergence } from '../node/diagnosis/divergence-findings.js'
 import { isEmpty } from '../node/diagnosis/evidence.js'
 import { isUnderRepair } from '../node/diagnosis/rollback-findings.js'
 import { startupRestoreOf, transferOf } from '../node/diagnosis/snapshot-findings.js'
@@ -42,6 +43,8 @@ export interface MemberStateFacts {
   readonly mayStayAway: boolean
   /** Whether a finding reports the member as down. */
   readonly isMissed: boolean
+  /** Whether the member is silent, and has probably stopped because it was outvoted. */
+  readonly isOutvoted: boolean
   /** Whether the connection was refused, for a member that didn't respond. */
   readonly isRefused: boolean
   readonly own: RaftStatus | null
@@ -53,36 +56,46 @@ export interface MemberStateFacts {
 
 export function memberStateOf(facts: MemberStateFacts): MemberState {
   const { id, isMember, own, peer, leaderId } = facts
+  if (hasStoppedForDivergence(own)) return memberState('down', 'Stopped: state differs')
+  if (facts.isOutvoted) return memberState('down', 'Outvoted')
   if (own?.role === 'failed') return memberState('down', 'Failed')
   if (startupRestoreOf(own) !== null) return memberState('behind', 'Starting')
   if (own?.role === 'stopped') return facts.mayStayAway ? memberState('away', 'Away') : memberState('down', 'Stopped')
   if (typeof peer?.refusal === 'string') return memberState('refused', 'Refused')
   if (!isMember) return memberState('outside', 'Not a member')
   if (own !== null && isEmpty(own)) return memberState('refused', 'Empty')
+  if (own?.comparison === 'contradicted' && own.quorumOk) {
+    return memberState('refused', id === leaderId ? 'Leader, refusing calls' : 'Refusing calls', true)
+  }
   if (id === leaderId) return memberState('leader', 'Leader', true)
   if (peer !== null) return byLeader(facts, peer)
   return byItself(facts)
 }
 
 function byLeader(facts: MemberStateFacts, peer: PeerStatus): MemberState {
-  const { own, suffrage } = facts
+  const { own } = facts
   if (peer.silent) return own === null ? absence(facts) : memberState('cutOff', 'Cut off')
   if (isUnderRepair(peer)) return memberState('behind', 'Being repaired', true)
   if (peer.state === 'snapshot') {
     return memberState('behind', TRANSFER_WORDS[transferOf(peer)?.activity ?? 'sending'], true)
   }
   if (peer.behindMs >= BEHIND_MS) return memberState('behind', 'Behind', true)
-  return suffrage === 'learner' ? memberState('learner', 'Learner', true) : memberState('follower', 'Follower', true)
+  return following(facts)
 }
 
 /** Derives the state from the member's own status, when the leader's view isn't available. */
 function byItself(facts: MemberStateFacts): MemberState {
-  const { own, suffrage, isAsked, isMissed } = facts
+  const { own, isAsked, isMissed } = facts
   if (own === null) return isMissed ? absence(facts) : memberState('unknown', isAsked ? 'No answer' : 'Not asked')
   if (own.standstill) return memberState('candidate', 'Waiting for a leader')
   if (own.role === 'candidate' || own.role === 'preCandidate') return memberState('candidate', 'Candidate')
   if (own.role === 'leader') return memberState('cutOff', 'Leader without a majority')
   if (!own.quorumOk) return memberState('candidate', 'Waiting for a leader')
+  return following(facts)
+}
+
+function following({ own, suffrage }: MemberStateFacts): MemberState {
+  if (own?.comparison === 'pending') return memberState('behind', 'Not compared yet', true)
   return suffrage === 'learner' ? memberState('learner', 'Learner', true) : memberState('follower', 'Follower', true)
 }
 

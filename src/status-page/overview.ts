@@ -1,6 +1,7 @@
 // The content of the page as plain data: the statuses of all nodes that answered, combined member by member. Pure.
 import type { Member, NodeId } from '../core/types.js'
 import { findingsOf } from '../node/diagnosis/diagnose.js'
+import { isOutvotedAndSilent, lacksMajorityForDivergence } from '../node/diagnosis/divergence-findings.js'
 import { type Evidence, evidenceOf } from '../node/diagnosis/evidence.js'
 import { isAbsenceHarmless } from '../node/diagnosis/votes.js'
 import type { ApplicationStatus } from '../node/reporting/application-status.js'
@@ -32,6 +33,8 @@ export interface Overview {
   readonly term: number
   /** Whether the cluster has a known leader, and so can accept writes. */
   readonly isWorking: boolean
+  /** Whether writes fail because states differ: all members that run refuse them, or too many have stopped. */
+  readonly isHaltedByDivergence: boolean
   readonly findings: readonly PageFinding[]
   /** The members, sorted by group and then by id: the leader, other voters, spares, other learners, absent members. */
   readonly members: readonly MemberView[]
@@ -63,6 +66,7 @@ export function overviewOf(self: RaftStatus, answers: PollResult | null, applica
     leaderId,
     term: leader?.currentTerm ?? Math.max(0, ...nodes.map(({ currentTerm }) => currentTerm)),
     isWorking: leaderId !== null,
+    isHaltedByDivergence: evidence !== null && isHaltedByDivergence(evidence),
     findings: [...writeRefusalsOf(self, application), ...findings],
     members,
     isAlone: answers === null,
@@ -77,6 +81,13 @@ export function overviewOf(self: RaftStatus, answers: PollResult | null, applica
 function evidenceAround(self: RaftStatus, statuses: readonly RaftStatus[]): Evidence | null {
   const evidence = evidenceOf(statuses)
   return evidence?.foreignNodes.includes(self) === true ? evidenceAround(self, evidence.foreignNodes) : evidence
+}
+
+function isHaltedByDivergence(evidence: Evidence): boolean {
+  // A follower alone can't tell whether the others refuse too.
+  const allRefuse =
+    evidence.leader !== null && evidence.running.every(({ comparison }) => comparison === 'contradicted')
+  return allRefuse || lacksMajorityForDivergence(evidence)
 }
 
 interface Known {
@@ -100,7 +111,11 @@ function membersOf(evidence: Evidence, known: Known): readonly MemberView[] {
     const peer = leader?.peers.find(({ id }) => id === member.id) ?? null
     const isMember = listed.includes(member)
     const { id, suffrage } = member
-    const absence = { mayStayAway: isAbsenceHarmless(id, evidence), isMissed: known.missed.includes(id) }
+    const absence = {
+      mayStayAway: isAbsenceHarmless(id, evidence),
+      isMissed: known.missed.includes(id),
+      isOutvoted: isOutvotedAndSilent(id, evidence),
+    }
     const standing = memberStateOf({ id, suffrage, isMember, own, peer, ...absence, ...known })
     return { member, standing, own, peer, lag: lagOf(leader, peer) }
   })

@@ -3,9 +3,16 @@ import { decodeConfiguration } from '../../core/configuration-codec.js'
 import type { Configuration, LogIndex, Member, Term } from '../../core/types.js'
 import { isRaftError } from '../../base/errors.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
-import { CONFLICT_MARKER, DAMAGED_STATE_MARKER, KNOWN_COMMIT_MARKER } from '../../node/failures/markers.js'
+import { parseStoredAnswer } from '../../node/digests/stored-answer.js'
+import {
+  AGREED_STATE_MARKER,
+  CONFLICT_MARKER,
+  DAMAGED_STATE_MARKER,
+  KNOWN_COMMIT_MARKER,
+} from '../../node/failures/markers.js'
 import { ABANDONED } from '../../node/identity/store-identity.js'
 import { holds } from '../../node/recovery/stored-log.js'
+import { outvotedMarkerText } from '../../node/reporting/divergence-text.js'
 import { type LogKind, logFolder } from '../../stores/files/log-kind.js'
 import { directoryBytes } from '../../stores/files/space.js'
 import { asDamage, snapshotOf, type StoppedNode } from './stopped-node.js'
@@ -27,7 +34,7 @@ export interface NodeSummary {
     readonly sizeBytes: number
   }
   readonly snapshot: SnapshotSummary | 'damaged' | null
-  /** The content of the marker files, by name. */
+  /** What the marker files report, by name. */
   readonly markers: Readonly<Record<string, string>>
 }
 
@@ -46,11 +53,7 @@ export async function summaryOf(node: StoppedNode): Promise<NodeSummary> {
   const meta = snapshot?.stored.meta
   // As at startup, a snapshot that the log doesn't continue supersedes that log.
   const newest = meta === undefined || holds(log, meta) ? log.configurations.at(-1) : undefined
-  const markers: Record<string, string> = {}
-  for (const name of [KNOWN_COMMIT_MARKER, CONFLICT_MARKER, DAMAGED_STATE_MARKER]) {
-    const text = await node.logStore.markers?.read(name)
-    if (typeof text === 'string') markers[name] = text.trim()
-  }
+  const markers = await markersOf(node)
   return {
     directory,
     store,
@@ -74,6 +77,23 @@ export async function summaryOf(node: StoppedNode): Promise<NodeSummary> {
         },
     markers,
   }
+}
+
+async function markersOf({ logStore, log }: StoppedNode): Promise<NodeSummary['markers']> {
+  const markers: Record<string, string> = {}
+  for (const name of [KNOWN_COMMIT_MARKER, CONFLICT_MARKER, DAMAGED_STATE_MARKER]) {
+    const text = await logStore.markers?.read(name)
+    if (typeof text === 'string') markers[name] = text.trim()
+  }
+  // Every compared member has this marker, so it is reported only if something is wrong.
+  const answerText = await logStore.markers?.read(AGREED_STATE_MARKER)
+  if (typeof answerText !== 'string') return markers
+  const answer = parseStoredAnswer(answerText)
+  if (answer === null) markers[AGREED_STATE_MARKER] = "damaged, so the next start doesn't check its replay"
+  else if (answer.outvotedIn !== undefined && answer.storeId === log.identity?.storeId) {
+    markers[AGREED_STATE_MARKER] = outvotedMarkerText(answer)
+  }
+  return markers
 }
 
 export function hardStateLine({ currentTerm, votedFor }: NodeSummary): string {

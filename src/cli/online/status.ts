@@ -2,6 +2,7 @@
 import type { AdminStatus } from '../../admin/protocol.js'
 import type { Member } from '../../core/types.js'
 import { findingsOf } from '../../node/diagnosis/diagnose.js'
+import { hasStoppedForDivergence, isOutvotedAndSilent } from '../../node/diagnosis/divergence-findings.js'
 import { isEmpty } from '../../node/diagnosis/evidence.js'
 import { EXIT, parseArguments } from '../command.js'
 import type { Terminal } from '../terminal.js'
@@ -49,8 +50,8 @@ function rowsOf({ answers, evidence }: Survey): readonly (readonly (string | num
     answers.find(({ status }) => status === evidence?.nodes.get(id))
   const others = answers.filter((answer) => !members.map(answerOf).includes(answer))
   const columnsOf = ({ endpoint, status }: Answer): readonly (string | number)[] => {
-    const { role, currentTerm, commitIndex, lastApplied } = status
-    return [isEmpty(status) ? 'empty' : role, currentTerm, commitIndex, lastApplied, endpoint]
+    const { currentTerm, commitIndex, lastApplied } = status
+    return [stateOf(status), currentTerm, commitIndex, lastApplied, endpoint]
   }
   return [
     ...members.map((member) => {
@@ -59,7 +60,8 @@ function rowsOf({ answers, evidence }: Survey): readonly (readonly (string | num
       const peer = evidence?.leader?.peers.find((each) => each.id === id)
       // Without its own status, a member is what the leader sees of it.
       const state = peer === undefined ? 'unknown' : peer.silent ? 'silent' : 'responsive'
-      return [id, address, suffrage, ...(answer ? columnsOf(answer) : [state])]
+      const isOutvoted = evidence !== null && isOutvotedAndSilent(id, evidence)
+      return [id, address, suffrage, ...(answer ? columnsOf(answer) : [isOutvoted ? 'outvoted' : state])]
     }),
     ...others.map((answer) => {
       const { id, address } = answer.status
@@ -67,4 +69,10 @@ function rowsOf({ answers, evidence }: Survey): readonly (readonly (string | num
       return [id, address ?? undefined, isExcluded ? 'excluded' : undefined, ...columnsOf(answer)]
     }),
   ]
+}
+
+function stateOf(status: AdminStatus): string {
+  if (hasStoppedForDivergence(status)) return 'diverged'
+  if (isEmpty(status)) return 'empty'
+  return status.comparison === 'contradicted' ? `${status.role},refusing` : status.role
 }

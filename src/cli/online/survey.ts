@@ -1,7 +1,9 @@
 // Asks all endpoints for their status, and chooses the one for a call.
 import type { AdminStatus } from '../../admin/protocol.js'
 import { textOf } from '../../base/errors.js'
+import { latestDivergence } from '../../node/diagnosis/divergence-findings.js'
 import { type Evidence, evidenceOf, isRunning } from '../../node/diagnosis/evidence.js'
+import { DIVERGENCE_GUIDE } from '../../node/reporting/divergence-text.js'
 import { isStatus } from '../../status-page/remote-status.js'
 import { CommandError } from '../command.js'
 import type { Terminal } from '../terminal.js'
@@ -106,10 +108,10 @@ function memberNamed({ answers }: ClusterSurvey, id: string): Answer {
  */
 export function chosenMember(cluster: ClusterSurvey, id: string | undefined): Answer | undefined {
   if (id !== undefined) return memberNamed(cluster, id)
-  const divergence = cluster.answers.find(({ status }) => status.divergence)?.status.divergence
-  if (!divergence) return undefined
+  const divergence = latestDivergence(cluster)
+  if (divergence === null) return undefined
   const groups = divergence.groups.map((group) => group.join(', ')).join(' | ')
   throw new CommandError(
-    `the states of the members differ (${groups}), so name one with --member ID: see docs/reference/state-machine.md#detect-divergence`,
+    `the states of the members differ (${groups}), so name one with --member ID: see ${DIVERGENCE_GUIDE}`,
   )
 }

@@ -7,10 +7,10 @@ type Difference = Pick<Divergence, 'index' | 'fields'>
 
 const CAUSES =
   'Probably a release has changed apply without a new version, apply is not deterministic, or other code has changed the state'
-const GUIDE = 'docs/how-to/repair-a-divergence.md'
+export const DIVERGENCE_GUIDE = 'docs/how-to/repair-a-divergence.md'
 
 /** It gives no further steps: in another order than the manual's, they destroy the right state. */
-export const DIVERGENCE_ADVICE: string = `If this began with a deployment, roll that back. Otherwise keep a copy of each member's data, and restart nothing: the majority may be wrong. Follow ${GUIDE}`
+export const DIVERGENCE_ADVICE: string = `If this began with a deployment, roll that back. Otherwise keep a copy of each member's data, and restart nothing: the majority may be wrong. Follow ${DIVERGENCE_GUIDE}`
 
 export function divergenceText({ index, agreedIndex, groups, fields }: Divergence): string {
   const where = fields ? ` in '${fields.join("', '")}'` : ''
@@ -33,15 +33,20 @@ export function outvotedText(id: NodeId, difference: Difference): string {
 export function replayText(id: NodeId, difference: Difference): string {
   return (
     `'${id}' stops, because replaying its log gives another state than the majority had, ${whereText(difference)}. ` +
-    `${CAUSES}. Its log is intact: start it with the program that it ran before. If that doesn't help, follow ${GUIDE}`
+    `${CAUSES}. Its log is intact: start it with the program that it ran before. If that doesn't help, follow ${DIVERGENCE_GUIDE}`
   )
 }
 
 export function stayOffText(id: NodeId, difference: Difference): string {
   return (
     `'${id}' stays off, because its state differed from the majority's ${whereText(difference)}, and replaying its log ` +
-    `can't show that it no longer does. ${CAUSES}. Keep its directory, and replace the member as in ${GUIDE}`
+    `can't show that it no longer does. ${CAUSES}. Keep its directory, and replace the member as in ${DIVERGENCE_GUIDE}`
   )
+}
+
+/** For the marker in the directory of a member that was outvoted. */
+export function outvotedMarkerText(difference: Difference): string {
+  return `this member was outvoted, because its state differed from the majority's ${whereText(difference)}. Keep this directory, and follow ${DIVERGENCE_GUIDE}`
 }
 
 function whereText({ index, fields }: Difference): string {

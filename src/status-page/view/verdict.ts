@@ -1,4 +1,5 @@
 // The top of the page: whether the cluster works, and what is wrong with it.
+import { hasStoppedForDivergence } from '../../node/diagnosis/divergence-findings.js'
 import { isEmpty } from '../../node/diagnosis/evidence.js'
 import type { Overview } from '../overview.js'
 import type { PageFinding } from '../write-refusals.js'
@@ -16,7 +17,10 @@ interface Verdict {
   readonly title: string
 }
 
-export function verdictOf({ self, isWorking, findings, leader }: Overview): Verdict {
+export function verdictOf({ self, isWorking, isHaltedByDivergence, findings, leader }: Overview): Verdict {
+  if (isHaltedByDivergence) return { tone: 'bad', title: 'States differ: writes are refused' }
+  if (hasStoppedForDivergence(self)) return { tone: 'bad', title: 'States differ: this node has stopped' }
+  if (self.comparison === 'contradicted') return { tone: 'bad', title: 'States differ: this node refuses writes' }
   // Such a node hears no leader, however well the cluster works.
   if (isEmpty(self)) return { tone: 'bad', title: 'This node is not in a cluster' }
   // A new member knows the members, and so its leader, only after it has installed its first snapshot.

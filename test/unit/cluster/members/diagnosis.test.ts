@@ -110,7 +110,7 @@ describe('a voter that is down', () => {
       {
         kind: 'down',
         severity: 'warning',
-        fix: `If '${id}' stays away, its vote goes to the spare 'd' by itself. If its log says that the others had a different state, don't start or replace it, but follow docs/reference/state-machine.md#detect-divergence. If it runs, check that the others reach it at ${id}. Meanwhile no other voter may fail.`,
+        fix: `If '${id}' stays away, its vote goes to the spare 'd' by itself. If its log reports a different state (RAFT_DIVERGED), don't start or replace it, but follow docs/how-to/repair-a-divergence.md. If it runs, check that the others reach it at ${id}. Meanwhile no other voter may fail.`,
       },
     ])
     await sim.run(GONE_MS)

@@ -39,7 +39,9 @@ test('with one voter empty and one silent, diagnose names both causes instead of
   expect(findings).toMatchObject([{ kind: 'down', severity: 'error', members: ['b', 'c'] }])
   expect(findings[0]!.cause).toContain("'b' is running without data, and 'c' is silent")
   expect(findings[0]!.fix).toMatch(VOLUME_THEN_RECOVERY)
-  expect(findings[0]!.fix).toMatch(/Start 'c' unless it is running\. If a majority is permanently lost/)
+  expect(findings[0]!.fix).toMatch(
+    /Start 'c' unless it is running\. If a log reports .* If a majority is permanently lost/,
+  )
 })
 
 test('a majority that diagnose reports as empty has lost nothing once its volumes are mounted again', async () => {
