@@ -19,7 +19,7 @@ tests:
           - exp_labels: { job: atlas, severity: critical }
             exp_annotations:
               summary: "atlas has no leader: writes fail, and only local reads are served."
-              fix: "Run 'helios-raft status' (Atlas KV: 'atlasctl doctor') before you restart a running member: it shows whether voters are down, cut off, or running without their data."
+              fix: "Run 'helios-raft status' (Atlas KV: 'atlasctl doctor') before you restart a running member: it shows whether voters are down, cut off, running without their data, or stopped because their states differ. If RaftDiverged fires too, follow that alert."
               page: docs/how-to/find-what-is-wrong.md#by-symptom
       - eval_time: 5m
         alertname: RaftNoLeader
@@ -40,7 +40,7 @@ tests:
           - exp_labels: { job: shop, severity: critical }
             exp_annotations:
               summary: "No node of shop reports its state: all processes are down, or Prometheus cannot scrape them."
-              fix: "Start them with their directories; if they stopped by themselves, their logs say why. If 'helios-raft status' (Atlas KV: 'atlasctl doctor') finds them running, see the Targets page of Prometheus."
+              fix: "If they stopped by themselves, their logs say why: for RAFT_DIVERGED, follow docs/how-to/repair-a-divergence.md. Otherwise start them with their directories. If 'helios-raft status' (Atlas KV: 'atlasctl doctor') finds them running, see the Targets page of Prometheus."
               page: docs/how-to/find-what-is-wrong.md#no-leader
       - eval_time: 9m
         alertname: RaftAllNodesDown
@@ -58,7 +58,7 @@ tests:
           - exp_labels: { job: shop, severity: critical }
             exp_annotations:
               summary: "No node of shop reports its state: all processes are down, or Prometheus cannot scrape them."
-              fix: "Start them with their directories; if they stopped by themselves, their logs say why. If 'helios-raft status' (Atlas KV: 'atlasctl doctor') finds them running, see the Targets page of Prometheus."
+              fix: "If they stopped by themselves, their logs say why: for RAFT_DIVERGED, follow docs/how-to/repair-a-divergence.md. Otherwise start them with their directories. If 'helios-raft status' (Atlas KV: 'atlasctl doctor') finds them running, see the Targets page of Prometheus."
               page: docs/how-to/find-what-is-wrong.md#no-leader
   # RaftPeerRefused: a node with an old directory, and so an old term, is refused until 6m; the leader changes meanwhile.
   - interval: 1m
@@ -267,7 +267,7 @@ tests:
           - exp_labels: { job: atlas, severity: warning }
             exp_annotations:
               summary: "The leader of atlas has lost contact with some voters: 1 more may fail without losing the quorum."
-              fix: "'helios-raft status' (Atlas KV: 'atlasctl doctor') and the status page name those that are missing. Start them, or replace those that are lost, unless a member's log says that the others had a different state."
+              fix: "'helios-raft status' (Atlas KV: 'atlasctl doctor') and the status page name those that are missing. Start them, or replace those that are lost, unless a member's log reports RAFT_DIVERGED: then follow docs/how-to/repair-a-divergence.md."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 11m
         alertname: RaftVoterMissing
@@ -418,20 +418,25 @@ tests:
       - eval_time: 20m
         alertname: RaftEvenVoters
         exp_alerts: []
-  # RaftDiverged: a member has another state until it is replaced.
+  # RaftDiverged: two members report an outvoted one until it is replaced. That is one alert, and no missing voter.
   - interval: 1m
     input_series:
       - { series: 'raft_diverged{job="atlas",node="node-1"}', values: "0 1x4 0x5" }
-      - { series: 'raft_diverged{job="atlas",node="node-2"}', values: "0x10" }
+      - { series: 'raft_diverged{job="atlas",node="node-2"}', values: "0 1x4 0x5" }
+      - { series: 'raft_fault_tolerance{job="atlas",node="node-1"}', values: "1 0x4 1x5" }
+      - { series: 'raft_voters{job="atlas",node="node-1"}', values: "3x10" }
     alert_rule_test:
+      - eval_time: 4m
+        alertname: RaftVoterMissing
+        exp_alerts: []
       - eval_time: 2m
         alertname: RaftDiverged
         exp_alerts:
-          - exp_labels: { job: atlas, node: "node-1", severity: critical }
+          - exp_labels: { job: atlas, severity: critical }
             exp_annotations:
-              summary: "Members of atlas have different states after the same entries: clients read different answers."
-              fix: "Keep a copy of each member's data, and restart nothing: a restart can destroy the right state. 'helios-raft status' (Atlas KV: 'atlasctl doctor') names the members, and the page has the steps."
-              page: docs/reference/state-machine.md#detect-divergence
+              summary: "Members of atlas have different states after the same entries: an outvoted member stops, and without a majority for one state all refuse writes."
+              fix: "If this began with a deployment, roll that back. Otherwise keep a copy of each member's data, and restart nothing: a restart can destroy the right state. 'helios-raft status' (Atlas KV: 'atlasctl doctor') names the members, and the page has the steps."
+              page: docs/how-to/repair-a-divergence.md
       - eval_time: 7m
         alertname: RaftDiverged
         exp_alerts: []
@@ -464,7 +469,7 @@ tests:
           - exp_labels: { instance: "10.0.0.1:8080", job: atlas, severity: warning }
             exp_annotations:
               summary: "10.0.0.1:8080 returns no metrics: it is down, or Prometheus cannot reach it or has the wrong password."
-              fix: "Start it, unless its log says that the others had a different state; if it stopped by itself, its log says why. If it is running, the Targets page of Prometheus shows the error."
+              fix: "If it stopped by itself, its log says why: for RAFT_DIVERGED, follow docs/how-to/repair-a-divergence.md. Otherwise start it. If it is running, the Targets page of Prometheus shows the error."
               page: examples/atlas-kv/docs/metrics.md#prometheus
       - eval_time: 7m
         alertname: AtlasNodeAway

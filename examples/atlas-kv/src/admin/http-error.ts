@@ -57,6 +57,7 @@ function raftStatus(error: RaftError): ErrorStatus {
     case 'RAFT_ABORTED':
     case 'RAFT_SESSION_EXPIRED':
       return 409
+    case 'RAFT_DIVERGED':
     case 'RAFT_NO_LEADER':
     case 'RAFT_NOT_LEADER':
     case 'RAFT_LEADERSHIP_LOST':

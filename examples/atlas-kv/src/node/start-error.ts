@@ -56,7 +56,17 @@ export function directoryError(error: unknown, directory: string, flag: string):
 
 /** Wraps an error from RaftNode.start. The library's messages already explain what happened and what to do. */
 export function nodeError(error: unknown, directory: string): StartError {
-  if (isRaftError(error, 'RAFT_STORAGE', 'RAFT_LOCKED', 'RAFT_CORRUPTION', 'RAFT_IDENTITY', 'RAFT_VERSION')) {
+  if (
+    isRaftError(
+      error,
+      'RAFT_STORAGE',
+      'RAFT_LOCKED',
+      'RAFT_CORRUPTION',
+      'RAFT_IDENTITY',
+      'RAFT_VERSION',
+      'RAFT_DIVERGED',
+    )
+  ) {
     return new StartError(`cannot start on ${JSON.stringify(directory)} (--raft-data-dir): ${error.message}`, {
       cause: error,
     })

@@ -6,6 +6,7 @@ import { withAtlasDiskAdvice } from '../log/disk-advice.js'
 import { oneField, oneLine } from '../log/one-line.js'
 import { endpointOf } from '../node/addresses.js'
 import { raftState } from '../node/raft-state.js'
+import { isDiverged } from '../node/divergence.js'
 import { writeRefusalsOf } from '../node/write-refusals.js'
 import type { RespHost } from './session.js'
 
@@ -39,11 +40,11 @@ export function renderInfo(host: RespHost, sections: readonly string[]): string 
 /** Renders the RAFT STATUS reply: the `# Raft` lines, plus an explanation of what the node is waiting for. */
 export function raftStatusText(host: RespHost): string {
   const status = withAtlasDiskAdvice(host.status())
-  const { ready, divergence, suffrage, votedFor, explanation, configuration, logBytes, snapshotBytes } = status
+  const { ready, suffrage, votedFor, explanation, configuration, logBytes, snapshotBytes } = status
   const lines: readonly Line[] = [
     ...raftLines(host),
     ['raft_ready', ready ? 1 : 0],
-    ['raft_diverged', divergence ? 1 : 0],
+    ['raft_diverged', isDiverged(status) ? 1 : 0],
     ['raft_write_refusals', writeRefusalsOf(host.room, status).join()],
     ['raft_suffrage', suffrage],
     ['raft_voted_for', votedFor ?? ''],

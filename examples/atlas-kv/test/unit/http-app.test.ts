@@ -179,6 +179,7 @@ describe('HTTP', () => {
     [new RaftError('RAFT_OVERLOADED', 'full'), 429, 'rejected'],
     [new RaftError('RAFT_TOO_LARGE', 'large'), 413, 'rejected'],
     [new RaftError('RAFT_NO_SPACE', 'full'), 507, 'rejected'],
+    [new RaftError('RAFT_DIVERGED', 'states differ'), 503, 'rejected'],
     [new RaftError('RAFT_TIMEOUT', 'late', { outcome: 'unknown' }), 504, 'unknown'],
     [new RaftError('RAFT_STORAGE', 'disk'), 500, 'rejected'],
   ])('a write that fails with %s returns %i', async (error, status, outcome) => {

@@ -102,7 +102,7 @@ describe('alerts', () => {
       const path = fileURLToPath(new URL(`../../../../../${file}`, import.meta.url))
       expect([page, existsSync(path)]).toEqual([page, true])
       const headings = [...readFileSync(path, 'utf8').matchAll(/^#+ (.+)$/gm)].map(([, text = '']) => slugOf(text))
-      expect(headings).toContain(heading)
+      if (heading !== '') expect(headings).toContain(heading)
     }
   })
 

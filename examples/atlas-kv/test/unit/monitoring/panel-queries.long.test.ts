@@ -42,6 +42,10 @@ describe.runIf(has('prometheus'))('the cluster dashboard', () => {
     expectPanel('Same state', { ...follower, ...leader }, { '{}': 1 })
   })
 
+  it('"Same state" shows a member that has stopped for a divergence, also without a leader', () => {
+    expectPanel('Same state', { 'raft_state{node="a"}': '-1x3', 'raft_diverged{node="a"}': '1x3' }, { '{}': 1 })
+  })
+
   it('"Roles" identifies a series by its node alone, so a learner that gets a vote keeps its row', () => {
     const series = {
       'raft_state{node="a"}': '0x3',
