@@ -1,6 +1,7 @@
 // Distinguishes an idle feed from a feed whose node can't reach a majority. While feeds of a `ReplicatedLevel` are
 // waiting, the probe makes one linearizable read per interval for all of them.
 import type { Timer } from '../../interfaces/clock.js'
+import { isRaftError } from '../../base/errors.js'
 import { hasCode } from '../../base/values.js'
 import { LevelError } from '../errors.js'
 import type { Link } from './link.js'
@@ -66,7 +67,8 @@ export class FeedProbe {
 
 function lostError(error: unknown): LevelError {
   const { message, cause } = error as LevelError
-  const text = `the feed may be missing changes, because this process can't reach a majority (${message})`
+  const reason = isRaftError(cause, 'RAFT_DIVERGED') ? 'states differ' : "this process can't reach a majority"
+  const text = `the feed may be missing changes, because ${reason} (${message})`
   const advice = 'continue after the last cursor, here or on another process'
   return new LevelError('LEVEL_CONNECTION_LOST', `${text}: ${advice}`, { cause, retryable: true })
 }

@@ -36,9 +36,11 @@ export class FailureDetector {
   }
 
   async #watch(leadership: Leadership): Promise<void> {
-    const { clock, state, rules, aliveMs } = this.#options
+    const { node, clock, state, rules, aliveMs } = this.#options
     let since = clock.now()
     while (!leadership.signal.aborted) {
+      // No heartbeat is accepted while states differ, so the grace period begins when they agree again.
+      if (node.status().comparison === 'contradicted') since = clock.now()
       let next = clock.now() + aliveMs * LONGEST_PAUSE
       const silent: ProcessRecord[] = []
       for (const record of state.processes.all()) {

@@ -209,12 +209,15 @@ class ClusterLock implements Lock {
 
   /**
    * Throws if the cluster is unreachable, so that a timeout isn't blamed on a busy lock. Without a quorum a lock can't
-   * be released, so its holder may have finished long ago.
-   * @throws RaftError RAFT_TIMEOUT
+   * be released, nor while states differ, so its holder may have finished long ago.
+   * @throws RaftError RAFT_TIMEOUT, RAFT_DIVERGED
    */
   #checkReachable(waitMs: number): void {
     const { node, liveness } = this.#engine
-    const { quorumOk, explanation } = node.status()
+    const { quorumOk, comparison, explanation } = node.status()
+    if (comparison === 'contradicted') {
+      throw new RaftError('RAFT_DIVERGED', `lock '${this.#name}': run failed: ${explanation}`)
+    }
     if (quorumOk && liveness.lease.isValid) return
     const text = `lock '${this.#name}': run failed: ${waitMs} ms have passed, and the cluster does not respond to this process`
     throw new RaftError('RAFT_TIMEOUT', explanation === null ? text : `${text}: ${explanation}`)

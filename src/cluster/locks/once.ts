@@ -130,7 +130,7 @@ export class OnceRunner {
     const { liveness, node } = this.#engine
     const left = this.#engine.deadline({ timeoutMs: longestWaitMs(forMs) })
     for (;;) {
-      const { process } = await liveness.registered(left())
+      const { process } = await liveness.admitted(left())
       if (await this.#isStillTaken(key, left())) return null
       this.#lastTicket += 1
       const ticket = this.#lastTicket

@@ -87,7 +87,7 @@ class RoleCandidate implements RoleHandle {
   /** Acquires the role and holds it once. Resolves with true if the task or the request for the role failed. */
   async #leadOnce(): Promise<boolean> {
     const { signal } = this.#stopped
-    const { node, logger } = this.#engine
+    const { node, logger, liveness } = this.#engine
     const { role } = this.#candidacy
     let held: Holding | null = null
     let wasFree = false
@@ -99,6 +99,11 @@ class RoleCandidate implements RoleHandle {
       await this.#hold(held, wasFree ? this.#roles.balancer.onFreeRole() : 0)
       return false
     } catch (error) {
+      if (held === null && isRaftError(error, 'RAFT_DIVERGED')) {
+        // The node has logged why. A growing backoff would leave the role vacant long after the states agree again.
+        await liveness.waiters.pause(FIRST_PAUSE_MS, signal)
+        return false
+      }
       const isExpected = signal.aborted || held?.signal.aborted === true || isRaftError(error, 'RAFT_STOPPED')
       const text = held === null ? 'A role could not be requested' : 'The task of a role failed'
       if (!isExpected) reportError(logger, { node: node.id, role }, text, error)

@@ -55,7 +55,7 @@ export class Tickets {
 
   /**
    * Acquires the lock or role. Resolves with null if it is held and `waits` is false.
-   * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_OVERLOADED, RAFT_STOPPED
+   * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_OVERLOADED, RAFT_STOPPED, RAFT_DIVERGED
    */
   async take(name: string, options: TakeOptions): Promise<Holding | null> {
     const { waits, timeoutMs, signal, onAsked, releasesWhenLost } = options
@@ -64,7 +64,7 @@ export class Tickets {
     for (;;) {
       // A ticket (a lock request) belongs to one registration of this process. Remember which one, because a failed
       // request must be withdrawn under that same registration.
-      const { process } = await this.#engine.liveness.registered(left())
+      const { process } = await this.#engine.liveness.admitted(left())
       this.#last += 1
       const mine = { process, ticket: this.#last }
       const ask = { type: 'ask', lock: name, ticket: mine.ticket, waits } as const

@@ -37,11 +37,11 @@ export class StartupLogger {
     let lastLogged: string | null = null
     let wasReady = false
     const poll = (): void => {
-      const { role, ready, explanation } = node.status()
+      const { role, ready, comparison, explanation } = node.status()
       if (role === 'stopped' || role === 'failed') return
       // Warn only if the node wasn't ready at the previous poll either, because a brief period without a leader is
-      // normal.
-      if (!ready && !wasReady && explanation !== lastLogged) {
+      // normal. A contradicted node has logged that itself.
+      if (!ready && !wasReady && comparison !== 'contradicted' && explanation !== lastLogged) {
         const last = this.#lastWarning
         // Include the warning's age, because a transport doesn't report when a problem is resolved.
         const lastWarningText =

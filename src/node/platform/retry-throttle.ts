@@ -14,7 +14,7 @@ const COOLDOWN_MS = 1_000
 /** Above 0, so that a virtual clock advances during a retry loop. */
 const WINDOW_MS = 10
 /** Callers retry these even if they aren't `retryable`, as when a session's call names its `sequence`. */
-const TEMPORARY = ['RAFT_NO_SPACE', 'RAFT_NOT_LEADER', 'RAFT_OVERLOADED', 'RAFT_VERSION'] as const
+const TEMPORARY = ['RAFT_DIVERGED', 'RAFT_NO_SPACE', 'RAFT_NOT_LEADER', 'RAFT_OVERLOADED', 'RAFT_VERSION'] as const
 
 interface ThrottleWindow {
   readonly endsAt: number
