@@ -12,7 +12,7 @@ import { ElectionMeter, RoleSpans } from './elections.js'
 import type { NodeLogger } from './node-logger.js'
 import type { RaftNodeEvents } from './node-events.js'
 import { BlockedElectionWatch } from './standstill.js'
-import { memberOf } from './status.js'
+import { memberOf } from './status-facts.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 type Held = { readonly index: LogIndex; readonly configuration: Configuration }

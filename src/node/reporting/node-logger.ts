@@ -16,7 +16,7 @@ import { LARGE_MESSAGES_ADVICE, largeMessagesText } from './large-message-text.j
 import { entriesText, lostEntriesText, standstillText } from './rollback-text.js'
 import { PauseWatch } from './pause-watch.js'
 import type { Standstill } from './standstill.js'
-import { hasNoSuccessor } from './status.js'
+import { hasNoSuccessor } from './explanation.js'
 import { ProgressLogger } from './progress-logger.js'
 import type { StorageLogger, PeerLogger, RunningOptions, NodeRuntime } from '../runtime/runtime.js'
 

@@ -1,0 +1,57 @@
+// The inputs to a status, and what both the status and its explanation derive from them.
+import { findMember } from '../../core/configuration.js'
+import { currentConfiguration } from '../../core/core.js'
+import type { CoreView } from '../../core/state.js'
+import type { LogIndex, Member, NodeId } from '../../core/types.js'
+import type { Phase } from '../digests/divergence-rules.js'
+import type { Divergence, UncomparedField } from '../digests/divergence.js'
+import type { FixedOptions } from '../options/options.js'
+import { failureTolerance, weakerHalf } from './failure-tolerance.js'
+import type { DiskSpaceStatus } from '../free-space/space-status.js'
+import type { PeerStatusFacts } from './peer-status.js'
+import type { Standstill } from './standstill.js'
+import type { StateVersionStatus } from './version-status.js'
+
+/** The inputs to a status, other than the core's state. */
+export interface StatusFacts extends PeerStatusFacts {
+  readonly options: Pick<FixedOptions, 'id' | 'ownAddress' | 'joinAs'>
+  readonly wallTimeMs: number
+  readonly isReady: boolean
+  /** Result of the digest check, which compares the members' states. */
+  readonly digests: {
+    readonly divergence: Divergence | null
+    readonly outvotedAt: LogIndex
+    readonly phase: Phase
+    readonly refusal: string | null
+    readonly uncomparedFields?: readonly UncomparedField[]
+  }
+  readonly pendingProposals: number
+  readonly uncommittedBytes: number
+  readonly diskSpace?: DiskSpaceStatus | undefined
+  readonly stateVersion?: StateVersionStatus | undefined
+  readonly sessionTable?: { readonly usedBytes: number; readonly limitBytes: number } | undefined
+  /** Omitted if nothing tracks how long there has been no leader. */
+  readonly standstill?: Standstill | null
+  readonly leaderlessSince?: number | null
+}
+
+/** Looks up a leader by id. A leader that isn't in the configuration gets an empty address. */
+export function memberOf(state: CoreView, id: NodeId): Member {
+  const configuration = currentConfiguration(state)
+  return findMember(configuration, id) ?? { id, address: '', suffrage: 'voter' }
+}
+
+export function isQuorumOk(state: CoreView, facts: StatusFacts): boolean {
+  if (state.role === 'leader') return leaderFaultTolerance(state, facts) >= 0
+  return state.leaderId !== null && isRecent(state.leaderContactAt, facts)
+}
+
+export function leaderFaultTolerance({ quorum, progress }: CoreView, facts: StatusFacts): number {
+  const isHeard = (id: NodeId): boolean =>
+    id === facts.options.id || isRecent(progress.get(id)?.contactAt ?? null, facts)
+  return Math.max(-1, failureTolerance(weakerHalf(quorum, isHeard), isHeard))
+}
+
+function isRecent(at: number | null, { settings, now }: StatusFacts): boolean {
+  return at !== null && now - at < settings.electionTimeoutMs
+}
