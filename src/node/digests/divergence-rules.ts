@@ -66,9 +66,8 @@ export function evaluate(ballot: Ballot): Evaluation {
   const votes = new Votes(ballot)
   const differences = differencesOf(answers)
   const { outvoted, contradicted, isSplit: isSplitNow } = votes.count([...differences.values()])
-  const agreeing = [...answers]
-    .filter(([id, { standing }]) => standing !== 'partial' && !outvoted.has(id) && !contradicted.has(id))
-    .map(([id]) => id)
+  const uncontested = [...answers.keys()].filter((id) => !outvoted.has(id) && !contradicted.has(id))
+  const agreeing = uncontested.filter((id) => answers.get(id)?.standing !== 'partial')
   const unresolved = earlier?.suspects.filter((id) => members.includes(id) && !agreeing.includes(id)) ?? []
   // A voter that falls silent hasn't withdrawn its objection, and may hold the only state that clients have seen.
   const objectors = earlier?.isSplit === true ? unresolved.filter((id) => votes.isProtected(id)) : []
@@ -90,7 +89,7 @@ export function evaluate(ballot: Ballot): Evaluation {
   for (const id of contradicted) outcomes.set(id, 'contradicted')
   for (const id of outvoted) outcomes.set(id, 'outvoted')
   const suspects = [...new Set([...outvoted, ...contradicted, ...unresolved])]
-  return { outcomes, majority: votes.majorityAmong(agreeing), differingKeys, suspects, isSplit }
+  return { outcomes, majority: votes.majorityAmong(uncontested), differingKeys, suspects, isSplit }
 }
 
 /** Counts the votes of one comparison. */

@@ -50,7 +50,7 @@ export class StateHashes {
   readonly names: Map<number, string> = new Map()
   /** Why a field, or some of it, isn't compared, by the field's name. */
   readonly uncompared: Map<string, string> = new Map()
-  /** Whether the latest hashes lack a field only because an earlier one has used up the limit. */
+  /** Whether the latest hashes lack a field or their window only because another field has used up the limit. */
   isPartial = false
   readonly #tree: Subtree
   readonly #onSkipped: (field: string, reason: string) => void
@@ -102,6 +102,7 @@ export class StateHashes {
       }
     }
     const field = fields.find(({ key }) => key === window?.key && collectionKeys.has(key))
+    this.isPartial ||= field !== undefined && totalCost > maxCost
     if (window !== undefined && field !== undefined && totalCost < maxCost) {
       this.#addWindow(hashes, field, window, maxCost - totalCost)
       if (totalCost > MAX_WHOLE_SHARE * maxCost && this.#skippedKeys.has(field.key)) {

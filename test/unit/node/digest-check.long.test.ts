@@ -66,8 +66,8 @@ describe('state divergence', () => {
     expect(warnings).toMatchObject([{ node: wrong, reason: expect.stringMatching(reason) }])
   })
 
-  it('divergence is reported once, with the last agreed index, and clears when the states match again', async () => {
-    const { machines, diverged, leaderId, wrong, right } = await start()
+  it("under 'report', divergence is reported once, with the last agreed index, and clears when the states match again", async () => {
+    const { machines, diverged, leaderId, wrong, right } = await start({ onDivergence: 'report' })
     await cluster.clock.run(10_000)
     expect(cluster.leader.status()).toMatchObject({ divergence: null, explanation: null })
     const agreedIndex = cluster.leader.status().lastIndex
@@ -92,15 +92,15 @@ describe('state divergence', () => {
     expect(diverged).toHaveLength(1)
   })
 
-  it("onDivergence: 'stop' stops the diverged node while the majority keeps committing", async () => {
-    const { machines, wrong } = await start({ onDivergence: 'stop' })
+  it('by default, the diverged node stops while the majority keeps committing', async () => {
+    const { machines, wrong } = await start()
     const ended = new Promise((resolve) => cluster.node(wrong).on('fatal', resolve))
     ;(machines.get(wrong) as DigestAdder).excess = 1
     await cluster.settled(cluster.leader.propose(bytes(5)))
     await cluster.runUntil(() => cluster.node(wrong).status().role === 'failed', 20_000)
     expect(await ended).toMatchObject({
-      code: 'RAFT_STATE_MACHINE',
-      message: expect.stringContaining('a majority of the voters had a different state'),
+      code: 'RAFT_DIVERGED',
+      message: expect.stringContaining("its state differs from the majority's in its digest"),
     })
     await cluster.settled(cluster.leader.propose(bytes(5)))
   })

@@ -1,4 +1,4 @@
-// A `createStateMachine` without a `digest` is compared by hashes, and a difference is only reported.
+// A `createStateMachine` without a `digest` is compared by hashes.
 import { combine, createStateMachine, diagnose } from 'helios-raft'
 import { prometheusInstrumentation } from 'helios-raft/prometheus'
 import { Registry } from 'prom-client'
@@ -24,14 +24,14 @@ const wrongOnC = (options?: object) => (id: string) => ({ main: counter({ excess
 describe.each(PLACEMENTS)('a plain state (%s)', { tags: 'slow' }, (placement) => {
   const field = placement === 'alone' ? 'count' : 'main/count'
 
-  it("a difference reaches the log, diagnose and raft_diverged until its repair, and stops no node despite onDivergence: 'stop'", async () => {
+  it("under 'report', a difference reaches the log, diagnose and raft_diverged until its repair, and stops no node", async () => {
     const register = new Registry()
     const instrumentation = [prometheusInstrumentation({ register })]
-    const cluster = await new ComparedCluster(placement, { instrumentation }).start(wrongOnC())
+    const cluster = await new ComparedCluster(placement, { instrumentation, onDivergence: 'report' }).start(wrongOnC())
     await cluster.propose(1)
     await cluster.compare()
     await cluster.compare()
-    const advice = expect.stringContaining("Keep a copy of each member's data")
+    const advice = expect.stringContaining("keep a copy of each member's data")
     expect(cluster.lines).toMatchObject([{ node: 'a', groups: [['a', 'b'], ['c']], fields: [field], advice }])
     expect(diagnose(cluster.statuses)).toMatchObject([
       { kind: 'diverged', cause: expect.stringMatching(`in '${field}' .*: a, b \\| c`), fix: advice, members: IDS },
@@ -46,6 +46,16 @@ describe.each(PLACEMENTS)('a plain state (%s)', { tags: 'slow' }, (placement) =>
     expect(await register.metrics()).toContain('raft_diverged{node="a"} 0')
   })
 
+  it('a member whose hashes are outvoted stops, and its error names the field', async () => {
+    const cluster = await new ComparedCluster(placement).start(wrongOnC())
+    await cluster.propose(1)
+    await cluster.compare()
+    expect(cluster.alarms).toMatchObject([
+      { code: 'RAFT_DIVERGED', message: expect.stringMatching(`^'c' .*'${field}'`) },
+    ])
+    await cluster.propose(1)
+  })
+
   it('a constant digest turns the comparison off', async () => {
     const cluster = await new ComparedCluster(placement).start(wrongOnC({ digest: () => '' }))
     await cluster.propose(1)
@@ -53,11 +63,11 @@ describe.each(PLACEMENTS)('a plain state (%s)', { tags: 'slow' }, (placement) =>
     expect([cluster.lines, cluster.alarms]).toEqual([[], []])
   })
 
-  it("the application's own digest still stops an outvoted member", async () => {
+  it("the application's own digest stops an outvoted member", async () => {
     const cluster = await new ComparedCluster(placement).start(wrongOnC({ digest }))
     await cluster.propose(1)
     await cluster.compare()
-    expect(cluster.alarms).toMatchObject([{ groups: [['a', 'b'], ['c']] }, { code: 'RAFT_STATE_MACHINE' }])
+    expect(cluster.alarms).toMatchObject([{ groups: [['a', 'b'], ['c']] }, { code: 'RAFT_DIVERGED' }])
     expect(cluster.lines).toHaveLength(1)
   })
 
@@ -95,7 +105,7 @@ it.each([
   await cluster.restart('b', { main: counter({ ...options, excess: 2 }) })
   await cluster.compare()
   expect(cluster.node('a').status().divergence?.groups).toHaveLength(3)
-  expect(print.mock.calls).toEqual([[expect.stringMatching(/Members have different states.*Keep a copy/)]])
+  expect(print.mock.calls).toEqual([[expect.stringMatching(/Members have different states.*keep a copy/)]])
   expect(process.exitCode).toBe(exitCode)
 })
 
@@ -106,7 +116,7 @@ it("a difference in a nested part is named by its path, although another part's 
   for (const part of ['inner', 'broken']) await cluster.propose({ part, command: 1 })
   await cluster.compare()
   expect(cluster.node('a').status().divergence?.fields).toEqual(['main/inner/count'])
-  expect(cluster.alarms).toEqual([])
+  expect(cluster.alarms).toMatchObject([{ code: 'RAFT_DIVERGED' }])
 })
 
 it('a field that only some members skip as too large raises no alarm, and its size is still compared', async () => {
@@ -148,21 +158,12 @@ it('a member that is past the requested index sends no hashes', async () => {
   expect([...types].filter((type) => type.startsWith('digest'))).toEqual(['digestRequest'])
 })
 
-it('a digest that comes without hashes, as from a member that was disconnected when it was asked, is still compared', async () => {
-  const cluster = await new ComparedCluster('combine').start(wrongOnC({ digest }))
-  cluster.rewrite = (message) => (message.type === 'digestRequest' ? { ...message, wantsHashes: false } : message)
-  await cluster.propose(1)
-  await cluster.compare()
-  expect(cluster.node('c').status().role).toBe('failed')
-})
-
-it('the leader asks no disconnected member for hashes, because the comparison would wait for them', async () => {
+it("a comparison doesn't wait for a member that is down", async () => {
   const cluster = await new ComparedCluster('alone').start(() => ({ main: counter() }))
   await cluster.settled(cluster.node('c').stop())
-  const types: string[] = []
-  cluster.rewrite = (message) => (types.push(message.type), message)
-  await cluster.rounds(1)
-  expect(types.filter((type) => type.startsWith('digest'))).toEqual(['digestRequest', 'digestResponse'])
+  const beganAt = cluster.clock.now()
+  await cluster.restart('b', { main: counter() })
+  expect(cluster.clock.now() - beganAt).toBeLessThan(500)
 })
 
 it('a member whose digest throws is not outvoted', async () => {
@@ -181,30 +182,10 @@ it('the status prefers different digests to different hashes, and a former leade
   }))
   for (const part of ['hashed', 'digested']) await cluster.propose({ part, command: 1 })
   await cluster.compare()
-  expect(cluster.lines).toHaveLength(2)
   expect([cluster.node('a').status().divergence]).toEqual(cluster.alarms)
   await cluster.lead('b')
   await cluster.compare()
   expect(cluster.node('a').status().divergence).toBeNull()
-})
-
-it("the manual's repair gives a replaced member the majority's state after the rules changed without a version", async () => {
-  const cluster = await new ComparedCluster('alone').start(wrongOnC())
-  await cluster.propose(1)
-  await cluster.compare()
-  expect(cluster.lines).toHaveLength(1)
-  for (const id of ['a', 'b']) {
-    await cluster.settled(cluster.node(id).takeSnapshot())
-    await cluster.restart(id, { main: counter({ excess: 1 }) })
-  }
-  await cluster.lead('a')
-  cluster.node('a').reconfigure({ snapshot: { trailingEntries: 0 } })
-  await cluster.propose(1)
-  await cluster.settled(cluster.node('a').takeSnapshot())
-  const main = counter({ excess: 1 })
-  await cluster.replace('c', { main })
-  await cluster.compare()
-  expect([main.state.count, diagnose(cluster.statuses)]).toEqual([3, []])
 })
 
 it("a snapshot from the leader ends the report of a follower's failed snapshot", async () => {

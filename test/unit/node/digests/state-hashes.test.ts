@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { combine, createStateMachine, encodeMessage } from 'helios-raft'
 import { expect, it, vi } from 'vitest'
 import { groupByKeys } from '../../../../src/node/digests/divergence.js'
-import { DIGEST_SCOPE, MAX_COST, StateHashes, WINDOW } from '../../../../src/node/digests/state-hashes.js'
+import { digestScopeOf, MAX_COST, StateHashes, WINDOW } from '../../../../src/node/digests/state-hashes.js'
 import { hashOfText, StructuralHash } from '../../../../src/node/digests/structural-hash.js'
 import { WindowHasher } from '../../../../src/node/digests/window-hash.js'
 import { behindProxy } from '../../../support/map-proxy.js'
@@ -228,7 +228,9 @@ it.each([199, 200, 201])('of %i top-level fields at most 200 are hashed, which f
 it("an adopted part's digest has the scope of the lone state machine's", () => {
   const create = () => ({ ...machineOf(), digest: () => 'same' })
   const adopting = combine({ orders: create(), stock: create() }, { adopt: 'orders' })
-  expect([...watch(adopting).compute()]).toEqual([[DIGEST_SCOPE, watch(create()).compute().get(DIGEST_SCOPE)]])
+  const scopeOf = (given: object) => digestScopeOf({ given, diskStates: new Map() })
+  expect(scopeOf(adopting)).toBe(scopeOf(create()))
+  expect(scopeOf(adopting)).not.toBe(scopeOf(combine({ orders: create() })))
 })
 
 it('the keys of a large plain object count more toward the limit than those of a Map', { tags: 'slow' }, () => {

@@ -5,10 +5,13 @@ import { WINDOW } from '../../../../src/node/digests/state-hashes.js'
 import { ComparedCluster, IDS, PLACEMENTS } from '../../../support/compared-cluster.js'
 import { createShop, ordersOf, PASS_ROUNDS, RECORD_COUNT } from '../../../support/large-fields.js'
 
-/** Starts an idle cluster whose members hold what `fieldsOf` returns, and waits until each has met the limit. */
+/**
+ * Starts an idle cluster whose members hold what `fieldsOf` returns, and waits until each has met the limit. Unless the
+ * options say otherwise, a member that differs keeps running, so that later windows can be watched.
+ */
 async function holding<Fields extends object>(fieldsOf: (id: string) => Fields, options = {}) {
   const states: Record<string, Fields> = {}
-  const cluster = await new ComparedCluster('alone', options).start((id) => {
+  const cluster = await new ComparedCluster('alone', { onDivergence: 'report', ...options }).start((id) => {
     const fields = fieldsOf(id)
     const initialState = Object.fromEntries<unknown>(Object.keys(fields).map((name) => [name, null]))
     const main = createStateMachine({ initialState, apply() {} })
@@ -59,7 +62,7 @@ describe('a wrong record in a large field', () => {
   })
 
   it.each([0, 1_234, RECORD_COUNT - 1])(
-    "a wrong record at position %i of a Map stays reported until it is repaired, and stops no node despite onDivergence: 'stop'",
+    'a wrong record at position %i of a Map stays reported until it is repaired',
     async (position) => {
       const { cluster, stateOf, divergence } = await holding(() => ({ orders: new Map(ordersOf()) }))
       stateOf('c').orders.get(position)!.cents += 1
@@ -128,6 +131,37 @@ describe('a wrong record in a large field', () => {
   })
 })
 
+describe("a difference in a window, under onDivergence: 'stop'", () => {
+  const holdingOrders = () => holding(() => ({ orders: new Map(ordersOf()) }), { onDivergence: 'stop' })
+
+  it('an outvoted member stops and stays off, because a replay checks no window', async () => {
+    const { cluster, stateOf, divergence } = await holdingOrders()
+    stateOf('c').orders.get(1_234)!.cents += 1
+    await cluster.rounds(PASS_ROUNDS + 1)
+    expect(cluster.alarms).toMatchObject([{ code: 'RAFT_DIVERGED', message: expect.stringContaining("'orders'") }])
+    await expect(cluster.restart('c', { main: createShop() })).rejects.toThrow(/'c' stays off.*'orders'/)
+    await cluster.rounds(PASS_ROUNDS)
+    expect(divergence()).toMatchObject(C_DIFFERS)
+  })
+
+  it('without a majority, the members refuse until that same window agrees, also under a new leader', async () => {
+    const { cluster, stateOf } = await holdingOrders()
+    const comparisons = () => cluster.statuses.map(({ comparison }) => comparison)
+    stateOf('b').orders.get(1_234)!.cents += 1
+    stateOf('c').orders.get(1_234)!.cents += 2
+    await cluster.rounds(PASS_ROUNDS + 1)
+    await cluster.settled(cluster.node('a').transferLeadership('b'))
+    for (let round = 0; round < 10; round++) {
+      await cluster.rounds(1 / 5)
+      expect(comparisons()).toEqual(IDS.map(() => 'contradicted'))
+    }
+    stateOf('b').orders.get(1_234)!.cents -= 1
+    stateOf('c').orders.get(1_234)!.cents -= 2
+    await cluster.rounds(1 / 4)
+    expect([comparisons(), cluster.alarms]).toEqual([IDS.map(() => undefined), []])
+  })
+})
+
 describe('the choice of windows', () => {
   it('every record is hashed within one pass, although the leader changes after each comparison', async () => {
     const { cluster } = await holding(() => ({ orders: new Map(ordersOf()) }))
@@ -185,9 +219,12 @@ describe('correct members with a large field', () => {
     { type: 'Map', create: (entries: [number, object][]) => new Map(entries) },
     { type: 'Set', create: (entries: [number, object][]) => new Set(entries) },
   ])('another order of a large $type is only advice, which ends once the order is the same', async ({ create }) => {
-    const { cluster, stateOf, divergence } = await holding((id) => ({
-      orders: create(id === 'c' ? ordersOf().reverse() : ordersOf()),
-    }))
+    const { cluster, stateOf, divergence } = await holding(
+      (id) => ({
+        orders: create(id === 'c' ? ordersOf().reverse() : ordersOf()),
+      }),
+      { onDivergence: 'stop' },
+    )
     for (let round = 0; round < PASS_ROUNDS; round++) {
       await cluster.rounds(1)
       expect(divergence()).toBeNull()
@@ -206,7 +243,7 @@ describe('correct members with a large field', () => {
   })
 
   it("a late answer in an idle cluster isn't taken for that of the current window", async () => {
-    const { cluster } = await holding(() => ({ orders: ordersOf() }))
+    const { cluster } = await holding(() => ({ orders: ordersOf() }), { onDivergence: 'stop' })
     let previous: Message | undefined
     cluster.rewrite = (message, from) => {
       if (from !== 'c' || message.type !== 'digestResponse') return message

@@ -1,0 +1,386 @@
+// What a running node does while it waits for a verdict, and after each kind of verdict.
+import * as raft from 'helios-raft'
+import { ManualClock } from 'helios-raft/testing'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { AGREED_STATE_MARKER } from '../../../../src/node/failures/markers.js'
+import { TestClock } from '../../../support/test-cluster.js'
+
+const IDS = ['a', 'b', 'c']
+const TIMEOUT_MS = 500
+const DIVERGED = { code: 'RAFT_DIVERGED', retryable: false }
+
+const bank = (rate = 1) =>
+  raft.createStateMachine({
+    initialState: { cents: 0 },
+    apply: (state, cents: number) => (state.cents += cents * rate),
+  })
+
+class Cluster {
+  readonly clock = new TestClock()
+  readonly network = new raft.MemoryNetwork()
+  readonly nodes: Record<string, raft.RaftNode<number>> = {}
+  readonly states: Record<string, { cents: number }> = {}
+  readonly storages: Record<string, raft.RaftStorage> = {}
+  readonly lines: string[] = []
+  /** Returns the message to deliver, or null to drop it. */
+  rewrite = (message: raft.Message, _to: string): raft.Message | null => message
+  readonly #ids: string[]
+
+  constructor(ids = IDS) {
+    this.#ids = ids
+    onTestFinished(
+      async () => void (await this.settled(Promise.all(Object.keys(this.nodes).map((id) => this.crash(id))))),
+    )
+  }
+
+  async startAll(): Promise<this> {
+    for (const id of this.#ids) await this.start(id)
+    for (const id of this.#ids) await this.settled(this.nodes[id]!.ready())
+    if (!this.nodes['a']!.isLeader)
+      await this.settled(
+        Object.values(this.nodes)
+          .find(({ isLeader }) => isLeader)!
+          .transferLeadership('a'),
+      )
+    await this.settled(this.nodes['a']!.propose(1_000))
+    await this.compare()
+    return this
+  }
+
+  async start(id: string, { stateMachine = bank(), ...options }: Record<string, any> = {}) {
+    const transport = this.network.transport(id)
+    const send = transport.send.bind(transport)
+    transport.send = (to, message) => {
+      const rewritten = this.rewrite(message, to.id)
+      if (rewritten !== null) send(to, raft.decodeMessage(raft.encodeMessage(rewritten)))
+    }
+    const record = (_: object, text: string) => void this.lines.push(`${id}: ${text}`)
+    const node = new raft.RaftNode<number>({
+      id,
+      bootstrap: this.#ids.map((each) => ({ id: each, address: each })),
+      clock: this.clock,
+      seed: 1,
+      logger: { ...raft.consoleLogger('silent'), warn: record, error: record },
+      stateMachine,
+      transport,
+      ...(this.storages[id] ??= raft.memoryStorage()),
+      ...options,
+    })
+    this.nodes[id] = node
+    this.states[id] = stateMachine.state
+    await this.settled(node.start())
+    return node
+  }
+
+  crash(id: string) {
+    return this.settled(this.nodes[id]!.stop({ transferMs: 0 }))
+  }
+
+  async restart(id: string, options = {}) {
+    await this.crash(id)
+    return this.start(id, options)
+  }
+
+  /** Makes all three states differ, and waits until the members know it. */
+  async split() {
+    this.states['b']!.cents += 1
+    this.states['c']!.cents += 2
+    await this.compare()
+  }
+
+  read(id: string, options?: raft.ReadOptions) {
+    return this.nodes[id]!.read(() => this.states[id]!.cents, options).then(({ value }) => value)
+  }
+
+  compare() {
+    return this.clock.run(21 * TIMEOUT_MS)
+  }
+
+  settled<T>(promise: Promise<T>) {
+    return this.clock.settled(promise, { stepMs: 10, withinMs: 60_000 })
+  }
+
+  markersOf(id: string) {
+    return this.storages[id]!.logStore.markers!
+  }
+}
+
+const withoutVerdicts = (message: raft.Message) => (message.type === 'digestVerdict' ? null : message)
+
+describe('a starting member', () => {
+  it('holds back proposals, non-local reads, readiness and automatic snapshots until it has agreed', async () => {
+    const cluster = await new Cluster().startAll()
+    cluster.rewrite = withoutVerdicts
+    const node = await cluster.restart('c', { snapshot: { everyEntries: 1 } })
+    const answered = vi.fn()
+    const calls = Promise.all([node.propose(0), cluster.read('c'), node.ready()].map((call) => call.then(answered)))
+    await cluster.clock.run(2 * TIMEOUT_MS)
+    expect(answered).not.toHaveBeenCalled()
+    expect(node.status()).toMatchObject({ ready: false, comparison: 'pending', snapshotIndex: 0 })
+    expect(node.status().explanation).toMatch(/waits until its state has been compared/)
+    expect(await cluster.settled(cluster.read('c', { consistency: 'local' }))).toBe(1_000)
+
+    cluster.rewrite = (message) => message
+    await cluster.settled(calls)
+    await cluster.settled(node.waitFor(({ snapshotIndex }) => snapshotIndex > 0))
+    expect(cluster.lines).not.toContainEqual(expect.stringContaining('Serving before'))
+  })
+
+  it('serves after six election timeouts without a verdict, and logs that', async () => {
+    const cluster = await new Cluster().startAll()
+    cluster.rewrite = withoutVerdicts
+    const node = await cluster.restart('c')
+    await cluster.clock.run(5.5 * TIMEOUT_MS)
+    expect(node.status().ready).toBe(false)
+    await cluster.clock.run(TIMEOUT_MS)
+    expect(node.status().ready).toBe(true)
+    expect(cluster.lines).toContainEqual(expect.stringContaining('c: Serving before a comparison'))
+  })
+
+  it('is compared in a field that follows one that is too large', async () => {
+    const create = (rate: number) =>
+      raft.createStateMachine({
+        initialState: { file: new Uint8Array(6_000_000), cents: 0 },
+        apply: (state, cents: number) => (state.cents += cents * rate),
+      })
+    const cluster = new Cluster()
+    for (const id of IDS) await cluster.start(id, { stateMachine: create(1) })
+    await cluster.settled(cluster.nodes['a']!.propose(1_000))
+    const node = await cluster.restart('c', { stateMachine: create(0.9) })
+    await expect(cluster.settled(node.ready())).rejects.toThrow(/differs from the majority's in 'cents'/)
+  })
+
+  it('that is contradicted while a voter is down waits without a limit, and the leader keeps serving', async () => {
+    const cluster = await new Cluster().startAll()
+    await cluster.settled(cluster.nodes['a']!.propose(10))
+    await cluster.crash('b')
+    await cluster.crash('c')
+    await cluster.markersOf('c').write(AGREED_STATE_MARKER, null)
+    const node = await cluster.start('c', { stateMachine: bank(0.9) })
+    await cluster.compare()
+    await expect(cluster.read('c')).rejects.toMatchObject(DIVERGED)
+    expect(await cluster.settled(cluster.read('a'))).toBe(1_010)
+    await cluster.start('b')
+    await cluster.compare()
+    expect(node.status().failure?.code).toBe('RAFT_DIVERGED')
+  })
+})
+
+describe('a split', () => {
+  it('refuses proposals, sessions and non-local reads, and names the field, the causes and the way out', async () => {
+    const cluster = await new Cluster().startAll()
+    const session = await cluster.settled(cluster.nodes['a']!.openSession())
+    await cluster.split()
+    const message = expect.stringMatching(/in 'cents'.*a \| b \| c.*not deterministic.*repair-a-divergence/)
+    for (const [id, node] of Object.entries(cluster.nodes)) {
+      for (const call of [
+        () => node.propose(1),
+        () => node.openSession(),
+        () => cluster.read(id, { consistency: 'lease' }),
+      ]) {
+        await expect(cluster.settled<unknown>(call())).rejects.toMatchObject({
+          ...DIVERGED,
+          outcome: 'rejected',
+          message,
+        })
+      }
+      expect(node.status()).toMatchObject({ ready: false, comparison: 'contradicted', explanation: message })
+    }
+    await expect(cluster.settled(session.propose(1))).rejects.toMatchObject(DIVERGED)
+    expect(await cluster.settled(cluster.read('c', { consistency: 'local' }))).toBe(1_002)
+  })
+
+  it('ends the calls in progress, whose answers would come from the state in doubt', async () => {
+    const cluster = await new Cluster().startAll()
+    cluster.rewrite = (message) => (/^(propose|readIndex)Request$/.test(message.type) ? null : message)
+    const patient = { timeoutMs: 60_000 }
+    const calls = Promise.allSettled([cluster.nodes['b']!.propose(1, patient), cluster.read('b', patient)])
+    await cluster.split()
+    expect(await calls).toMatchObject([
+      { reason: { ...DIVERGED, outcome: 'unknown', message: expect.stringContaining("in 'cents'") } },
+      { reason: { ...DIVERGED, outcome: 'rejected' } },
+    ])
+  })
+
+  it('leaves backups, snapshots, transfers and removals working, and a sole member serves again', async () => {
+    const cluster = await new Cluster().startAll()
+    await cluster.split()
+    const node = cluster.nodes['b']!
+    const backUp = async () => {
+      let sizeBytes = 0
+      for await (const chunk of node.backup()) sizeBytes += chunk.length
+      return sizeBytes
+    }
+    expect(await cluster.settled(backUp())).toBeGreaterThan(0)
+    await cluster.settled(cluster.nodes['a']!.transferLeadership('b'))
+    await cluster.settled(node.removeMember('a'))
+    await cluster.compare()
+    expect(node.status().comparison).toBe('contradicted')
+    await cluster.settled(node.removeMember('c'))
+    await cluster.clock.run(0)
+    expect(node.status()).toMatchObject({ ready: true, divergence: null })
+    expect(await cluster.settled(cluster.read('b'))).toBe(1_001)
+  })
+
+  it("isn't ended by an older verdict that arrives late", async () => {
+    const cluster = await new Cluster().startAll()
+    let agreed: raft.Message | undefined
+    cluster.rewrite = (message, to) => (message.type === 'digestVerdict' && to === 'b' ? (agreed ??= message) : message)
+    await cluster.compare()
+    cluster.rewrite = (message) => message
+    cluster.states['a']!.cents += 1
+    cluster.states['c']!.cents += 2
+    await cluster.compare()
+    cluster.rewrite = (message, to) => (message.type === 'digestVerdict' && to === 'b' ? agreed! : message)
+    await cluster.compare()
+    expect(cluster.nodes['b']!.status().comparison).toBe('contradicted')
+  })
+})
+
+describe('an outvoted member', () => {
+  it.each(['a', 'c'])('is still explained by a restarted leader, until it agrees again (%s)', async (wrong) => {
+    const cluster = await new Cluster().startAll()
+    cluster.states[wrong]!.cents += 1
+    await cluster.compare()
+    const [one = '', other = ''] = IDS.filter((id) => id !== wrong)
+    const node = await cluster.restart(one)
+    await cluster.settled(node.ready())
+    if (!node.isLeader) await cluster.settled(cluster.nodes[other]!.transferLeadership(one))
+    await cluster.compare()
+    expect(node.status().divergence).toMatchObject({ groups: [[one, other], [wrong]], fields: ['cents'] })
+    await cluster.settled((await cluster.restart(wrong)).ready())
+    await cluster.clock.run(TIMEOUT_MS)
+    expect(IDS.map((id) => cluster.nodes[id]!.status().divergence)).toEqual([null, null, null])
+  })
+
+  it('is compared again soon if its verdict is lost', async () => {
+    const cluster = await new Cluster().startAll()
+    cluster.states['c']!.cents += 1
+    cluster.rewrite = withoutVerdicts
+    await cluster.settled(cluster.nodes['a']!.waitFor(({ divergence }) => divergence !== null))
+    cluster.rewrite = (message) => message
+    await cluster.clock.run(5 * TIMEOUT_MS)
+    expect(cluster.nodes['c']!.status().role).toBe('failed')
+  })
+
+  it("answers no local read, and keeps its log from the leader's snapshot, if its replay differs again", async () => {
+    const cluster = await new Cluster().startAll()
+    await cluster.crash('c')
+    const leader = cluster.nodes['a']!
+    leader.reconfigure({ snapshot: { trailingEntries: 0 } })
+    await cluster.settled(leader.propose(1))
+    await cluster.compare()
+    await cluster.settled(leader.takeSnapshot())
+    let open = () => {}
+    const gate = new Promise<void>((resolve) => (open = resolve))
+    const slow = bank(0.9)
+    const apply: typeof slow.apply = async (...args) => (await gate, slow.apply(...args))
+    const node = await cluster.start('c', { stateMachine: { ...slow, apply } })
+    const read = cluster.read('c', { consistency: 'local', timeoutMs: 60_000 }).catch((error: unknown) => error)
+    await cluster.clock.run(4 * TIMEOUT_MS)
+    open()
+    expect(await cluster.settled(read)).toMatchObject({ code: 'RAFT_STOPPED' })
+    expect(node.status().explanation).toMatch(/replaying its log gives another state.*'cents'/)
+    await cluster.crash('c')
+    expect(await cluster.storages['c']!.snapshotStore.latest()).toBeNull()
+  })
+
+  it("stays off if its snapshot is past the verdict, until it is started with 'report'", async () => {
+    const cluster = await new Cluster().startAll()
+    cluster.states['c']!.cents += 1
+    let verdict: raft.Message | undefined
+    cluster.rewrite = (message, to) => {
+      if (to !== 'c' || message.type !== 'digestVerdict') return message
+      verdict ??= message
+      return null
+    }
+    await cluster.clock.runUntil(() => verdict !== undefined, { stepMs: 10, withinMs: 20_000 })
+    await cluster.settled(cluster.nodes['c']!.propose(1))
+    await cluster.settled(cluster.nodes['c']!.takeSnapshot())
+    cluster.rewrite = (message, to) => (to === 'c' && message.type === 'heartbeat' ? verdict! : message)
+    await cluster.clock.run(TIMEOUT_MS / 2)
+    cluster.rewrite = (message) => message
+    await expect(cluster.restart('c')).rejects.toMatchObject({
+      ...DIVERGED,
+      message: expect.stringContaining('stays off'),
+    })
+    await cluster.settled((await cluster.restart('c', { onDivergence: 'report' })).ready())
+    expect(await cluster.markersOf('c').read(AGREED_STATE_MARKER)).toBeNull()
+  })
+})
+
+describe('the stored answer', () => {
+  it('is ignored with a warning if it is damaged', async () => {
+    const cluster = await new Cluster(['a']).startAll()
+    await cluster.crash('a')
+    const text = await cluster.markersOf('a').read(AGREED_STATE_MARKER)
+    await cluster.markersOf('a').write(
+      AGREED_STATE_MARKER,
+      text!.replace(/\d\]\]/, (digit) => (digit === '0]]' ? '1]]' : '0]]')),
+    )
+    await cluster.settled((await cluster.start('a')).ready())
+    expect(cluster.lines).toContainEqual(expect.stringContaining('Stored answer damaged'))
+  })
+
+  it('is ignored if it belongs to another log', async () => {
+    const cluster = await new Cluster(['a']).startAll()
+    const other = await new Cluster(['a']).startAll()
+    await Promise.all([cluster.crash('a'), other.crash('a')])
+    await cluster.markersOf('a').write(AGREED_STATE_MARKER, await other.markersOf('a').read(AGREED_STATE_MARKER))
+    await cluster.settled((await cluster.start('a', { stateMachine: bank(0.9) })).ready())
+    expect(cluster.states['a']!.cents).toBe(900)
+  })
+
+  it("is written once for each index, and a failed write doesn't stop the node", async () => {
+    const cluster = await new Cluster().startAll()
+    const write = vi.spyOn(cluster.markersOf('c'), 'write')
+    await cluster.compare()
+    expect(write).not.toHaveBeenCalled()
+    write.mockRejectedValueOnce(new Error('no space left on device'))
+    await cluster.settled(cluster.nodes['c']!.propose(1))
+    await cluster.compare()
+    await cluster.compare()
+    expect(write).toHaveBeenCalledTimes(2)
+    expect(cluster.lines).toEqual(["c: The majority's answer was not stored"])
+  })
+
+  it('does not hold up the replay if an asynchronous digest hangs', async () => {
+    const cluster = new Cluster(['a'])
+    await cluster.settled(
+      (await cluster.start('a', { stateMachine: { ...bank(), digest: async () => 'x' } })).propose(1),
+    )
+    await cluster.compare()
+    const node = await cluster.restart('a', { stateMachine: { ...bank(), digest: () => new Promise(() => {}) } })
+    await cluster.settled(node.ready())
+    expect(cluster.lines).toContainEqual(expect.stringContaining('the replay is not checked'))
+  })
+})
+
+describe('a clean stop', () => {
+  it('waits for its comparison at most half of transferMs', async () => {
+    const cluster = await new Cluster().startAll()
+    await cluster.settled(cluster.nodes['c']!.propose(1))
+    cluster.rewrite = withoutVerdicts
+    const beganAt = cluster.clock.now()
+    await cluster.settled(cluster.nodes['c']!.stop({ transferMs: 400 }))
+    expect(cluster.clock.now() - beganAt).toBeGreaterThanOrEqual(200)
+    expect(cluster.clock.now() - beganAt).toBeLessThan(250)
+  })
+
+  it('ends although a test no longer advances its clock', async () => {
+    const clock = new ManualClock()
+    const transport = new raft.MemoryNetwork().transport('a')
+    const bootstrap = [{ id: 'a', address: 'a' }]
+    const node = new raft.RaftNode({
+      id: 'a',
+      bootstrap,
+      clock,
+      stateMachine: bank(),
+      transport,
+      ...raft.memoryStorage(),
+    })
+    await clock.settle(node.start().then(() => node.propose(1)))
+    await node.stop()
+    expect(node.status().role).toBe('stopped')
+  })
+})
