@@ -21,8 +21,8 @@ export interface Commands<Command, Result> {
    * @param command - anything that the codec can encode. It is encoded before this returns, so you may change it afterwards
    * @returns the command's position in the log, and what the state machine's `apply` returned for it
    * @throws RaftError RAFT_NO_LEADER, RAFT_TIMEOUT, RAFT_LEADERSHIP_LOST, RAFT_OVERLOADED (await `writable`, then try again),
-   *   RAFT_NOT_LEADER, RAFT_TOO_LARGE, RAFT_NO_SPACE, RAFT_ABORTED, RAFT_STOPPED, RAFT_NOT_MEMBER, RAFT_INVALID_OPTION. If the error's
-   *   `outcome` is `rejected`, the command will never be applied; if it is `unknown`, it may be
+   *   RAFT_NOT_LEADER, RAFT_TOO_LARGE, RAFT_NO_SPACE, RAFT_ABORTED, RAFT_STOPPED, RAFT_NOT_MEMBER, RAFT_DIVERGED, RAFT_INVALID_OPTION.
+   *   If the error's `outcome` is `rejected`, the command will never be applied; if it is `unknown`, it may be
    * @example
    * const { result, index } = await node.propose(5)
    * console.log(result, index === node.status().lastApplied) // 5 true
@@ -47,7 +47,7 @@ export interface Commands<Command, Result> {
    * @param query - reads the state, and returns what you want to know. No command is applied while it runs; if it returns a promise, the
    *   next command waits until that settles or the deadline passes. It runs in the caller's async context. With `consistency: 'lease'` it may run twice
    * @throws RaftError RAFT_NO_LEADER, RAFT_TIMEOUT, RAFT_STALE (only with `maxStalenessMs`), RAFT_OVERLOADED, RAFT_ABORTED, RAFT_STOPPED,
-   *   RAFT_NOT_MEMBER, RAFT_INVALID_OPTION; also what `query` throws
+   *   RAFT_NOT_MEMBER, RAFT_DIVERGED, RAFT_INVALID_OPTION; also what `query` throws
    * @example
    * await node.propose(5)
    * const { value } = await node.read(() => counter.total)

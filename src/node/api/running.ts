@@ -34,7 +34,7 @@ export interface Running {
    * waits 1.5 s to be dialled by an existing one.
    * @throws RaftError RAFT_IDENTITY (the stores belong to another node or cluster), RAFT_LOCKED (another process is using them),
    *   RAFT_CORRUPTION, RAFT_STORAGE, RAFT_VERSION (a later release wrote them), RAFT_STATE_MACHINE (it can't restore its snapshot),
-   *   RAFT_INVALID_OPTION (the transport can't listen), RAFT_STOPPED
+   *   RAFT_DIVERGED (its state differed from the majority's), RAFT_INVALID_OPTION (the transport can't listen), RAFT_STOPPED
    * @example
    * const joining = newNode('d')
    * await joining.start()
@@ -43,12 +43,12 @@ export interface Running {
   start(): Promise<void>
 
   /**
-   * Stops the node permanently. First it finishes its pending calls and, if it is the leader, transfers leadership. This takes at most
-   * `transferMs`. Any calls still pending after that reject with RAFT_STOPPED. Finally it closes the transport and the stores. You may call
-   * it at any time, and more than once: only the first call's options apply.
+   * Stops the node permanently. First it finishes its pending calls, has its state compared with the others' and, if it is the leader,
+   * transfers leadership. This takes at most `transferMs`. Any calls still pending after that reject with RAFT_STOPPED. Finally it closes
+   * the transport and the stores. You may call it at any time, and more than once: only the first call's options apply.
    *
-   * It doesn't wait for an `apply` that is in progress, or for `ready`, `writable` or `waitFor`. If the disk hangs, it waits at most 2 ×
-   * `electionTimeoutMs`; the promise then resolves, but the stores stay locked until the write ends.
+   * Beyond that, it doesn't wait for an `apply` that is in progress, or for `ready`, `writable` or `waitFor`. If the disk hangs, it waits at
+   * most 2 × `electionTimeoutMs`; the promise then resolves, but the stores stay locked until the write ends.
    *
    * `await using node = new RaftNode(...)` calls it at the end of the block.
    * @throws RaftError RAFT_INVALID_OPTION; in that case the node keeps running
@@ -60,7 +60,8 @@ export interface Running {
 
   /**
    * Resolves once this node can serve: it is a member, knows a leader, and has applied everything that was committed when it first heard
-   * from that leader, and its log doesn't lag by ten election timeouts. Without `timeoutMs` it waits indefinitely.
+   * from that leader, and its log doesn't lag by ten election timeouts. After a start, it also waits for its state to be compared with
+   * the others'. Without `timeoutMs` it waits indefinitely.
    * @throws RaftError RAFT_TIMEOUT (the message says what is missing), RAFT_ABORTED, RAFT_STOPPED
    * @example
    * await node.ready({ timeoutMs: 10_000 })

@@ -76,7 +76,7 @@ describe('Identity.accept (H47, H49)', () => {
     ['our own id', { nodeId: 'a' }, 'RAFT_IDENTITY', /id of its own/],
     ['our own store', { storeId: 'store-a' }, 'RAFT_IDENTITY', /copy/],
     ['a receive limit below our commands (H124)', { maxMessageBytes: 1024 }, 'RAFT_IDENTITY', /1024.*1048704/],
-    ['only newer protocol versions', { minVersion: 11, maxVersion: 12 }, 'RAFT_VERSION', /11 to 12.*upgrade 'a'/],
+    ['only newer protocol versions', { minVersion: 12, maxVersion: 13 }, 'RAFT_VERSION', /12 to 13.*upgrade 'a'/],
     ['only older protocol versions', { maxVersion: 9 }, 'RAFT_VERSION', /1 to 9.*94a8ceae8.*or stop all members/],
   ] as const)('the handshake check refuses a peer with %s', (_what, changes, code, message) => {
     const refused = refusal(own, { ...hello, ...changes })
@@ -100,7 +100,13 @@ describe('Identity.accept (H47, H49)', () => {
 
   test("a node's handshake message is encoded into a fresh buffer each time, so a transport that modifies the buffer cannot corrupt later handshakes", () => {
     own.hello.fill(0)
-    expect(decodeHello(own.hello)).toMatchObject({ ...hello, nodeId: 'a', storeId: 'store-a', bootCount: 4 })
+    expect(decodeHello(own.hello)).toMatchObject({
+      ...hello,
+      maxVersion: 11,
+      nodeId: 'a',
+      storeId: 'store-a',
+      bootCount: 4,
+    })
   })
 })
 

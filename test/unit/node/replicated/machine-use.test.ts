@@ -12,6 +12,7 @@ const createCounter = () =>
   createStateMachine({ initialState: { total: 0 }, apply: (state, by: number) => (state.total += by) })
 
 const REUSED: unknown = expect.stringMatching(/already used the state machine.*create a new state machine/)
+const REPLAYED_TWICE = /replaying its log gives another state.*'total'/
 
 it('each restart resets an object from createStateMachine to its state at the first start', async () => {
   const { run, warnings } = createRestarts()
@@ -83,11 +84,12 @@ it('a reused class instance keeps its state, and causes one warning', async () =
   expect(warnings).toEqual([REUSED])
 })
 
-it('a new copy of a used object from createStateMachine keeps its state, and causes a warning', async () => {
+it('a new copy of a used object from createStateMachine causes a warning, and fails the replay check', async () => {
   const { run, warnings } = createRestarts()
   const counter = createCounter()
-  for (const total of [1, 3]) expect(await run({ ...counter }, 1)).toBe(total)
-  expect(warnings).toEqual([REUSED])
+  expect(await run({ ...counter }, 1)).toBe(1)
+  await expect(run({ ...counter }, 1)).rejects.toThrow(REPLAYED_TWICE)
+  expect(warnings).toContainEqual(REUSED)
 })
 
 it('a state machine from another store keeps its state, and causes a warning', async () => {
@@ -118,12 +120,13 @@ it('a state machine whose apply has outlasted its node causes a warning', async 
   expect(warnings).toEqual([REUSED])
 })
 
-it("a state that isn't plain data starts, and its reuse causes a warning", async () => {
+it("a state that isn't plain data starts, and its reuse causes a warning and fails the replay check", async () => {
   const { run, warnings } = createRestarts()
   const counter = createCounter()
   Object.assign(counter.state, { helper: new Counter() })
-  for (const total of [1, 3]) expect(await run(counter, 1)).toBe(total)
-  expect(warnings).toEqual([REUSED])
+  expect(await run(counter, 1)).toBe(1)
+  await expect(run(counter, 1)).rejects.toThrow(REPLAYED_TWICE)
+  expect(warnings).toContainEqual(REUSED)
 })
 
 it.each([
@@ -181,12 +184,13 @@ it('a reset refills the objects of the first start, so references to them stay v
   expect(warnings).toEqual([])
 })
 
-it('a sealed state restarts without a reset, and causes a warning', async () => {
+it('a sealed state restarts without a reset, causes a warning, and fails the replay check', async () => {
   const { run, warnings } = createRestarts()
   const counter = createCounter()
   Object.seal(counter.state)
-  for (const total of [1, 3]) expect(await run(counter, 1)).toBe(total)
-  expect(warnings).toEqual([REUSED])
+  expect(await run(counter, 1)).toBe(1)
+  await expect(run(counter, 1)).rejects.toThrow(REPLAYED_TWICE)
+  expect(warnings).toContainEqual(REUSED)
 })
 
 it('a node that restores a snapshot into the state machine of a running node causes a warning', async () => {
@@ -236,5 +240,5 @@ it.each([
   const { machine } = createStock(20_001)
   change(machine.state)
   for (const count of [6, 7]) expect(await run(machine, 1)).toBe(count)
-  expect(warnings).toEqual([])
+  expect(warnings.filter((line) => !line.includes('is not compared'))).toEqual([])
 })
