@@ -229,6 +229,17 @@ describe('an outvoted process', { tags: 'slow' }, () => {
     await sim.close('c')
   })
 
+  it('rejoins with an empty directory, which ends the report', async () => {
+    await bootstrap()
+    await outvote('c')
+    await sim.close('c')
+    digests = {}
+    await sim.open('c', { ...optionsOf('c'), storage: memoryStorage() })
+    await agree()
+    await sim.until(() => [...sim.running.values()].every(({ node }) => node.status().divergence === null))
+    expect(sim.voters).toEqual(IDS)
+  })
+
   it('loses its vote to a spare, but stays a member, so that the divergence is still reported', async () => {
     await bootstrap()
     await sim.add('d', optionsOf('d'))
