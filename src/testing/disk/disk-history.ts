@@ -9,6 +9,7 @@ export interface DiskCopy {
   readonly held: DurableStore
   readonly medium: LogMedium | null
   readonly snapshot: StoredSnapshot | null
+  readonly markers: ReadonlyMap<string, string>
   /** A copy of the states on disk; undefined if the run has none. */
   readonly states?: unknown
 }

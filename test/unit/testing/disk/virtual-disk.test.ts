@@ -193,3 +193,20 @@ describe('VirtualDisk', () => {
     expect([fixture.disk.held.voteIn(1), fixture.disk.held.voteIn(2)]).toEqual(['a', undefined])
   })
 })
+
+describe('the markers of a VirtualDisk', () => {
+  it('survive a crash, go back with a rollback, and are erased by a wipe', async () => {
+    const log = new LogDisk()
+    await log.store.markers!.write('name', 'copied')
+    log.disk.takeCopy()
+    await log.store.markers!.write('name', 'later')
+    log.crash()
+    expect(await log.store.markers!.read('name')).toBe('later')
+
+    log.disk.putBack(log.disk.past.copy!)
+    expect(await log.store.markers!.read('name')).toBe('copied')
+
+    log.disk.wipe()
+    expect(await log.store.markers!.read('name')).toBeNull()
+  })
+})
