@@ -127,18 +127,18 @@ describe('different-state', () => {
     expect(cluster.warnings).toEqual([])
   })
 
-  it("with onDivergence: 'stop', a member whose state digest differs from the majority's stops, and its replacement gets the correct state", async () => {
-    const cluster = await WalCluster.ofThree({ list: () => new ListWithDigest(), onDivergence: 'stop' })
+  it("a member whose state digest differs from the majority's stops, and its replacement gets the correct state", async () => {
+    const cluster = await WalCluster.ofThree({ list: () => new ListWithDigest() })
     await differ(cluster)
     await expectOutvoted(cluster)
     await cluster.until(() => cluster.at('b').fatal !== null, 1_000)
-    expect(cluster.at('b').fatal?.code).toBe('RAFT_STATE_MACHINE')
+    expect(cluster.at('b').fatal?.code).toBe('RAFT_DIVERGED')
     await cluster.replace('b', 'a')
     expect(await cluster.read('b')).toEqual(['item'])
   })
 
   it('comparing state machine digests reports no divergence when all members apply commands identically (control case)', async () => {
-    const cluster = await WalCluster.ofThree({ list: () => new ListWithDigest(), onDivergence: 'stop' })
+    const cluster = await WalCluster.ofThree({ list: () => new ListWithDigest() })
     await cluster.write('a', 'item')
     await cluster.run(30_000)
     expect([cluster.at('a').node.status().divergence, cluster.warnings]).toEqual([null, []])

@@ -189,6 +189,7 @@ export class History {
     }
     if (!this.#settle(record, error.outcome, nowMs)) return
     record.errorCode = error.code
+    if (error.code === 'RAFT_DIVERGED') this.#invariants.fail('same-states', error.message)
     if (UNEXPECTED_CODES.includes(error.code)) {
       this.#fail('call-error', record, `it rejected with ${error.code}: ${error.message}`)
     }

@@ -104,7 +104,11 @@ it('testStateMachine and simulate pass a plain result that later commands change
 
 it('simulate warns of random numbers in a field that the digest omits', async () => {
   const create = () =>
-    createStateMachine({ initialState: { count: 0, id: 0 }, apply: (state) => void (state.id = Math.random()) })
+    createStateMachine({
+      initialState: { count: 0, id: 0 },
+      apply: (state) => void (state.id = Math.random()),
+      digest: ({ count }) => String(count),
+    })
   const digest = ({ state }: ReturnType<typeof create>) => state.count
   expect(await simulatedWarnings(create, 1, { digest })).toEqual([
     expect.stringMatching(/Math.random.*all of the state/),
