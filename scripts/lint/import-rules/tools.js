@@ -18,6 +18,7 @@ export const tools = [
   folder('conflict-profile', ['cluster-profile', 'media']),
   folder('deployments', ['cluster-profile']),
   folder('regions-profile', ['cluster-profile']),
+  folder('rollout-profile', ['cluster-profile']),
   folder('level-profile', ['bugs', 'scenarios', 'swarm', 'cluster-profile']),
   folder('plan', ['swarm']),
   folder('sim', [
@@ -34,6 +35,7 @@ export const tools = [
     'deployments',
     'level-profile',
     'regions-profile',
+    'rollout-profile',
     'plan',
   ]),
   folder('soak', ['base', 'bugs', 'swarm', 'sim']),

@@ -213,6 +213,13 @@ export type Check =
   | 'damage-healed'
   /** A quarantined data folder has disappeared. */
   | 'damage-kept'
+  // Checks on a release that changes `apply` without a new version
+  /** A member answered a proposal or a non-local read after a comparison had contradicted it. */
+  | 'contradicted-is-silent'
+  /** A changed state was served, stored in a snapshot or agreed on, although the members could have noticed. */
+  | 'change-is-contained'
+  /** After a rollback, a member didn't serve the acknowledged state. */
+  | 'rollback-repairs'
   // Checks on the cluster as a whole, such as liveness and agreement between nodes
   | 'liveness'
   | 'leader-changes'

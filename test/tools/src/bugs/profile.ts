@@ -54,4 +54,5 @@ export type Profile =
   | 'churn'
   | 'level'
   | 'conflicts'
+  | 'rollouts'
   | 'regions'

@@ -1,6 +1,7 @@
 // Coverage buckets that a long simulator run must hit at least once, because a rule that no run exercises is untested.
 // Most bucket names come from `checkers/coverage.ts`.
 
+import { ROLLOUT_WITNESSES } from '../rollout-profile/rollout-checker.js'
 import { CHURN_BUCKETS, DEPLOYMENT_BUCKETS } from '../deployments/settings.js'
 import { LAYER_BUCKETS } from '../cluster-profile/layer-settings.js'
 import { DATA_BUCKETS } from '../data-profile/data-settings.js'
@@ -415,6 +416,7 @@ const ROLLBACK_BUCKETS = ['oldDisk.forgot.entries', 'oldDisk.noticed', 'oldDisk.
 /** Returns a profile's required buckets. A bias that is part of the default mix has no buckets of its own. */
 export function requiredBuckets(profile: Profile): readonly string[] {
   if (profile === 'conflicts') return CONFLICT_BUCKETS
+  if (profile === 'rollouts') return ROLLOUT_WITNESSES.map((name) => `rollouts.${name}`)
   if (profile === 'regions') return REGION_BUCKETS
   return [...(profile === 'default' ? REQUIRED_BUCKETS : (PROFILE_BUCKETS[profile] ?? [])), ...ROLLBACK_BUCKETS]
 }

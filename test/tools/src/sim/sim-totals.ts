@@ -1,5 +1,6 @@
 // Aggregates many runs: summary statistics, the first seed to hit each coverage bucket, and whether all required
 // buckets were hit.
+import { ROLLOUT_EXCUSES, ROLLOUT_WITNESSES } from '../rollout-profile/rollout-checker.js'
 import { CORPUS_HEADER, formatCorpus } from './corpus.js'
 import { requiredBuckets } from './required-coverage.js'
 import type { SeedResult } from './run-seed.js'
@@ -15,6 +16,17 @@ const DEPLOYMENT_COUNTERS = {
   deployments: 'deployments.done',
   voterChanges: 'deployments.votersChanged',
   forgotten: 'deployments.forgotten',
+}
+
+/** Likewise for `rollouts`: the number of runs in which each rule came into play, and that needed each excuse. */
+const ROLLOUT_COUNTERS = Object.fromEntries(
+  [...ROLLOUT_WITNESSES, ...ROLLOUT_EXCUSES.map((name) => `excuse.${name}`)].map((name) => [name, `rollouts.${name}`]),
+)
+
+const COUNTERS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  deployments: DEPLOYMENT_COUNTERS,
+  churn: DEPLOYMENT_COUNTERS,
+  rollouts: ROLLOUT_COUNTERS,
 }
 
 export class SimTotals {
@@ -81,7 +93,7 @@ export class SimTotals {
 
   line(profile: string): string {
     const hours = (this.#simulatedMs / MS_PER_HOUR).toFixed(2)
-    const counted = profile === 'deployments' || profile === 'churn' ? Object.entries(DEPLOYMENT_COUNTERS) : []
+    const counted = Object.entries(COUNTERS[profile] ?? {})
     const more = counted.map(([name, bucket]) => `${name}=${this.#sumOf(bucket)} `).join('')
     return (
       `profile=${profile} seeds=${this.seeds} events=${this.#events} simulatedHours=${hours} ` +
