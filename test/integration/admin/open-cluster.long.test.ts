@@ -63,7 +63,7 @@ it('the members of openCluster can be listed, excluded and readmitted, and other
   expect((await processes.run('members', 'list')).stdout).toMatch(/^c +c +(learner|voter)$/m)
 }, 120_000)
 
-it("the manual's repair of a divergence keeps the acknowledged state, also in a process without a disk", async () => {
+it("the manual's replacement of an outvoted process keeps the acknowledged state, also in a process without a disk", async () => {
   const addresses = await freeAddresses(4)
   const directories = [...'abc'].map(() => tempDirectory('admin-'))
   const processes = new Processes()
@@ -90,8 +90,10 @@ it("the manual's repair of a divergence keeps the acknowledged state, also in a 
     )
   for (const id of 'abcd') await open(id, id === 'c' ? 90 : 100)
   await processes.untilVoters(3)
+  const fatal = new Promise((resolve) => processes.clusters['c']!.node.once('fatal', resolve))
   await processes.clusters['a']!.state('shop').propose(1_000)
-  expect(await totals()).toEqual([1_000, 1_000, 900, 1_000])
+  expect(await fatal).toMatchObject({ code: 'RAFT_DIVERGED' })
+  expect(shops['c']!.state.cents).toBe(900)
 
   for (const id of 'abd') {
     expect(await processes.run('snapshot', '--compact', '--member', id)).toMatchObject({ code: 0 })

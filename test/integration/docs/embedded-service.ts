@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { expect } from 'vitest'
 import { poll } from '../../support/poll.mjs'
 import { read } from '../../unit/docs/references.js'
 import { freePorts, killOnCleanUp } from './samples.js'
@@ -33,6 +34,14 @@ export async function embeddedService() {
     killOnCleanUp(child)
     children.set(id, child)
   }
+  /** Resolves with what the process prints from now on, once it has exited with an error. */
+  async function failureOf(id: string): Promise<string> {
+    const child = children.get(id)!
+    let text = ''
+    for (const stream of [child.stdout!, child.stderr!]) stream.on('data', (chunk) => (text += String(chunk)))
+    expect(await once(child, 'close'), text).toEqual([1, null])
+    return text
+  }
   async function untilServing(...ids: string[]): Promise<void> {
     for (const id of ids) await poll(async () => 'balance' in ((await call(id, 'GET', '/ann')) as object))
   }
@@ -45,5 +54,5 @@ export async function embeddedService() {
     for (const id of ids) children.get(id)!.kill(signal)
     return Promise.all(exits)
   }
-  return { page, cwd, argsOf, call, launch, untilServing, start, stop, printed }
+  return { page, cwd, argsOf, call, launch, failureOf, untilServing, start, stop, printed }
 }

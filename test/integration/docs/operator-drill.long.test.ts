@@ -1,11 +1,11 @@
 // Takes the service of the embedding guide through the manual's incidents, with nothing but `helios-raft` commands.
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterEach, expect, it } from 'vitest'
+import { afterEach, describe, expect, it } from 'vitest'
 import { poll } from '../../support/poll.mjs'
 import { embeddedService } from './embedded-service.js'
 import { cleanUp, root, run } from './samples.js'
-import { typedSamplesIn } from './typed-samples.js'
+import { type Release, releaseOf } from './service-releases.js'
 
 afterEach(cleanUp)
 
@@ -26,16 +26,27 @@ async function drill() {
     offline: (line: string) => succeeds(offline(line)),
     online: (ids: string, line: string) => succeeds(online(ids, line)),
     /** Waits until `status` has this exit code and text. */
-    untilStatus: (ids: string, code: number, text: RegExp) =>
-      poll(async () => {
+    untilStatus(ids: string, code: number, text: RegExp) {
+      let last = ''
+      const check = async () => {
         const outcome = await online(ids, 'status')
-        return outcome.code === code && text.test(outcome.printed) && outcome.printed
-      }),
+        last = outcome.printed
+        return outcome.code === code && text.test(last) && last
+      }
+      return poll(check, { timeoutMs: 60_000, description: () => `exit code ${code} and ${text}, but got:\n${last}` })
+    },
+    /** Starts the members in `ids` with a release, without waiting for them. */
+    deploy(ids: string, release: Release): void {
+      const program = releaseOf(service.page, release)
+      for (const id of ids) service.launch(id, program)
+    },
     add: (ids: string, id: string) => succeeds(online(ids, `members add ${id}=${argsOf(id)[1]}`)),
     wipe: (...ids: string[]) => ids.forEach((id) => rmSync(join(cwd, 'accounts', id), { recursive: true })),
-    balances: (ids: string) =>
+    balances: (ids: string, account = 'ann') =>
       Promise.all(
-        [...ids].map((id) => poll(async () => ((await call(id, 'GET', '/ann')) as { balance?: number }).balance)),
+        [...ids].map((id) =>
+          poll(async () => ((await call(id, 'GET', `/${account}`)) as { balance?: number }).balance),
+        ),
       ),
   }
 }
@@ -66,34 +77,6 @@ it('an operator replaces a dead voter, rejoins a wiped disk and moves leadership
 
   expect(await online('abd', 'transfer-leader b')).toContain("'b' is the leader.")
   expect(await balances('abd')).toEqual([1000, 1000, 1000])
-}, 240_000)
-
-it('an operator repairs a divergence, and the acknowledged state survives the deployment of a new rule', async () => {
-  const { page, start, launch, untilServing, stop, call, online, untilStatus, add, wipe, balances } = await drill()
-  const withFee = typedSamplesIn(page.replace('?? 0) + amount', '?? 0) + (amount * 9) / 10'))
-  launch('c', withFee)
-  await start('a', 'b')
-  await untilServing('c')
-  expect(await call('a', 'POST', '/ann/1000')).toMatchObject({ ok: true })
-  expect(await balances('abc')).toEqual([1000, 1000, 900])
-  await untilStatus('abc', 1, /The states of members differ/)
-
-  for (const id of 'abc') await online('abc', `backup ${id}.backup --member ${id}`)
-  for (const id of 'ab') await online('abc', `snapshot --compact --member ${id}`)
-  await stop('SIGTERM', 'c')
-  await online('ab', 'members remove c')
-  wipe('c')
-  launch('c', withFee)
-  await untilServing('c')
-  await add('abc', 'c')
-  for (const id of 'ab') {
-    await stop('SIGTERM', id)
-    launch(id, withFee)
-    await untilServing(id)
-  }
-  await untilStatus('abc', 0, THREE_VOTERS)
-  expect(await balances('abc')).toEqual([1000, 1000, 1000])
-  expect(await call('a', 'POST', '/ann/100')).toEqual({ ok: true, balance: 1090 })
 }, 240_000)
 
 it('an operator diagnoses and recovers a lost majority, and restores a backup that was taken under writes', async () => {
@@ -134,3 +117,172 @@ it('an operator diagnoses and recovers a lost majority, and restores a backup th
   expect(restored).toBeGreaterThanOrEqual(beforeBackup as number)
   expect(restored).toBeLessThanOrEqual(total as number)
 }, 240_000)
+
+describe('docs/how-to/repair-a-divergence.md', () => {
+  type Drill = Awaited<ReturnType<typeof drill>>
+
+  /** Returns the records of each member's backup that another's lacks, as `diff` would show them. */
+  async function differingRecords({ online, offline }: Drill, ids: string): Promise<string[][]> {
+    const exports: string[][] = []
+    const lastEntries = new Set<string>()
+    for (const id of ids) {
+      await online('abc', `backup ${id}.backup --member ${id}`)
+      const printed = await offline(`export ${id}.backup`)
+      lastEntries.add(/up to entry (\d+)/.exec(printed)![1]!)
+      exports.push(printed.split('\n').filter((line) => line.startsWith('{')))
+    }
+    expect(lastEntries.size).toBe(1)
+    return exports.map((lines) => lines.filter((line) => !exports.every((other) => other.includes(line))))
+  }
+
+  function recordOfBob(value: unknown, state = 'main'): string {
+    return JSON.stringify({ state, path: ['balances', 'bob'], value })
+  }
+
+  /** The section "Keep one member's state". */
+  async function keepStateOf(operator: Drill, kept: string): Promise<void> {
+    const { online, stop, wipe, deploy, add, untilServing, untilStatus } = operator
+    const others = [...'abc'].filter((id) => id !== kept)
+    await online('abc', `transfer-leader ${kept}`)
+    for (const id of others) await online('abc', `members remove ${id}`)
+    await online(kept, `snapshot --compact --member ${kept}`)
+    await stop('SIGTERM', ...'abc')
+    wipe(...others)
+    for (const id of [kept, ...others]) {
+      deploy(id, { credit: 'right' })
+      await untilServing(id)
+      if (id !== kept) await add('abc', id)
+    }
+    await untilStatus('abc', 0, THREE_VOTERS)
+  }
+
+  /** Starts a release that isn't deterministic, and resolves with the balance that `a` has acknowledged to Bob. */
+  async function split(
+    { deploy, untilServing, untilStatus, call }: Drill,
+    release?: Partial<Release>,
+  ): Promise<number> {
+    deploy('abc', { credit: 'randomForBob', ...release })
+    await untilServing(...'abc')
+    await untilStatus('abc', 0, THREE_VOTERS)
+    expect(await call('a', 'POST', '/ann/1000')).toEqual({ ok: true, balance: 1000 })
+    const { balance } = (await call('a', 'POST', '/bob/1')) as { balance: number }
+    await untilStatus('abc', 1, /differ in '(accounts\/)?balances'.*a \| b \| c[^]*repair-a-divergence/)
+    for (const id of 'abc') expect(await call(id, 'POST', '/ann/1')).toMatchObject({ code: 'RAFT_DIVERGED' })
+    return balance
+  }
+
+  it.each(['RaftNode', 'openCluster'])(
+    'a rollback repairs a member that fails its replay check, and a replacement one with a wrong snapshot (%s)',
+    async (api) => {
+      const isCluster = api === 'openCluster'
+      const operator = await drill()
+      const { deploy, untilServing, failureOf, stop, call, online, untilStatus, add, wipe, balances } = operator
+      deploy('abc', { credit: 'right', isCluster })
+      await untilServing(...'abc')
+      expect(await call('c', 'POST', '/ann/1000')).toEqual({ ok: true, balance: 1000 })
+      await stop('SIGTERM', 'c')
+      deploy('c', { credit: 'fee', isCluster })
+      expect(await failureOf('c')).toMatch(/balances'[^]*repair-a-divergence[^]*RAFT_DIVERGED/)
+      deploy('c', { credit: 'right', isCluster })
+      expect(await balances('abc')).toEqual([1000, 1000, 1000])
+
+      await stop('SIGTERM', 'c')
+      deploy('c', { credit: 'feeForBob', isCluster })
+      await untilServing('c')
+      const outvoted = failureOf('c')
+      expect(await call('a', 'POST', '/bob/1000')).toEqual({ ok: true, balance: 1000 })
+      expect(await outvoted).toMatch(/'c' stops, because its state differs from the majority's in '\S*balances'/)
+      await untilStatus('ab', 1, /differ in '\S*balances'.*a, b \| c/)
+
+      deploy('c', { credit: 'feeForBob', onDivergence: 'report', isCluster })
+      await untilServing('c')
+      const records = [1000, 900].map((balance) => [recordOfBob(balance, isCluster ? 'accounts' : 'main')])
+      expect(await differingRecords(operator, 'ac')).toEqual(records)
+      // The backup has left a snapshot with the wrong balance, which a rollback doesn't undo.
+      await stop('SIGTERM', 'c')
+      deploy('c', { credit: 'right', isCluster })
+      expect(await failureOf('c')).toContain('RAFT_DIVERGED')
+
+      for (const id of 'ab') await online('ab', `snapshot --compact --member ${id}`)
+      if (!isCluster) await online('ab', 'members remove c')
+      wipe('c')
+      deploy('c', { credit: 'right', isCluster })
+      await untilServing('c')
+      if (!isCluster) await add('abc', 'c')
+      await untilStatus('abc', 0, THREE_VOTERS)
+      expect([await balances('abc'), await balances('abc', 'bob')].flat()).toEqual(Array(6).fill(1000))
+    },
+    240_000,
+  )
+
+  it('an outvoted member that was right replaces the majority, and keeps the writes that it has missed', async () => {
+    const operator = await drill()
+    const { deploy, untilServing, failureOf, call, balances } = operator
+    deploy('ab', { credit: 'feeForBob' })
+    deploy('c', { credit: 'right' })
+    await untilServing(...'abc')
+    const outvoted = failureOf('c')
+    expect(await call('c', 'POST', '/bob/1000')).toEqual({ ok: true, balance: 1000 })
+    expect(await outvoted).toContain('RAFT_DIVERGED')
+    await untilServing('a', 'b')
+    expect(await call('a', 'POST', '/ann/5')).toEqual({ ok: true, balance: 5 })
+
+    deploy('c', { credit: 'right', onDivergence: 'report' })
+    await untilServing('c')
+    await keepStateOf(operator, 'c')
+    expect([await balances('abc'), await balances('abc', 'bob')].flat()).toEqual([5, 5, 5, 1000, 1000, 1000])
+  }, 240_000)
+
+  it("without a majority, an operator compares the backups and keeps one member's state", async () => {
+    const operator = await drill()
+    const { call, balances } = operator
+    const acknowledged = await split(operator)
+    const ofAnother = [expect.stringContaining('["balances","bob"]')]
+    expect(await differingRecords(operator, 'abc')).toEqual([[recordOfBob(acknowledged)], ofAnother, ofAnother])
+
+    await keepStateOf(operator, 'a')
+    expect(await balances('abc', 'bob')).toEqual([acknowledged, acknowledged, acknowledged])
+    expect(await call('b', 'POST', '/ann/5')).toEqual({ ok: true, balance: 1005 })
+  }, 240_000)
+
+  it("without a majority, members that restart with 'report' serve again, each from its own state", async () => {
+    const operator = await drill()
+    const { deploy, untilServing, stop, call, online, balances } = operator
+    const acknowledged = await split(operator)
+    for (const id of 'abc') await online('abc', `backup ${id}.backup --member ${id}`)
+    for (const id of 'abc') {
+      await stop('SIGTERM', id)
+      deploy(id, { credit: 'randomForBob', onDivergence: 'report' })
+      await untilServing(id)
+    }
+    expect(await call('b', 'POST', '/ann/5')).toEqual({ ok: true, balance: 1005 })
+
+    await keepStateOf(operator, 'a')
+    expect(await balances('abc', 'bob')).toEqual([acknowledged, acknowledged, acknowledged])
+    expect(await balances('abc')).toEqual([1005, 1005, 1005])
+  }, 240_000)
+
+  it('without a majority, an operator keeps the state of one process of openCluster', async () => {
+    const operator = await drill()
+    const { deploy, stop, call, online, untilStatus, wipe, balances } = operator
+    const acknowledged = await split(operator, { isCluster: true })
+    const [ofA] = await differingRecords(operator, 'abc')
+    expect(ofA).toEqual([recordOfBob(acknowledged, 'accounts')])
+
+    await online('abc', 'snapshot --compact --member a')
+    await stop('SIGTERM', 'a')
+    deploy('a', { credit: 'right', isCluster: true })
+    await untilStatus('abc', 1, /^a .* voter +(leader|follower)/m)
+    await online('abc', 'transfer-leader a')
+    for (const id of 'bc') {
+      await stop('SIGTERM', id)
+      wipe(id)
+      deploy(id, { credit: 'right', isCluster: true })
+      // The last replacement ends the divergence.
+      await untilStatus('abc', id === 'c' ? 0 : 1, new RegExp(`^${id} .* voter +follower`, 'm'))
+    }
+    await untilStatus('abc', 0, THREE_VOTERS)
+    expect(await balances('abc', 'bob')).toEqual([acknowledged, acknowledged, acknowledged])
+    expect(await call('b', 'POST', '/ann/5')).toEqual({ ok: true, balance: 1005 })
+  }, 240_000)
+})
