@@ -122,7 +122,7 @@ describe('docs/how-to/repair-a-divergence.md', () => {
   type Drill = Awaited<ReturnType<typeof drill>>
 
   /** Returns the records of each member's backup that another's lacks, as `diff` would show them. */
-  async function differingRecords({ online, offline }: Drill, ids: string): Promise<string[][]> {
+  async function differingRecords({ online, offline }: Drill, ids: string, isCluster = false): Promise<string[][]> {
     const exports: string[][] = []
     const lastEntries = new Set<string>()
     for (const id of ids) {
@@ -131,7 +131,8 @@ describe('docs/how-to/repair-a-divergence.md', () => {
       lastEntries.add(/up to entry (\d+)/.exec(printed)![1]!)
       exports.push(printed.split('\n').filter((line) => line.startsWith('{')))
     }
-    expect(lastEntries.size).toBe(1)
+    // The heartbeats of openCluster are entries too.
+    if (!isCluster) expect(lastEntries.size).toBe(1)
     return exports.map((lines) => lines.filter((line) => !exports.every((other) => other.includes(line))))
   }
 
@@ -157,13 +158,12 @@ describe('docs/how-to/repair-a-divergence.md', () => {
   }
 
   /** Starts a release that isn't deterministic, and resolves with the balance that `a` has acknowledged to Bob. */
-  async function split(
-    { deploy, untilServing, untilStatus, call }: Drill,
-    release?: Partial<Release>,
-  ): Promise<number> {
-    deploy('abc', { credit: 'randomForBob', ...release })
-    await untilServing(...'abc')
-    await untilStatus('abc', 0, THREE_VOTERS)
+  async function split({ deploy, untilServing, untilStatus, call }: Drill, isCluster = false): Promise<number> {
+    // The fourth process is a spare.
+    const ids = isCluster ? 'abcd' : 'abc'
+    deploy(ids, { credit: 'randomForBob', isCluster })
+    await untilServing(...ids)
+    await untilStatus(ids, 0, /(.* voter .*\n){3}/)
     expect(await call('a', 'POST', '/ann/1000')).toEqual({ ok: true, balance: 1000 })
     const { balance } = (await call('a', 'POST', '/bob/1')) as { balance: number }
     await untilStatus('abc', 1, /differ in '(accounts\/)?balances'.*a \| b \| c[^]*repair-a-divergence/)
@@ -197,7 +197,7 @@ describe('docs/how-to/repair-a-divergence.md', () => {
       deploy('c', { credit: 'feeForBob', onDivergence: 'report', isCluster })
       await untilServing('c')
       const records = [1000, 900].map((balance) => [recordOfBob(balance, isCluster ? 'accounts' : 'main')])
-      expect(await differingRecords(operator, 'ac')).toEqual(records)
+      expect(await differingRecords(operator, 'ac', isCluster)).toEqual(records)
       // The backup has left a snapshot with the wrong balance, which a rollback doesn't undo.
       await stop('SIGTERM', 'c')
       deploy('c', { credit: 'right', isCluster })
@@ -265,24 +265,28 @@ describe('docs/how-to/repair-a-divergence.md', () => {
   it('without a majority, an operator keeps the state of one process of openCluster', async () => {
     const operator = await drill()
     const { deploy, stop, call, online, untilStatus, wipe, balances } = operator
-    const acknowledged = await split(operator, { isCluster: true })
-    const [ofA] = await differingRecords(operator, 'abc')
+    const acknowledged = await split(operator, true)
+    const [ofA] = await differingRecords(operator, 'abc', true)
     expect(ofA).toEqual([recordOfBob(acknowledged, 'accounts')])
 
+    const fixed = { credit: 'right', isCluster: true } as const
+    await stop('SIGTERM', 'd')
+    wipe('d')
     await online('abc', 'snapshot --compact --member a')
     await stop('SIGTERM', 'a')
-    deploy('a', { credit: 'right', isCluster: true })
+    deploy('a', fixed)
     await untilStatus('abc', 1, /^a .* voter +(leader|follower)/m)
-    await online('abc', 'transfer-leader a')
     for (const id of 'bc') {
+      await online('abc', 'transfer-leader a')
       await stop('SIGTERM', id)
       wipe(id)
-      deploy(id, { credit: 'right', isCluster: true })
-      // The last replacement ends the divergence.
-      await untilStatus('abc', id === 'c' ? 0 : 1, new RegExp(`^${id} .* voter +follower`, 'm'))
+      deploy(id, fixed)
+      // The spare's endpoint fails, so the exit code is 1 even after the last replacement.
+      await untilStatus('abcd', 1, new RegExp(`^${id} .* voter +follower`, 'm'))
     }
-    await untilStatus('abc', 0, THREE_VOTERS)
-    expect(await balances('abc', 'bob')).toEqual([acknowledged, acknowledged, acknowledged])
+    deploy('d', fixed)
+    expect(await balances('abcd', 'bob')).toEqual(Array(4).fill(acknowledged))
+    await untilStatus('abcd', 0, /(.* voter .*\n){3}/)
     expect(await call('b', 'POST', '/ann/5')).toEqual({ ok: true, balance: 1005 })
   }, 240_000)
 })
