@@ -123,16 +123,18 @@ describe('docs/how-to/repair-a-divergence.md', () => {
 
   /** Returns the records of each member's backup that another's lacks, as `diff` would show them. */
   async function differingRecords({ online, offline }: Drill, ids: string, isCluster = false): Promise<string[][]> {
-    const exports: string[][] = []
-    const lastEntries = new Set<string>()
-    for (const id of ids) {
-      await online('abc', `backup ${id}.backup --member ${id}`)
-      const printed = await offline(`export ${id}.backup`)
-      lastEntries.add(/up to entry (\d+)/.exec(printed)![1]!)
-      exports.push(printed.split('\n').filter((line) => line.startsWith('{')))
+    const exportAll = async (): Promise<string[] | null> => {
+      const texts: string[] = []
+      for (const id of ids) {
+        await online('abc', `backup ${id}.backup --member ${id} --force`)
+        texts.push(await offline(`export ${id}.backup`))
+      }
+      // The page repeats backups that end at different entries, as after an election. openCluster's always may.
+      const lastEntries = new Set(texts.map((text) => /up to entry (\d+)/.exec(text)![1]))
+      return isCluster || lastEntries.size === 1 ? texts : null
     }
-    // The heartbeats of openCluster are entries too.
-    if (!isCluster) expect(lastEntries.size).toBe(1)
+    const texts = await poll(exportAll, { retryOnError: false })
+    const exports = texts.map((text) => text.split('\n').filter((line) => line.startsWith('{')))
     return exports.map((lines) => lines.filter((line) => !exports.every((other) => other.includes(line))))
   }
 
@@ -172,7 +174,7 @@ describe('docs/how-to/repair-a-divergence.md', () => {
   }
 
   it.each(['RaftNode', 'openCluster'])(
-    'a rollback repairs a member that fails its replay check, and a replacement one with a wrong snapshot (%s)',
+    'a rollback repairs a member with a bad release, and one with a wrong snapshot is replaced (%s)',
     async (api) => {
       const isCluster = api === 'openCluster'
       const operator = await drill()
