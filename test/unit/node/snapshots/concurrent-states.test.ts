@@ -256,8 +256,10 @@ it.each(PLACEMENTS)(
 
     await leaveBehind()
     let stopped: Promise<void> | undefined
+    // A graceful stop would wait for the commands that `openCluster` proposes by itself, and so for the snapshot.
+    const stopOptions = placement === 'openCluster' ? { transferMs: 0 } : {}
     await turnsOf(cluster.clock.run(5_000), () => {
-      if (isDecoding()) stopped ??= cluster.node('c').stop()
+      if (isDecoding()) stopped ??= cluster.node('c').stop(stopOptions)
     })
     expect(stopped).toBeDefined()
     expect(follower.state.count).toBe(1)
