@@ -1,6 +1,7 @@
 // Hashes each top-level field of the states from `createStateMachine` that have no `digest`, and limits the work of one
 // comparison. A hash is sent under a key that is derived from its field's name, so members compare only the fields that
 // both have hashed. Of a `Map`, `Set` or array that is too large, the leader asks for one window at a time.
+import { LIBRARY_PART } from '../../base/library-part.js'
 import { isMap, isSet } from '../../base/values.js'
 import { ORIGIN, type Subtree } from '../application/machine-tree.js'
 import { fieldOf, hashOfText, isInstance, StructuralHash } from './structural-hash.js'
@@ -85,7 +86,7 @@ export class StateHashes {
       try {
         if (isCollection(value)) collectionKeys.add(key)
         // An instance has no size to compare with the collection by which a later program may replace it.
-        if (isCollection(value) || !isInstance(value)) hashes.set(sizeKeyOf(key), sizeOf(value) >>> 0)
+        if (!isInstance(value)) hashes.set(sizeKeyOf(key), sizeOf(value) >>> 0)
         if (isWanted && totalCost <= maxCost) this.#addField(hashes, field, hasher)
       } catch {
         // It is past a limit, or can't be read, like a revoked proxy.
@@ -117,8 +118,10 @@ export class StateHashes {
   #addField(all: Hashes, { key, name, value }: Field, hasher: StructuralHash): void {
     const hash = hasher.of(value) >>> 0
     // The fix for such a state replaces the instance with plain data, node by node.
-    if (hasher.hasInstance) this.#report(name, INSTANCE_REASON)
-    else all.set(key, hash)
+    if (!hasher.hasInstance) return void all.set(key, hash)
+    this.#report(name, INSTANCE_REASON)
+    // An object with a getter may become a collection too.
+    if (!isCollection(value)) all.delete(sizeKeyOf(key))
   }
 
   #addWindow(all: Hashes, field: Field, window: HashWindow, maxCost: number): void {
@@ -167,13 +170,25 @@ function sizeOf(value: unknown): number {
 }
 
 /**
- * Hashes the paths of the parts that have a digest, and whether each has just abstained. An adopted part has the empty
- * path, and its `combine` doesn't count, because its digest starts out as that of the lone state machine.
+ * Hashes the paths of the parts that have a digest, their order, and whether each has just abstained. An adopted part has
+ * the empty path, and its `combine` doesn't count, because its digest starts out as that of the lone state machine.
  */
 export function digestScopeOf({ given, isDigestEmpty }: Subtree, path = ''): number {
   if (given.digest === undefined) return 0
   if (isDigestEmpty === true) return hashOfText(`${path}=`) >>> 0
   let sum = path === '' && given[ORIGIN]?.parts !== undefined ? 0 : hashOfText(path)
-  for (const [name, part] of usedPartsOf(given)) sum += digestScopeOf(part, part.isAdopted ? path : `${path}${name}/`)
+  const parts = usedPartsOf(given).filter(([, part]) => part.given.digest !== undefined)
+  for (const [name, part] of parts) sum += digestScopeOf(part, part.isAdopted ? path : `${path}${name}/`)
+  // A combined digest lists the parts in the order of their declaration, in which correct members may differ.
+  const names = parts.map(([name]) => name)
+  if (!isInDefaultOrder(names)) sum += hashOfText(path + names.join())
   return sum >>> 0
+}
+
+/** The order that adds nothing to a scope: by name, and the library's part last, as `openCluster` declares it. */
+function isInDefaultOrder(names: readonly string[]): boolean {
+  const ordered = names
+    .toSorted()
+    .toSorted((one, other) => Number(one === LIBRARY_PART) - Number(other === LIBRARY_PART))
+  return ordered.every((name, at) => name === names[at])
 }

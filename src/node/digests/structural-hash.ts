@@ -4,7 +4,8 @@
 //
 // It ignores what may differ between correct replicas: the order of keys, whether bytes are a `Buffer`, and whether
 // equal objects are one object, as a constant is until a restore copies it.
-import { isBytes, isDate, isMap, isPlainObject, isSet, unguardedMethodsOf } from '../../base/values.js'
+import { isBytes, isMap, isPlainObject, isSet, unguardedMethodsOf } from '../../base/values.js'
+import { kindOfObject } from '../application/plain-data.js'
 
 /** Each key and each value costs 1, and an object this much more. */
 const OBJECT_COST = 2
@@ -31,7 +32,7 @@ export class StructuralHash {
   cost = 0
   /** Whether a value has led to a cycle, whose hash depends on the order in which its objects were reached. */
   hasCycle = false
-  /** Whether a value was no plain data, and so has counted only as a placeholder. */
+  /** Whether a value was no plain data. A snapshot refuses it, so the next release may store it in any other form. */
   hasInstance = false
   readonly #maxCost: number
   /** The objects that are being hashed, outermost first. */
@@ -88,8 +89,11 @@ export class StructuralHash {
 
   /** Each loop has its own method, so that V8 doesn't discard the optimized code of all when it first leaves a long one. */
   #ofContents(value: object): number {
-    if (Array.isArray(value)) return this.#ofArray(value)
-    return isPlainObject(value) ? this.#ofFields(value) : this.#ofInstance(value)
+    if (!Array.isArray(value) && isPlainObject(value)) return this.#ofFields(value)
+    if (!isInstance(value)) return Array.isArray(value) ? this.#ofArray(value) : this.#ofBuiltIn(value)
+    // It isn't read, because it may hold data of its process.
+    this.hasInstance = true
+    return SEEDS.other
   }
 
   #ofArray(items: readonly unknown[]): number {
@@ -100,13 +104,15 @@ export class StructuralHash {
 
   #ofFields(value: object): number {
     const keys = Object.keys(value)
+    // A dictionary isn't searched for hidden keys, which would take three times as long as hashing it.
     if (keys.length > MAX_FAST_KEYS) this.#charge(keys.length * DICTIONARY_KEY_COST)
+    else this.hasInstance ||= hasHiddenKey(value, keys)
     let hash = 0
     for (const key of keys) hash = (hash + mix(this.of(key), this.of(fieldOf(value, key)))) | 0
     return mix(SEEDS.object, hash)
   }
 
-  #ofInstance(value: object): number {
+  #ofBuiltIn(value: object): number {
     let hash = 0
     if (isMap(value)) {
       unguardedMethodsOf(value).forEach.call(value, (item, key) => {
@@ -123,9 +129,7 @@ export class StructuralHash {
       for (let at = 0; at < value.length; at++) hash = mix(hash, value[at] as number)
       return mix(SEEDS.bytes, hash)
     }
-    // Any other class may hold data of its process, and fails snapshots anyway.
-    this.hasInstance ||= isInstance(value)
-    return isDate(value) ? mix(SEEDS.date, hashOfNumber(value.getTime())) : SEEDS.other
+    return mix(SEEDS.date, hashOfNumber((value as Date).getTime()))
   }
 
   #charge(cost: number): void {
@@ -134,22 +138,25 @@ export class StructuralHash {
   }
 }
 
-/** Whether a value is none of the plain data that the hash reads. */
+/**
+ * Whether a snapshot refuses a value for its class, which may be a subclass, or for a property that is added to a `Map`,
+ * `Set` or `Date`. The properties of arrays and bytes aren't checked, because listing them creates a string per item.
+ */
 export function isInstance(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return typeof value === 'function' || typeof value === 'symbol'
-  return !(
-    Array.isArray(value) ||
-    isPlainObject(value) ||
-    isMap(value) ||
-    isSet(value) ||
-    isBytes(value) ||
-    isDate(value)
-  )
+  if (Array.isArray(value) && Object.getPrototypeOf(value) === Array.prototype) return false
+  const kind = kindOfObject(value)
+  return kind === null || ((kind === 'Map' || kind === 'Set' || kind === 'Date') && Object.keys(value).length > 0)
 }
 
-/** Reads a field without calling a getter, which could change the state. */
+function hasHiddenKey(object: object, keys: readonly string[]): boolean {
+  return Object.getOwnPropertyNames(object).length > keys.length || Object.getOwnPropertySymbols(object).length > 0
+}
+
+/** Reads a field without calling a getter, which could change the state. An accessor gives its function instead. */
 export function fieldOf(object: object, key: string): unknown {
-  return Object.getOwnPropertyDescriptor(object, key)?.value
+  const field = Object.getOwnPropertyDescriptor(object, key)
+  return field?.get ?? field?.set ?? field?.value
 }
 
 export function hashOfText(text: string): number {

@@ -3,7 +3,7 @@
 // from a wrong value.
 import type { DigestRequest } from '../../core/digest-messages.js'
 import { isMap, isSet, unguardedMethodsOf } from '../../base/values.js'
-import { mix, StructuralHash } from './structural-hash.js'
+import { isInstance, mix, StructuralHash } from './structural-hash.js'
 
 export type HashWindow = NonNullable<DigestRequest['window']>
 type Collection = Map<unknown, unknown> | Set<unknown> | unknown[]
@@ -26,7 +26,7 @@ interface WindowHash {
 }
 
 export function isCollection(value: unknown): value is Collection {
-  return isMap(value) || isSet(value) || Array.isArray(value)
+  return (isMap(value) || isSet(value) || Array.isArray(value)) && !isInstance(value)
 }
 
 /** Returns the number by which an answer names its window. */
