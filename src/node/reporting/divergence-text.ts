@@ -10,7 +10,7 @@ const CAUSES =
 export const DIVERGENCE_GUIDE = 'docs/how-to/repair-a-divergence.md'
 
 /** It gives no further steps: in another order than the manual's, they destroy the right state. */
-export const DIVERGENCE_ADVICE: string = `If this began with a deployment, roll that back. Otherwise keep a copy of each member's data, and restart nothing: the majority may be wrong. Follow ${DIVERGENCE_GUIDE}`
+export const DIVERGENCE_ADVICE: string = `If this began with a deployment, roll that back, unless the previous release was outvoted. Otherwise keep a copy of each member's data, and restart nothing: the majority may be wrong. Follow ${DIVERGENCE_GUIDE}`
 
 export function divergenceText({ index, agreedIndex, groups, fields }: Divergence): string {
   const where = fields ? ` in '${fields.join("', '")}'` : ''

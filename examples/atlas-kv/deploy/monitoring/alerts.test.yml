@@ -435,7 +435,7 @@ tests:
           - exp_labels: { job: atlas, severity: critical }
             exp_annotations:
               summary: "Members of atlas have different states after the same entries: an outvoted member stops, and without a majority for one state all refuse writes."
-              fix: "If this began with a deployment, roll that back. Otherwise keep a copy of each member's data, and restart nothing: a restart can destroy the right state. 'helios-raft status' (Atlas KV: 'atlasctl doctor') names the members, and the page has the steps."
+              fix: "If this began with a deployment, roll that back, unless the previous release was outvoted. Otherwise keep a copy of each member's data, and restart nothing: a restart can destroy the right state. 'helios-raft status' (Atlas KV: 'atlasctl doctor') names the members, and the page has the steps."
               page: docs/how-to/repair-a-divergence.md
       - eval_time: 7m
         alertname: RaftDiverged
