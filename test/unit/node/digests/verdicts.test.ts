@@ -357,14 +357,17 @@ describe('the stored answer', () => {
 })
 
 describe('a clean stop', () => {
-  it('waits for its comparison at most half of transferMs', async () => {
+  it.each([
+    { limit: 'half of transferMs', transferMs: 400, limitMs: 200 },
+    { limit: 'as long as a comparison lasts', transferMs: 30_000, limitMs: 2.5 * TIMEOUT_MS },
+  ])('waits for its comparison at most $limit', async ({ transferMs, limitMs }) => {
     const cluster = await new Cluster().startAll()
     await cluster.settled(cluster.nodes['c']!.propose(1))
     cluster.rewrite = withoutVerdicts
     const beganAt = cluster.clock.now()
-    await cluster.settled(cluster.nodes['c']!.stop({ transferMs: 400 }))
-    expect(cluster.clock.now() - beganAt).toBeGreaterThanOrEqual(200)
-    expect(cluster.clock.now() - beganAt).toBeLessThan(250)
+    await cluster.settled(cluster.nodes['c']!.stop({ transferMs }))
+    expect(cluster.clock.now() - beganAt).toBeGreaterThanOrEqual(limitMs)
+    expect(cluster.clock.now() - beganAt).toBeLessThan(limitMs + 50)
   })
 
   it('ends although a test no longer advances its clock', async () => {
