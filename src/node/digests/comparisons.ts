@@ -21,7 +21,7 @@ import {
 import type { Hashes } from './state-hashes.js'
 import type { StateSummaries } from './state-summary.js'
 import { WindowComparison } from './window-comparison.js'
-import type { HashWindow } from './window-hash.js'
+import { type HashWindow, idOfWindow } from './window-hash.js'
 
 /** Interval between two comparisons, in election timeouts. */
 const INTERVAL_TIMEOUTS = 20
@@ -62,8 +62,6 @@ interface Comparison {
 }
 
 export class Comparisons {
-  /** The latest unresolved difference that this node knows of, from its own comparisons or from a leader. */
-  dispute: Dispute | null = null
   readonly windows: WindowComparison
   readonly #runtime: DigestCheckRuntime
   readonly #own: OwnMember
@@ -72,6 +70,9 @@ export class Comparisons {
   /** The members that have asked for a comparison, each with the index that it must cover. */
   readonly #requests = new Map<NodeId, LogIndex>()
   #comparison: Comparison | null = null
+  #dispute: Dispute | null = null
+  /** The index of the last dispute that this node has seen end. */
+  #resolvedIndex: LogIndex = 0
   /** The term that this node leads; null if it doesn't lead. */
   #ledTerm: Term | null = null
   /** The last index at which this leader saw all members agree. */
@@ -91,6 +92,16 @@ export class Comparisons {
       (found) => void (this.#isReporting && runtime.onDiverged(found)),
       (uncompared) => own.summaries.warnOnce(uncompared),
     )
+  }
+
+  /** The latest unresolved difference that this node knows of, from its own comparisons or from a leader. */
+  get dispute(): Dispute | null {
+    return this.#dispute
+  }
+
+  set dispute(dispute: Dispute | null) {
+    if (dispute === null) this.#resolvedIndex = this.#dispute?.index ?? this.#resolvedIndex
+    this.#dispute = dispute
   }
 
   /** The difference that the status reports; null if none is known. */
@@ -137,11 +148,10 @@ export class Comparisons {
     if (state.role !== 'leader' || state.currentTerm !== comparison.term || !this.#members.includes(from)) return
     comparison.answers.set(from, answerOf(response))
     comparison.hashes.set(from, new Map(response.hashes))
-    // A member may know of a difference that an earlier leader has found.
+    // A member may know of a difference that an earlier leader has found, or may have missed the end of one.
     const { dispute } = response
-    if (dispute !== undefined && dispute.index > Math.max(this.#agreedIndex, comparison.earlier?.index ?? 0)) {
-      comparison.earlier = dispute
-    }
+    const knownIndex = Math.max(this.#agreedIndex, this.#resolvedIndex, comparison.earlier?.index ?? 0)
+    if (dispute !== undefined && dispute.index > knownIndex) comparison.earlier = dispute
     if (comparison.isOpen && this.#isOver(comparison)) this.#close(comparison)
     else if (!comparison.isOpen || isConclusive(this.#ballotOf(comparison), this.#awaited)) this.#evaluate(comparison)
     this.#runtime.wake()
@@ -171,9 +181,14 @@ export class Comparisons {
   }
 
   /** Whether a running member has yet to show that it no longer differs. */
-  get #hasRunningSuspect(): boolean {
-    const { dispute } = this
+  #hasRunningSuspect(dispute: Dispute | null): boolean {
     return !this.#isReporting && dispute !== null && this.#awaited.some((id) => dispute.suspects.includes(id))
+  }
+
+  /** A difference in a window can be resolved only by that window. */
+  #windowToRepeat(dispute: Dispute | null): HashWindow | undefined {
+    if (dispute?.window === undefined || this.#isReporting) return undefined
+    return dispute.isSplit || this.#hasRunningSuspect(dispute) ? dispute.window : undefined
   }
 
   #begin(): void {
@@ -186,9 +201,7 @@ export class Comparisons {
       this.#requests.clear()
       return
     }
-    // A difference in a window can be resolved only by that window.
-    const isRepeated = this.#hasRunningSuspect || (this.dispute?.isSplit === true && !this.#isReporting)
-    const window = (isRepeated ? this.dispute?.window : undefined) ?? this.windows.next
+    const window = this.#windowToRepeat(this.dispute) ?? this.windows.next
     const request = { type: 'digestRequest', term, index, wantsHashes: true, ...(window && { window }) } as const
     for (const peer of state.progress.keys()) {
       const isOutvoted = this.#outvotedByDigest.includes(peer) && !peers.supportsVerdicts(peer)
@@ -230,13 +243,19 @@ export class Comparisons {
 
   #evaluate(comparison: Comparison): void {
     const { state, settings } = this.#runtime
+    if (this.#missesDisputedWindow(comparison)) {
+      // Its answers would clear the suspects, so another comparison replaces it.
+      if ((comparison.earlier?.index ?? 0) > (this.dispute?.index ?? 0)) this.dispute = comparison.earlier
+      this.#nextAt = state.now
+      return
+    }
     const ballot = this.#ballotOf(comparison)
     const evaluation = evaluate(ballot)
     const before = this.dispute
     const dispute = this.#disputeOf(comparison, evaluation)
     this.dispute = dispute
     if (dispute === null && ballot.answers.size === ballot.members.length) this.#agreedIndex = comparison.index
-    if (this.#hasRunningSuspect) {
+    if (this.#hasRunningSuspect(dispute)) {
       this.#nextAt = Math.min(this.#nextAt, state.now + DISPUTE_TIMEOUTS * settings.electionTimeoutMs)
     }
     if (dispute !== null && evaluation.differingKeys.length > 0) {
@@ -247,6 +266,12 @@ export class Comparisons {
       if (!isLogged) this.#runtime.onDiverged(divergenceOf(dispute))
     }
     this.#sendVerdicts(comparison, evaluation)
+  }
+
+  /** Whether a comparison began before this leader knew that it must repeat a window. */
+  #missesDisputedWindow({ window, earlier }: Comparison): boolean {
+    const disputed = this.#windowToRepeat(earlier)
+    return disputed !== undefined && (window === undefined || idOfWindow(window) !== idOfWindow(disputed))
   }
 
   #disputeOf(comparison: Comparison, { differingKeys, suspects, isSplit }: Evaluation): Dispute | null {

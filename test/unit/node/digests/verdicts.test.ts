@@ -150,6 +150,25 @@ describe('a starting member', () => {
     await expect(cluster.settled(node.ready())).rejects.toThrow(/differs from the majority's in 'cents'/)
   })
 
+  it('answers only the latest of the requests that have arrived during its replay', async () => {
+    const cluster = await new Cluster().startAll()
+    let open = () => {}
+    const gate = new Promise<void>((resolve) => (open = resolve))
+    const slow = bank()
+    const apply: typeof slow.apply = async (...args) => (await gate, slow.apply(...args))
+    await cluster.restart('c', { stateMachine: { ...slow, apply } })
+    await cluster.compare()
+    await cluster.compare()
+    let responseCount = 0
+    cluster.rewrite = (message) => {
+      if (message.type === 'digestResponse') responseCount += 1
+      return message.type === 'digestCheckRequest' ? null : message
+    }
+    open()
+    await cluster.clock.run(TIMEOUT_MS)
+    expect(responseCount).toBe(1)
+  })
+
   it('that is contradicted while a voter is down waits without a limit, and the leader keeps serving', async () => {
     const cluster = await new Cluster().startAll()
     await cluster.settled(cluster.nodes['a']!.propose(10))
@@ -220,6 +239,52 @@ describe('a split', () => {
     await cluster.clock.run(0)
     expect(node.status()).toMatchObject({ ready: true, divergence: null })
     expect(await cluster.settled(cluster.read('b'))).toBe(1_001)
+  })
+
+  it("in a window isn't ended by a new leader that has compared no window yet", async () => {
+    const create = (fill: number) =>
+      raft.createStateMachine({
+        initialState: { files: new Map(Array.from({ length: 8 }, (_, at) => [at, new Uint8Array(1e6).fill(fill)])) },
+        apply: () => null,
+      })
+    const cluster = new Cluster(['a', 'b'])
+    await cluster.start('a', { stateMachine: create(1) })
+    const follower = await cluster.start('b', { stateMachine: create(2) })
+    await cluster.settled(follower.waitFor(({ comparison }) => comparison === 'contradicted'))
+    await cluster.crash('a')
+    const outcomes = new Set<string>()
+    cluster.rewrite = (message, to) => {
+      if (message.type === 'digestVerdict') outcomes.add(message.outcome)
+      return to === 'a' && message.type === 'requestVote' ? null : message
+    }
+    const leader = await cluster.start('a', { stateMachine: create(1) })
+    await cluster.compare()
+    expect(leader.isLeader).toBe(true)
+    expect([...outcomes]).toEqual(['contradicted'])
+    await expect(cluster.settled(follower.propose(1))).rejects.toMatchObject(DIVERGED)
+  })
+
+  it("isn't brought back by a member that has missed its end", async () => {
+    const cluster = await new Cluster().startAll()
+    await cluster.start('d', { bootstrap: undefined })
+    await cluster.settled(cluster.nodes['a']!.addMember({ id: 'd', address: 'd', suffrage: 'learner' }))
+    await cluster.compare()
+    await cluster.settled(cluster.nodes['a']!.propose(0))
+    await cluster.split()
+    cluster.rewrite = (message, to) => (to === 'd' ? null : message)
+    for (const id of ['b', 'c']) cluster.states[id]!.cents = 1_000
+    await cluster.compare()
+    expect(cluster.nodes['d']!.status().comparison).toBe('contradicted')
+    await cluster.crash('c')
+    await cluster.crash('b')
+    cluster.rewrite = (message) => message
+    cluster.lines.length = 0
+    await cluster.start('b')
+    await cluster.compare()
+    expect(cluster.lines).not.toContainEqual(expect.stringContaining('Refusing calls'))
+    for (const id of ['a', 'b', 'd']) {
+      expect(cluster.nodes[id]!.status()).toMatchObject({ ready: true, divergence: null })
+    }
   })
 
   it("isn't ended by an older verdict that arrives late", async () => {
