@@ -318,7 +318,7 @@ describe('an outvoted member', () => {
     expect(IDS.map((id) => cluster.nodes[id]!.status().divergence)).toEqual([null, null, null])
   })
 
-  it('is compared again soon if its verdict is lost', async () => {
+  it('is compared again soon if its verdict is lost, and then stops (H74)', async () => {
     const cluster = await new Cluster().startAll()
     cluster.states['c']!.cents += 1
     cluster.rewrite = withoutVerdicts
