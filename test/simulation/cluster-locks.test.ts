@@ -90,7 +90,7 @@ describe('a cluster lock', () => {
   }, async () => {
     let granted = 0
     // In some runs over 30 calls overlap during the failover, which is more than the checker can order.
-    for (const seed of [1, 2, 4]) {
+    for (const seed of [1, 2, 3]) {
       const { history } = await simulate({
         stateMachine: () => new ClusterState(),
         workload: [...hellos, ...attempts],

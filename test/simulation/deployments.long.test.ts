@@ -50,7 +50,7 @@ describe('the deployments profile', () => {
     expect(coverage).toMatchObject({ 'deployments.hungApply': 1, 'deployments.stalledReplaced': 1 })
     const stall = steps.find(({ step }) => step === 'applyStalled')!
     const whileStalled = steps.filter(({ atMs, state }) => atMs > stall.atMs && state?.voters.includes(stall.node))
-    const transfer = whileStalled.find(({ node, message }) => node !== stall.node && message?.type === 'timeoutNow')
+    const transfer = whileStalled.findLast(({ node, message }) => node !== stall.node && message?.type === 'timeoutNow')
     const elected = whileStalled.filter(({ step }) => step === 'becomeLeader').map(({ node }) => node)
     expect(elected.slice(-2)).toEqual([transfer?.node, transfer?.to])
   })

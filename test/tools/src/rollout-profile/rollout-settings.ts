@@ -9,9 +9,10 @@ export const UNIT_MS = 200
 /**
  * - `waiting`: node by node; it waits for `ready()`, and halts at the first member that isn't ready.
  * - `blind`: node by node, whatever happens, while a supervisor restarts what stops.
+ * - `batched`: likewise, but a majority of the members at once, and then the others.
  * - `together`: all members stop, and then all start.
  */
-export type Manner = 'waiting' | 'blind' | 'together'
+export type Manner = 'waiting' | 'blind' | 'batched' | 'together'
 
 export interface RolloutSettings {
   readonly shape: ClusterShape
@@ -39,7 +40,7 @@ export function drawRolloutSettings(random: SimulationRandom): RolloutSettings {
     shape: { voters, learners: random.chance(0.25) ? 1 : 0, options },
     links: random.chance(0.7) ? HEALTHY_LINKS : drawLossyLinks(random),
     hasDigest: random.chance(0.3),
-    rollout: random.pick(['waiting', 'waiting', 'blind', 'blind', 'together']),
+    rollout: random.pick(['waiting', 'waiting', 'blind', 'blind', 'batched', 'together']),
     rollback: random.pick(['blind', 'blind', 'together']),
     affectedRatio: random.pick([1, 1, 0.3, 0.05]),
     affectedAfter: random.chance(0.5) ? 0 : Math.floor(voters / 2) + Number(random.chance(0.15)),

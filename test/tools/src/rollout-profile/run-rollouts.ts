@@ -104,8 +104,7 @@ class RolloutRun {
 
   async #deploy(release: Release, manner: Manner, processes: readonly Process[]): Promise<void> {
     const { fleet } = this
-    const order = this.#random.shuffle(processes)
-    for (const batch of manner === 'together' ? [order] : order.map((process) => [process])) {
+    for (const batch of batchesOf(this.#random.shuffle(processes), manner)) {
       if (fleet.hasEnded) return
       await this.#stop(batch)
       await fleet.run(this.#random.pick([0.1, 0.1, 3]))
@@ -189,4 +188,10 @@ class RolloutRun {
     checker.disturbedAtMs = Math.max(checker.disturbedAtMs, cluster.nowMs + forMs)
     cluster.timeline.after(forMs, () => cluster.inject({ type: 'heal' }))
   }
+}
+
+function batchesOf(processes: readonly Process[], manner: Manner): readonly (readonly Process[])[] {
+  const majority = Math.floor(processes.length / 2) + 1
+  if (manner === 'batched') return [processes.slice(0, majority), processes.slice(majority)]
+  return manner === 'together' ? [processes] : processes.map((process) => [process])
 }
