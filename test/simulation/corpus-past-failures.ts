@@ -47,6 +47,7 @@ export const PAST_FAILURES: readonly SavedSeed[] = [
   { profile: 'cluster', seed: 1301n },
   { profile: 'cluster', seed: 3428n },
   { profile: 'data', seed: 216n },
+  { profile: 'deployments', seed: 3495n },
   { profile: 'deployments', seed: 6510n },
   { profile: 'deployments', seed: 7301n },
   { profile: 'deployments', seed: 11_000_007_930n },

@@ -1,6 +1,5 @@
 // Many simulator runs with processes that join and leave.
 import { describe, expect, it } from 'vitest'
-import { type ClusterRules, clusterRules } from '../../src/cluster/rules.js'
 import { bySize } from '../support/test-size.js'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 import { traceSeed } from './trace-seed.js'
@@ -32,17 +31,6 @@ describe('the deployments profile', () => {
       }
     },
   )
-
-  it('a new leader that spreads votes over zones does not rely on a voter that has never answered it (simulation seed 3495)', async () => {
-    const seed = 3_495n
-    const wantedVoters: ClusterRules['wantedVoters'] = (seen, wanted) => {
-      const trusted = seen.map((member) => (member.votes ? { ...member, isHealthy: member.isResponsive } : member))
-      return clusterRules.wantedVoters(trusted, wanted)
-    }
-    const broken = await runSeed(seed, { profile: 'deployments', layer: { rules: { wantedVoters } } })
-    expect(broken.check).toBe('change-keeps-zones')
-    expect(await runSeed(seed, { profile: 'deployments' })).toMatchObject({ violation: null })
-  })
 
   it('a stalled voter is replaced although another leader transfers leadership meanwhile (simulation seed 11000019360)', async () => {
     const { violation, coverage, steps } = await traceSeed(11_000_019_360n, { profile: 'deployments' })
