@@ -24,10 +24,10 @@ describe('the cluster profile', () => {
     ['job-freed-by-jump', 'once-in-time', 83n],
     ['silence-too-short', 'one-holder', 12n],
     ['held-without-drift', 'one-holder', 4n],
-    ['held-until-timer', 'one-holder', 174n],
+    ['held-until-timer', 'one-holder', 194n],
     ['lost-lock-stays-held', 'liveness', 4n],
-    ['role-waits-for-own-stop', 'liveness', 4n],
-    ['release-needs-lease', 'liveness', 4n],
+    ['role-waits-for-own-stop', 'liveness', 10n],
+    ['release-needs-lease', 'liveness', 10n],
     ['waiter-that-left-is-granted', 'granted-in-order', 1n],
     ['jobs-not-in-snapshot', 'same-results', 4n],
   ] as const)(
