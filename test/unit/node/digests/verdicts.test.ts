@@ -435,6 +435,19 @@ describe('a clean stop', () => {
     expect(cluster.clock.now() - beganAt).toBeLessThan(limitMs + 50)
   })
 
+  it("doesn't take over leadership while it waits for its comparison", async () => {
+    const cluster = await new Cluster().startAll()
+    const leader = cluster.nodes['a']!
+    const { currentTerm } = leader.status()
+    await cluster.settled(cluster.nodes['c']!.propose(1))
+    cluster.rewrite = withoutVerdicts
+    const stopped = cluster.nodes['c']!.stop({ transferMs: 400 })
+    await cluster.clock.run(10)
+    await expect(cluster.settled(leader.transferLeadership('c'))).rejects.toMatchObject({ code: 'RAFT_TIMEOUT' })
+    await cluster.settled(stopped)
+    expect(leader.status()).toMatchObject({ role: 'leader', currentTerm })
+  })
+
   it('ends although a test no longer advances its clock', async () => {
     const clock = new ManualClock()
     const transport = new raft.MemoryNetwork().transport('a')
