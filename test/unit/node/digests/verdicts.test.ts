@@ -36,12 +36,13 @@ class Cluster {
   async startAll(): Promise<this> {
     for (const id of this.#ids) await this.start(id)
     for (const id of this.#ids) await this.settled(this.nodes[id]!.ready())
-    if (!this.nodes['a']!.isLeader)
+    if (!this.nodes['a']!.isLeader) {
       await this.settled(
         Object.values(this.nodes)
           .find(({ isLeader }) => isLeader)!
           .transferLeadership('a'),
       )
+    }
     await this.settled(this.nodes['a']!.propose(1_000))
     await this.compare()
     return this
