@@ -46,19 +46,21 @@ export const hashWindow: Field<NonNullable<DigestRequest['window']>> = {
 const textList = listOf(text, 2)
 const groupList = listOf(textList, 2)
 
-/** The two indexes, `groups`, `suspects`, `fields` (empty if absent), `isSplit`, and whether a window follows. */
+/** The two indexes, `groups`, `suspects`, `objectors`, `fields` (empty if absent), `isSplit`, and whether a window follows. */
 export const dispute: Field<Dispute> = {
-  sizeOf: ({ groups, suspects, fields = [], window }) =>
+  sizeOf: ({ groups, suspects, objectors, fields = [], window }) =>
     18 +
     groupList.sizeOf(groups) +
     textList.sizeOf(suspects) +
+    textList.sizeOf(objectors) +
     textList.sizeOf(fields) +
     (window ? hashWindow.sizeOf(window) : 0),
-  write(writer, { index, agreedIndex, groups, suspects, fields = [], isSplit, window }, name) {
+  write(writer, { index, agreedIndex, groups, suspects, objectors, fields = [], isSplit, window }, name) {
     integer.write(writer, index, name)
     integer.write(writer, agreedIndex, name)
     groupList.write(writer, groups, name)
     textList.write(writer, suspects, name)
+    textList.write(writer, objectors, name)
     textList.write(writer, fields, name)
     boolean.write(writer, isSplit, name)
     boolean.write(writer, window !== undefined, name)
@@ -69,9 +71,10 @@ export const dispute: Field<Dispute> = {
     const agreedIndex = integer.read(reader, name)
     const groups = groupList.read(reader, name)
     const suspects = textList.read(reader, name)
+    const objectors = textList.read(reader, name)
     const fields = textList.read(reader, name)
     const isSplit = boolean.read(reader, name)
     const window = boolean.read(reader, name) && { window: hashWindow.read(reader, name) }
-    return { index, agreedIndex, groups, suspects, isSplit, ...(fields.length > 0 && { fields }), ...window }
+    return { index, agreedIndex, groups, suspects, objectors, isSplit, ...(fields.length > 0 && { fields }), ...window }
   },
 }

@@ -34,12 +34,12 @@ export const node = [
     types: ['core', 'interfaces', 'node/options', 'node/runtime'],
   }),
   folder('digests', {
-    values: ['codec', 'node/platform', 'node/application', 'node/failures'],
-    types: ['core', 'node/options', 'node/runtime'],
+    values: ['core', 'codec', 'node/platform', 'node/application', 'node/failures'],
+    types: ['interfaces', 'node/options', 'node/runtime'],
   }),
   folder('calls', {
-    values: ['core', 'codec', 'node/platform', 'node/rules', 'node/digests'],
-    types: ['interfaces', 'node/options', 'node/runtime'],
+    values: ['core', 'codec', 'node/platform', 'node/rules', 'node/runtime', 'node/digests'],
+    types: ['interfaces', 'node/options'],
   }),
   folder('proposals', {
     values: [
@@ -104,6 +104,7 @@ export const node = [
   }),
   folder('recovery', {
     values: [
+      'node/digests/stored-answer.ts',
       'core',
       'codec',
       'base/option-checks.ts',
@@ -156,8 +157,9 @@ export const node = [
       'node/free-space',
       'node/disk-reserve',
       'node/versions',
+      'node/digests',
     ],
-    types: ['interfaces', 'node/recovery', 'node/digests'],
+    types: ['interfaces', 'node/recovery'],
   }),
   folder('diagnosis', {
     values: [...STATUS_FORMATTING, 'node/failures/advice.ts', 'node/free-space/space-status.ts'],

@@ -1,7 +1,7 @@
 // Findings for members whose states differ. Every member may report the same difference, and one that stops for it
 // looks like any other that is down, so the other findings ask here what the difference already explains.
 import type { Member, NodeId } from '../../core/types.js'
-import { DIVERGENCE_ADVICE, divergenceText } from '../reporting/divergence-text.js'
+import { DIVERGENCE_ADVICE, divergenceText } from '../failures/divergence-text.js'
 import { failureTolerance } from '../reporting/failure-tolerance.js'
 import type { RaftStatus } from '../reporting/status.js'
 import type { Evidence } from './evidence.js'

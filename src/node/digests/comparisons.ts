@@ -4,7 +4,7 @@
 import { encodedSize } from '../../codec/message-codec.js'
 import type { DigestRequest, DigestResponse, DigestVerdict, Dispute } from '../../core/digest-messages.js'
 import { heardAt } from '../../core/progress.js'
-import { hasQuorum } from '../../core/quorum.js'
+import { hasQuorum, isVoter } from '../../core/quorum.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import { isCompared } from '../application/machine-tree.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
@@ -152,8 +152,10 @@ export class Comparisons {
     const { dispute } = response
     const knownIndex = Math.max(this.#agreedIndex, this.#resolvedIndex, comparison.earlier?.index ?? 0)
     if (dispute !== undefined && dispute.index > knownIndex) comparison.earlier = dispute
-    if (comparison.isOpen && this.#isOver(comparison)) this.#close(comparison)
-    else if (!comparison.isOpen || isConclusive(this.#ballotOf(comparison), this.#awaited)) this.#evaluate(comparison)
+    if (!comparison.isOpen) this.#evaluate(comparison)
+    else if (this.#isOver(comparison)) this.#close(comparison)
+    // An established learner waits for nothing, and a hundred of them would each cost an evaluation.
+    else if (isVoter(state.quorum, from) || response.standing !== 'established') this.#evaluateIfConclusive(comparison)
     this.#runtime.wake()
   }
 
@@ -241,6 +243,10 @@ export class Comparisons {
     return { answers: current, members, quorum: this.#runtime.state.quorum, earlier }
   }
 
+  #evaluateIfConclusive(comparison: Comparison): void {
+    if (isConclusive(this.#ballotOf(comparison), this.#awaited)) this.#evaluate(comparison)
+  }
+
   #evaluate(comparison: Comparison): void {
     const { state, settings } = this.#runtime
     if (this.#missesDisputedWindow(comparison)) {
@@ -274,14 +280,15 @@ export class Comparisons {
     return disputed !== undefined && (window === undefined || idOfWindow(window) !== idOfWindow(disputed))
   }
 
-  #disputeOf(comparison: Comparison, { differingKeys, suspects, isSplit }: Evaluation): Dispute | null {
+  #disputeOf(comparison: Comparison, { differingKeys, suspects, objectors, isSplit }: Evaluation): Dispute | null {
     const { index, window, answers, earlier } = comparison
-    if (differingKeys.length === 0) return earlier && suspects.length > 0 ? { ...earlier, suspects, isSplit } : null
+    if (differingKeys.length === 0)
+      return earlier && suspects.length > 0 ? { ...earlier, suspects, objectors, isSplit } : null
     const all = [...answers.values()]
     const digestKeys = differingKeys.filter((key) => all.some(({ digestKey }) => digestKey === key))
     const isOfWindow = (key: number): boolean => all.some(({ windowKey }) => windowKey === key)
     const { groups, keys } = groupByKeys(answers, digestKeys.length > 0 ? digestKeys : differingKeys)
-    const dispute = { index, agreedIndex: this.#agreedIndex, groups, suspects, isSplit }
+    const dispute = { index, agreedIndex: this.#agreedIndex, groups, suspects, objectors, isSplit }
     if (digestKeys.length > 0) return dispute
     const nameOf = (key: number): string =>
       this.#own.summaries.names.get(window && isOfWindow(key) ? window.key : key) ?? '…'

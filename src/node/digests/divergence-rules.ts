@@ -43,6 +43,8 @@ export interface Evaluation {
   readonly differingKeys: readonly number[]
   /** The members that must agree again before the difference, which may be an earlier one, is resolved. */
   readonly suspects: readonly NodeId[]
+  /** The established voters that have contradicted another voter, without a majority to settle it. */
+  readonly objectors: readonly NodeId[]
   /** Whether every member is contradicted, because no state has a majority that may outvote the others. */
   readonly isSplit: boolean
 }
@@ -62,34 +64,54 @@ export function isConclusive({ answers, quorum }: Ballot, awaited: readonly Node
 
 /** Decides each member's outcome. */
 export function evaluate(ballot: Ballot): Evaluation {
-  const { answers, members, earlier } = ballot
+  const { answers, members, quorum, earlier } = ballot
   const votes = new Votes(ballot)
   const differences = differencesOf(answers)
-  const { outvoted, contradicted, isSplit: isSplitNow } = votes.count([...differences.values()])
+  const differingKeys = [...differences.keys()]
+  const { outvoted, contradicted, isSplit } = votes.count([...differences.values()])
   const uncontested = [...answers.keys()].filter((id) => !outvoted.has(id) && !contradicted.has(id))
   const agreeing = uncontested.filter((id) => answers.get(id)?.standing !== 'partial')
-  const unresolved = earlier?.suspects.filter((id) => members.includes(id) && !agreeing.includes(id)) ?? []
-  // A voter that falls silent hasn't withdrawn its objection, and may hold the only state that clients have seen.
-  const objectors = earlier?.isSplit === true ? unresolved.filter((id) => votes.isProtected(id)) : []
-  const isSplit = isSplitNow || (objectors.length > 0 && !votes.isEstablishedMajority(agreeing))
-  const differingKeys = [...differences.keys()]
-  if (isSplit) {
-    const involved = [...differences.values()].flat(2).filter((id) => votes.isProtected(id))
-    const outcomes = new Map(members.map((id) => [id, 'contradicted' as const]))
-    return {
-      outcomes,
-      majority: new Map(),
-      differingKeys,
-      suspects: [...new Set([...involved, ...objectors])],
-      isSplit,
-    }
+  const remaining = votes.remainingObjectors(agreeing)
+  const involved = [...differences.values()].flat(2).filter((id) => votes.isProtected(id))
+  const objectors = union(involved, remaining)
+  const earlierSuspects = earlier?.suspects.filter((id) => members.includes(id)) ?? []
+
+  if (isSplit || (remaining.length > 0 && earlier?.isSplit === true)) {
+    const outcomes = outcomesFor(members, 'contradicted')
+    return { outcomes, majority: new Map(), differingKeys, suspects: objectors, objectors, isSplit: true }
   }
-  const outcomes = new Map<NodeId, Outcome>()
-  if (votes.isMajority(agreeing)) for (const id of agreeing) outcomes.set(id, 'agreed')
-  for (const id of contradicted) outcomes.set(id, 'contradicted')
-  for (const id of outvoted) outcomes.set(id, 'outvoted')
-  const suspects = [...new Set([...outvoted, ...contradicted, ...unresolved])]
-  return { outcomes, majority: votes.majorityAmong(uncontested), differingKeys, suspects, isSplit }
+  if (remaining.length > 0) {
+    // The objection holds against each member that has yet to agree with a majority.
+    const waiting = [...answers.keys()].filter((id) => !votes.isEstablished(id) || !uncontested.includes(id))
+    const outcomes = outcomesFor(waiting, 'contradicted')
+    const suspects = union(earlierSuspects, waiting)
+    return { outcomes, majority: new Map(), differingKeys, suspects, objectors: remaining, isSplit: false }
+  }
+  const hasMajority = votes.isMajority(agreeing)
+  const isVoterContradicted = [...contradicted].some((id) => isVoter(quorum, id))
+  return {
+    outcomes: new Map([
+      ...outcomesFor(hasMajority ? agreeing : [], 'agreed'),
+      ...outcomesFor([...contradicted], 'contradicted'),
+      ...outcomesFor([...outvoted], 'outvoted'),
+    ]),
+    majority: votes.majorityAmong(uncontested),
+    differingKeys,
+    suspects: union(
+      [...outvoted, ...contradicted],
+      earlierSuspects.filter((id) => !agreeing.includes(id)),
+    ),
+    objectors: isVoterContradicted && !hasMajority ? objectors : [],
+    isSplit: false,
+  }
+}
+
+function outcomesFor(ids: Group, outcome: Outcome): Map<NodeId, Outcome> {
+  return new Map(ids.map((id) => [id, outcome]))
+}
+
+function union(some: Group, others: Group): Group {
+  return [...new Set([...some, ...others])]
 }
 
 /** Counts the votes of one comparison. */
@@ -134,15 +156,26 @@ class Votes {
   }
 
   isEstablishedMajority(ids: Group): boolean {
-    return this.isMajority(ids.filter((id) => this.#isEstablished(id)))
+    return this.isMajority(ids.filter((id) => this.isEstablished(id)))
   }
 
-  /** Whether only established voters may outvote this member. A restart during a split doesn't end that. */
+  /** Whether only established voters may outvote this member. An objector keeps that right if it restarts. */
   isProtected(id: NodeId): boolean {
     const { quorum, earlier } = this.#ballot
-    return (
-      isVoter(quorum, id) && (this.#isEstablished(id) || (earlier?.isSplit === true && earlier.suspects.includes(id)))
-    )
+    return isVoter(quorum, id) && (this.isEstablished(id) || earlier?.objectors.includes(id) === true)
+  }
+
+  /**
+   * Returns the earlier objectors whose objection stands against these members. A voter that falls silent hasn't
+   * withdrawn it, and may hold the only state that clients have seen.
+   */
+  remainingObjectors(agreeing: Group): Group {
+    const { quorum, earlier } = this.#ballot
+    if (earlier === null || this.isEstablishedMajority(agreeing)) return []
+    const objectors = earlier.objectors.filter((id) => isVoter(quorum, id))
+    // Except in a split, the objectors had one state, so any of them that still has it speaks for all.
+    const isRepresented = !earlier.isSplit && objectors.some((id) => agreeing.includes(id) && this.isEstablished(id))
+    return isRepresented ? [] : objectors.filter((id) => !agreeing.includes(id))
   }
 
   /** Returns the hashes that a majority of the voters has among these members, which agree with each other. */
@@ -155,14 +188,14 @@ class Votes {
 
   /** Without a majority, a group is contradicted unless it has a more senior member than every other group. */
   #contradictedIn(groups: readonly Group[]): Group {
-    const seniorityOf = (id: NodeId): number => (this.isProtected(id) ? 2 : Number(this.#isEstablished(id)))
+    const seniorityOf = (id: NodeId): number => (this.isProtected(id) ? 2 : Number(this.isEstablished(id)))
     const ranks = groups.map((group) => Math.max(...group.map(seniorityOf)))
     const highest = Math.max(...ranks)
     const senior = groups.filter((_, at) => ranks[at] === highest)
     return groups.filter((group) => senior.length > 1 || group !== senior[0]).flat()
   }
 
-  #isEstablished(id: NodeId): boolean {
+  isEstablished(id: NodeId): boolean {
     return this.#ballot.answers.get(id)?.standing === 'established'
   }
 }

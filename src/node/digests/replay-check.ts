@@ -1,8 +1,9 @@
 // Checks that replaying the log gives the answer on which a majority has agreed before the restart. It needs no peer, so
 // it catches a release that changes the effect of a command even on a lone node, or when all members restart together.
+import { isPromise } from '../../base/values.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { divergedError } from '../failures/failures.js'
-import { replayText } from '../reporting/divergence-text.js'
+import { replayText } from '../failures/divergence-text.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import { answerOf } from './answers.js'
 import { conflictingKeys } from './divergence-rules.js'
@@ -44,7 +45,7 @@ export class ReplayCheck {
     const { summaries, storedAnswer } = this.#context
     if (appliedIndex !== storedAnswer.index) return null
     const summary = summaries.summarize({ keys: new Set(storedAnswer.hashes.map(([key]) => key)) })
-    if (!(summary instanceof Promise)) {
+    if (!isPromise(summary)) {
       this.#compare(summary)
       return null
     }

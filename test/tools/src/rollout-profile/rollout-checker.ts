@@ -54,7 +54,7 @@ interface Vote {
   readonly member: MemberRecord
   readonly isChanged: boolean
   readonly isEstablished: boolean
-  /** The voters that it knows to be involved in a split. */
+  /** The voters that it knows to have contradicted another. */
   readonly objectors: readonly NodeId[]
 }
 
@@ -279,6 +279,6 @@ function voteOf(member: MemberRecord, index: LogIndex): Vote {
     member,
     isChanged: changedAt > 0 && changedAt <= index,
     isEstablished: member.isEstablished,
-    objectors: dispute?.isSplit === true ? dispute.suspects : [],
+    objectors: dispute?.objectors ?? [],
   }
 }

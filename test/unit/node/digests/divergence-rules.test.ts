@@ -32,7 +32,15 @@ function ballotOf(text: string, earlier: Partial<Dispute> | null = null): Ballot
     answers: new Map(answers),
     members,
     quorum: { incoming: members.filter((id) => id < 'l'), outgoing: [] },
-    earlier: earlier && { index: 1, agreedIndex: 0, groups: [], suspects: [], isSplit: false, ...earlier },
+    earlier: earlier && {
+      index: 1,
+      agreedIndex: 0,
+      groups: [],
+      suspects: [],
+      objectors: [],
+      isSplit: false,
+      ...earlier,
+    },
   }
 }
 
@@ -77,7 +85,22 @@ describe('the outcomes of a comparison (a: agreed, o: outvoted, c: contradicted)
     ['it ends when established voters agree without the objector', 'a=1 b=1 c', 'aa-'],
     ['it ends when the objector has been removed', 'a=1 b*=1', 'aa'],
   ])('after a split between a and c, %s', (_, text, expected) => {
-    expect(outcomesOf(ballotOf(text, { isSplit: true, suspects: ['a', 'c'] }))).toBe(expected)
+    expect(outcomesOf(ballotOf(text, { isSplit: true, suspects: ['a', 'c'], objectors: ['a', 'c'] }))).toBe(expected)
+  })
+
+  it.each([
+    ['starting voters that agree keep waiting while a is silent', 'a b*=2 c*=2', '-cc'],
+    ['they do not outvote a if it has restarted', 'a*=1 b*=2 c*=2', 'ccc'],
+    ['an established voter keeps serving', 'a b*=2 c=2', '-c-'],
+    ['b serves once it agrees with a', 'a=1 b*=1 c', 'aa-'],
+    ['b is outvoted once a has a majority', 'a=1 b*=2 c*=1', 'aoa'],
+    ['the others serve once a has been removed', 'b*=2 c*=2', 'aa'],
+  ])('after a has contradicted the starting b, %s', (_, text, expected) => {
+    expect(outcomesOf(ballotOf(text, evaluate(ballotOf('a=1 b*=2 c'))))).toBe(expected)
+  })
+
+  it('a learner that is contradicted never makes the voters wait', () => {
+    expect(outcomesOf(ballotOf('a b*=1 c*=1', evaluate(ballotOf('a=1 b c l*=2'))))).toBe('-aa')
   })
 
   it('while the voters change, a majority of the new ones alone outvotes no member', () => {

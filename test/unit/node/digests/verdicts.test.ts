@@ -186,6 +186,25 @@ describe('a starting member', () => {
   })
 })
 
+it('a contradicted member does not agree with another starting one while its objector is cut off', async () => {
+  const cluster = await new Cluster().startAll()
+  for (const id of ['b', 'c']) {
+    await cluster.crash(id)
+    await cluster.markersOf(id).write(AGREED_STATE_MARKER, null)
+  }
+  await cluster.start('b', { stateMachine: bank(0.9) })
+  await cluster.compare()
+  cluster.network.partition(['a'], ['b', 'c'])
+  await cluster.start('c', { stateMachine: bank(0.9) })
+  await cluster.compare()
+  for (const id of ['b', 'c']) await expect(cluster.settled(cluster.read(id))).rejects.toMatchObject(DIVERGED)
+  cluster.network.heal()
+  await cluster.compare()
+  for (const id of ['b', 'c']) await cluster.restart(id)
+  await cluster.compare()
+  for (const id of IDS) expect(await cluster.settled(cluster.read(id))).toBe(1_000)
+})
+
 describe('a split', () => {
   it('refuses proposals, sessions and non-local reads, and names the field, the causes and the way out', async () => {
     const cluster = await new Cluster().startAll()

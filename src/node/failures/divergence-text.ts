@@ -1,9 +1,12 @@
 // The wording for members whose states differ, shared by errors, the log, the status and `diagnose`.
 import type { Dispute } from '../../core/digest-messages.js'
-import type { NodeId } from '../../core/types.js'
-import type { Divergence } from '../digests/divergence.js'
+import type { LogIndex, NodeId } from '../../core/types.js'
 
-type Difference = Pick<Divergence, 'index' | 'fields'>
+interface Difference {
+  readonly index: LogIndex
+  /** Undefined if digests differ. */
+  readonly fields?: readonly string[] | undefined
+}
 
 const CAUSES =
   'Probably a release has changed apply without a new version, apply is not deterministic, or other code has changed the state'
@@ -12,7 +15,12 @@ export const DIVERGENCE_GUIDE = 'docs/how-to/repair-a-divergence.md'
 /** It gives no further steps: in another order than the manual's, they destroy the right state. */
 export const DIVERGENCE_ADVICE: string = `If this began with a deployment, roll that back, unless the previous release was outvoted. Otherwise keep a copy of each member's data, and restart nothing: the majority may be wrong. Follow ${DIVERGENCE_GUIDE}`
 
-export function divergenceText({ index, agreedIndex, groups, fields }: Divergence): string {
+export function divergenceText({
+  index,
+  agreedIndex,
+  groups,
+  fields,
+}: Difference & Pick<Dispute, 'agreedIndex' | 'groups'>): string {
   const where = fields ? ` in '${fields.join("', '")}'` : ''
   const agreed = agreedIndex === 0 ? '' : `, and agreed at index ${agreedIndex}`
   const members = groups.map((group) => group.join(', ')).join(' | ')
