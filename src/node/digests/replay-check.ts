@@ -7,11 +7,8 @@ import { replayText } from '../failures/divergence-text.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import { answerOf } from './answers.js'
 import { conflictingKeys } from './divergence-rules.js'
-import type { StateSummaries, Summary } from './state-summary.js'
+import { type StateSummaries, type Summary, SUMMARY_TIMEOUTS } from './state-summary.js'
 import type { StoredAnswer } from './stored-answer.js'
-
-/** How long the replay waits for an asynchronous digest, in election timeouts. */
-const DIGEST_TIMEOUTS = 2
 
 interface ReplayCheckContext {
   readonly summaries: StateSummaries
@@ -49,8 +46,8 @@ export class ReplayCheck {
       this.#compare(summary)
       return null
     }
-    this.#timer = clock.schedule(clock.now() + DIGEST_TIMEOUTS * settings.electionTimeoutMs, () => {
-      this.#runtime.report('warn', 'Digest took too long, so the replay is not checked', { index: appliedIndex })
+    this.#timer = clock.schedule(clock.now() + SUMMARY_TIMEOUTS * settings.electionTimeoutMs, () => {
+      summaries.reportSlowDigest()
       this.#compare({ digest: '', hashes: [], isPartial: true })
     })
     void summary.then((settled) => this.#compare(settled))

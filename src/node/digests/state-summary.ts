@@ -9,6 +9,8 @@ import { DIGEST_SCOPE, digestScopeOf, type HashSelection, StateHashes } from './
 
 /** Maximum length of a valid digest, in characters. */
 export const MAX_DIGEST_LENGTH = 256
+/** How long a member may take to reach a comparison's index and summarize its state, in election timeouts. */
+export const SUMMARY_TIMEOUTS = 2
 
 export interface Summary extends Required<Pick<DigestResponse, 'digest' | 'hashes'>> {
   /** Whether the limit on the work has postponed some fields to the next summary. */
@@ -62,6 +64,13 @@ export class StateSummaries {
     } catch (error) {
       return onFailed(error)
     }
+  }
+
+  /** Called when its caller has given up on an asynchronous digest. */
+  reportSlowDigest(): void {
+    this.#reportFailure(
+      new Error(`it took more than ${SUMMARY_TIMEOUTS} election timeouts: keep it up to date in apply`),
+    )
   }
 
   warnOnce(uncompared: UncomparedField): void {

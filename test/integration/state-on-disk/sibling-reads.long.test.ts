@@ -147,9 +147,9 @@ describe('a part that reads a LevelState', () => {
     expect(seen).toEqual(['abc', 'abc', 'abc'])
   })
 
-  it("a replayed read that the earlier program didn't make is logged once as an error, and the node continues", async () => {
+  it("a replayed read that the earlier program didn't make is logged once as an error", async () => {
     const directory = tempDirectory()
-    await run(directory, combine({ text: new Text(), observer: observer(() => '') }), INTERLEAVED)
+    await run(directory, combine({ text: new Text(), observer: observer(() => 'abc') }), INTERLEAVED)
     const text = new Text()
     const errors = await run(directory, combine({ text, observer: observer(() => text.text) }), [])
     expect(errors).toEqual([expect.stringContaining('at a later index')])

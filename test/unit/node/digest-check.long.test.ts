@@ -56,6 +56,7 @@ describe('state divergence', () => {
   it.each([
     ['throws', (): string => JSON.parse('{'), /JSON/],
     ['returns a number', () => 5 as unknown as string, /must return a string/],
+    ['never resolves', () => new Promise(() => {}) as unknown as string, /more than 2 election timeouts/],
     ['is too long', () => 'x'.repeat(257), /at most 256 characters/],
   ])('a node whose digest %s logs that its state is not compared', async (_, digest, reason) => {
     const warnings: object[] = []

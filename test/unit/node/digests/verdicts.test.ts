@@ -437,7 +437,7 @@ describe('the stored answer', () => {
     await cluster.compare()
     const node = await cluster.restart('a', { stateMachine: { ...bank(), digest: () => new Promise(() => {}) } })
     await cluster.settled(node.ready())
-    expect(cluster.lines).toContainEqual(expect.stringContaining('the replay is not checked'))
+    expect(cluster.lines).toContainEqual(expect.stringContaining('Digest failed'))
   })
 })
 
