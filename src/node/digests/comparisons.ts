@@ -282,8 +282,9 @@ export class Comparisons {
 
   #disputeOf(comparison: Comparison, { differingKeys, suspects, objectors, isSplit }: Evaluation): Dispute | null {
     const { index, window, answers, earlier } = comparison
-    if (differingKeys.length === 0)
+    if (differingKeys.length === 0) {
       return earlier && suspects.length > 0 ? { ...earlier, suspects, objectors, isSplit } : null
+    }
     const all = [...answers.values()]
     const digestKeys = differingKeys.filter((key) => all.some(({ digestKey }) => digestKey === key))
     const isOfWindow = (key: number): boolean => all.some(({ windowKey }) => windowKey === key)

@@ -277,6 +277,7 @@ async function takeOver(
   // The recovered node's log is now authoritative, so the markers that record a history conflict, a known commit index
   // and the majority's state are obsolete. Delete them last, so that they still protect the node if a crash interrupts
   // the recovery.
-  for (const name of [CONFLICT_MARKER, KNOWN_COMMIT_MARKER, AGREED_STATE_MARKER])
+  for (const name of [CONFLICT_MARKER, KNOWN_COMMIT_MARKER, AGREED_STATE_MARKER]) {
     await logStore.markers?.write(name, null)
+  }
 }

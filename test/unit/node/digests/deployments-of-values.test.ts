@@ -72,7 +72,7 @@ it('each order of the parts that have a digest has a scope of its own, whatever 
   const scopeOf = (...names: string[]) => {
     const partOf = (name: string) => ({ ...machineOf(null), ...(name !== 'plain' && { digest: () => name }) })
     const given = combine(Object.fromEntries(names.map((name) => [name, partOf(name)])))
-    for (const part of names) given.apply({ part, command: null } as never, { index: 1, term: 1, timestamp: 0 })
+    for (const part of names) void given.apply({ part, command: null } as never, { index: 1, term: 1, timestamp: 0 })
     return digestScopeOf({ given, diskStates: new Map() })
   }
   const orders = ['a z cluster', 'a cluster z', 'z a cluster', 'z cluster a', 'cluster a z', 'cluster z a']

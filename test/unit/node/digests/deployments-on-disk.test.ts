@@ -1,5 +1,5 @@
 // The two moves to disk of docs/how-to/keep-the-state-on-disk.md, with the log in files and the state in LevelDB.
-import { ClassicLevel } from 'classic-level'
+import { Level } from 'level'
 import type { StateMachine } from 'helios-raft'
 import { json } from 'node:stream/consumers'
 import { describe, expect, it } from 'vitest'
@@ -51,10 +51,10 @@ class Total implements StateMachine<number, number, Uint8Array> {
 
 /** Gives a state machine a database for its one number. It keeps all receipts, which a short test can afford. */
 function diskFor(state: { cents: number }): NonNullable<StateMachine['disk']> {
-  let db: ClassicLevel<string, Uint8Array>
+  let db: Level<string, Uint8Array>
   return {
     async open({ folder }) {
-      db = new ClassicLevel(folder!, { valueEncoding: 'view' })
+      db = new Level(folder!, { valueEncoding: 'view' })
       state.cents = Number(Buffer.from((await db.get('cents')) ?? []).toString())
       return db.values({ gt: 'receipt' }).all()
     },
