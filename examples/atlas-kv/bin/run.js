@@ -14,6 +14,8 @@ const ensure = fileURLToPath(new URL('scripts/ensure.mjs', root))
 const SERVERS = ['main', 'raft-example']
 export const PARTS = [
   'helios-raft/core',
+  // The root entry point alone would open too many files, so one of its components goes first.
+  new URL('dist/node/calls/calls.js', root).href,
   'helios-raft',
   'helios-raft/tcp',
   'helios-raft/files',
