@@ -3,6 +3,8 @@
 
 const NEW_FINDINGS = 'Handle the new kinds of findings'
 const CONFIRMED_CHANGES = 'Changes of voters are always confirmed in the core'
+const DIVERGENCE = 'Check for a divergence first'
+const COPIED_RESULTS = 'Results are copies'
 
 /** Each of `titles` is a test's title as it stands in `file`, or a part of it without placeholders. */
 export const EXCLUSIONS = [
@@ -73,5 +75,40 @@ export const EXCLUSIONS = [
       'etcd 12136: the cluster leaves the joint configuration even if its leader crashes right after committing',
       'openraft 1808: installing a snapshot discards a conflicting uncommitted configuration',
     ],
+  },
+  {
+    step: DIVERGENCE,
+    file: 'test/unit/node/replicated/machine-use.test.ts',
+    titles: [
+      'a new copy of a used object from createStateMachine keeps its state',
+      "a state that isn't plain data starts, and its reuse causes a warning",
+      'a sealed state restarts without a reset',
+      'holds a symbol',
+    ],
+  },
+  {
+    step: DIVERGENCE,
+    file: 'test/unit/testing/states/likely-mistakes.long.test.ts',
+    titles: ['simulate warns of random numbers in a field that the digest omits'],
+  },
+  {
+    step: COPIED_RESULTS,
+    file: 'test/unit/testing/states/likely-mistakes.long.test.ts',
+    titles: ['a result that the state also holds'],
+  },
+  {
+    step: COPIED_RESULTS,
+    file: 'test/unit/testing/suites/state-machine-suite.test.ts',
+    titles: ['AliasedResult'],
+  },
+  {
+    step: COPIED_RESULTS,
+    file: 'test/unit/testing/simulate/reapply.test.ts',
+    titles: ['whose apply returns an object that later commands mutate'],
+  },
+  {
+    step: COPIED_RESULTS,
+    file: 'test/unit/testing/suites/state-machine-sequences.test.ts',
+    titles: ['a result does not change'],
   },
 ]
