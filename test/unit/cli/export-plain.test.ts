@@ -38,22 +38,25 @@ async function backupOf(stateMachine: AnyStateMachine, prepare?: (node: RaftNode
 }
 
 describe('the export of a backup with plain states', { tags: 'slow' }, () => {
-  it.each([false, true])('prints a lone state, and its index on stderr (concurrentSnapshots: %s)', async (isOn) => {
-    const stateMachine = createStateMachine({
-      initialState: { count: 0 },
-      apply: (state, by: number) => (state.count += by),
-      concurrentSnapshots: isOn,
-    })
-    let index = 0
-    const backup = await backupOf(stateMachine, async (node) => {
-      const session = await node.openSession()
-      index = (await session.propose(3)).index
-    })
-    const stderr = expect.stringContaining(`'${backup}' holds the state up to entry ${index} of cluster`)
-    expect(await helios('export', backup)).toEqual({ code: 0, stdout: countLine('main', 3), stderr })
-  })
+  it.each([false, true])(
+    'export prints a lone state, and its index on stderr (concurrentSnapshots: %s)',
+    async (isOn) => {
+      const stateMachine = createStateMachine({
+        initialState: { count: 0 },
+        apply: (state, by: number) => (state.count += by),
+        concurrentSnapshots: isOn,
+      })
+      let index = 0
+      const backup = await backupOf(stateMachine, async (node) => {
+        const session = await node.openSession()
+        index = (await session.propose(3)).index
+      })
+      const stderr = expect.stringContaining(`'${backup}' holds the state up to entry ${index} of cluster`)
+      expect(await helios('export', backup)).toEqual({ code: 0, stdout: countLine('main', 3), stderr })
+    },
+  )
 
-  it('prints nested parts by name, names those that it skips, and prints only one with --state', async () => {
+  it('export prints nested parts by name, names those that it skips, and prints only one with --state', async () => {
     const shop = combine({ orders: plain({ count: 2 }, true), custom: opaque() })
     const backup = await backupOf(combine({ shop, bank: plain({ count: 1 }) }))
     const stdout = countLine('bank', 1) + countLine('shop/orders', 2)
@@ -68,7 +71,7 @@ describe('the export of a backup with plain states', { tags: 'slow' }, () => {
     expect(await helios('export', backup, '--database=main')).toMatchObject({ code: 2, stdout: '' })
   })
 
-  it('prints an adopted part', async () => {
+  it('export prints an adopted part', async () => {
     const stateMachine = combine({ bank: plain({ count: 1 }), shop: plain({ count: 2 }) }, { adopt: 'bank' })
     const backup = await backupOf(stateMachine, (node) => node.propose({ part: 'shop', command: null }))
     expect((await helios('export', backup)).stdout).toBe(countLine('bank', 1) + countLine('shop', 2))
@@ -81,7 +84,7 @@ describe('the export of a backup with plain states', { tags: 'slow' }, () => {
     expect(await helios('export', backup, '--state=bank')).toMatchObject({ code: 0, stdout: countLine('bank', 1) })
   })
 
-  it('keeps text as text, without letting it start a line or control the terminal', async () => {
+  it('export keeps text as text, without letting it start a line or control the terminal', async () => {
     const text = 'é値🎈\n\u001b\u009b\u2028\ud800'
     const { stdout } = await helios('export', await backupOf(plain({ notes: { [text]: text } })))
     const escaped = '"é値🎈\\n\\u001b\\u009b\\u2028\\ud800"'
@@ -99,7 +102,7 @@ describe('the export of a backup with plain states', { tags: 'slow' }, () => {
     expect(await helios('export', directory)).toEqual({ code: 1, stdout: '', stderr })
   })
 
-  it('refuses a plain state to which a wrapper has appended bytes', async () => {
+  it('export refuses a plain state to which a wrapper has appended bytes', async () => {
     const inner = plain({ count: 1 })
     async function* snapshot(): AsyncGenerator<Uint8Array> {
       yield* (inner.snapshot as () => AsyncIterable<Uint8Array>)()
@@ -109,7 +112,7 @@ describe('the export of a backup with plain states', { tags: 'slow' }, () => {
     expect(await helios('export', await backupOf({ ...opaque(), snapshot }))).toEqual({ code: 1, stdout: '', stderr })
   })
 
-  it('prints nothing of a truncated or damaged backup', async () => {
+  it('export prints nothing of a truncated or damaged backup', async () => {
     const truncated = await backupOf(plain(records(10)))
     truncateSync(truncated, statSync(truncated).size - 1)
     expect(await helios('export', truncated)).toMatchObject({ code: 3, stdout: '' })
@@ -117,7 +120,7 @@ describe('the export of a backup with plain states', { tags: 'slow' }, () => {
     expect(await helios('export', damaged)).toMatchObject({ code: 3, stdout: '' })
   })
 
-  it('prints every page of a large state, ends quietly at a closed pipe, and can be interrupted', async () => {
+  it('export prints every page of a large state, ends quietly at a closed pipe, and can be interrupted', async () => {
     const backup = await backupOf(plain(records(20_000)))
     const whole = await helios('export', backup)
     expect(new Set(whole.stdout.trimEnd().split('\n')).size).toBe(20_001)

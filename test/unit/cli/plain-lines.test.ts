@@ -26,7 +26,7 @@ function friends(names: readonly string[]): { people: Map<string, { cents: numbe
 }
 
 describe('the lines of a plain state', () => {
-  it('are one for each field, and for each record of a top-level collection or of a Map in one', () => {
+  it('the lines are one for each field, and for each record of a top-level collection or of a Map in one', () => {
     const state = {
       total: 3,
       shop: { orders: new Map([[7, { items: ['tea'] }]]), owner: { name: 'Ada' } },
@@ -85,7 +85,7 @@ describe('the lines of a plain state', () => {
     ['a key', (value: unknown) => ({ map: new Map([[[value], 1]]) })],
     ['part of a large key', (value: unknown) => ({ set: new Set([[LONG, value]]) })],
     ['part of a late copy', (value: unknown) => ({ list: [...range(9).map(() => [LONG, null]), [LONG, value]] })],
-  ])('are valid JSON, and tell apart what JSON confuses, as %s', (_, stateWith) => {
+  ])('the lines are valid JSON, and tell apart what JSON confuses, as %s', (_, stateWith) => {
     const cycle: unknown[] = []
     cycle.push(cycle)
     const values = [

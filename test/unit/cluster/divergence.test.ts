@@ -220,7 +220,7 @@ describe('during a split', { tags: 'slow' }, () => {
 })
 
 describe('an outvoted process', { tags: 'slow' }, () => {
-  it('is not ready, and its health and its calls say why', async () => {
+  it('an outvoted process is not ready, and its health and its calls say why', async () => {
     await bootstrap()
     await outvote('c')
     const text = expect.stringMatching(/^This process has no running node: .*differs from the majority's/)
@@ -240,7 +240,7 @@ describe('an outvoted process', { tags: 'slow' }, () => {
     expect(sim.voters).toEqual(IDS)
   })
 
-  it('loses its vote to a spare, but stays a member, so that the divergence is still reported', async () => {
+  it('an outvoted process loses its vote to a spare, but stays a member, so that the divergence is still reported', async () => {
     await bootstrap()
     await sim.add('d', optionsOf('d'))
     await outvote('c')

@@ -41,12 +41,12 @@ describe('copyResult', () => {
     ['a subclass of Map', new (class Index extends Map {})()],
     ['a subclass of Array', new (class List extends Array {})()],
     ['an object with inherited fields', Object.create({ cents: 1 })],
-  ])('passes %s unchanged', (_, value) => {
+  ])('copyResult passes %s unchanged', (_, value) => {
     expect(copyResult(value)).toBe(value)
     expect(copyResult({ value }).value).toBe(value)
   })
 
-  test('keeps shared references and cycles, also in the keys of a Map and in a Set', () => {
+  test('copyResult keeps shared references and cycles, also in the keys of a Map and in a Set', () => {
     const record: { owner?: object } = {}
     const result = { record, list: [record], map: new Map([[record, record]]), set: new Set([record]) }
     record.owner = result
@@ -66,7 +66,7 @@ describe('copyResult', () => {
     expect(Object.values(copy)[0]).not.toBe(Object.values(result)[0])
   })
 
-  test('keeps a getter without calling it', () => {
+  test('copyResult keeps a getter without calling it', () => {
     const get = vi.fn(function (this: { cents: number }) {
       return this.cents / 100
     })
@@ -104,7 +104,7 @@ describe('copyResult', () => {
     expect(link).not.toBe(last)
   })
 
-  test('passes a revoked proxy unchanged, and copies the rest', () => {
+  test('copyResult passes a revoked proxy unchanged, and copies the rest', () => {
     const { proxy, revoke } = Proxy.revocable({}, {})
     revoke()
     const result = { proxy, record: {} }

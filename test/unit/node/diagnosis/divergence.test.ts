@@ -48,7 +48,7 @@ function gaugesOf(cluster: SupervisedCluster): (number | null)[] {
 }
 
 describe('an outvoted member', () => {
-  it('is one finding, whether it still answers or not', async () => {
+  it('an outvoted member is one finding, whether it still answers or not', async () => {
     const cluster = await charge({ c: 0.9 })
     expectOnlyDivergence(cluster.findings, /differ in 'cents'.*a, b \| c.*'c' has stopped for that reason/)
     expectOnlyDivergence(diagnose(statusesOf(cluster, 'ab')), /'c' is outvoted and silent/)
@@ -60,7 +60,7 @@ describe('an outvoted member', () => {
     expect(gaugesOf(cluster)).toEqual([1, 1, 1])
   })
 
-  it('is still explained by a new leader that has restarted since', async () => {
+  it('an outvoted member is still explained by a new leader that has restarted since', async () => {
     const cluster = await charge({ c: 0.9 })
     await cluster.stop('a')
     await cluster.start('a')
@@ -70,12 +70,12 @@ describe('an outvoted member', () => {
     expectOnlyDivergence(diagnose(statusesOf(cluster, 'a')), /'c' is outvoted and silent/)
   })
 
-  it('is explained by its successor if it was the leader', async () => {
+  it('an outvoted member is explained by its successor if it was the leader', async () => {
     const cluster = await charge({ a: 0.9 })
     expectOnlyDivergence(diagnose(statusesOf(cluster, 'bc')), /b, c \| a.*'a' is outvoted and silent/)
   })
 
-  it('is not to be started or recovered from when another member goes down', async () => {
+  it('an outvoted member is not to be started or recovered from when another member goes down', async () => {
     const cluster = await charge({ c: 0.9 })
     await cluster.kill('b')
     await cluster.pass(5_000)
@@ -90,7 +90,7 @@ describe('an outvoted member', () => {
     )
   })
 
-  it("is one finding under 'report', where it keeps running and only the leader knows, as in 0.1", async () => {
+  it("an outvoted member is one finding under 'report', where it keeps running and only the leader knows, as in 0.1", async () => {
     const cluster = await charge({ c: 0.9 }, 'report')
     expectOnlyDivergence(cluster.findings, /a, b \| c/)
     await cluster.kill('b')
@@ -108,7 +108,7 @@ describe('a failed replay check', () => {
     return cluster
   }
 
-  it('is explained by the member itself, and the others advise reading its log', async () => {
+  it('a failed replay check is explained by the member itself, and the others advise reading its log', async () => {
     const cluster = await rollOut('c')
     expectOnlyDivergence(cluster.findings, /'c' has stopped.*replaying its log.*'cents'.*program that it ran before/)
     expect(diagnose(statusesOf(cluster, 'ab'))).toMatchObject([
@@ -133,7 +133,7 @@ describe('a failed replay check', () => {
 })
 
 describe('members that refuse calls', () => {
-  it('are one finding in a split', async () => {
+  it('members that refuse calls are one finding in a split', async () => {
     const cluster = await charge({ b: 0.8, c: 0.9 })
     expectOnlyDivergence(cluster.findings, /a \| b \| c.*'a', 'b' and 'c' refuse proposals/)
     expectOnlyDivergence(diagnose(statusesOf(cluster, 'b')), /'b' refuses proposals/)
@@ -141,7 +141,7 @@ describe('members that refuse calls', () => {
     expect(gaugesOf(cluster)).toEqual([1, 1, 1])
   })
 
-  it('are told apart from a member that is down, if one starts with another state', async () => {
+  it('members that refuse calls are told apart from a member that is down, if one starts with another state', async () => {
     const cluster = await charge({})
     await cluster.kill('c')
     // A start under 'report' deletes the stored answer, so that only a comparison can find the difference.

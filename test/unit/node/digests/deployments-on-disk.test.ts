@@ -107,7 +107,7 @@ describe.each([
     await cluster.expectIntact()
   })
 
-  it('gives a class a disk without an alarm', async () => {
+  it('a deployment gives a class a disk without an alarm', async () => {
     const cluster = await begin(totalRelease(false))
     await cluster.node('b').takeSnapshot()
     await restartEach(cluster, ids, totalRelease(true), ending)

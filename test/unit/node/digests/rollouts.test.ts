@@ -166,7 +166,7 @@ describe.each([[ABC], [['a']]])('a write just before %j restart together with a 
     return cluster
   }
 
-  it('is covered after a clean stop', async () => {
+  it('the write is covered after a clean stop', async () => {
     const cluster = await justWritten()
     expect(await cluster.restart(ids, bad, 'stop')).toEqual(ids.map(() => DIVERGED))
 
@@ -174,7 +174,7 @@ describe.each([[ABC], [['a']]])('a write just before %j restart together with a 
     expect(await cluster.totals()).toEqual(onAll(ids, 1_000))
   })
 
-  it('is not covered after a crash, because no comparison has seen it', async () => {
+  it('the write is not covered after a crash, because no comparison has seen it', async () => {
     const cluster = await justWritten()
     await cluster.restart(ids, bad, 'crash')
     expect(await cluster.totals()).toEqual(onAll(ids, 900))

@@ -109,7 +109,7 @@ class Cluster {
 const withoutVerdicts = (message: raft.Message) => (message.type === 'digestVerdict' ? null : message)
 
 describe('a starting member', () => {
-  it('holds back proposals, non-local reads, readiness and automatic snapshots until it has agreed', async () => {
+  it('a starting member holds back proposals, non-local reads, readiness and automatic snapshots until it has agreed', async () => {
     const cluster = await new Cluster().startAll()
     cluster.rewrite = withoutVerdicts
     const node = await cluster.restart('c', { snapshot: { everyEntries: 1 } })
@@ -138,7 +138,7 @@ describe('a starting member', () => {
     expect(cluster.lines).toContainEqual(expect.stringContaining('c: Serving before a comparison'))
   })
 
-  it('is compared in a field that follows one that is too large', async () => {
+  it('a starting member is compared in a field that follows one that is too large', async () => {
     const create = (rate: number) =>
       raft.createStateMachine({
         initialState: { file: new Uint8Array(6_000_000), cents: 0 },
@@ -206,7 +206,7 @@ it('a contradicted member does not agree with another starting one while its obj
 })
 
 describe('a split', () => {
-  it('refuses proposals, sessions and non-local reads, and names the field, the causes and the way out', async () => {
+  it('a split refuses proposals, sessions and non-local reads, and names the field, the causes and the way out', async () => {
     const cluster = await new Cluster().startAll()
     const session = await cluster.settled(cluster.nodes['a']!.openSession())
     await cluster.split()
@@ -229,7 +229,7 @@ describe('a split', () => {
     expect(await cluster.settled(cluster.read('c', { consistency: 'local' }))).toBe(1_002)
   })
 
-  it('ends the calls in progress, whose answers would come from the state in doubt', async () => {
+  it('a split ends the calls in progress, whose answers would come from the state in doubt', async () => {
     const cluster = await new Cluster().startAll()
     cluster.rewrite = (message) => (/^(propose|readIndex)Request$/.test(message.type) ? null : message)
     const patient = { timeoutMs: 60_000 }
@@ -241,7 +241,7 @@ describe('a split', () => {
     ])
   })
 
-  it('leaves backups, snapshots, transfers and removals working, and a sole member serves again', async () => {
+  it('a split leaves backups, snapshots, transfers and removals working, and a sole member serves again', async () => {
     const cluster = await new Cluster().startAll()
     await cluster.split()
     const node = cluster.nodes['b']!
@@ -284,7 +284,7 @@ describe('a split', () => {
     await expect(cluster.settled(follower.propose(1))).rejects.toMatchObject(DIVERGED)
   })
 
-  it("isn't brought back by a member that has missed its end", async () => {
+  it("a split isn't brought back by a member that has missed its end", async () => {
     const cluster = await new Cluster().startAll()
     await cluster.start('d', { bootstrap: undefined })
     await cluster.settled(cluster.nodes['a']!.addMember({ id: 'd', address: 'd', suffrage: 'learner' }))
@@ -307,7 +307,7 @@ describe('a split', () => {
     }
   })
 
-  it("isn't ended by an older verdict that arrives late", async () => {
+  it("a split isn't ended by an older verdict that arrives late", async () => {
     const cluster = await new Cluster().startAll()
     let agreed: raft.Message | undefined
     cluster.rewrite = (message, to) => (message.type === 'digestVerdict' && to === 'b' ? (agreed ??= message) : message)
@@ -323,22 +323,25 @@ describe('a split', () => {
 })
 
 describe('an outvoted member', () => {
-  it.each(['a', 'c'])('is still explained by a restarted leader, until it agrees again (%s)', async (wrong) => {
-    const cluster = await new Cluster().startAll()
-    cluster.states[wrong]!.cents += 1
-    await cluster.compare()
-    const [one = '', other = ''] = IDS.filter((id) => id !== wrong)
-    const node = await cluster.restart(one)
-    await cluster.settled(node.ready())
-    if (!node.isLeader) await cluster.settled(cluster.nodes[other]!.transferLeadership(one))
-    await cluster.compare()
-    expect(node.status().divergence).toMatchObject({ groups: [[one, other], [wrong]], fields: ['cents'] })
-    await cluster.settled((await cluster.restart(wrong)).ready())
-    await cluster.clock.run(TIMEOUT_MS)
-    expect(IDS.map((id) => cluster.nodes[id]!.status().divergence)).toEqual([null, null, null])
-  })
+  it.each(['a', 'c'])(
+    'an outvoted member is still explained by a restarted leader, until it agrees again (%s)',
+    async (wrong) => {
+      const cluster = await new Cluster().startAll()
+      cluster.states[wrong]!.cents += 1
+      await cluster.compare()
+      const [one = '', other = ''] = IDS.filter((id) => id !== wrong)
+      const node = await cluster.restart(one)
+      await cluster.settled(node.ready())
+      if (!node.isLeader) await cluster.settled(cluster.nodes[other]!.transferLeadership(one))
+      await cluster.compare()
+      expect(node.status().divergence).toMatchObject({ groups: [[one, other], [wrong]], fields: ['cents'] })
+      await cluster.settled((await cluster.restart(wrong)).ready())
+      await cluster.clock.run(TIMEOUT_MS)
+      expect(IDS.map((id) => cluster.nodes[id]!.status().divergence)).toEqual([null, null, null])
+    },
+  )
 
-  it('is compared again soon if its verdict is lost, and then stops (H74)', async () => {
+  it('an outvoted member is compared again soon if its verdict is lost, and then stops (H74)', async () => {
     const cluster = await new Cluster().startAll()
     cluster.states['c']!.cents += 1
     cluster.rewrite = withoutVerdicts
@@ -370,7 +373,7 @@ describe('an outvoted member', () => {
     expect(await cluster.storages['c']!.snapshotStore.latest()).toBeNull()
   })
 
-  it("stays off if its snapshot is past the verdict, until it is started with 'report'", async () => {
+  it("an outvoted member stays off if its snapshot is past the verdict, until it is started with 'report'", async () => {
     const cluster = await new Cluster().startAll()
     cluster.states['c']!.cents += 1
     let verdict: raft.Message | undefined
@@ -395,7 +398,7 @@ describe('an outvoted member', () => {
 })
 
 describe('the stored answer', () => {
-  it('is ignored with a warning if it is damaged', async () => {
+  it('the stored answer is ignored with a warning if it is damaged', async () => {
     const cluster = await new Cluster(['a']).startAll()
     await cluster.crash('a')
     const text = await cluster.markersOf('a').read(AGREED_STATE_MARKER)
@@ -407,7 +410,7 @@ describe('the stored answer', () => {
     expect(cluster.lines).toContainEqual(expect.stringContaining('Stored answer damaged'))
   })
 
-  it('is ignored if it belongs to another log', async () => {
+  it('the stored answer is ignored if it belongs to another log', async () => {
     const cluster = await new Cluster(['a']).startAll()
     const other = await new Cluster(['a']).startAll()
     await Promise.all([cluster.crash('a'), other.crash('a')])
@@ -416,7 +419,7 @@ describe('the stored answer', () => {
     expect(cluster.states['a']!.cents).toBe(900)
   })
 
-  it("is written once for each index, and a failed write doesn't stop the node", async () => {
+  it("the stored answer is written once for each index, and a failed write doesn't stop the node", async () => {
     const cluster = await new Cluster().startAll()
     const write = vi.spyOn(cluster.markersOf('c'), 'write')
     await cluster.compare()
@@ -429,7 +432,7 @@ describe('the stored answer', () => {
     expect(cluster.lines).toEqual(["c: The majority's answer was not stored"])
   })
 
-  it('does not hold up the replay if an asynchronous digest hangs', async () => {
+  it('the stored answer does not hold up the replay if an asynchronous digest hangs', async () => {
     const cluster = new Cluster(['a'])
     await cluster.settled(
       (await cluster.start('a', { stateMachine: { ...bank(), digest: async () => 'x' } })).propose(1),
@@ -455,7 +458,7 @@ describe('a clean stop', () => {
     expect(cluster.clock.now() - beganAt).toBeLessThan(limitMs + 50)
   })
 
-  it("doesn't take over leadership while it waits for its comparison", async () => {
+  it("a clean stop doesn't take over leadership while it waits for its comparison", async () => {
     const cluster = await new Cluster().startAll()
     const leader = cluster.nodes['a']!
     const { currentTerm } = leader.status()
@@ -468,7 +471,7 @@ describe('a clean stop', () => {
     expect(leader.status()).toMatchObject({ role: 'leader', currentTerm })
   })
 
-  it('ends although a test no longer advances its clock', async () => {
+  it('a clean stop ends although a test no longer advances its clock', async () => {
     const clock = new ManualClock()
     const transport = new raft.MemoryNetwork().transport('a')
     const bootstrap = [{ id: 'a', address: 'a' }]

@@ -52,7 +52,7 @@ describe.each<[string, () => object, unknown]>([
     expect(centsOf((await cluster.settled(Promise.all(calls))).flat())).toEqual([10, 20, 30, 40])
   })
 
-  test("can be changed by the caller without changing the node's state", async () => {
+  test("a result can be changed by the caller without changing the node's state", async () => {
     const { leader } = await begin(create)
     const { result } = await cluster.settled(leader.propose(command))
     result.cents = 1_000
@@ -61,15 +61,18 @@ describe.each<[string, () => object, unknown]>([
 })
 
 describe('the copy of a result', () => {
-  test.each(['leader', 'follower'] as const)('is made only once, for a call on the %s', async (role) => {
-    const node = (await begin(() => plain()))[role]
-    vi.mocked(copyResult).mockClear()
-    await cluster.settled(node.propose(1))
-    await cluster.clock.run(100)
-    expect(copyResult).toHaveBeenCalledOnce()
-  })
+  test.each(['leader', 'follower'] as const)(
+    'the copy of a result is made only once, for a call on the %s',
+    async (role) => {
+      const node = (await begin(() => plain()))[role]
+      vi.mocked(copyResult).mockClear()
+      await cluster.settled(node.propose(1))
+      await cluster.clock.run(100)
+      expect(copyResult).toHaveBeenCalledOnce()
+    },
+  )
 
-  test("isn't made for a call that was aborted", async () => {
+  test("the copy of a result isn't made for a call that was aborted", async () => {
     const { leader } = await begin(() => plain())
     vi.mocked(copyResult).mockClear()
     const store = cluster.store(leader.id)
@@ -85,7 +88,7 @@ describe('the copy of a result', () => {
     expect(copyResult).not.toHaveBeenCalled()
   })
 
-  test("is made in a session if the result can't be encoded", async () => {
+  test("the copy of a result is made in a session if the result can't be encoded", async () => {
     const encode = () => {
       throw new Error('unsupported')
     }
@@ -94,7 +97,7 @@ describe('the copy of a result', () => {
     expect(centsOf(await cluster.settled(session.proposeMany([1, 1])))).toEqual([10, 20])
   })
 
-  test("isn't made of the bytes that a session has encoded", async () => {
+  test("the copy of a result isn't made of the bytes that a session has encoded", async () => {
     const { leader } = await begin(() => plain())
     const session = await cluster.settled(leader.openSession())
     await cluster.settled(session.propose(1))

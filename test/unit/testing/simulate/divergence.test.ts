@@ -30,7 +30,7 @@ describe('simulate with an apply that stores a random number', () => {
     expect(outcome).toMatch(found)
   })
 
-  it('fails even if the option digest omits the field, because nodes compare it', async () => {
+  it('simulate with an apply that stores a random number fails even if the option digest omits the field, because nodes compare it', async () => {
     const digest = ({ state }: ReturnType<typeof random>) => state.count
     expect(await simulationOutcome(random, { workload: longWorkload, digest })).toMatch(/differ in 'id'/)
   })
