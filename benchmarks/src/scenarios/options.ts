@@ -24,6 +24,7 @@ const LAYERS = ['alone', 'map', 'node'] as const
 const INSTRUMENTS = ['metrics', 'traces', 'recorder'] as const
 const SNAPSHOT_MODES = ['concurrent', 'one-step'] as const
 const SERVICE_ROWS = ['idle', 'busy', 'install'] as const
+const CLUSTER_ROWS = ['writes', 'restarts', 'failover'] as const
 const TUNINGS = ['failovers', 'batches', 'starts'] as const
 
 /** Widens the type of an option's default list of words, so that the option also accepts any subset of those words. */
@@ -205,7 +206,15 @@ export const BENCHMARKS = {
   },
   'plain-cluster': {
     description: 'CPU time of a write, restart and failover, with a small state from createStateMachine',
-    defaults: { ...COMMON, ...CHECKOUTS, ...ROUNDS, rounds: 15, store: BEST_STORE, proposers: [1, 64] },
+    defaults: {
+      ...COMMON,
+      ...CHECKOUTS,
+      ...ROUNDS,
+      rounds: 15,
+      store: BEST_STORE,
+      proposers: [1, 64],
+      clusterRows: someOf(CLUSTER_ROWS),
+    },
   },
   'plain-state': {
     description: 'pause for a snapshot of createStateMachine, and for a first start with a filled state',
@@ -334,6 +343,7 @@ const FLAGS: { readonly [field: string]: Flag } = {
   },
   writesPerSecond: { flag: 'rate', help: 'writes per second, over all members', range: count(1, 1e6) },
   snapshotModes: { flag: 'rows', help: 'this checkout with the option, or without it', words: SNAPSHOT_MODES },
+  clusterRows: { flag: 'rows', help: 'rows to measure', words: CLUSTER_ROWS },
   serviceRows: { flag: 'rows', help: 'beside an idle or a busy application, or only an install', words: SERVICE_ROWS },
   queueSystems: { flag: 'systems', help: 'job backends', words: QUEUE_SYSTEMS },
   queueRows: { flag: 'rows', help: 'rows to report', words: QUEUE_ROWS },

@@ -6,6 +6,7 @@ import { Clusters } from '../cluster/clusters.js'
 import { CODEC_NOTE } from '../cluster/codecs.js'
 import type { Progress, Result } from '../measure/rounds.js'
 import { inTurns, type Ratio, type Rows, turnTables } from '../measure/turns.js'
+import type { Table } from '../report/report.js'
 import { failover } from './failover.js'
 import type { OptionsOf } from './options.js'
 
@@ -17,8 +18,21 @@ const REPLAYED = { entries: 1_000, commandBytes: 256 }
 
 type Options = OptionsOf<'plain-cluster'>
 
+interface Measurement {
+  readonly name: Options['clusterRows'][number]
+  readonly title: string
+  readonly measure: (cluster: Cluster, options: Options) => Promise<Rows>
+}
+
+/** The writes come first, because a restart leaves a process cold. */
+const MEASUREMENTS: readonly Measurement[] = [
+  { name: 'writes', title: 'CPU time per write, µs', measure: measureWrites },
+  { name: 'restarts', title: 'Restart of a follower, ms', measure: measureRestarts },
+  { name: 'failover', title: 'Failover, ms', measure: measureFailover },
+]
+
 export async function plainClusterBenchmark(options: Options, progress: Progress): Promise<Result> {
-  const { checkouts, directory, store, rounds, warmUpSeconds } = options
+  const { checkouts, directory, store, rounds, warmUpSeconds, clusterRows } = options
   const builds = buildsOf(SYSTEM, checkouts)
   await using clusters = await Clusters.start(
     builds,
@@ -26,13 +40,15 @@ export async function plainClusterBenchmark(options: Options, progress: Progress
     (cluster) => cluster.warmUp(warmUpSeconds),
   )
   const systems = clusters.all.map(({ variant: { name }, cluster }) => ({ name, cluster }))
-  // The writes come first, because a restart leaves a process cold.
-  const writes = await inTurns(systems, { rounds, progress }, ({ cluster }) => measureWrites(cluster, options))
-  const outages = await inTurns(systems, { rounds, progress }, ({ cluster }) => measureOutages(cluster))
   const ratios = builds.slice(1).map(({ name }): Ratio => [SYSTEM, name])
+  const tables: Table[] = []
+  for (const { title, measure } of MEASUREMENTS.filter(({ name }) => clusterRows.includes(name))) {
+    const turns = await inTurns(systems, { rounds, progress }, ({ cluster }) => measure(cluster, options))
+    tables.push(...turnTables(title, turns, ratios))
+  }
   return {
     notes: [`Three processes on one machine, store ${store}; a result has five fields; ${rounds} rounds.`, CODEC_NOTE],
-    tables: [...turnTables('CPU time per write, µs', writes, ratios), ...turnTables('Outages, ms', outages, ratios)],
+    tables,
   }
 }
 
@@ -49,12 +65,15 @@ async function measureWrites(cluster: Cluster, { proposers, seconds }: Options):
   return rows
 }
 
-async function measureOutages(cluster: Cluster): Promise<Rows> {
+async function measureRestarts(cluster: Cluster): Promise<Rows> {
   return {
     'ready after a stop': await restartFollower(cluster, { isClean: true }),
     'ready after a kill': await restartFollower(cluster, { isClean: false }),
-    failover: await failover(cluster, 'kill'),
   }
+}
+
+async function measureFailover(cluster: Cluster): Promise<Rows> {
+  return { 'until a write commits': await failover(cluster, 'kill') }
 }
 
 /** Resolves with the time from the follower's `start` until it is ready, in ms. */
