@@ -1,7 +1,7 @@
 // Copies the plain data in the result of `apply`, so that later commands can't change what a caller gets, and a caller
-// can't change a replica. It never calls a getter, which could change the state on this node alone.
+// can't change a replica.
 import { unguardedMethodsOf } from '../../base/values.js'
-import { kindOfObject, setField } from './plain-data.js'
+import { hasHiddenKey, kindOfObject, setField } from './plain-data.js'
 
 /** Completes a shallow copy, given the function that returns the copy of a nested value. */
 type Link = (copyOf: (value: unknown) => unknown) => void
@@ -49,7 +49,7 @@ function tryShallowCopy(value: object, links: Link[]): object {
 function shallowCopy(value: object, links: Link[]): object {
   switch (kindOfObject(value)) {
     case 'Object':
-      return copyFields(value, {}, links)
+      return copyObject(value as Record<string, unknown>, links)
     case 'NullPrototype':
       return copyFields(value, Object.create(null) as object, links)
     case 'Array':
@@ -69,6 +69,15 @@ function shallowCopy(value: object, links: Link[]): object {
     case null:
       return value
   }
+}
+
+function copyObject(object: Record<string, unknown>, links: Link[]): object {
+  const keys = Object.keys(object)
+  if (hasHiddenKey(object, keys)) return copyFields(object, {}, links)
+  // V8 clones an object in one step, which is several times faster than adding its fields.
+  const copy = { ...object }
+  for (const key of keys) if (isObject(copy[key])) linkField(copy, key, links)
+  return copy
 }
 
 function copyArray(array: readonly unknown[], links: Link[]): unknown[] {
@@ -120,9 +129,10 @@ interface Field {
 
 function copyField({ source, target, key }: Field, links: Link[]): void {
   const field = Object.getOwnPropertyDescriptor(source, key) as PropertyDescriptor
-  const value: unknown = field.value
-  if (!('value' in field)) Object.defineProperty(target, key, { ...field, configurable: true })
-  else if (field.enumerable === true) setField(target, key, value)
+  // An enumerable getter is read now, as a spread does. Later, it could see what other commands have done.
+  const value: unknown = field.enumerable === true ? Reflect.get(source, key) : field.value
+  if (field.enumerable === true) setField(target, key, value)
+  else if (!('value' in field)) Object.defineProperty(target, key, { ...field, configurable: true })
   // The `length` of an array is the only property that exists already, and it can't become configurable.
   else Object.defineProperty(target, key, { value, writable: true, configurable: !Object.hasOwn(target, key) })
   if (isObject(value)) linkField(target, key, links)

@@ -48,6 +48,11 @@ function isDense(array: readonly unknown[]): boolean {
   return keys.length === array.length + 1 && keys.at(-1) === 'length'
 }
 
+/** Whether an object has a symbol as a key, or a property that isn't among `keys`, which are its enumerable ones. */
+export function hasHiddenKey(object: object, keys: readonly string[]): boolean {
+  return Object.getOwnPropertyNames(object).length > keys.length || Object.getOwnPropertySymbols(object).length > 0
+}
+
 /** Names the class of an object that has a prototype. */
 export function classOf(value: object): string {
   const name = (Object.getPrototypeOf(value) as { constructor?: { name?: unknown } }).constructor?.name

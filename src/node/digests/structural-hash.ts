@@ -5,7 +5,7 @@
 // It ignores what may differ between correct replicas: the order of keys, whether bytes are a `Buffer`, and whether
 // equal objects are one object, as a constant is until a restore copies it.
 import { isBytes, isMap, isPlainObject, isSet, unguardedMethodsOf } from '../../base/values.js'
-import { kindOfObject } from '../application/plain-data.js'
+import { hasHiddenKey, kindOfObject } from '../application/plain-data.js'
 
 /** Each key and each value costs 1, and an object this much more. */
 const OBJECT_COST = 2
@@ -147,10 +147,6 @@ export function isInstance(value: unknown): boolean {
   if (Array.isArray(value) && Object.getPrototypeOf(value) === Array.prototype) return false
   const kind = kindOfObject(value)
   return kind === null || ((kind === 'Map' || kind === 'Set' || kind === 'Date') && Object.keys(value).length > 0)
-}
-
-function hasHiddenKey(object: object, keys: readonly string[]): boolean {
-  return Object.getOwnPropertyNames(object).length > keys.length || Object.getOwnPropertySymbols(object).length > 0
 }
 
 /** Reads a field without calling a getter, which could change the state. An accessor gives its function instead. */

@@ -66,14 +66,17 @@ describe('copyResult', () => {
     expect(Object.values(copy)[0]).not.toBe(Object.values(result)[0])
   })
 
-  test('copyResult keeps a getter without calling it', () => {
-    const get = vi.fn(function (this: { cents: number }) {
-      return this.cents / 100
-    })
-    const result = Object.defineProperty({ cents: 100 }, 'euros', { get, enumerable: true })
-    const copy = copyResult(result)
+  test.each([{}, { [Symbol('tag')]: 1 }])('a getter beside %o gives the value that it had when copied', (others) => {
+    const account = { cents: 100 }
+    const copy = copyResult(Object.defineProperty(others, 'account', { get: () => account, enumerable: true }))
+    account.cents = 200
+    expect(Reflect.get(copy, 'account')).toEqual({ cents: 100 })
+  })
+
+  test('a hidden getter is kept, and not called', () => {
+    const get = vi.fn(() => 1)
+    const copy = copyResult(Object.defineProperty({}, 'euros', { get }))
     expect(get).not.toHaveBeenCalled()
-    result.cents = 200
     expect(Reflect.get(copy, 'euros')).toBe(1)
   })
 
