@@ -4,7 +4,7 @@
 import type { Steps } from '../node/application/steps.js'
 import { isBytes } from '../base/values.js'
 import { guardMap } from './map-guard.js'
-import { encodeTable, type Row, rowOf } from './state-table.js'
+import { encodeTable, type PathOptions, type Row, rowOf } from './state-table.js'
 
 /** A Map with fewer entries is saved with all its records, so that a loop over it doesn't end the steps. */
 export const LARGE_MAP_SIZE = 256
@@ -15,6 +15,11 @@ export const LARGE_MAP_SIZE = 256
 export const MAX_SAVE_COST = 250_000
 export const OBJECT_COST = 5
 
+interface EncodingOptions extends PathOptions {
+  /** 0 lets the test harness find a violation of the rule in a tiny state. @defaultValue `LARGE_MAP_SIZE` */
+  readonly minGuardedSize?: number
+}
+
 export class ConcurrentEncoding {
   /** Null while steps remain. */
   #outcome: { readonly pieces: readonly Uint8Array[] } | { readonly error: unknown } | null = null
@@ -24,11 +29,10 @@ export class ConcurrentEncoding {
   readonly #onOneStep: (reason: string) => void
   readonly #minGuardedSize: number
 
-  /** @param minGuardedSize - 0 lets the test harness find a violation of the rule in a tiny state */
-  constructor(state: object, onOneStep: (reason: string) => void, minGuardedSize: number = LARGE_MAP_SIZE) {
+  constructor(state: object, onOneStep: (reason: string) => void, options: EncodingOptions = {}) {
     this.#onOneStep = onOneStep
-    this.#minGuardedSize = minGuardedSize
-    this.#steps = encodeTable(state, 'state', this.#saved)
+    this.#minGuardedSize = options.minGuardedSize ?? LARGE_MAP_SIZE
+    this.#steps = encodeTable(state, options, this.#saved)
     this.#save([state], 'the state')
   }
 

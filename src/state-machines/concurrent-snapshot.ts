@@ -5,6 +5,7 @@ import { unwatchAbort, watchAbort } from '../node/platform/abort-watch.js'
 import { chunksOf } from '../node/application/snapshot-chunks.js'
 import { STEPS_PER_TURN, stepHosts } from '../node/application/steps.js'
 import { ConcurrentEncoding } from './concurrent-encoding.js'
+import type { PathOptions } from './state-table.js'
 
 /**
  * The node pauses between chunks itself, but not if a wrapper drops the empty ones. These pauses are rarer, so that they
@@ -20,6 +21,7 @@ const STEPS_PER_PAUSE = 3 * STEPS_PER_TURN
 export function concurrentSnapshot(
   state: object,
   start: Uint8Array,
+  pathOptions: PathOptions,
   signal: AbortSignal = new AbortController().signal,
 ): AsyncIterable<Uint8Array> {
   const host = stepHosts.get(signal)
@@ -27,7 +29,7 @@ export function concurrentSnapshot(
   const abandon = (reason: unknown): void => encoding.abandon(reason)
   // First, because it throws for anything but an AbortSignal, and no guard may be left then.
   watchAbort(signal, abandon)
-  const encoding = new ConcurrentEncoding(state, (reason) => host?.onOneStep(reason))
+  const encoding = new ConcurrentEncoding(state, (reason) => host?.onOneStep(reason), pathOptions)
 
   async function* stream(): AsyncGenerator<Uint8Array, void> {
     try {

@@ -13,7 +13,7 @@ import { decodeTable } from './decode-table.js'
 import { MsgpackReader } from './msgpack-reader.js'
 import { stateOfRestore } from './restore-parts.js'
 import { captureState } from './state-reset.js'
-import { encodeTable, replaceFields } from './state-table.js'
+import { encodeTable, type PathOptions, replaceFields } from './state-table.js'
 
 /** Options of `createStateMachine`. */
 export interface PlainStateMachineOptions<State extends object, Command, Result> {
@@ -72,7 +72,7 @@ const FORMAT = 'helios-raft/state/1'
 /**
  * Creates a state machine whose state is plain data in memory. A snapshot encodes the whole state in one step, which
  * blocks the event loop, so set `concurrentSnapshots` for a large state. If `apply` stores anything but plain
- * data, such as a class instance, snapshots fail with an error that names the value's path.
+ * data, such as a class instance, snapshots fail with an error that names the value's path, without the keys in it.
  *
  * Create one for each node. If a node restarts on the same store with this very object, and has no snapshot to restore,
  * it resets the state to what it was at the first start before it replays the log.
@@ -95,7 +95,7 @@ export function createStateMachine<State extends object, Command, Result>(
   checkOptions(options)
   const { initialState, apply, beforePropose, addsData, version, digest } = options
   const fields = Object.keys(initialState)
-  const initial = encode(initialState, 'initialState', fields)
+  const initial = encode(initialState, startOf(fields), { name: 'initialState', showsKeys: true })
   const isConcurrent = options.concurrentSnapshots === true
 
   // A restore reuses this state object, so that a copy such as `{ ...machine }` sees the restored state.
@@ -106,10 +106,13 @@ export function createStateMachine<State extends object, Command, Result>(
   const machine: PlainStateMachine<State, Command, Result> = {
     state,
     apply: (command, context) => apply(state, command, context),
-    snapshot: (context?: SnapshotContext) =>
-      isConcurrent
-        ? concurrentSnapshot(state, startOf(fields), context?.signal)
-        : chunksOf(encode(state, 'state', fields)),
+    snapshot(context?: SnapshotContext) {
+      const signal = context?.signal
+      const pathOptions = { fields, showsKeys: signal !== undefined && stepHosts.get(signal)?.showsKeys === true }
+      return isConcurrent
+        ? concurrentSnapshot(state, startOf(fields), pathOptions, signal)
+        : chunksOf(encode(state, startOf(fields), pathOptions))
+    },
     async restore(chunks, meta) {
       const host = isConcurrent ? (stepHosts.get(meta) ?? stepHosts.get(chunks)) : undefined
       const pieces: Uint8Array[] = []
@@ -162,8 +165,8 @@ function upgrade({ fields, values }: DecodedState, initial: DecodedState['values
   return new Map([...notDeleted, ...values])
 }
 
-function encode(state: object, name: string, fields: readonly string[]): Uint8Array {
-  return joined([startOf(fields), ...finish(encodeTable(state, name))])
+function encode(state: object, start: Uint8Array, pathOptions: PathOptions): Uint8Array {
+  return joined([start, ...finish(encodeTable(state, pathOptions))])
 }
 
 /** Returns the bytes of a snapshot that precede its table. */

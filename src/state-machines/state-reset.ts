@@ -55,7 +55,7 @@ export function captureState(state: object): Reset | null {
 function captureEncoded(state: object): Reset | null {
   if (!Object.isExtensible(state)) return null
   try {
-    const pieces = finish(encodeTable(state, 'state'))
+    const pieces = finish(encodeTable(state))
     return (onReplaced) => {
       if (!Object.isExtensible(state)) return false
       replaceFields(state, finish(decodeTable(new MsgpackReader(joined(pieces)), state)))

@@ -48,31 +48,40 @@ interface Position {
   readonly outer: Position | undefined
 }
 
+/** How an error names a value. It omits the keys by default, because they may be user data, and it is logged (H110). */
+export interface PathOptions {
+  /** What the state itself is called. @defaultValue 'state' */
+  readonly name?: string
+  /** The top-level fields that the program declares, which are shown. @defaultValue none */
+  readonly fields?: readonly string[]
+  /** Whether all keys of objects are shown. @defaultValue false */
+  readonly showsKeys?: boolean
+}
+
 /**
  * Encodes a state's table as MessagePack, without building the table. Returns the bytes in pieces, which share nothing
  * with the state.
- * @param name - what error messages call the state
  * @param saved - the earlier rows of the objects that may change between steps
  * @throws RaftError RAFT_INVALID_OPTION with the path of a value that a snapshot would lose
  */
 export function* encodeTable(
   state: object,
-  name: string,
+  pathOptions: PathOptions = {},
   saved?: ReadonlyMap<object, Row>,
 ): Steps<readonly Uint8Array[]> {
   try {
-    return yield* encodeRows(state, name, saved)
+    return yield* encodeRows(state, pathOptions, saved)
   } catch (error) {
     if (!isRaftError(error)) throw error
     // Recording positions is slow, so it waits until there is a problem. The second traversal throws with the path.
-    return yield* encodeRows(state, name, saved, [undefined])
+    return yield* encodeRows(state, pathOptions, saved, [undefined])
   }
 }
 
 /** @param positions - where the traversal first reached each object, by row number; only for the second traversal */
 function* encodeRows(
   state: object,
-  name: string,
+  { name = 'state', fields = [], showsKeys = false }: PathOptions,
   saved: ReadonlyMap<object, Row> | undefined,
   positions?: (Position | undefined)[],
 ): Steps<readonly Uint8Array[]> {
@@ -93,18 +102,23 @@ function* encodeRows(
     rows.int(rowNumber)
   }
 
+  const positionOf = (row: Row, at: number, outer: Position | undefined): Position => {
+    const isShown = (key: string): boolean => showsKeys || (outer === undefined && fields.includes(key))
+    return { segment: segmentOf(row, at, isShown), outer }
+  }
+
   const writeCells = (row: Row, first: number, outer: Position | undefined): void => {
     const { kind, contents } = row
     if (isBinary(kind)) return rows.value(contents[0])
     const last = Math.min(first + CELLS_PER_CALL, contents.length) - 1
-    for (let at = first; at <= last; at++) writeCell(contents[at], positions && { segment: segmentOf(row, at), outer })
+    for (let at = first; at <= last; at++) writeCell(contents[at], positions && positionOf(row, at, outer))
   }
 
   // The list grows during the loop. Unlike recursion, this can't overflow the stack on a long chain of objects.
   for (let rowNumber = 0; rowNumber < rowNumbers.objects.length; rowNumber++) {
     const value = rowNumbers.objects[rowNumber] as object
     const outer = positions?.[rowNumber]
-    const row = saved?.get(value) ?? rowOf(value)
+    const row = saved?.get(value) ?? rowOf(value, showsKeys)
     if (typeof row === 'string') return fail(outer, row)
     rows.array(1 + row.contents.length)
     rows.int(KINDS.indexOf(row.kind))
@@ -120,10 +134,11 @@ function* encodeRows(
 }
 
 /** Returns an object's row, which shares only bytes with it; or else a description of what a snapshot would lose. */
-export function rowOf(value: object): Row | string {
+export function rowOf(value: object, showsKey = false): Row | string {
   const kind = kindOfObject(value)
   if (kind === null) return `is ${withArticle(classOf(value))}`
-  return findLostProperty(value, kind) ?? { kind, contents: isBinary(kind) ? [value] : contentsOf(value, kind) }
+  const problem = findLostProperty(value, kind, showsKey)
+  return problem ?? { kind, contents: isBinary(kind) ? [value] : contentsOf(value, kind) }
 }
 
 /** Replaces all fields of `state` with `fields`, keeping their order. */
@@ -140,20 +155,22 @@ function primitiveCell(value: unknown): unknown {
 }
 
 /** Describes a property of the object that a snapshot would lose; null if there is none. */
-export function findLostProperty(value: object, kind: Kind): string | null {
+export function findLostProperty(value: object, kind: Kind, showsKey = false): string | null {
   // Don't inspect byte arrays, because listing their keys would create a string per byte.
   if (isBinary(kind) || kind === 'Array') return null
   if (!hasFields(kind)) {
     // Fake timers give each date a hidden `constructor`.
     const ignoredKey = kind === 'Date' && isFakeDate(value) ? 'constructor' : null
     const key = Reflect.ownKeys(value).find((each) => each !== ignoredKey && !isGuard(value, each))
-    return key === undefined ? null : `has the property '${String(key)}'`
+    if (key === undefined) return null
+    return showsKey ? `has the property '${String(key)}'` : 'has an added property'
   }
   // V8 caches the names of an object's shape, but not the result of `Reflect.ownKeys`.
   for (const key of Object.getOwnPropertyNames(value)) {
     if (key === 'length' && kind === 'KeyedArray') continue
     const field = Object.getOwnPropertyDescriptor(value, key)
-    if (field?.enumerable !== true || !('value' in field)) return `has the accessor or hidden property '${key}'`
+    if (field?.enumerable === true && 'value' in field) continue
+    return showsKey ? `has the accessor or hidden property '${key}'` : 'has an accessor or hidden property'
   }
   return Object.getOwnPropertySymbols(value).length > 0 ? 'has a symbol as a key' : null
 }
@@ -191,9 +208,11 @@ function entriesOf(map: Map<unknown, unknown>): readonly unknown[] {
   return contents
 }
 
-/** Returns how a path names the cell at this position. Map keys are omitted, because they are user data (H110). */
-function segmentOf({ kind, contents }: Row, at: number): string {
-  return hasFields(kind) ? `.${contents[at - (at % 2)] as string}` : `[${kind === 'Array' ? at : '…'}]`
+/** Returns how a path names the cell at this position. The key of a Map, which may be any value, is never shown. */
+function segmentOf({ kind, contents }: Row, at: number, isShown: (key: string) => boolean): string {
+  if (kind === 'Array') return `[${at}]`
+  const key = contents[at - (at % 2)] as string
+  return hasFields(kind) && isShown(key) ? `.${key}` : '[…]'
 }
 
 /** Returns a value's path in the state, for an error message. */

@@ -56,11 +56,17 @@ describe('a snapshot given as bytes', () => {
   })
 })
 
-it("testStateMachine's error names the value in the state that createStateMachine cannot store in a snapshot", async () => {
-  const create = () =>
-    createStateMachine({
-      initialState: { patterns: [] as RegExp[] },
-      apply: ({ patterns }, digit: number) => patterns.push(new RegExp(String(digit))),
-    })
-  await expect(testStateMachine(create, options)).rejects.toThrow('state.patterns[0] is a RegExp')
-})
+it.each([false, true])(
+  'testStateMachine and simulate name the full path of a value that a snapshot refuses (concurrentSnapshots: %s)',
+  async (concurrentSnapshots) => {
+    const create = () =>
+      createStateMachine({
+        initialState: { rules: [] as object[] },
+        apply: ({ rules }, digit: number) => rules.push({ pattern: new RegExp(String(digit)) }),
+        concurrentSnapshots,
+      })
+    const problem = 'state.rules[0].pattern is a RegExp'
+    await expect(testStateMachine(create, options)).rejects.toThrow(problem)
+    await expect(simulate({ stateMachine: create, workload, seed: 1, shrink: false })).rejects.toThrow(problem)
+  },
+)

@@ -8,7 +8,7 @@ export type Steps<Result> = Generator<void, Result, void>
 /** How many steps run before the event loop gets a turn. Together they take about as long as a time slice. */
 export const STEPS_PER_TURN = 6
 
-/** A node, or the test harness, as a state machine with `concurrentSnapshots` sees it. */
+/** A node, or the test harness, as `createStateMachine` sees it. */
 export interface StepHost {
   /** Lets the event loop run. @throws RaftError RAFT_STOPPED if the node has stopped meanwhile */
   readonly pause: () => Promise<void>
@@ -18,6 +18,8 @@ export interface StepHost {
   readonly onOneStep: (reason: string) => void
   /** Receives the state whose snapshot begins. */
   readonly onSnapshot?: (state: object) => void
+  /** Whether an error may name the keys of the state, because it is not going to a log or a status. */
+  readonly showsKeys?: boolean
 }
 
 /**

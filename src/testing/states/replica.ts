@@ -4,10 +4,9 @@ import type { ApplyContext, SnapshotData, SnapshotMeta } from '../../interfaces/
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { textOf } from '../../base/errors.js'
 import { isBytes, kindOf } from '../../base/values.js'
-import { ignore } from '../../node/platform/promises.js'
 import { copyResult } from '../../node/application/copy-result.js'
 import { snapshotChunks } from '../../node/application/snapshot-chunks.js'
-import { stepHosts } from '../../node/application/steps.js'
+import { harnessSignal } from './harness-signal.js'
 import { ownStateOf, textOfState } from './own-state.js'
 
 /** A command from the log, with the context in which it is applied. */
@@ -83,9 +82,7 @@ export class Replica {
   /** Takes a snapshot and returns its bytes. Throws if `snapshot` fails or yields anything other than bytes. */
   async snapshot(): Promise<Uint8Array> {
     const { index, term, version = 1 } = this.#last
-    const { signal } = new AbortController()
-    const onSnapshot = (state: object): void => void this.concurrentStates.add(state)
-    stepHosts.set(signal, { pause: async () => {}, check: ignore, onOneStep: ignore, onSnapshot })
+    const signal = harnessSignal(new AbortController().signal, (state) => void this.concurrentStates.add(state))
     const chunks: Uint8Array[] = []
     try {
       const given = (await this.stateMachine.snapshot({ index, term, version, signal })) as SnapshotData

@@ -26,10 +26,10 @@ export async function expectIntactSnapshots(
   await replica.snapshot()
   const states = [...replica.concurrentStates]
   for (const rest = [...log]; rest.length > 0; ) {
-    const expected = tablesOf(states.map((state) => () => finish(encodeTable(state, 'state'))))
+    const expected = tablesOf(states.map((state) => () => finish(encodeTable(state))))
     // The other checks report a state that can't be encoded.
     if (expected === null) return
-    const encodings = states.map((state) => new ConcurrentEncoding(state, ignore, 0))
+    const encodings = states.map((state) => new ConcurrentEncoding(state, ignore, { minGuardedSize: 0 }))
     const commands = rest.splice(0, 1 + expected.length / BYTES_PER_COMMAND)
     const results = await replica.applyAll(commands)
     const actual = tablesOf(encodings.map((encoding) => () => encoding.finish()))

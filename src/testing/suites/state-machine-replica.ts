@@ -7,6 +7,7 @@ import { copyResult } from '../../node/application/copy-result.js'
 import { ignore } from '../../node/platform/promises.js'
 import { isBytes, kindOf } from '../../base/values.js'
 import { print } from '../states/difference.js'
+import { harnessSignal } from '../states/harness-signal.js'
 import { detectImpurity, type Reads } from '../states/impurity-detector.js'
 import { snapshotChunks } from '../../node/application/snapshot-chunks.js'
 import { type History, type Position, type Start, wantedVersionOf } from './state-machine-history.js'
@@ -139,7 +140,7 @@ export class Replica {
   async beginSnapshot(signal: AbortSignal = new AbortController().signal): Promise<RunningSnapshot> {
     if (this.instance.hasDisk) await this.commit()
     const { index, version } = this.position
-    const had = this.instance.machine.snapshot({ index, term: 1, version, signal })
+    const had = this.instance.machine.snapshot({ index, term: 1, version, signal: harnessSignal(signal) })
     const inner = snapshotChunks('then' in had ? await had : had)[Symbol.asyncIterator]()
     if (!this.instance.usesFolder) return { iterator: inner, first: inner.next() }
     const unlessOver = (pulled: IteratorResult<Uint8Array>): IteratorResult<Uint8Array> => {

@@ -40,7 +40,8 @@ const CONTEXT = { index: 1, term: 1, timestamp: 0 }
 function begin(machine: Pick<Machine, 'snapshot'>) {
   const controller = new AbortController()
   const reasons: string[] = []
-  stepHosts.set(controller.signal, { async pause() {}, check() {}, onOneStep: (reason) => void reasons.push(reason) })
+  const onOneStep = (reason: string) => void reasons.push(reason)
+  stepHosts.set(controller.signal, { async pause() {}, check() {}, onOneStep, showsKeys: true })
   const chunks = machine.snapshot({ ...CONTEXT, signal: controller.signal }) as AsyncGenerator<Uint8Array>
   return { controller, reasons, chunks }
 }

@@ -2,6 +2,7 @@ import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createStateMachine, type PlainStateMachine, type SnapshotMeta } from '../../../src/index.js'
+import { harnessSignal } from '../../../src/testing/states/harness-signal.js'
 
 type State = Record<string, unknown>
 type Machine = PlainStateMachine<State, (state: State) => unknown, unknown>
@@ -104,12 +105,12 @@ describe('createStateMachine', () => {
       Object.defineProperty({}, 'a', { get: () => 1, enumerable: true }),
     ],
   ])('createStateMachine refuses a snapshot when %s', (message, value) => {
-    expect(() => holding(value).snapshot(context)).toThrow(message)
+    expect(() => holding(value).snapshot({ ...context, signal: harnessSignal() })).toThrow(message)
   })
 
   it.each([
     ['initialState is 0: use an object literal', { initialState: 0 }],
-    ['initialState.pattern is a RegExp', { initialState: { pattern: /a/ } }],
+    ['initialState.rules.name is a RegExp', { initialState: { rules: { name: /a/ } } }],
     ['apply is undefined', { apply: undefined }],
     ['digest is 1', { digest: 1 }],
     ['beforePropose is 1', { beforePropose: 1 }],
