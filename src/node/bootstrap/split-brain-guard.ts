@@ -7,6 +7,7 @@ import type { Configuration, NodeId } from '../../core/types.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { NodeLog } from '../log/node-log.js'
 import { BoundedMap } from '../platform/bounded-map.js'
+import { reportProblem } from '../platform/fallback-logger.js'
 import { tagsOf } from '../options/member-tags.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import { type EarlierCluster, isUnlisted } from './earlier-cluster.js'
@@ -146,7 +147,9 @@ export class SplitBrainGuard {
     this.#conflicts.set(nonce, conflict)
     if (clock.now() - conflict.loggedAt < REPEAT_MS) return
     conflict.loggedAt = clock.now()
-    options.logger.error(
+    reportProblem(
+      options.logger,
+      'error',
       { node: options.id, peer, clusterId, bootstrapId, peerBootstrapId: nonce, refusalCount: conflict.refusalCount },
       `Detected another cluster with the same id: '${peer}' belongs to the other one. This node refuses it and keeps running. One of the two was ` +
         'created from empty stores or is left over from an earlier cluster, or more than one machine was restored or recovered. Check which has your data, ' +

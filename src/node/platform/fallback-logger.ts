@@ -1,10 +1,11 @@
 // The default logger, used when none is given. It drops everything except problems that would otherwise go unnoticed: a
-// node failure with no listener, an application callback that threw, a call that had no effect, states that differ, or
-// a failed snapshot. These go to stderr, and errors set the process exit code, as they would without this library.
+// node failure with no listener, an application callback that threw, a call that had no effect, or a lasting problem
+// such as states that differ. These go to stderr, and errors set the process exit code, as they would without this library.
 import { isRaftError } from '../../base/errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
 import { isError } from '../../base/values.js'
+import { BoundedMap } from './bounded-map.js'
 import { writeLine } from './console-logger.js'
 import { LogThrottle } from './logger.js'
 import { reasonOf, traceOf } from './thrown.js'
@@ -58,14 +59,17 @@ export function reportMistake(logger: Logger, fields: object, message: string): 
   else logger.warn(fields, message)
 }
 
-/** The messages that each node's logger has had. They name only parts and types, which bounds each set. */
-const reportedMistakes = new WeakMap<Logger, Set<string>>()
+/** Maximum number of messages remembered per node, since some name a peer. The oldest is evicted, and may repeat. */
+const MAX_REPORTED = 256
+
+/** The messages that each node's logger has had. */
+const reportedMistakes = new WeakMap<Logger, BoundedMap<string, true>>()
 
 /** Like `reportMistake`, but only once per node and message. Returns whether it has warned now. */
 export function reportMistakeOnce(logger: Logger, fields: object, message: string): boolean {
-  const messages = reportedMistakes.get(logger) ?? new Set()
+  const messages = reportedMistakes.get(logger) ?? new BoundedMap<string, true>(MAX_REPORTED)
   if (messages.has(message)) return false
-  reportedMistakes.set(logger, messages.add(message))
+  reportedMistakes.set(logger, messages.set(message, true))
   reportMistake(logger, fields, message)
   return true
 }

@@ -4,6 +4,7 @@ import { portOf } from '../options/member-spec.js'
 import type { FixedOptions } from '../options/options.js'
 import { bootstrapDigest } from '../identity/store-identity.js'
 import { tagsOf } from '../options/member-tags.js'
+import { reportMistake } from '../platform/fallback-logger.js'
 
 /** @param inForce - the active configuration according to the node's stores; null if there is none */
 export function logStartup(options: FixedOptions, inForce: Configuration | null, clusterId: string): void {
@@ -66,7 +67,9 @@ function logOtherList({ id, bootstrap, logger }: FixedOptions, { members }: Conf
     )
     return
   }
-  logger.warn(
+  // Nodes that were each tried alone, and then given one list, remain separate clusters that all accept writes.
+  reportMistake(
+    logger,
     { node: id },
     `The bootstrap list (${listed}) is ignored: the members of this cluster are ${held}; change them with addMember and removeMember, or make the list match`,
   )
