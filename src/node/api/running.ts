@@ -82,7 +82,7 @@ export interface Running {
    * Resolves with the first status for which `condition` returns true. Without `timeoutMs` it waits indefinitely. While it waits, the node
    * computes its status on every turn, which can double the cost of a write. To monitor a node permanently, use `on`.
    * @param condition - called immediately, and again after each change. It can miss a state that comes and goes within one turn of the
-   *   node. If it throws, this call rejects with that error
+   *   node. It must be synchronous. If it throws, this call rejects with that error
    * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED, RAFT_INVALID_OPTION
    * @example
    * const { index } = await node.propose(5)
