@@ -5,7 +5,7 @@ import { isBytes, isError, isMap, isPlainObject, isSet } from '../base/values.js
 import { isWellFormed, MAX_DEPTH, nameOf, type PlainValueRules, toWellFormed } from './plain-value.js'
 
 export interface ResultRules extends PlainValueRules {
-  /** Called with the type of each value that is changed or dropped, such as `Date`, but not for `undefined`. */
+  /** Called with the type of each value that is changed or dropped, such as `Date`, but not for an `undefined` field. */
   readonly onConverted?: ((type: string) => void) | undefined
 }
 
@@ -51,6 +51,7 @@ function convertedObject(value: object, rules: ResultRules, parents: readonly un
   if (!Array.isArray(value) && !isPlainObject(value)) rules.onConverted?.(nameOf(value))
   if (Array.isArray(value) || isMap(value) || isSet(value) || ArrayBuffer.isView(value)) {
     const items = Symbol.iterator in value ? [...(value as Iterable<unknown>)] : []
+    if (items.includes(undefined)) rules.onConverted?.('undefined item')
     return items.map((item) => converted(item, rules, parents) ?? null)
   }
   const { toJSON } = value as { toJSON?: unknown }
@@ -58,6 +59,7 @@ function convertedObject(value: object, rules: ResultRules, parents: readonly un
   if (typeof toJSON === 'function') return converted(toJSON.call(value), rules, parents)
   const own = Object.entries(value).filter(([key]) => key !== '__proto__')
   if (Object.hasOwn(value, '__proto__')) rules.onConverted?.("object with the key '__proto__'")
+  if (isPlainObject(value) && Object.getOwnPropertySymbols(value).length > 0) rules.onConverted?.('symbol key')
   const all = isError(value) ? [['name', value.name], ['message', value.message], ...own] : own
   const fields = all.map(([key, field]) => [converted(key, rules, parents), converted(field, rules, parents)] as const)
   return Object.fromEntries(fields.filter(([, field]) => field !== undefined)) as unknown

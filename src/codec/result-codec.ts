@@ -1,36 +1,117 @@
-// The codec for results cached in sessions. A command can be validated before it is proposed, but a result exists only
-// after the command has been applied, when it is too late to reject it.
+// Encodes the results that sessions store. A command can be validated before it is proposed, but a result exists only
+// after the command has been applied, when it is too late to reject it. The encoded bytes are replicated state.
+import { textOf } from '../base/errors.js'
+import { withArticle } from '../base/values.js'
 import type { Codec } from '../interfaces/codec.js'
 import { builtInCodecs } from './built-in-codecs.js'
 import { JSON_RULES, jsonResultCodec } from './json.js'
 import { MSGPACK_RULES, msgpackResultCodec } from './msgpack.js'
-import { plainResult, type ResultRules } from './plain-result.js'
+import { plainResult } from './plain-result.js'
+import type { PlainValueRules } from './plain-value.js'
+
+/** Largest encoded result that a session keeps. */
+const MAX_RESULT_BYTES: number = 16 * 1024 * 1024
+
+const NOTHING = new Uint8Array(0)
+
+export interface ResultCodec<Result> extends Codec<Result> {
+  /** Converts a result that `encode` refuses to a plain value. Only the built-in codecs do that. */
+  readonly convert?: (result: Result) => { readonly plain: Result; readonly convertedType: string }
+}
+
+/** A result as a session stores it. */
+export interface EncodedResult {
+  /**
+   * What `data` holds: nothing if the command returned undefined (`none`), the encoded result (`value`), or, if the
+   * command ran but its result couldn't be encoded, the reason as UTF-8 (`unencodable`).
+   */
+  readonly type: 'none' | 'value' | 'unencodable'
+  readonly data: Uint8Array
+  /**
+   * Set if `data` holds a converted copy of the result: the first type that was converted, such as `Date`. It isn't
+   * replicated or persisted, so only a node that ran the command knows it, and it must never decide what is applied.
+   */
+  readonly convertedType?: string | undefined
+}
 
 /**
- * Wraps a built-in codec so that it accepts any command result by converting it to a plain value. Returns a custom
- * codec unchanged.
+ * Returns the codec with which sessions store results, given the node's `resultCodec`.
  *
  * An encoded result must have the same size in every release, because each node sums the sizes of a session's stored
  * results to decide whether the session's next command runs. So here the built-in codecs don't use the longer encodings
- * that preserve -0 and a leading U+FEFF.
+ * that preserve -0 and a leading U+FEFF, and a result that isn't plain is stored as a converted copy.
+ * @param warn - called for each value that is converted
  */
-export function resultCodecOf<Result>(codec: Codec<Result>, onConverted?: ResultRules['onConverted']): Codec<Result> {
-  const name = builtInCodecs.get(codec)
-  if (name === 'msgpack') {
-    return lenientCodec(msgpackResultCodec, { ...MSGPACK_RULES, onConverted }) as Codec<Result>
+export function resultCodecOf<Result>(codec: Codec<Result>, warn?: (message: string) => void): ResultCodec<Result> {
+  switch (builtInCodecs.get(codec)) {
+    case 'msgpack':
+      return convertingCodec(msgpackResultCodec, MSGPACK_RULES, warn) as ResultCodec<Result>
+    case 'json':
+      return convertingCodec(jsonResultCodec, JSON_RULES, warn) as ResultCodec<Result>
+    default:
+      // A custom codec may have a `convert` that means something else.
+      return { encode: (result) => codec.encode(result), decode: (data) => codec.decode(data) }
   }
-  return name === 'json' ? (lenientCodec(jsonResultCodec, { ...JSON_RULES, onConverted }) as Codec<Result>) : codec
 }
 
-function lenientCodec(codec: Codec<unknown>, rules: ResultRules): Codec<unknown> {
+function convertingCodec(
+  codec: Codec<unknown>,
+  rules: PlainValueRules,
+  warn: ((message: string) => void) | undefined,
+): ResultCodec<unknown> {
   return {
-    encode(result) {
-      try {
-        return codec.encode(result)
-      } catch {
-        return codec.encode(plainResult(result, rules))
+    ...codec,
+    convert(result) {
+      let firstType: string | undefined
+      const onConverted = (type: string): void => {
+        firstType ??= type
+        warn?.(conversionWarning(type))
       }
+      const plain = plainResult(result, { ...rules, onConverted })
+      return { plain, convertedType: firstType ?? 'value that is not plain' }
     },
-    decode: (data) => codec.decode(data),
   }
+}
+
+function conversionWarning(type: string): string {
+  return (
+    `A session converted ${withArticle(type)} in a command's result to store it. The first answer is unchanged, but a ` +
+    'retry rejects, or gets the converted copy after a restore from a snapshot: return plain values from apply, or ' +
+    'give a resultCodec that keeps it'
+  )
+}
+
+/**
+ * Encodes a result. An encoding failure is stored as the result, because the command has run and must not run again.
+ */
+export function encodeResult(codec: ResultCodec<unknown>, result: unknown): EncodedResult {
+  if (result === undefined) return { type: 'none', data: NOTHING }
+  try {
+    return storedValue(codec.encode(result))
+  } catch (error) {
+    return encodeConverted(codec, result, error)
+  }
+}
+
+function encodeConverted(codec: ResultCodec<unknown>, result: unknown, refusal: unknown): EncodedResult {
+  if (codec.convert === undefined) return unencodable(textOf(refusal))
+  try {
+    const { plain, convertedType } = codec.convert(result)
+    const encoded = storedValue(codec.encode(plain))
+    return encoded.type === 'value' ? { ...encoded, convertedType } : encoded
+  } catch (error) {
+    return unencodable(textOf(error))
+  }
+}
+
+function storedValue(encoded: Uint8Array): EncodedResult {
+  if (encoded.length > MAX_RESULT_BYTES) {
+    return unencodable(`it has ${encoded.length} bytes, more than ${MAX_RESULT_BYTES}`)
+  }
+  // A copy: a codec may return a view of a buffer that it reuses (H96).
+  return { type: 'value', data: new Uint8Array(encoded) }
+}
+
+function unencodable(reason: string): EncodedResult {
+  return { type: 'unencodable', data: new TextEncoder().encode(reason.slice(0, 1_000)) }
 }

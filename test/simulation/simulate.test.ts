@@ -1,4 +1,4 @@
-import type { ApplyContext, SnapshotContext, StateMachine } from 'helios-raft'
+import { type ApplyContext, createStateMachine, type SnapshotContext, type StateMachine } from 'helios-raft'
 import {
   type Action,
   type LinearizabilityModel,
@@ -85,6 +85,19 @@ describe('simulate', () => {
       expect(report.history.map(({ outcome }) => outcome)).toEqual(workload.map(() => 'ok'))
       expect([...report.stateMachines.values()].map(({ sum }) => sum)).toEqual([60, 60, 60])
     }
+  })
+
+  it('simulate() warns of a result that a session converts, even if no call is retried', async () => {
+    const stateMachine = () => createStateMachine({ initialState: {}, apply: (_state, cents: number) => BigInt(cents) })
+    const run = (session: boolean) => {
+      const action = { type: 'propose', command: 5, session } as const
+      return simulate({ stateMachine, workload: [{ atMs: 0, client: 1, on: 'any', action }], seed: 1 })
+    }
+    expect(await run(true)).toMatchObject({
+      history: [{ output: 5n }],
+      warnings: [expect.stringMatching(/converted a bigint.*retry rejects/)],
+    })
+    expect((await run(false)).warnings).toEqual([])
   })
 
   it('simulate() reports how many client operations it skipped because their target node was down', async () => {

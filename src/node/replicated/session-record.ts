@@ -1,18 +1,13 @@
 // The replicated state of one session: the record stored in snapshots, its mutable in-memory form, and size accounting.
+import type { EncodedResult } from '../../codec/result-codec.js'
 import type { LogIndex, Term } from '../../core/types.js'
 
 /** The result of one command, kept until the client acknowledges it. */
-export interface SessionAnswer {
+export interface SessionAnswer extends EncodedResult {
   readonly sequence: number
   /** Index of the command in the log. */
   readonly index: LogIndex
   readonly term: Term
-  /**
-   * What `data` holds: nothing if the command returned undefined (`none`), the encoded result (`value`), or, if the
-   * command ran but its result couldn't be encoded, the reason as UTF-8 (`unencodable`).
-   */
-  readonly type: 'none' | 'value' | 'unencodable'
-  readonly data: Uint8Array
 }
 
 export interface SessionRecord {

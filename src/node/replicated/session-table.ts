@@ -42,7 +42,7 @@ export type SessionReply =
   | {
       readonly type: 'answered'
       readonly answer: SessionAnswer
-      /** The raw result if it can't be encoded; set only when the command has just run. */
+      /** The raw result if it can't be stored unchanged; set only when the command has just run. */
       readonly result?: unknown
     }
   | { readonly type: 'refused'; readonly reason: SessionRefusal }

@@ -193,8 +193,8 @@ export class SessionStep extends PendingCall<unknown> {
       this.resolve(result)
     } catch (error) {
       const isKnown = isRaftError(error, 'RAFT_INVALID_OPTION')
-      // If the result couldn't be encoded, it was never stored, so the call counts as answered. If it only failed to
-      // decode here, the outcome is `unknown`, so that a retry can fetch the result again.
+      // If the result couldn't be stored unchanged, no retry can get it, so the call counts as answered. If it only
+      // failed to decode here, the outcome is `unknown`, so that a retry can fetch the result again.
       this.plan.onEnd(isKnown ? 'answered' : 'unknown')
       const text = `${this.plan.what} was applied, but the resultCodec can't decode its result: ${textOf(error)}`
       super.reject(isKnown ? error : this.#errorOf('RAFT_INVALID_OPTION', text, { isInDoubt: true, cause: error }))

@@ -16,6 +16,7 @@ import {
 } from '../options/call-options.js'
 import type { NodeRules } from '../rules/node-rules.js'
 import { refuse, show } from '../../base/option-checks.js'
+import { withArticle } from '../../base/values.js'
 import { throwIfAborted } from '../calls/pending-call.js'
 import { rejectThrottled } from '../platform/retry-throttle.js'
 import { Batcher } from './session-batch.js'
@@ -324,10 +325,13 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     return { index, term, result: 'result' in reply ? (reply.result as Result) : this.#resultOf(answer) }
   }
 
-  #resultOf({ type, data, sequence, index }: SessionAnswer): Result {
-    if (type === 'value') return this.#parts.resultCodec.decode(data)
+  #resultOf({ type, data, convertedType, sequence, index }: SessionAnswer): Result {
+    if (type === 'value' && convertedType === undefined) return this.#parts.resultCodec.decode(data)
     if (type === 'none') return undefined as Result
-    const reason = new TextDecoder().decode(data)
+    const reason =
+      convertedType === undefined
+        ? new TextDecoder().decode(data)
+        : `it has ${withArticle(convertedType)}; return plain values from apply, or give a resultCodec that keeps it`
     throw new RaftError(
       'RAFT_INVALID_OPTION',
       `the command was applied at index ${index}, but its result was not kept, because the resultCodec can't encode it: ${reason}`,

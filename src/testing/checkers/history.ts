@@ -2,6 +2,8 @@
 // as it arrives, and all results against the committed log at the end. A call must settle exactly once, with a correct
 // outcome.
 import { isDeepStrictEqual } from 'node:util'
+import { msgpackCodec } from '../../codec/msgpack.js'
+import { encodeResult, type ResultCodec, resultCodecOf } from '../../codec/result-codec.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import { isRaftError } from '../../base/errors.js'
 import type { Check } from './checks.js'
@@ -63,6 +65,8 @@ const UNEXPECTED_CODES: readonly string[] = [
 /** All calls of one simulation, bounded by the workload. */
 export class History {
   readonly #invariants: Invariants
+  /** The nodes' codec for the results of sessions, whose warnings go to the run's report. */
+  readonly #resultCodec: ResultCodec<unknown>
   readonly #records: CallRecord[] = []
   /** The calls with several encodings, none of which their node has submitted yet. */
   readonly #undecided = new Map<CallRecord, readonly (readonly Uint8Array[])[]>()
@@ -70,6 +74,7 @@ export class History {
 
   constructor(invariants: Invariants) {
     this.#invariants = invariants
+    this.#resultCodec = resultCodecOf(msgpackCodec, (warning) => invariants.warnings.add(warning))
   }
 
   get records(): readonly CallRecord[] {
@@ -154,9 +159,10 @@ export class History {
       }
       const applied = this.#invariants.resultAt(index)
       if (applied === undefined) this.#fail('call-place', record, `it resolved, but ${index} was applied nowhere`)
-      // Skip the comparison for calls made through a session: their results were encoded and decoded, so they may
-      // differ from what the state machine returned.
-      else if (record.isOnce !== true && !isDeepStrictEqual(applied.result, result)) {
+      // A session's result may lose an `undefined` field, so it isn't compared. Encoding it warns of a conversion, which
+      // would otherwise show only in a retry.
+      else if (record.isOnce === true) encodeResult(this.#resultCodec, applied.result)
+      else if (!isDeepStrictEqual(applied.result, result)) {
         this.#fail('call-result', record, `its result at ${index} is not what the state machines returned there`)
       }
       this.#knownIndex = Math.max(this.#knownIndex, index)

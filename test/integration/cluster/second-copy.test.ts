@@ -216,13 +216,13 @@ describe('a second copy of another build', () => {
   })
 
   it.each(['jsonCodec', 'msgpackCodec'] as const)(
-    'a session converts a result that is not plain, also with the %s of another build',
+    'a session stores a converted copy of a result that is not plain, also with the %s of another build',
     async (name) => {
       const stateMachine = original.createStateMachine({ initialState: {}, apply: () => new Date(0) })
       const node = await startNode({ stateMachine, resultCodec: otherBuild[name] })
       const session = await node.openSession()
-      const { result } = await session.propose({ type: 'now' })
-      expect(result).toEqual('1970-01-01T00:00:00.000Z')
+      expect((await session.propose({ type: 'now' })).result).toEqual(new Date(0))
+      await expect(session.propose({ type: 'now' }, { sequence: 1 })).rejects.toThrow(/it has a Date/)
     },
   )
 

@@ -65,16 +65,16 @@ it.each([
   ['jsonCodec', jsonCodec],
 ])('a session with %s warns once when it converts a bigint', async (_, resultCodec) => {
   const { start, warnings } = createRestarts()
-  const results = [[undefined, { none: undefined }], { sum: [5n] }, 5n]
+  const results = [{ none: undefined }, { sum: [5n] }, 5n]
   const machine = createStateMachine({ initialState: {}, apply: (_state, at: number) => results[at] })
   const node = await start(machine, { resultCodec })
   const session = await node.openSession()
   expect((await node.propose(2)).result).toBe(5n)
   await session.propose(0)
   expect(warnings).toEqual([])
-  expect((await session.propose(1)).result).toEqual({ sum: ['5'] })
+  expect((await session.propose(1)).result).toEqual({ sum: [5n] })
   expect(warnings).toEqual([expect.stringMatching(/bigint.*resultCodec/)])
-  expect((await session.propose(2)).result).toBe('5')
+  expect((await session.propose(2)).result).toBe(5n)
   expect(warnings).toHaveLength(1)
 })
 

@@ -1,5 +1,5 @@
 // Client sessions (§8) on real nodes, with a network and clock that the test controls.
-import { bytesCodec, type Codec, jsonCodec } from 'helios-raft'
+import { bytesCodec, type Codec } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
 import { Adder, bytes, errorOf } from '../../../support/test-cluster.js'
 import { createSingleVoter } from '../single-voter.js'
@@ -349,38 +349,6 @@ describe('cached session responses', () => {
     expect(await server.settled(resumed.propose(bytes(7), { sequence: 1 }))).toEqual(first)
     expect(server.machine.values).toEqual([7])
     await server.node.stop()
-  })
-
-  it('a client session converts command results such as a Date, Map or cyclic object to plain values, and returns the same value on a retry', async () => {
-    const cycle: { self?: unknown } = {}
-    cycle.self = cycle
-    const results: [given: unknown, kept: unknown][] = [
-      [undefined, undefined],
-      [{ ok: true, previous: undefined }, { ok: true }],
-      [
-        [undefined, 1],
-        [null, 1],
-      ],
-      [new Date(0), '1970-01-01T00:00:00.000Z'],
-      [{ sum: 2n ** 70n }, { sum: '1180591620717411303424' }],
-      [new Map([['a', new Set([1])]]), [['a', [1]]]],
-      [new RangeError('no such account'), { name: 'RangeError', message: 'no such account' }],
-      ['\ud800', '\ufffd'],
-      [cycle, { self: null }],
-      [() => 1, null],
-    ]
-    for (const resultCodec of [undefined, jsonCodec]) {
-      const server = await begin(
-        results.map(([given]) => given),
-        { resultCodec },
-      )
-      for (const [at, [, kept]] of results.entries()) {
-        const first = await server.settled(server.session.propose(bytes(1)))
-        expect(first.result).toStrictEqual(kept)
-        expect(await server.settled(server.session.propose(bytes(1), { sequence: at + 1 }))).toStrictEqual(first)
-      }
-      await server.node.stop()
-    }
   })
 
   it("a session command's result that resultCodec cannot encode is returned to the original caller, but a retry of the command gets an error", async () => {
