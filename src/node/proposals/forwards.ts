@@ -49,7 +49,7 @@ export class Forwards {
   sent(number: number, term: Term, calls: readonly ProposalCall[]): void {
     const unsettled = calls.filter((call) => !call.isSettled)
     if (unsettled.length === 0) return
-    for (const call of unsettled) call.forwarded(number)
+    for (const call of unsettled) call.forwarded(number, term)
     const { leaderId: leader, leaderContactAt: heardAt } = this.#runtime.state
     const { appliedIndex } = this.#runtime
     this.#open.set(number, { term, leader, heardAt, appliedIndex, calls, unsettled: unsettled.length })

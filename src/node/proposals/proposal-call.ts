@@ -65,6 +65,7 @@ export class ProposalCall extends PendingCall<unknown> {
   #stage: ProposalStage = 'waiting'
   #forwardNumber = 0
   firstIndex: LogIndex = 0
+  /** The term in which the commands were appended, or else forwarded. */
   term: Term = 0
 
   constructor(owner: ProposalOwner, options: ResolvedProposeOptions, proposal: Proposal, sizeBytes: number) {
@@ -99,11 +100,12 @@ export class ProposalCall extends PendingCall<unknown> {
     return this.firstIndex + (this.#results?.length ?? 0)
   }
 
-  /** Marks the call as sent to the leader in the forwarded batch with this `number`. */
-  forwarded(number: number): void {
+  /** Marks the call as sent to the leader of `term` in the forwarded batch with this `number`. */
+  forwarded(number: number, term: Term): void {
     this.#stage = 'forwarded'
     this.trace?.taken()
     this.#forwardNumber = number
+    this.term = term
   }
 
   /** Returns the call to the waiting stage after the leader rejected its forward. No other node holds it. */

@@ -2,6 +2,7 @@
 // Failed steps are resent before all later ones, so that a later sequence never overtakes one that is still being
 // retried. A step may reach the log twice; the session table detects the duplicate.
 import { RaftError, type RaftErrorCode, isRaftError } from '../../base/errors.js'
+import type { LogIndex } from '../../core/types.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { Proposed, ResolvedProposeOptions } from '../options/call-options.js'
 import type { Span, Spans } from '../options/spans.js'
@@ -72,6 +73,11 @@ export class SessionQueue implements SessionStepOwner {
 
   get isLeaderless(): boolean {
     return this.#runtime.state.leaderId === null
+  }
+
+  /** The last index that this node has applied. */
+  get appliedIndex(): LogIndex {
+    return this.#runtime.appliedIndex
   }
 
   logRefusal(reason: string): void {

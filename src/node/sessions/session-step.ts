@@ -1,16 +1,21 @@
 // A single session call in the session's queue. It may be sent several times. If any attempt may have been applied, the
 // outcome is unknown, and the command keeps its sequence.
-import type { Term } from '../../core/types.js'
+import type { LogIndex, Term } from '../../core/types.js'
 import { isRaftError, RaftError, type RaftErrorCode, textOf } from '../../base/errors.js'
 import type { Proposed, ResolvedProposeOptions } from '../options/call-options.js'
 import type { Span, Spans } from '../options/spans.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { CHECK_ADVICE, earlyEnd, endText, PendingCall, type PendingCalls } from '../calls/pending-call.js'
 import type { ProposalCall } from '../proposals/proposal-call.js'
+import type { SessionAnswer } from '../replicated/session-record.js'
 import type { SessionRefusal, SessionReply } from '../replicated/session-table.js'
 import { SESSION_LIMIT_ADVICE } from '../failures/advice.js'
+import { EarlierAttempts } from './earlier-attempts.js'
 
 const PLAIN_ADVICE = new RegExp(`[;:] ${CHECK_ADVICE}`)
+
+/** The way out when two clients use one session. */
+export const OWN_ID_ADVICE = 'give each client its own id, or call openSession without one'
 
 /** What a `SessionStep` (one call on a session) needs from the `SessionQueue` that owns it. */
 export interface SessionStepOwner {
@@ -34,6 +39,8 @@ export interface SessionStepPlan {
   readonly sequence: number | null
   /** Whether the caller may have sent the command before, possibly through another node. */
   readonly mayHaveRun: boolean
+  /** The node's applied index when the session chose the sequence, if known. No command of the call is at or before it. */
+  readonly numberedAt?: LogIndex | undefined
   /** Number of log entries that this item of the session's queue (a step) proposes. */
   readonly count: number
   /** Number of calls that are batched in this step. @defaultValue 1 */
@@ -59,8 +66,11 @@ export interface SessionStepPlan {
    * @param replies - one for each entry; none of them is a refusal
    */
   resultOf(replies: readonly SessionReply[]): unknown
-  /** Called when the call ends: it was answered, it will never run, or its outcome is unknown. */
-  onEnd(end: 'answered' | 'rejected' | 'unknown'): void
+  /**
+   * Called when the call ends: it was answered, it will never run, its outcome is unknown, or another client has used
+   * its sequence.
+   */
+  onEnd(end: 'answered' | 'rejected' | 'unknown' | 'collided'): void
 }
 
 /** The outcome details for a call's error. */
@@ -76,8 +86,8 @@ export class SessionStep extends PendingCall<unknown> {
   /** Whether this session call is queued and has reserved its share of the node's proposal limits. */
   isReserved = false
   readonly #owner: SessionStepOwner
-  /** Whether an earlier attempt may have reached a log. */
-  #mayBeApplied = false
+  /** The earlier attempts that may have been applied; null if there is none. */
+  #earlier: EarlierAttempts | null = null
   #attempt: ProposalCall | null = null
   #attempts = 0
   /** Why the last attempt failed. */
@@ -121,9 +131,9 @@ export class SessionStep extends PendingCall<unknown> {
 
   /** Records that the proposal failed. Another attempt may follow. */
   attemptFailed(error: RaftError): void {
+    if (error.outcome === 'unknown') this.#recordAttempt()
     this.#attempt = null
     this.#lastFailure = error
-    if (error.outcome === 'unknown') this.#mayBeApplied = true
   }
 
   /** Rejects the call after a failure that a retry can't fix. */
@@ -137,7 +147,17 @@ export class SessionStep extends PendingCall<unknown> {
    * space.
    */
   onReplies(proposed: readonly Proposed<unknown>[]): boolean {
-    const replies = proposed.map(({ result }) => result as SessionReply)
+    const replies: SessionReply[] = []
+    for (const { index, result } of proposed) {
+      const reply = result as SessionReply
+      if (reply.type !== 'answered' || reply.answer.index === index || !this.#isOfOtherClient(reply.answer)) {
+        replies.push(reply)
+      }
+    }
+    if (replies.length < proposed.length) {
+      this.#rejectCollided(replies)
+      return false
+    }
     const refused = replies.find((reply) => reply.type === 'refused')
     if (refused === undefined) {
       this.#answer(replies)
@@ -146,14 +166,17 @@ export class SessionStep extends PendingCall<unknown> {
     const { reason } = refused
     const isPartlyDone = replies.some((reply) => reply.type !== 'refused')
     if (reason === 'answersFull' && this.plan.hasNewAcknowledgement() && !this.isSettled) {
-      this.#mayBeApplied ||= isPartlyDone
+      if (isPartlyDone) this.#recordAttempt()
       return true
     }
     if (reason === 'tableFull') this.#owner.logRefusal(REFUSALS[reason])
     const isInDoubt = reason === 'overtaken' ? isPartlyDone : isPartlyDone || this.#mayHaveRun
     const code = reason === 'answersFull' || reason === 'tableFull' ? 'RAFT_OVERLOADED' : 'RAFT_SESSION_EXPIRED'
     this.#owner.countRefusal(code, this.plan.callCount ?? 1)
-    this.#end(code, `${this.plan.what} was refused: ${REFUSALS[reason]}`, { isInDoubt, cause: undefined })
+    // A client that shares a session and has fallen behind gets these refusals, instead of the other's results.
+    const mayBeShared = (reason === 'acknowledged' || reason === 'overtaken') && !this.plan.mayHaveRun
+    const advice = mayBeShared ? `. If another client uses this session, ${OWN_ID_ADVICE}` : ''
+    this.#end(code, `${this.plan.what} was refused: ${REFUSALS[reason]}${advice}`, { isInDoubt, cause: undefined })
     return false
   }
 
@@ -182,7 +205,35 @@ export class SessionStep extends PendingCall<unknown> {
   }
 
   get #mayHaveRun(): boolean {
-    return this.#mayBeApplied || this.plan.mayHaveRun
+    return this.#earlier !== null || this.plan.mayHaveRun
+  }
+
+  /** Records that the current attempt may have been applied. */
+  #recordAttempt(): void {
+    this.#earlier ??= new EarlierAttempts()
+    if (this.#attempt !== null) this.#earlier.add(this.#attempt)
+  }
+
+  /** Whether a stored answer provably belongs to no attempt of this call. */
+  #isOfOtherClient(answer: SessionAnswer): boolean {
+    if (answer.index <= (this.plan.numberedAt ?? 0)) return true
+    // The caller's own earlier attempts may have gone through any node.
+    if (this.plan.mayHaveRun) return false
+    return this.#earlier === null || !this.#earlier.mayInclude(answer)
+  }
+
+  /**
+   * Rejects a call that got another client's answer. The error has no `sequence`, because a retry could get that answer.
+   * @param otherReplies - the replies to those of its commands that didn't collide
+   */
+  #rejectCollided(otherReplies: readonly SessionReply[]): void {
+    if (this.isSettled) return
+    const isInDoubt = otherReplies.some(({ type }) => type === 'answered' || this.#mayHaveRun)
+    const fate = isInDoubt ? 'so only some of its commands may have run' : 'so it did not run'
+    const text = `${this.plan.what} was refused, because another client has used its sequence, ${fate}: ${OWN_ID_ADVICE}`
+    this.#owner.countRefusal('RAFT_SESSION_EXPIRED', this.plan.callCount ?? 1)
+    this.plan.onEnd('collided')
+    super.reject(new RaftError('RAFT_SESSION_EXPIRED', text, { outcome: isInDoubt ? 'unknown' : 'rejected' }))
   }
 
   #answer(replies: readonly SessionReply[]): void {

@@ -22,6 +22,7 @@ import { rejectThrottled } from '../platform/retry-throttle.js'
 import { Batcher } from './session-batch.js'
 import { encodeSessionEntry, encodeSessionId, SESSION_COMMAND_OVERHEAD_BYTES } from '../replicated/session-entry.js'
 import type { SessionQueue } from './session-queue.js'
+import { OWN_ID_ADVICE } from './session-step.js'
 import type { SessionAnswer } from '../replicated/session-record.js'
 import { MAX_ANSWERS, type SessionReply } from '../replicated/session-table.js'
 
@@ -37,8 +38,8 @@ const MAX_SETTLED_SEQUENCES = 65_536
  * with `outcome: 'unknown'`, call it again with the `sequence` of the error. If you never retry, open the session with
  * `forgetAbandonedCalls`.
  *
- * A session is a single queue: commands take effect in sequence order. RAFT_SESSION_EXPIRED means that the session has ended or the
- * sequence was acknowledged; the command did not run a second time.
+ * A session is a single queue: commands take effect in sequence order. RAFT_SESSION_EXPIRED means that the session has ended, the
+ * sequence was acknowledged, or another client uses the session; the command did not run a second time.
  */
 export interface Session<Command, Result> {
   /** Identifies the session across the cluster. */
@@ -101,9 +102,16 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
   readonly #parts: ClientSessionParts<Command, Result>
   /** Sequences above `#acknowledged` that have a result, will never run, or were abandoned. */
   readonly #settled = new Set<number>()
+  /**
+   * The `numberedAt` of the latest `MAX_ANSWERS` calls that ended with an unknown outcome, by sequence, with which a
+   * retry recognizes another client's answer.
+   */
+  readonly #numberedAt = new Map<number, LogIndex>()
   #lastSequence: number
   #acknowledged: number
   #isClosed = false
+  /** Whether another client has used a sequence that this object chose. */
+  #isShared = false
   #batcher: Batcher | null = null
 
   constructor(parts: ClientSessionParts<Command, Result>) {
@@ -235,6 +243,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     }: { readonly call: ResolvedSessionProposeOptions; readonly first: number; readonly what: string },
   ): Promise<unknown> {
     const { rules, queue, forgetAbandonedCalls } = this.#parts
+    const numberedAt = call.sequence === undefined ? queue.appliedIndex : this.#numberedAt.get(first)
     let sentAcknowledged = 0
     const encodeAt = (command: Uint8Array, at: number, attempt: number): Uint8Array => {
       const sequence = rules.sequenceOfAttempt(first + at, attempt)
@@ -250,6 +259,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
         what: `${what} of session '${this.id}'`,
         sequence: first,
         mayHaveRun: call.sequence !== undefined,
+        numberedAt,
         count: encoded.length,
         sizeBytes: sizeOf(encoded),
         ifTerm: call.ifTerm,
@@ -258,11 +268,20 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
         hasNewAcknowledgement: () => Math.min(this.#acknowledged, first - 1) > sentAcknowledged,
         resultOf: (replies) => replies.map((reply) => this.#proposedOf(reply)),
         onEnd: (end) => {
-          if (end !== 'unknown' || forgetAbandonedCalls) this.#settle(first, encoded.length)
+          // A sequence that collided stays unacknowledged, because the other client may still need its result.
+          if (end === 'collided') this.#isShared = true
+          else if (end !== 'unknown' || forgetAbandonedCalls) this.#settle(first, encoded.length)
+          else if (numberedAt !== undefined) this.#expectRetry(first, numberedAt)
         },
       },
       call,
     )
+  }
+
+  #expectRetry(sequence: number, numberedAt: LogIndex): void {
+    this.#numberedAt.set(sequence, numberedAt)
+    const [oldest] = this.#numberedAt.keys()
+    if (this.#numberedAt.size > MAX_ANSWERS) this.#numberedAt.delete(oldest as number)
   }
 
   #createBatcher(): Batcher {
@@ -298,8 +317,12 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     this.#advanceAcknowledged()
   }
 
-  /** Takes `count` consecutive sequences, and returns the first. @throws RaftError RAFT_OVERLOADED */
+  /** Takes `count` consecutive sequences, and returns the first. @throws RaftError RAFT_OVERLOADED, RAFT_SESSION_EXPIRED */
   #number(count: number, wanted: number | undefined): number {
+    // Further numbers would take those of the other client, and not every collision can be noticed.
+    if (this.#isShared && wanted === undefined) {
+      throw new RaftError('RAFT_SESSION_EXPIRED', `another client uses the session '${this.id}': ${OWN_ID_ADVICE}`)
+    }
     const isRepeated = wanted !== undefined && wanted <= this.#lastSequence
     if (this.#settled.size + count > MAX_SETTLED_SEQUENCES && !isRepeated) {
       const text = `the outcome of sequence ${this.#acknowledged + 1} of this session is not known here`

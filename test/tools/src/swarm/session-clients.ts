@@ -200,6 +200,8 @@ export class SessionClients {
     // retry that was sent meanwhile.
     const isRejected = error.outcome === 'rejected' && attempt === pending.attempts
     if (error.code === 'RAFT_SESSION_EXPIRED') {
+      // To a superseded call, a retry through another node that ran first looks like another client.
+      if (attempt < pending.attempts && error.message.includes('another client has used')) return
       if (isRejected) this.#checker.rejected(pending.number)
       return this.#lose(client, error.message)
     }
