@@ -2,11 +2,9 @@
 import { type StepHost, stepHosts } from '../../node/application/steps.js'
 import { ignore } from '../../node/platform/promises.js'
 
-/** Returns `signal`, for the context of such a snapshot. */
-export function harnessSignal(
-  signal: AbortSignal = new AbortController().signal,
-  onSnapshot: StepHost['onSnapshot'] = ignore,
-): AbortSignal {
+/** Creates the signal for the context of such a snapshot. */
+export function harnessSignal(onSnapshot: StepHost['onSnapshot'] = ignore): AbortSignal {
+  const { signal } = new AbortController()
   stepHosts.set(signal, { pause: async () => {}, check: ignore, onOneStep: ignore, onSnapshot, showsKeys: true })
   return signal
 }

@@ -82,7 +82,7 @@ export class Replica {
   /** Takes a snapshot and returns its bytes. Throws if `snapshot` fails or yields anything other than bytes. */
   async snapshot(): Promise<Uint8Array> {
     const { index, term, version = 1 } = this.#last
-    const signal = harnessSignal(new AbortController().signal, (state) => void this.concurrentStates.add(state))
+    const signal = harnessSignal((state) => void this.concurrentStates.add(state))
     const chunks: Uint8Array[] = []
     try {
       const given = (await this.stateMachine.snapshot({ index, term, version, signal })) as SnapshotData

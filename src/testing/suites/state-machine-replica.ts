@@ -137,10 +137,10 @@ export class Replica {
    * it obtains the iterable.
    * @param signal - notifies the state machine that the snapshot was aborted
    */
-  async beginSnapshot(signal: AbortSignal = new AbortController().signal): Promise<RunningSnapshot> {
+  async beginSnapshot(signal: AbortSignal = harnessSignal()): Promise<RunningSnapshot> {
     if (this.instance.hasDisk) await this.commit()
     const { index, version } = this.position
-    const had = this.instance.machine.snapshot({ index, term: 1, version, signal: harnessSignal(signal) })
+    const had = this.instance.machine.snapshot({ index, term: 1, version, signal })
     const inner = snapshotChunks('then' in had ? await had : had)[Symbol.asyncIterator]()
     if (!this.instance.usesFolder) return { iterator: inner, first: inner.next() }
     const unlessOver = (pulled: IteratorResult<Uint8Array>): IteratorResult<Uint8Array> => {
