@@ -2,7 +2,8 @@
 // Its caller keeps the state from changing meanwhile.
 import type { DigestResponse } from '../../core/digest-messages.js'
 import { isRaftError, textOf } from '../../base/errors.js'
-import { reportMistake } from '../platform/fallback-logger.js'
+import { reportMistake, reportProblem } from '../platform/fallback-logger.js'
+import { LogThrottle } from '../platform/logger.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { UncomparedField } from './divergence.js'
 import { DIGEST_SCOPE, digestScopeOf, type HashSelection, StateHashes } from './state-hashes.js'
@@ -15,16 +16,20 @@ export const SUMMARY_TIMEOUTS = 2
 export interface Summary extends Required<Pick<DigestResponse, 'digest' | 'hashes'>> {
   /** Whether the limit on the work has postponed some fields to the next summary. */
   readonly isPartial: boolean
+  /** Whether `digest` is empty because it has failed, and not because the application abstains. */
+  readonly hasDigestFailed?: boolean
 }
 
 export class StateSummaries {
   readonly #runtime: NodeRuntime
   readonly #hashes: StateHashes
+  readonly #throttle: LogThrottle
   /** The uncompared fields that have been logged. Only those of `initialState` have names, which bounds the set. */
   readonly #warnedFields = new Set<string>()
 
   constructor(runtime: NodeRuntime) {
     this.#runtime = runtime
+    this.#throttle = new LogThrottle(runtime.clock)
     const { tree } = runtime.options.stateMachine
     this.#hashes = new StateHashes(tree, (field, reason) => this.warnOnce({ field, reason }))
   }
@@ -56,7 +61,7 @@ export class StateSummaries {
     // A digest that fails shouldn't hide a difference in another part.
     const onFailed = (error: unknown): Summary => {
       this.#reportFailure(error)
-      return withDigest('')
+      return { ...withDigest(''), hasDigestFailed: true }
     }
     try {
       const digest = stateDigest === undefined ? '' : stateDigest()
@@ -86,7 +91,8 @@ export class StateSummaries {
 
   #reportFailure(error: unknown): void {
     // A damaged state on disk reports itself, and stops the node.
-    if (isRaftError(error)) return
-    this.#runtime.report('warn', 'Digest failed, so this state is not compared', { reason: textOf(error) }, 'digest')
+    if (isRaftError(error) || !this.#throttle.allows('digest')) return
+    const { id: node, logger } = this.#runtime.options
+    reportProblem(logger, 'warn', { node, reason: textOf(error) }, 'Digest failed, so this state is not compared')
   }
 }
