@@ -14,7 +14,7 @@ export const LOG_FILE_FAULTS = {
 
 export type LogFileFault = keyof typeof LOG_FILE_FAULTS
 
-/** Faults that leave a file with the same content, which only LevelDB's journals are checked for. */
+/** Faults that leave a file with the same content. */
 export const JOURNAL_COPIES = {
   'rotated and copied back': (path: string): void => {
     renameSync(path, `${path}.1`)

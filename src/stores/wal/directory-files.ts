@@ -4,7 +4,7 @@ import { constants } from 'node:fs'
 import { join } from 'node:path'
 import type { LogMarkers, LogOpenOptions } from '../../interfaces/log-store.js'
 import { inBackground } from '../../base/timers.js'
-import { hasCode } from '../../base/values.js'
+import { equalBytes, hasCode } from '../../base/values.js'
 import { DirectoryLock } from '../files/directory-lock.js'
 import { changeFile, ensureDirectory, syncDirectory } from '../files/directory.js'
 import { retryWhileInUse } from '../files/exhaustion.js'
@@ -12,12 +12,13 @@ import { EXACT, fileCall, readSome, writeSome } from '../files/file-calls.js'
 import { syncsWrites } from '../files/file-system.js'
 import { refuseMissingLog } from '../files/log-kind.js'
 import { MarkerFiles } from '../files/marker-files.js'
-import { type Descriptor, namesIn, openDescriptor, removeFile } from '../files/open-file.js'
-import type { LogFile, SizedFile, WatchedFiles } from './log-files.js'
+import { type Descriptor, namesIn, openDescriptor, openWithoutReserve, removeFile } from '../files/open-file.js'
+import type { SizedFile, WatchedFile, WatchedFiles } from './log-files.js'
 
 const OWNER_ONLY = 0o600
 const ZEROS_BYTES = 1024 * 1024
 const A_WHILE_MS = 1_000
+const PROBE_BYTES = 16
 /** O_DSYNC where it is reliable. macOS has the flag, but leaves the data in the disk's cache. */
 const DSYNC = process.platform === 'linux' || process.platform === 'freebsd' ? constants.O_DSYNC : 0
 
@@ -61,14 +62,14 @@ export class DirectoryFiles implements WatchedFiles {
     })
   }
 
-  async open(name: string): Promise<LogFile> {
-    const descriptor = await retryWhileInUse(() =>
-      openDescriptor(join(this.#directory, name), constants.O_RDWR | DSYNC),
-    )
+  async open(name: string): Promise<WatchedFile> {
+    const path = join(this.#directory, name)
+    const descriptor = await retryWhileInUse(() => openDescriptor(path, constants.O_RDWR | DSYNC))
     try {
-      const sizeBytes = Number((await fileCall('fstat', descriptor.fd, EXACT)).size)
+      const { size, ino: inode } = await fileCall('fstat', descriptor.fd, EXACT)
       this.#syncsWrites ??= DSYNC !== 0 && (await syncsWrites(this.#directory))
-      return new DirectoryFile(descriptor, { sizeBytes, syncsWrites: this.#syncsWrites, lock: this.#lock })
+      const options = { path, inode, sizeBytes: Number(size), syncsWrites: this.#syncsWrites, lock: this.#lock }
+      return new DirectoryFile(descriptor, options)
     } catch (error) {
       await descriptor.close()
       throw error
@@ -116,18 +117,25 @@ async function fill(file: Descriptor, sizeBytes: number): Promise<void> {
 }
 
 interface FileOptions {
+  readonly path: string
+  readonly inode: bigint
   readonly sizeBytes: number
   readonly syncsWrites: boolean
   readonly lock: DirectoryLock
 }
 
-class DirectoryFile implements LogFile {
+class DirectoryFile implements WatchedFile {
   readonly sizeBytes: number
+  readonly #path: string
+  /** The inode number under which `#path` was last known to be this file. */
+  #inode: bigint
   readonly #descriptor: Descriptor
   readonly #syncsWrites: boolean
   readonly #lock: DirectoryLock
 
-  constructor(descriptor: Descriptor, { sizeBytes, syncsWrites, lock }: FileOptions) {
+  constructor(descriptor: Descriptor, { path, inode, sizeBytes, syncsWrites, lock }: FileOptions) {
+    this.#path = path
+    this.#inode = inode
     this.#descriptor = descriptor
     this.sizeBytes = sizeBytes
     this.#syncsWrites = syncsWrites
@@ -156,7 +164,38 @@ class DirectoryFile implements LogFile {
     })
   }
 
+  /**
+   * Some network and overlay file systems change inode numbers, so a new number proves nothing. The proof is a write
+   * that can't be read back by the file's name. That write holds no data, so its failure loses nothing.
+   */
+  async isReplaced(freePosition: number): Promise<boolean> {
+    try {
+      const { ino } = await fileCall('stat', this.#path, EXACT)
+      if (ino === this.#inode) return false
+      const probe = crypto.getRandomValues(new Uint8Array(PROBE_BYTES))
+      await this.write(freePosition, probe)
+      if (await lacksBytes(this.#path, freePosition, probe)) return true
+      this.#inode = ino
+    } catch {
+      // An error such as EIO or ESTALE proves nothing either. The next check tries again.
+    }
+    return false
+  }
+
   async close(): Promise<void> {
     await this.#descriptor.close()
   }
+}
+
+/** Resolves to whether the next start wouldn't find `expected` at `position` of the file. */
+async function lacksBytes(path: string, position: number, expected: Uint8Array): Promise<boolean> {
+  const file = await openWithoutReserve(path, 'r').catch((error: unknown) => {
+    // A copy may belong to another user.
+    if (hasCode(error, 'EACCES')) return null
+    throw error
+  })
+  if (file === null) return true
+  const found = new Uint8Array(expected.length)
+  await readSome(file.fd, found, position).finally(() => file.close())
+  return !equalBytes(found, expected)
 }

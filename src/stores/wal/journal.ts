@@ -9,7 +9,7 @@ import type { VolumeSpace } from '../../interfaces/volume-space.js'
 import { hasCode } from '../../base/values.js'
 import { isExhaustion } from '../files/exhaustion.js'
 import { BATCH_HEADER_BYTES, BatchEncoder, type Draft, draftOf, stampBatch } from './batch.js'
-import type { LogFile, SizedFile, WatchedFiles } from './log-files.js'
+import type { SizedFile, WatchedFile, WatchedFiles } from './log-files.js'
 import { ReadingFiles } from './reading-files.js'
 import type { Piece } from './log-state.js'
 import { encodeMetadata } from './batch-metadata.js'
@@ -69,7 +69,7 @@ export type Spare = SizedFile
 
 interface Ready {
   readonly segment: Segment
-  readonly file: LogFile
+  readonly file: WatchedFile
 }
 
 /** Where a batch was written. */
@@ -92,7 +92,9 @@ export class Journal {
   #segmentBytes: number
   #spares: readonly Spare[]
   #end: JournalEnd | null
-  #file: LogFile | null = null
+  #file: WatchedFile | null = null
+  /** The newest segment that is known to have been replaced by a copy. */
+  #replaced: Segment | null = null
   #next: Promise<Ready> | null = null
 
   constructor(options: JournalOptions) {
@@ -136,6 +138,8 @@ export class Journal {
    */
   async advance(sizeBytes: number): Promise<void> {
     const next = await this.takeNext(SEGMENT_HEADER_BYTES + sizeBytes + this.#seal.byteLength)
+    // Only the open file can show that it was replaced.
+    if (this.#file?.isReplaced !== undefined) await this.#checkReplaced()
     // Seal only after the next segment's name is durable, so that a seal without a next segment always means data loss.
     if (this.#end !== null && !this.#end.isSealed) await this.append(this.#seal)
     await this.#file?.close()
@@ -149,10 +153,18 @@ export class Journal {
   /** Resolves to the name of a segment, from number `first` on, that another program has destroyed; null if none. */
   async lostSegment(first: number): Promise<string | null> {
     const { files, segments } = this.#options
+    await this.#checkReplaced()
     for (const [number, segment] of segments) {
-      if (number >= first && (await files.isLost?.(segment))) return segment.name
+      if (number >= first && (segment === this.#replaced || (await files.isLost?.(segment)))) return segment.name
     }
     return null
+  }
+
+  /** Checks the current segment. The space that it reserves for its seal is free until then. */
+  async #checkReplaced(): Promise<void> {
+    const end = this.#end
+    if (end === null || end.isSealed || end.segment === this.#replaced) return
+    if (await this.#file?.isReplaced?.(end.offset)) this.#replaced = end.segment
   }
 
   /** Appends one batch and resolves once it is durable. */
@@ -263,7 +275,11 @@ export class Journal {
   async takeNext(sizeBytes: number): Promise<Ready> {
     const next = await this.#next?.catch(ignoreIfRepeatable)
     if (next !== null && next !== undefined) {
-      if (next.segment.sizeBytes >= sizeBytes && !(await this.#options.files.isLost?.(next.segment))) return next
+      const isUsable =
+        next.segment.sizeBytes >= sizeBytes &&
+        !(await this.#options.files.isLost?.(next.segment)) &&
+        !(await next.file.isReplaced?.(SEGMENT_HEADER_BYTES))
+      if (isUsable) return next
       this.#next = null
       await next.file.close()
     }

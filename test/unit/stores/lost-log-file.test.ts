@@ -1,5 +1,5 @@
 // The log stores on real directories, while another program deletes, rotates or truncates their files.
-import { chmodSync, chownSync, readdirSync } from 'node:fs'
+import fs, { chmodSync, chownSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import type { LogStore } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
@@ -22,6 +22,7 @@ import {
 } from '../../support/log-file-faults.js'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
+import { withoutFileThreads } from '../../support/without-file-threads.js'
 
 const FAULTS = Object.keys(LOG_FILE_FAULTS) as LogFileFault[]
 const COPIES = Object.keys(JOURNAL_COPIES) as (keyof typeof JOURNAL_COPIES)[]
@@ -52,7 +53,20 @@ async function openLog(kind: 'level' | 'wal', where?: typeof PUBLIC) {
     await store.close()
     return await store.open({ mayDiscard: async (index) => index <= snapshotIndex })
   }
-  return { directory, store, onFileLost, append, reopen }
+  const checkFiles = () => (store.storePlace as NodeStorePlace).checkFiles!()
+  return { directory, store, onFileLost, append, reopen, checkFiles }
+}
+
+/** Changes the result of each `stat` of a segment, as a network or overlay file system may. */
+function changeStats(change: (stats: fs.BigIntStats) => fs.BigIntStats): void {
+  withoutFileThreads()
+  const { stat } = fs.promises
+  const changed = (path: string, _: unknown, done: (error: unknown, stats?: fs.BigIntStats) => void): void =>
+    void stat(path, { bigint: true })
+      .then((stats) => (path.endsWith('.wal') ? change(stats) : stats))
+      .then((stats) => done(null, stats), done)
+  const spy = vi.spyOn(fs, 'stat').mockImplementation(changed as never)
+  onTestFinished(() => spy.mockRestore())
 }
 
 /** A folder that every user can enter, which TMPDIR need not be. */
@@ -210,6 +224,59 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
       expect(await store.read(reportedIndex + 1, 65, Number.POSITIVE_INFINITY)).toHaveLength(65 - reportedIndex)
     },
   )
+
+  test.each(COPIES)('walStorage reports an idle segment that was %s, and keeps all later entries', async (fault) => {
+    const { directory, store, onFileLost, append, reopen } = await openLog('wal')
+    await append(2)
+    JOURNAL_COPIES[fault](logFilesIn(directory)[0]!)
+    await poll(() => onFileLost.mock.calls.length > 0)
+    await append(2)
+    expect(await reopen()).toMatchObject({ hardState: HARD_STATE, lastIndex: 4 })
+    expect(await store.read(3, 4, Number.POSITIVE_INFINITY)).toHaveLength(2)
+    expect(onFileLost.mock.calls).toEqual([['0000000001.wal', 2]])
+  })
+
+  test('walStorage reports a copied segment that it has left before the check, and uses no copied next one', async () => {
+    const { directory, store, onFileLost, append, reopen, checkFiles } = await openLog('wal')
+    await append(5)
+    await poll(() => logFilesIn(directory).length === 2)
+    await checkFiles()
+    for (const path of logFilesIn(directory)) JOURNAL_COPIES['overwritten by a copy'](path)
+    await append(5)
+    await reopen()
+    expect(onFileLost.mock.calls).toEqual([['0000000001.wal', expect.any(Number)]])
+    expect(await store.read(10, 10, Number.POSITIVE_INFINITY)).toHaveLength(1)
+  })
+
+  test('walStorage reports a deleted older segment once, when the node checks all files', async () => {
+    const { directory, onFileLost, append, checkFiles } = await openLog('wal')
+    await append(20)
+    await checkFiles()
+    LOG_FILE_FAULTS.deleted(logFilesIn(directory).sort()[0]!)
+    await checkFiles()
+    await checkFiles()
+    expect(onFileLost.mock.calls).toEqual([['0000000001.wal', 20]])
+  })
+
+  test.each([
+    ['gives a new inode number', (stats: fs.BigIntStats) => ({ ...stats, ino: process.hrtime.bigint() })],
+    ...['ESTALE', 'EIO'].map((code) => {
+      const fail = (): never => {
+        throw Object.assign(new Error(code), { code })
+      }
+      return [`fails with ${code}`, fail] as const
+    }),
+  ] as const)('walStorage reports nothing, and keeps every entry, if each stat %s', async (_, change) => {
+    const { store, onFileLost, append, reopen, checkFiles } = await openLog('wal')
+    changeStats(change)
+    for (let count = 0; count < 20; count++) {
+      await append(1)
+      await checkFiles()
+    }
+    await reopen()
+    expect(await store.read(1, 20, Number.POSITIVE_INFINITY)).toHaveLength(20)
+    expect(onFileLost).not.toHaveBeenCalled()
+  })
 
   test('walStorage refuses to open if no snapshot covers the entries of a deleted segment', async () => {
     const { directory, append, reopen } = await openLog('wal')
