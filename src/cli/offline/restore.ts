@@ -6,6 +6,7 @@ import { isRaftError } from '../../base/errors.js'
 import { resolveClusterId } from '../../node/options/options.js'
 import { requireEmpty, restoreVerified } from '../../node/recovery/restore-backup.js'
 import { logKindIn } from '../../stores/files/log-kind.js'
+import { parseSnapshotFileName } from '../../stores/files/snapshot-names.js'
 import { CommandError, EXIT, parseArguments, UsageError } from '../command.js'
 import type { Terminal } from '../terminal.js'
 import { backupLines, type BackupSummary, bytesOf, isFile, readBackup } from './backup-file.js'
@@ -109,9 +110,8 @@ async function refuseData(directory: string, terminal: Terminal): Promise<void> 
   }
   // A node that has refused to start after an interrupted restore has created empty states.
   if (store !== null && (await withNode({ directory, store }, terminal, isInterrupted))) return
-  if ((await systemFolders.namesIn(join(directory, 'snapshots'))).some((name) => name.endsWith('.snap'))) {
-    throw refusal('a snapshot')
-  }
+  const names = await systemFolders.namesIn(join(directory, 'snapshots'))
+  if (names.some((name) => parseSnapshotFileName(name) !== null)) throw refusal('a snapshot')
   const [state] = await statesIn(directory)
   if (state !== undefined) throw refusal(`the state '${state.name}'`)
 }

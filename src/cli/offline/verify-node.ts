@@ -141,7 +141,7 @@ async function verifySnapshot(
   try {
     const snapshot = await snapshotStore.latest()
     if (snapshot === null) {
-      const gap = `the log begins at entry ${firstIndex}, and there is no snapshot of what came before (\`jest -u\` deletes the .snap files in its project). ${REPLACE_NODE_ADVICE}`
+      const gap = `the log begins at entry ${firstIndex}, and there is no snapshot of what came before. ${REPLACE_NODE_ADVICE}`
       return { lines: ['snapshot: none'], problems: firstIndex === 1 ? [] : [gap], intactIndex: 0 }
     }
     const { meta, sizeBytes } = snapshot

@@ -25,10 +25,7 @@ export function isReplacedByLog(error: unknown, { firstIndex }: RestoredLog): er
 export function checkPosition({ firstIndex }: RestoredLog, snapshot: StoredSnapshot | null): void {
   const held = snapshot?.meta.lastIncludedIndex ?? 0
   if (firstIndex - 1 <= held) return
-  const what =
-    snapshot === null
-      ? 'there is no snapshot (`jest -u` deletes the .snap files in its project)'
-      : `the latest snapshot ends at ${held}`
+  const what = snapshot === null ? 'there is no snapshot' : `the latest snapshot ends at ${held}`
   throw new RaftError(
     'RAFT_CORRUPTION',
     `the log begins at index ${firstIndex} and ${what}, so the entries between are missing: ${CORRUPTION_ADVICE}`,

@@ -12,13 +12,8 @@ import type { VolumeSpace } from '../../interfaces/volume-space.js'
 import { hasCode } from '../../base/values.js'
 import { checkMeta, checkSource, hex, sinkOpenError, type SnapshotSource } from '../snapshot-rules.js'
 import { changeFile, type DirectoryGuard, directoryOption, ensureDirectory, fileFailure } from './directory.js'
-import {
-  parseSnapshotFileName,
-  readHeader,
-  SnapshotFile,
-  type SnapshotPosition,
-  snapshotFileName,
-} from './snapshot-file.js'
+import { readHeader, SnapshotFile } from './snapshot-file.js'
+import { parseSnapshotFileName, snapshotFileName, type SnapshotPosition } from './snapshot-names.js'
 import { namesIn, openFile, removeFile } from './open-file.js'
 import { FileSink } from './snapshot-sink.js'
 import { volumeSpaceOf } from './space.js'
@@ -41,6 +36,7 @@ const RECEIVED = /^received-[0-9a-f]+\.partial$/
 /** State of the store from its first use until `close`. */
 interface OpenState {
   closed: boolean
+  /** The committed snapshots, by `snapshotFileName`. */
   readonly files: Map<string, SnapshotFile>
   readonly sinks: Map<'local' | 'received', FileSink | null>
   readonly namesAtStart: readonly string[]
@@ -132,6 +128,7 @@ export class FileSnapshotStore implements SnapshotStore {
     if (openState === null) return
     openState.closed = true
     for (const sink of [...openState.sinks.values()]) await sink?.suspend()
+    await newestOf(openState)?.check()
   }
 
   #begin(): Promise<OpenState> {
@@ -153,11 +150,22 @@ export class FileSnapshotStore implements SnapshotStore {
     for (const name of names) {
       const position = parseSnapshotFileName(name)
       if (position === null) continue
-      openState.files.set(name, new SnapshotFile(this.#directory, position, () => openState.closed))
+      openState.files.set(snapshotFileName(position), this.#fileAt(position, openState))
       openState.sequence = Math.max(openState.sequence, position.sequence + 1)
     }
-    if (!isReadOnly) await this.#removeObsoletePartials(names, newestOf(openState)?.position.index ?? 0)
+    if (isReadOnly) return openState
+    const newest = newestOf(openState)
+    await this.#removeObsoletePartials(names, newest?.position.index ?? 0)
+    await newest?.check()
     return openState
+  }
+
+  #fileAt(position: SnapshotPosition, openState: OpenState): SnapshotFile {
+    return new SnapshotFile(position, {
+      directory: this.#directory,
+      guard: this.#guard,
+      isClosed: () => openState.closed,
+    })
   }
 
   /** Creates the directory again, but not its parent: then the log is gone too, and a lone snapshot would fail the next start. */
@@ -193,8 +201,10 @@ export class FileSnapshotStore implements SnapshotStore {
   }
 
   async #commit(openState: OpenState, position: SnapshotPosition): Promise<StoredSnapshot> {
-    const file = new SnapshotFile(this.#directory, position, () => openState.closed)
+    const file = this.#fileAt(position, openState)
     const stored = await file.snapshot()
+    // Add the second name before older snapshots go, so that release 0.1 finds a snapshot after a crash at any point.
+    await file.check()
     openState.files.set(snapshotFileName(position), file)
     const newest = newestOf(openState)
     for (const [name, older] of [...openState.files]) {

@@ -1,17 +1,18 @@
-// One committed snapshot file: its name, its header, and reads that verify the content while streaming it. A file is
+// One committed snapshot file: its header, and reads that verify the content while streaming it. A file is
 // removed only when a newer one is committed and it has no readers, never because it is unreadable (H60).
 import { createHash, type Hash } from 'node:crypto'
-import { join } from 'node:path'
 import { markNonRetaining, reusableBuffer } from '../../base/buffers.js'
-import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../base/errors.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
+import { type SnapshotFileStatus, snapshotChecks } from '../../base/snapshot-checks.js'
+import { Serial } from '../serial.js'
 import { checkOffset } from '../snapshot-rules.js'
-import { fileFailure } from './directory.js'
+import { type DirectoryGuard, fileFailure } from './directory.js'
 import { type OpenFile, openFile, readInto, removeFile } from './open-file.js'
 import { readAhead } from './read-ahead.js'
 import { decodeHeader, FIXED_HEADER_BYTES, headerLength, type SnapshotHeader } from './snapshot-header.js'
+import { checkAndLink, type SnapshotPaths, snapshotPaths, type SnapshotPosition } from './snapshot-names.js'
 import { equalBytes, hasCode } from '../../base/values.js'
 import { builtInReads, fileDigests } from '../../base/store-traits.js'
 
@@ -27,33 +28,24 @@ const CHUNKS_AHEAD = 2
  * there.
  */
 export const RESUME_BYTES: number = 8 * READ_CHUNK_BYTES
-const NAME = /^snapshot-(\d{16})-(\d{16})\.snap$/
 
-/** Sort key of a committed snapshot. */
-export interface SnapshotPosition {
-  readonly index: LogIndex
-  /** Commit sequence number. Of two snapshots at the same index, the later one wins. */
-  readonly sequence: number
-}
-
-/** Returns the file name for a snapshot, zero-padded so that names sort by position. */
-export function snapshotFileName({ index, sequence }: SnapshotPosition): string {
-  const digits = (value: number) => String(value).padStart(16, '0')
-  return `snapshot-${digits(index)}-${digits(sequence)}.snap`
-}
-
-/** Parses a snapshot file name. Returns null for any other name. */
-export function parseSnapshotFileName(name: string): SnapshotPosition | null {
-  const match = NAME.exec(name)
-  return match === null ? null : { index: Number(match[1]), sequence: Number(match[2]) }
+/** What a snapshot file needs from its store. */
+interface SnapshotFileContext {
+  readonly directory: string
+  readonly guard: DirectoryGuard
+  /** Whether the store was closed, which ends all reads. */
+  readonly isClosed: () => boolean
 }
 
 /** A committed snapshot. After `retire` it is removed when its last read ends. */
 export class SnapshotFile {
   readonly position: SnapshotPosition
-  readonly #path: string
-  /** Whether the store was closed, which ends all reads. */
-  readonly #isClosed: () => boolean
+  readonly #paths: SnapshotPaths
+  /** The path that was last opened, for errors. */
+  #path: string
+  readonly #context: SnapshotFileContext
+  /** Keeps a check from restoring a name that `retire` is removing. */
+  readonly #serial = new Serial()
   #header: SnapshotHeader | null = null
   #headerBytes = 0
   /** The saved running hash of the file's content at each multiple of `RESUME_BYTES` that has been read. */
@@ -61,10 +53,11 @@ export class SnapshotFile {
   #readers = 0
   #retired = false
 
-  constructor(directory: string, position: SnapshotPosition, isClosed: () => boolean) {
+  constructor(position: SnapshotPosition, context: SnapshotFileContext) {
     this.position = position
-    this.#path = join(directory, snapshotFileName(position))
-    this.#isClosed = isClosed
+    this.#paths = snapshotPaths(context.directory, position)
+    this.#path = this.#paths[0]
+    this.#context = context
   }
 
   /**
@@ -79,7 +72,15 @@ export class SnapshotFile {
   /** Removes the file now, or when its last reader finishes. Rejects with the file system's error. */
   async retire(): Promise<void> {
     this.#retired = true
-    if (this.#readers === 0) await removeFile(this.#path)
+    if (this.#readers > 0) return
+    for (const path of this.#paths) await this.#serial.run(() => removeFile(path))
+  }
+
+  /** Checks that the file still exists, and restores a missing name. Never rejects. */
+  check(): Promise<SnapshotFileStatus> {
+    const sizeBytes = this.#headerBytes + (this.#header?.sizeBytes ?? 0)
+    const { guard } = this.#context
+    return this.#serial.run(async () => (this.#retired ? {} : await checkAndLink(this.#paths, { sizeBytes, guard })))
   }
 
   async #load(): Promise<SnapshotHeader> {
@@ -96,6 +97,7 @@ export class SnapshotFile {
       }
       this.#headerBytes = headerBytes
       this.#header = header
+      snapshotChecks.set(header.meta, async () => (this.#context.isClosed() ? {} : await this.check()))
       return header
     } catch (error) {
       throw fileFailure(`Reading the snapshot '${this.#path}' failed`, error)
@@ -154,14 +156,22 @@ export class SnapshotFile {
   }
 
   #requireOpen(): void {
-    if (this.#isClosed()) throw new RaftError('RAFT_STOPPED', 'The snapshot store was closed while it was read.')
+    if (this.#context.isClosed()) {
+      throw new RaftError('RAFT_STOPPED', 'The snapshot store was closed while it was read.')
+    }
   }
 
   async #open(): Promise<OpenFile> {
-    return await openFile(this.#path, 'r').catch((error: unknown) => {
-      if (hasCode(error, 'ENOENT')) throw this.#retired ? this.#stale() : this.#missing()
-      throw fileFailure(`The snapshot '${this.#path}' can't be opened`, error)
-    })
+    for (const path of this.#paths) {
+      try {
+        const handle = await openFile(path, 'r')
+        this.#path = path
+        return handle
+      } catch (error) {
+        if (!hasCode(error, 'ENOENT')) throw fileFailure(`The snapshot '${path}' can't be opened`, error)
+      }
+    }
+    throw this.#retired ? this.#stale() : this.#missing()
   }
 
   #stale(): RaftError {
@@ -171,8 +181,7 @@ export class SnapshotFile {
 
   /** Has the code of damage, which makes a running node take a new snapshot. */
   #missing(): RaftError {
-    const advice =
-      'Exclude the data directory from cleanup jobs and from `jest -u`, and keep the node running until it has a new snapshot'
+    const advice = 'Exclude the data directory from cleanup jobs, and keep the node running until it has a new snapshot'
     return new RaftError('RAFT_CORRUPTION', `The snapshot '${this.#path}' is missing. ${advice}.`)
   }
 

@@ -59,7 +59,7 @@ async function survivorOf(trailingEntries: number, damage: (directory: string, f
   for (let write = 0; write < 5; write++) await node.propose(1)
   await stop(node)
   const snapshots = join(directory, 'snapshots')
-  const names = (await readdir(snapshots)).filter((name) => name.endsWith('.snap'))
+  const names = (await readdir(snapshots)).filter((name) => name.endsWith('.snapshot'))
   expect(names).toHaveLength(1)
   await damage(snapshots, join(snapshots, names[0]!))
   return directory

@@ -105,7 +105,7 @@ test('a node waits for its log and its snapshot although its ManualClock never a
     ...storageOn('win32', 'wal'),
   })
   onTestFinished(() => node.stop())
-  const holds = [holdFile('open', /\.wal$/), holdFile('rename', /\.snap$/)]
+  const holds = [holdFile('open', /\.wal$/), holdFile('rename', /\.snapshot$/)]
   await node.start()
   await node.propose(1)
   await node.takeSnapshot()

@@ -160,7 +160,7 @@ test('FileSnapshotStore writes a snapshot file that matches the golden file byte
   const sink = await new FileSnapshotStore({ directory }).create(meta)
   await sink.write(Uint8Array.of(1, 2, 3))
   await sink.commit()
-  expect(await readdir(directory)).toEqual([NAME])
+  expect(await readdir(directory)).toEqual([NAME, `${NAME}shot`])
   const hex = (await readFile(join(directory, NAME))).toString('hex')
   await expect(`${hex.match(/.{1,64}/g)?.join('\n')}\n`).toMatchFileSnapshot(SNAPSHOT)
 })

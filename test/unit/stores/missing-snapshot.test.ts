@@ -8,6 +8,7 @@ import { isCoveredBySnapshot } from '../../../src/node/snapshots/log-repair.js'
 import type { DirectoryGuard } from '../../../src/stores/files/directory.js'
 import { FileSnapshotStore } from '../../../src/stores/files/index.js'
 import { SnapshotFile } from '../../../src/stores/files/snapshot-file.js'
+import { snapshotPaths } from '../../../src/stores/files/snapshot-names.js'
 import { collect, contentOf, metaAt, writeAll } from '../../../src/testing/suites/snapshot-fixture.js'
 import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -25,16 +26,16 @@ async function storeWithSnapshot(guard?: DirectoryGuard) {
     return sink
   }
   const snapshot = await (await write(5)).commit()
-  return { directory, store, snapshot, write, path: join(directory, readdirSync(directory)[0]!) }
+  return { directory, store, snapshot, write, paths: snapshotPaths(directory, { index: 5, sequence: 1 }) }
 }
 
 describe.runIf(has('openFileChanges'))('a missing snapshot', () => {
   test('reading a snapshot whose file was deleted fails with RAFT_CORRUPTION, and names the file', async () => {
-    const { snapshot, path } = await storeWithSnapshot()
-    rmSync(path)
+    const { snapshot, paths } = await storeWithSnapshot()
+    for (const path of paths) rmSync(path)
     await expect(collect(snapshot.read())).rejects.toMatchObject({
       code: 'RAFT_CORRUPTION',
-      message: expect.stringContaining(`'${path}' is missing`),
+      message: expect.stringContaining(`'${paths[0]}' is missing`),
     })
   })
 
@@ -46,14 +47,17 @@ describe.runIf(has('openFileChanges'))('a missing snapshot', () => {
   })
 
   test('the repair of a log treats a deleted snapshot as damaged, instead of failing', async () => {
-    const { store, path } = await storeWithSnapshot()
-    rmSync(path)
+    const { store, paths } = await storeWithSnapshot()
+    for (const path of paths) rmSync(path)
     expect(await isCoveredBySnapshot(store, 5)).toBe(false)
   })
 
   test('a snapshot that the store itself removed before its header was read is stale, not damaged', async () => {
     const { directory } = await storeWithSnapshot()
-    const file = new SnapshotFile(directory, { index: 5, sequence: 1 }, () => false)
+    const file = new SnapshotFile(
+      { index: 5, sequence: 1 },
+      { directory, guard: { guard: (write) => write() }, isClosed: () => false },
+    )
     await file.retire()
     await expect(file.snapshot()).rejects.toMatchObject({ code: 'RAFT_STALE' })
   })
@@ -68,7 +72,7 @@ describe.runIf(has('openFileChanges'))('a missing snapshot', () => {
 
       await (await write(9, kind)).commit()
       expect(await collect((await store.latest())!.read())).toEqual(CONTENT)
-      expect(readdirSync(directory)).toHaveLength(1)
+      expect(readdirSync(directory)).toHaveLength(2)
     },
   )
 
