@@ -8,7 +8,13 @@ import { walStorage } from 'helios-raft/wal'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Counter } from '../../support/counter.js'
 import { has } from '../../support/facilities.js'
-import { destroyLogFiles, type LogFileFault } from '../../support/log-file-faults.js'
+import {
+  destroyLogFiles,
+  JOURNAL_COPIES,
+  LOG_FILE_FAULTS,
+  type LogFileFault,
+  logFilesIn,
+} from '../../support/log-file-faults.js'
 import { poll } from '../../support/poll.mjs'
 import { recordWarnings } from '../../support/process-warnings.js'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -138,6 +144,23 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
     await node.stop()
     expect((await start(root, setup))[0]!.machine.total).toBe(7)
   })
+
+  test.each([
+    ['deleted', LOG_FILE_FAULTS.deleted],
+    ['overwritten by a copy', JOURNAL_COPIES['overwritten by a copy']],
+  ])(
+    'three members with walStorage keep all writes if their log files are %s just before they stop',
+    async (_, fault) => {
+      const root = tempDirectory('helios-lost-')
+      const setup = { store: 'wal', machine: () => new Counter() } as const
+      const members = await start(root, setup)
+      for (const path of logFilesIn(root)) fault(path)
+      for (let count = 0; count < 8; count++) await members[0]!.node.propose(1, PATIENT)
+      await Promise.all(members.map(({ node }) => node.stop()))
+      expect(members.map(({ reports }) => reports.length)).toEqual([1, 1, 1])
+      expect((await start(root, setup)).map(({ machine }) => machine.total)).toEqual([8, 8, 8])
+    },
+  )
 
   test('a LevelState and its log keep all keys if their journals are rotated just before a clean stop', async () => {
     const warnings = recordWarnings()

@@ -2,17 +2,41 @@
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
-import { type Logger, MemoryNetwork, RaftNode } from 'helios-raft'
+import { type Logger, MemoryNetwork, RaftNode, type RaftNodeOptions, type SnapshotStore } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { Counter } from '../../support/counter.js'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
+import { TestClock } from '../../support/test-cluster.js'
+
+/** A user's wrapper, which forwards only the required methods. */
+const plainWrapper = (store: SnapshotStore): SnapshotStore => ({
+  create: (meta, source) => store.create(meta, source),
+  latest: () => store.latest(),
+  close: () => store.close(),
+})
+
+/** A wrapper whose copy of `meta` hides the files from the node's checks, so that only a read notices their loss. */
+const opaqueWrapper = (store: SnapshotStore): SnapshotStore => ({
+  ...plainWrapper(store),
+  async create(meta, source) {
+    const sink = await store.create(meta, source)
+    const commit = sink.commit.bind(sink)
+    sink.commit = async () => {
+      const stored = await commit()
+      return { meta: { ...meta }, sizeBytes: stored.sizeBytes, digest: stored.digest, read: (at) => stored.read(at) }
+    }
+    return sink
+  },
+})
 
 const STORES = { level: levelStorage, wal: walStorage }
 const DELETIONS = {
-  file: (folder: string): void => rmSync(join(folder, readdirSync(folder)[0]!)),
+  file: (folder: string): void => {
+    for (const name of readdirSync(folder)) rmSync(join(folder, name))
+  },
   folder: (folder: string): void => rmSync(folder, { recursive: true }),
 }
 const CASES = [
@@ -22,15 +46,16 @@ const CASES = [
   ['wal', 'folder'],
 ] as const
 const PATIENT = { timeoutMs: 60_000 }
+const LOST = /^Another program deleted or truncated the latest snapshot/
 
-/** Starts `a` as the only voter, with a snapshot of the total 7 that has replaced its log. */
-async function startWithSnapshot(store: keyof typeof STORES) {
+function cluster(store: keyof typeof STORES, wrap = (snapshots: SnapshotStore) => snapshots) {
   const root = tempDirectory('helios-missing-')
   const network = new MemoryNetwork()
-  const start = async (id: 'a' | 'b') => {
+  const start = async (id: 'a' | 'b', options: Pick<RaftNodeOptions, 'clock'> = {}) => {
     const warnings: string[] = []
     const warn: Logger['warn'] = (fields, text) => void warnings.push(`${text}: ${JSON.stringify(fields)}`)
     const machine = new Counter()
+    const { logStore, snapshotStore } = STORES[store]({ directory: join(root, id) })
     const node = new RaftNode({
       id,
       ...(id === 'a' && { bootstrap: [{ id, address: id }] }),
@@ -40,24 +65,35 @@ async function startWithSnapshot(store: keyof typeof STORES) {
       heartbeatIntervalMs: 50,
       snapshot: { trailingEntries: 0 },
       logger: { debug() {}, info() {}, warn, error() {} },
-      ...STORES[store]({ directory: join(root, id) }),
+      logStore,
+      snapshotStore: wrap(snapshotStore),
+      ...options,
     })
     onTestFinished(() => node.stop())
     await node.start()
-    return { node, machine, warnings }
+    return { node, machine, warnings, folder: join(root, id, 'snapshots') }
   }
-  const { node, warnings } = await start('a')
+  return start
+}
+
+/** Starts `a` as the only voter, with a snapshot of the total 7 that has replaced its log. */
+async function startWithSnapshot(store: keyof typeof STORES, wrap?: typeof plainWrapper) {
+  const start = cluster(store, wrap)
+  const member = await start('a')
+  const { node } = member
   await node.ready(PATIENT)
   const { index } = await node.propose(7, PATIENT)
   await node.takeSnapshot(PATIENT)
   await poll(() => node.status().firstIndex > index, PATIENT)
-  return { node, warnings, start, folder: join(root, 'a', 'snapshots') }
+  return { ...member, start }
 }
+
+const hasSnapshot = (folder: string): boolean => readdirSync(folder).some((name) => name.endsWith('.snap'))
 
 test.each(CASES)(
   'a leader with %sStorage whose snapshot %s was deleted warns, and sends a new snapshot to a member that needs it',
   async (store, deleted) => {
-    const { node, warnings, start, folder } = await startWithSnapshot(store)
+    const { node, warnings, start, folder } = await startWithSnapshot(store, opaqueWrapper)
     DELETIONS[deleted](folder)
 
     const { machine } = await start('b')
@@ -70,7 +106,7 @@ test.each(CASES)(
 test.each(CASES)(
   'a backup of a node with %sStorage whose snapshot %s was deleted fails, after which a backup and a restart succeed',
   async (store, deleted) => {
-    const { node, warnings, start, folder } = await startWithSnapshot(store)
+    const { node, warnings, start, folder } = await startWithSnapshot(store, opaqueWrapper)
     DELETIONS[deleted](folder)
 
     await expect(buffer(node.backup(PATIENT))).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
@@ -80,3 +116,96 @@ test.each(CASES)(
     expect((await start('a')).machine.total).toBe(7)
   },
 )
+
+test('an idle node replaces each deleted snapshot, whether it has restored or taken it, and warns once for each', async () => {
+  const first = await startWithSnapshot('wal', plainWrapper)
+  await first.node.stop()
+  const { node, warnings, folder } = await first.start('a')
+  for (const deleted of ['folder', 'file'] as const) {
+    const taken = new Promise((resolve) => node.once('snapshot', resolve))
+    DELETIONS[deleted](folder)
+    await taken
+  }
+  await node.stop({ transferMs: 0 })
+  expect(warnings).toEqual([expect.stringMatching(LOST), expect.stringMatching(LOST)])
+  expect((await first.start('a')).machine.total).toBe(7)
+})
+
+test.each(CASES)(
+  'a node with %sStorage replaces a snapshot %s that is deleted just before a stop',
+  async (store, deleted) => {
+    const { node, warnings, start, folder } = await startWithSnapshot(store)
+    DELETIONS[deleted](folder)
+    await node.stop()
+    expect(warnings).toEqual([expect.stringMatching(LOST)])
+    expect((await start('a')).machine.total).toBe(7)
+  },
+)
+
+test('a follower replaces a deleted snapshot that it has received', async () => {
+  const { node, start } = await startWithSnapshot('wal')
+  const follower = await start('b')
+  await node.addMember({ id: 'b', address: 'b' }, PATIENT)
+  await poll(() => follower.machine.total === 7, PATIENT)
+  DELETIONS.file(follower.folder)
+  await follower.node.stop()
+  expect((await start('b')).machine.total).toBe(7)
+})
+
+test('a stop waits beyond transferMs for the snapshot that replaces a deleted one', async () => {
+  const first = await startWithSnapshot('wal')
+  await first.node.stop()
+  const clock = new TestClock()
+  // The steps are so small that the real disk never seems to hang.
+  const stepping = { stepMs: 0.001, withinMs: 60_000 }
+  const { node, machine, folder } = await first.start('a', { clock })
+  await clock.settled(node.ready(PATIENT), { ...stepping, stepMs: 1 })
+  const slowSnapshot = vi.spyOn(machine, 'snapshot').mockImplementation(async function* () {
+    await new Promise<void>((resolve) => clock.schedule(clock.now() + 5_000, resolve))
+    yield Buffer.from('7')
+  })
+  DELETIONS.file(folder)
+  const stopped = node.stop({ transferMs: 200 })
+  await clock.runUntil(() => slowSnapshot.mock.calls.length > 0, stepping)
+  await clock.run(5_000)
+  await clock.settled(stopped, stepping)
+  expect((await first.start('a')).machine.total).toBe(7)
+})
+
+test('a stop retries a failed replacement without its backoff', async () => {
+  const { node, machine, start, folder } = await startWithSnapshot('wal')
+  vi.spyOn(machine, 'snapshot').mockImplementationOnce(() => {
+    throw new Error('not now')
+  })
+  DELETIONS.file(folder)
+  await poll(() => node.status().snapshotFailure !== undefined, PATIENT)
+  await node.stop()
+  expect((await start('a')).machine.total).toBe(7)
+})
+
+test('a stop whose replacement fails ends, and warns that the node may not start', async () => {
+  const { node, machine, warnings, folder } = await startWithSnapshot('wal')
+  vi.spyOn(machine, 'snapshot').mockImplementation(() => {
+    throw new Error('never')
+  })
+  DELETIONS.file(folder)
+  await node.stop()
+  expect(warnings.at(-1)).toMatch(/^Stopping without the snapshot that replaces a lost or damaged file/)
+})
+
+test('a node whose clock is paused stops although its snapshot is deleted', async () => {
+  const first = await startWithSnapshot('wal')
+  await first.node.stop()
+  const { node, folder } = await first.start('a', { clock: new TestClock() })
+  DELETIONS.file(folder)
+  await node.stop()
+  expect(node.status().role).toBe('stopped')
+})
+
+test('a running node restores the .snap name that `jest -u` has deleted, without a warning', async () => {
+  const { warnings, folder } = await startWithSnapshot('wal')
+  const names = readdirSync(folder)
+  rmSync(join(folder, names.find((name) => name.endsWith('.snap'))!))
+  await poll(() => hasSnapshot(folder), PATIENT)
+  expect([readdirSync(folder).sort(), warnings]).toEqual([names.sort(), []])
+})
