@@ -9,6 +9,7 @@ const LIBRARY = [
   'base/process-wide.ts',
   'base/async-context.ts',
   'base/store-traits.ts',
+  'base/transport-warnings.ts',
   'base/option-checks.ts',
   'codec',
   'stores',

@@ -44,16 +44,14 @@ export class CloneCheck {
     if (!this.#canProbe) return node
     const isPeer = (id: NodeId): boolean => id !== this.#itself && id !== this.#otherRun
     return {
-      id: node.id,
+      ...node,
       get clusterId() {
         return node.clusterId
       },
-      storeId: node.storeId,
       get hello() {
         return node.hello
       },
       accept: (hello) => this.#accept(hello),
-      receiveRefusalHint: (hint, address) => node.receiveRefusalHint?.(hint, address),
       receive: (from, message) => {
         if (isPeer(from)) node.receive(from, message)
       },

@@ -4,6 +4,7 @@ import { decodeHello, encodeHello } from '../../codec/hello.js'
 import type { Message, ProposeRequest, ReadIndexRequest } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../base/errors.js'
+import { ON_WARNING } from '../../base/transport-warnings.js'
 import type { Transport, TransportLocal } from '../../interfaces/transport.js'
 
 /** Creates a transport for a node, not yet started, and the address at which the others reach it. */
@@ -50,6 +51,8 @@ class StubNode implements TransportLocal {
     this.transport = transport
     this.address = address
     this.#onChange = onChange
+    // The cases provoke refusals, which a TcpTransport would otherwise report as process warnings.
+    Object.assign(this, { [ON_WARNING]: () => undefined })
   }
 
   get hello(): Uint8Array<ArrayBuffer> {

@@ -1,5 +1,6 @@
 // Counts what a transport rejected or dropped, and emits warnings. Each kind of warning is limited to one every ten
 // seconds, because remote clients control how often it is triggered.
+import type { WarningListener } from '../../base/transport-warnings.js'
 import { oneLine } from '../../base/values.js'
 
 /** Counters of a transport, cumulative since it was created. */
@@ -39,9 +40,12 @@ type Counter = keyof TcpCounters
 /** Minimum interval between two warnings of the same kind, in ms. */
 const WARNING_INTERVAL_MS = 10_000
 
+/** The kinds of warnings that a peer causes by being down or slow. */
+const ROUTINE_KINDS: readonly string[] = ['failedDials', 'lateHellos', 'silentPeers', 'droppedMessages']
+
 /** The transport's counters, with rate-limited warnings. */
 export class CounterSet {
-  readonly #onWarning: ((warning: string) => void) | null
+  readonly #onWarning: WarningListener
   readonly #counts: Record<Counter, number> = {
     rejectedFrames: 0,
     rejectedHellos: 0,
@@ -62,7 +66,7 @@ export class CounterSet {
   readonly #warned = new Map<string, { readonly atMs: number; unsaid: number }>()
 
   /** `now` returns monotonic time in ms. */
-  constructor(onWarning: ((warning: string) => void) | null, now: () => number = () => performance.now()) {
+  constructor(onWarning: WarningListener, now: () => number = () => performance.now()) {
     this.#onWarning = onWarning
     this.#now = now
   }
@@ -77,7 +81,7 @@ export class CounterSet {
    */
   record(counter: Counter, warning?: string, kind: string = counter): void {
     this.#counts[counter] += 1
-    if (warning === undefined || this.#onWarning === null) return
+    if (warning === undefined) return
     const last = this.#warned.get(kind)
     const now = this.#now()
     if (last !== undefined && now - last.atMs < WARNING_INTERVAL_MS) {
@@ -86,7 +90,9 @@ export class CounterSet {
     }
     this.#warned.set(kind, { atMs: now, unsaid: 0 })
     const suppressed = last?.unsaid ?? 0
+    const rank = last === undefined ? 'new' : 'repeated'
     // Escape the text, because it may contain names from hellos and certificates.
-    this.#onWarning(oneLine(suppressed > 0 ? `${warning} (and ${suppressed} more like it)` : warning))
+    const text = oneLine(suppressed > 0 ? `${warning} (and ${suppressed} more like it)` : warning)
+    this.#onWarning(text, ROUTINE_KINDS.includes(kind) ? 'routine' : rank)
   }
 }

@@ -20,7 +20,7 @@ export interface TcpTransportOptions extends TcpCredentials {
   /**
    * Called with a one-line warning when something is rejected, such as an invalid hello or a corrupt frame. Limited to
    * one warning of each kind every ten seconds. Must not throw.
-   * @defaultValue none; `counters` has the numbers
+   * @defaultValue the node's `logger`; without one, the first problem of each kind goes to stderr
    */
   onWarning?: ((warning: string) => void) | undefined
 }

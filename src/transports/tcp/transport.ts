@@ -7,6 +7,12 @@ import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../base/errors.js'
 import { checkKeys } from '../../base/option-checks.js'
+import {
+  ON_WARNING,
+  type WarningListener,
+  type WarningRank,
+  type WarningTarget,
+} from '../../base/transport-warnings.js'
 import type { Destination, Transport, TransportLocal } from '../../interfaces/transport.js'
 import { CounterSet, type TcpCounters } from './counters.js'
 import { FRAME_HEADER_BYTES } from './frame.js'
@@ -50,6 +56,7 @@ export class TcpTransport implements Transport {
   #credentials: TcpCredentials
   #gate: Gate | null = null
   #local: TransportLocal | null = null
+  #warnNode: WarningListener | undefined
   #opening: Promise<Listener> | null = null
   #listener: Listener | null = null
   /** The latest attempt to listen on a second address. */
@@ -64,7 +71,10 @@ export class TcpTransport implements Transport {
     this.maxMessageBytes = this.#options.maxFrameBytes - FRAME_HEADER_BYTES
     this.hasEphemeralPort = this.#options.listen.port === 0
     this.#platform = platformOf(options)
-    this.#counters = new CounterSet(this.#options.onWarning, () => this.#platform.now())
+    this.#counters = new CounterSet(
+      (warning, rank) => this.#warn(warning, rank),
+      () => this.#platform.now(),
+    )
     this.#credentials = this.#options.credentials
     this.#keyring = new Keyring(this.#credentials, {
       platform: this.#platform,
@@ -121,6 +131,7 @@ export class TcpTransport implements Transport {
       throw new RaftError('RAFT_INVALID_OPTION', `The hello of '${local.id}' has ${sizes}.`)
     }
     this.#isStarted = true
+    this.#warnNode = (local as WarningTarget)[ON_WARNING]
     try {
       await this.listen()
     } catch (error) {
@@ -263,16 +274,16 @@ export class TcpTransport implements Transport {
     else this.#connections.admit(socket)
   }
 
-  /** Warns that the listener is unprotected, even if `onWarning` is not set. */
   #warnOfInsecurity(address: string): void {
     const warning = `${address} accepts messages from any machine that can reach it: nothing encrypts or authenticates them`
     this.#warn(warning)
   }
 
-  /** Emits a warning that must not be missed. Falls back to a process warning if `onWarning` is not set. */
-  #warn(warning: string): void {
-    if (this.#options.onWarning === null) process.emitWarning(warning, 'HeliosRaftWarning')
-    else this.#options.onWarning(warning)
+  /** There is no node before `start`, or behind a wrapper that builds its own `TransportLocal`. */
+  #warn(warning: string, rank: WarningRank = 'new'): void {
+    if (this.#options.onWarning !== null) this.#options.onWarning(warning)
+    else if (this.#warnNode !== undefined) this.#warnNode(warning, rank)
+    else if (rank === 'new') process.emitWarning(warning, 'HeliosRaftWarning')
   }
 
   async #end(): Promise<void> {

@@ -37,6 +37,6 @@ export function refusalOfServer(code: string, mode: SecurityMode): Refusal | nul
   if (code.includes('_ALERT_')) return new Refusal('refusedByPeers', `it refused our ${mode} (${code})`)
   if (CERTIFICATE_PROBLEMS.has(code)) return refusalOfCertificate(code)
   return code.startsWith('ERR_SSL_')
-    ? new Refusal('failedDials', `its TLS settings are incompatible with this node (${code})`)
+    ? new Refusal('failedDials', `its TLS settings are incompatible with this node (${code})`, 'incompatible TLS')
     : null
 }
