@@ -10,7 +10,10 @@ import { tokensOf } from './tokens.js'
 
 export type { AdminCluster }
 
-/** Tokens, one for each line: as text, as its bytes, or as the path of a file, which is read for each request. */
+/**
+ * Tokens, one for each line: as text, as its bytes, or as the path of a file, which is read for each request. A line
+ * that begins with `#` is a comment.
+ */
 export type AdminToken = string | Uint8Array | { readonly file: string }
 
 /** Options of `adminHandler`. */

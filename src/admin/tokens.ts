@@ -3,8 +3,9 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import { refuse } from '../base/option-checks.js'
+import { NOT_UTF8, secretLinesIn, textIn } from '../transports/tcp/security/credential-text.js'
 import { MIN_SECRET_LENGTH } from '../transports/tcp/security/shared-secrets.js'
-import { MAX_FILE_BYTES, NOT_UTF8, textIn } from '../transports/tcp/security/text-sources.js'
+import { MAX_FILE_BYTES } from '../transports/tcp/security/text-sources.js'
 import { isBytes, isFields } from '../base/values.js'
 
 /** Far below the 16 KiB that Node.js allows for all headers together. */
@@ -13,29 +14,27 @@ const ADVICE = "make a token with 'openssl rand -hex 32', and put each on a line
 
 /** Lines that others can guess, or that a header can't carry. */
 const MISTAKES: Readonly<Record<string, RegExp>> = {
-  'a comment': /^(#|; |\/\/ )|\s#/,
-  'an unfilled placeholder': /\$\{.*\}|\$\(.*\)|\{\{.*\}\}|^(\$[A-Z_]+|<.*>|%\w+%)$/,
+  'a comment after the token': /\s#/,
   'a character that is not printable ASCII': /[^ -~]/,
   [`a token of fewer than ${MIN_SECRET_LENGTH} characters`]: new RegExp(`^.{0,${MIN_SECRET_LENGTH - 1}}$`),
 }
 
 /**
- * Returns the tokens in a text, its bytes or a file, one for each line.
+ * Returns the tokens in a text, its bytes or a file, one for each line that is not a comment.
  * @param name - what errors call the source
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function tokensOf(source: unknown, name: string): readonly string[] {
-  const lines = textOf(source, name)
-    .split(/\r\n?|\n/)
-    .map((line) => line.trim())
-  for (const [at, line] of lines.entries()) {
-    if (line.length > MAX_TOKEN_LENGTH) refuse(`${name} has over ${MAX_TOKEN_LENGTH} characters in a line: ${ADVICE}`)
+  const refuseSource = (problem: string): never => refuse(`${name} ${problem}: ${ADVICE}`)
+  const tokens = secretLinesIn(textOf(source, name), refuseSource).map(({ number, text }) => {
+    const token = text.trim()
+    if (token.length > MAX_TOKEN_LENGTH) refuseSource(`has over ${MAX_TOKEN_LENGTH} characters in a line`)
     for (const [mistake, pattern] of Object.entries(MISTAKES)) {
-      if (line !== '' && pattern.test(line)) refuse(`${name} has ${mistake} in line ${at + 1}: ${ADVICE}`)
+      if (pattern.test(token)) refuseSource(`has ${mistake} in line ${number}`)
     }
-  }
-  const tokens = lines.filter((line) => line !== '')
-  return tokens.length > 0 ? tokens : refuse(`${name} is empty: ${ADVICE}`)
+    return token
+  })
+  return tokens.length > 0 ? tokens : refuseSource('is empty')
 }
 
 /** Whether the `Authorization` header holds one of the tokens. The time taken reveals neither which, nor its length. */

@@ -60,6 +60,13 @@ async function copyDependencies(from, stage, done = new Set()) {
  */
 const isNested = (found, path) => relative(found, path).split(sep)[0] === 'node_modules'
 
+/** Atlas KV imports one module of the library by its path in the clone, which doesn't exist in the package. */
+async function copyCredentialText(stage) {
+  for (const name of ['credential-text.js', 'credential-text.d.ts']) {
+    await cp(join(root, 'dist/transports/tcp/security', name), join(stage, 'dist/config', name))
+  }
+}
+
 const target = resolve(process.argv[2] ?? source)
 const stage = mkdtempSync(join(tmpdir(), 'atlas-kv-pack-'))
 try {
@@ -67,6 +74,7 @@ try {
   await copyWorkspacePackage(source, stage, manifest.files)
   await bundlePrograms({ from: join(source, 'dist'), to: join(stage, 'dist') })
   for (const name of PROGRAMS) writeFileSync(join(stage, 'dist', `${name}.js`), `import './${FOLDER}/${name}.js'\n`)
+  await copyCredentialText(stage)
   await packDocs({ root, source, stage })
   // Alerts link to their doc pages by repository path, which differs in the package.
   for (const name of ['alerts.yml', 'alerts.test.yml']) {

@@ -21,5 +21,5 @@ export const TREES = [
   { root: 'test/tools/src', rules: tools, shared: [FREE_ADDRESSES, ...FORKED_NODES] },
   { root: 'benchmarks/src', rules: benchmarks, shared: [FREE_ADDRESSES, 'scripts/build/programs.mjs'] },
   { root: 'playground/src', rules: playground, shared: ['test/tools/dist/bugs/node-bugs.js'] },
-  { root: 'examples/atlas-kv/src', rules: atlas },
+  { root: 'examples/atlas-kv/src', rules: atlas, shared: ['dist/transports/tcp/security/credential-text.js'] },
 ]

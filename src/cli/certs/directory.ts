@@ -16,7 +16,7 @@ import {
 } from 'node:fs'
 import { basename, join } from 'node:path'
 import { textOf } from '../../base/errors.js'
-import { NOT_PEM, textIn } from '../../transports/tcp/security/text-sources.js'
+import { NOT_PEM, textIn } from '../../transports/tcp/security/credential-text.js'
 import { retryWhileInUse } from '../../stores/files/exhaustion.js'
 import { attempt } from '../../node/platform/thrown.js'
 import { UsageError } from '../command.js'

@@ -28,8 +28,8 @@ it('adminHandler refuses to start without a usable token, and its error never sh
     ['', 'is empty'],
     [[], 'empty list'],
     [TOKEN.slice(0, 15), 'fewer than 16 characters in line 1'],
-    [`# the admin token of orders\n${TOKEN}`, 'a comment in line 1'],
-    [`\n${TOKEN} # since May`, 'a comment in line 2'],
+    [`# the admin token of orders\n#${TOKEN}`, 'has only comments'],
+    [`\n${TOKEN} # since May`, 'a comment after the token in line 2'],
     [[TOKEN, '${HELIOS_ADMIN_TOKEN}'], 'an unfilled placeholder'],
     ['{{ vault_admin_token }}', 'an unfilled placeholder'],
     ['<put your token here>', 'an unfilled placeholder'],
@@ -48,6 +48,15 @@ it('adminHandler refuses to start without a usable token, and its error never sh
   expect(errorOf(() => adminHandler(a!, TOKEN as never))).toBe('adminHandler needs { token } as its second argument')
   expect(errorOf(() => adminHandler({} as never, { token: TOKEN }))).toContain('takes a RaftNode')
   expect(errorOf(() => adminHandler(a!, { token: TOKEN.slice(0, 16) }))).toBe('accepted')
+})
+
+it('a comment in the token file is refused as a token', async () => {
+  const { nodes } = await ServedNodes.of('a')
+  const comments = ['# Managed by Ansible', `#${NEW_TOKEN}`]
+  const endpoint = await serve(
+    adminHandler(nodes['a']!, { token: { file: fileWith([...comments, TOKEN].join('\n')) } }),
+  )
+  for (const token of [...comments, NEW_TOKEN]) expect(await statusWith(endpoint, `Bearer ${token}`)).toBe(401)
 })
 
 it('a request with a missing or wrong token gets 401 on every route, changes nothing, and is logged without it', async () => {
@@ -100,6 +109,7 @@ it.each([
   ['with CRLF and blank lines', `\r\n${TOKEN}\r\n\r\n${NEW_TOKEN}\r\n`],
   ['with bare CRs', `${TOKEN}\r${NEW_TOKEN}\r`],
   ['with spaces around the token', `\t ${TOKEN} \u00a0\n`],
+  ['with comments', `# Managed by Ansible\n#${NEW_TOKEN}\n${TOKEN}\n`],
   ['with a byte order mark', `\ufeff${TOKEN}\n`],
 ])('the handler and the commands read a token file saved %s', async (_, content) => {
   const { nodes, endpoints } = await ServedNodes.of('a')

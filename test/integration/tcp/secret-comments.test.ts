@@ -1,16 +1,16 @@
-// A comment in a secret is a key: the warning about it, and the steps that remove it.
+// A comment or an unfilled placeholder in a secret is never a key.
+import { scryptSync } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { TcpTransport, type TcpTransportOptions } from 'helios-raft/tcp'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { connect } from 'node:tls'
+import type { TcpTransportOptions } from 'helios-raft/tcp'
+import { expect, it, onTestFinished } from 'vitest'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { makeAuthority, tlsFor } from './certificates.js'
-import { ClusterUnderWrites, type Id, IDS } from './cluster.js'
-import { Member } from './support.js'
+import { Member, until } from './support.js'
 
 const COMMENT = '# Generated file, do not edit'
 const SECRET = 'correct horse battery staple'
-const STEPS = /every node.*add one common secret.*move it to the top, delete the comment/
 
 function fileWith(content: string): { file: string } {
   const file = join(tempDirectory(), 'keys')
@@ -18,74 +18,85 @@ function fileWith(content: string): { file: string } {
   return { file }
 }
 
-async function listen(options: Partial<TcpTransportOptions>): Promise<void> {
-  const transport = new TcpTransport({ listen: '127.0.0.1:0', ...options })
-  onTestFinished(() => transport.stop())
-  await transport.listen()
+async function started(id: string, options: Partial<TcpTransportOptions>): Promise<Member> {
+  const member = new Member(id, options)
+  onTestFinished(() => member.transport.stop())
+  await member.transport.start(member)
+  return member
+}
+
+/** Whether a handshake succeeds with the key that 0.1 derives from `line`. */
+function accepts({ address }: Member, line: string): Promise<boolean> {
+  const bytes = scryptSync(line, 'helios-raft tcp secret 1', 48)
+  const socket = connect({
+    host: '127.0.0.1',
+    port: Number(address.split(':')[1]),
+    maxVersion: 'TLSv1.2',
+    ciphers: 'ECDHE-PSK-CHACHA20-POLY1305',
+    pskCallback: () => ({ psk: bytes.subarray(0, 32), identity: bytes.toString('hex', 32) }),
+    checkServerIdentity: () => undefined,
+  })
+  onTestFinished(() => void socket.destroy())
+  return new Promise((resolve) => {
+    socket.once('secureConnect', () => resolve(true))
+    socket.on('error', () => resolve(false))
+  })
 }
 
 it.each([
   ['a byte order mark and CRLF', `\uFEFF${COMMENT}\r\n${SECRET}\r\n`],
-  ['indentation', `  ${SECRET}\n\t${COMMENT}`],
-])('a comment in a secret file with %s gets a process warning that names the file, but no line', async (_, content) => {
-  const emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-  onTestFinished(() => emitWarning.mockRestore())
+  ['bare CRs', `${COMMENT}\r${SECRET}\r`],
+  ['indentation and a short comment', `#\n  ${SECRET}\n\t${COMMENT}`],
+])('a node whose secret file has %s presents and accepts the secret, and refuses the comment', async (_, content) => {
+  const a = await started('a', { secret: fileWith(content) })
+  const b = await started('b', { secret: SECRET })
+  expect(await a.transport.whoIsAt(b.address)).toBe('b')
+  expect(a.warnings).toEqual([])
+  expect(await accepts(a, SECRET)).toBe(true)
+  expect(await accepts(a, COMMENT)).toBe(false)
+})
+
+it('a # after a secret stays part of the key', async () => {
+  const a = await started('a', { secret: fileWith(`${SECRET} # since May`) })
+  expect(await accepts(a, `${SECRET} # since May`)).toBe(true)
+  expect(await accepts(a, SECRET)).toBe(false)
+})
+
+it.each([
+  ['', 'holds no secret'],
+  [`${COMMENT}\n\n`, 'has only comments'],
+  ['#HIDDEN-k9Tq2xLp7vBw4Zr', 'a line that begins with # is always one'],
+  [`${COMMENT}\n${SECRET}\n\${HIDDEN_CLUSTER_SECRET}`, 'an unfilled placeholder in line 3'],
+  ['-----BEGIN HIDDEN KEY-----', 'the header of a PEM file in line 1'],
+])('the secret file %j is refused with its path, but none of its text', async (content, problem) => {
   const secret = fileWith(content)
-  await listen({ secret })
-  expect(emitWarning.mock.calls).toEqual([[expect.stringMatching(STEPS), 'HeliosRaftWarning']])
-  expect(emitWarning.mock.calls[0]![0]).toContain(secret.file)
-  expect(emitWarning.mock.calls[0]![0]).not.toMatch(/Generated|horse/)
+  const message = await started('a', { secret }).then(() => 'accepted', String)
+  expect(message).toContain(problem)
+  expect(message).toContain(secret.file)
+  expect(message).not.toMatch(/HIDDEN|Generated|horse/)
 })
 
-it('a secret that is an unfilled placeholder gets a warning', async () => {
-  const onWarning = vi.fn()
-  await listen({ secret: '${RAFT_CLUSTER_SECRET}', onWarning })
-  expect(onWarning.mock.calls).toEqual([[expect.stringContaining('delete the placeholder')]])
+it('a list of secrets may have an empty item, but none that would be skipped as a comment', async () => {
+  expect(await accepts(await started('a', { secret: [SECRET, ''] }), SECRET)).toBe(true)
+  await expect(started('a', { secret: [SECRET, '#k9Tq2xLp7vBw4Zr'] })).rejects.toThrow('has only comments')
 })
 
-it('a comment that is added to the secret file of a running node gets a warning', { tags: 'slow' }, async () => {
-  const onWarning = vi.fn()
-  const secret = fileWith(`${SECRET} # part of it`)
-  await listen({ secret, onWarning })
-  expect(onWarning).not.toHaveBeenCalled()
-  writeFileSync(secret.file, `${COMMENT}\n${SECRET}`)
-  await expect.poll(() => onWarning.mock.calls.join(), { timeout: 20_000 }).toMatch(STEPS)
-})
-
-it.each(['', `# short\n${SECRET}`])('the error for the secret file %j names the file', async (content) => {
-  const secret = fileWith(content)
-  await expect(listen({ secret })).rejects.toThrow(secret.file)
+it('a running node keeps its key and warns each time that its file loses the secret', { tags: 'slow' }, async () => {
+  const secret = fileWith(SECRET)
+  const a = await started('a', { secret })
+  for (const [line, problem] of [
+    [COMMENT, /the old ones stay in use: .*has only comments/],
+    ['${RAFT_CLUSTER_SECRET}', /the old ones stay in use: .*placeholder in line 1/],
+  ] as const) {
+    writeFileSync(secret.file, line)
+    await until(() => problem.test(a.warnings.join()), 'the file is refused')
+    expect(await accepts(a, SECRET)).toBe(true)
+    expect(await accepts(a, line)).toBe(false)
+  }
 })
 
 it("the error for another node's certificate names the file", async () => {
   const tls = await tlsFor('b', await makeAuthority())
   const cert = fileWith(tls.cert)
-  const member = new Member('a', { tls: { ...tls, cert } })
-  onTestFinished(() => member.transport.stop())
-  await expect(member.transport.start(member)).rejects.toThrow(cert.file)
-})
-
-it("nodes that share only a comment follow the warning's steps without a failed write", {
-  tags: 'slow',
-  timeout: 90_000,
-}, async () => {
-  const own = (id: Id): string => `a secret that only ${id} has`
-  const steps = [
-    (id: Id) => [COMMENT, own(id), SECRET],
-    (id: Id) => [SECRET, COMMENT, own(id)],
-    (id: Id) => [SECRET, own(id)],
-  ]
-  const cluster = await ClusterUnderWrites.start((id) => ({ secret: fileWith(`${COMMENT}\n${own(id)}`) }))
-  onTestFinished(() => cluster.stop())
-  for (const linesOf of steps) {
-    for (const { id, transport } of cluster.members) {
-      await transport.updateCredentials({ secret: fileWith(linesOf(id).join('\n')) })
-      await cluster.writes(5)
-    }
-  }
-  const { acknowledged, failed, held } = await cluster.end()
-  expect(failed).toEqual([])
-  expect(held).toEqual(IDS.map(() => acknowledged))
-  // One at the start, and one for each step but the last.
-  for (const { warnings } of cluster.members) expect(warnings.filter((text) => STEPS.test(text))).toHaveLength(3)
+  await expect(started('a', { tls: { ...tls, cert } })).rejects.toThrow(cert.file)
 })

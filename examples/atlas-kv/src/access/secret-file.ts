@@ -1,7 +1,7 @@
-// Reads a secrets file, tolerating a byte order mark, Windows line endings and empty lines. Error messages never
-// include the file's contents.
+// Reads a file of passwords or users, without its comments and empty lines. Error messages never include the file's
+// contents.
+import { type CredentialLine, NOT_UTF8, textIn } from '../config/credential-text.js'
 import { StartError } from '../config/usage-error.js'
-import { NOT_UTF8, textIn } from '../config/utf8-text.js'
 import { readWhole } from '../config/whole-file.js'
 import { reasonOf } from '../node/start-error.js'
 
@@ -17,7 +17,6 @@ export interface SecretLine {
 export interface SecretFile {
   /** The flag and the file path, for error messages. */
   readonly where: string
-  /** The non-empty lines; there is at least one. */
   readonly lines: readonly SecretLine[]
   /** Whether the file is world-readable. */
   readonly isPublic: boolean
@@ -25,11 +24,14 @@ export interface SecretFile {
   readonly isLasting: boolean
 }
 
+/** Selects the lines of a text. `refuse` takes a problem that follows the name of the file. */
+type LineReader = (text: string, refuse: (problem: string) => never) => readonly CredentialLine[]
+
 /**
- * Reads the non-empty lines of a secrets file. Rejects with StartError.
+ * Reads a secrets file that is not empty. Rejects with StartError.
  * @param flag - the flag that names the file
  */
-export async function readSecretFile(path: string, flag: string): Promise<SecretFile> {
+export async function readSecretFile(path: string, flag: string, linesOf: LineReader): Promise<SecretFile> {
   const where = `${flag} ${JSON.stringify(path)}`
   const { bytes, isPublic, isLasting } = await readWhole(path, MAX_BYTES).catch((cause: unknown) => {
     throw new StartError(`cannot read ${where}: ${reasonOf(cause)}`, { cause })
@@ -39,10 +41,10 @@ export async function readSecretFile(path: string, flag: string): Promise<Secret
   }
   const content = textIn(bytes)
   if (content === null) throw new StartError(`${where} ${NOT_UTF8}`)
-  const lines = content
-    .split(/\r\n|\n|\r/)
-    .map((text, at) => ({ where: `line ${at + 1} of ${where}`, text }))
-    .filter(({ text }) => text.trim() !== '')
-  if (lines.length === 0) throw new StartError(`${where} is empty: write a line into it, or drop the flag`)
+  if (content.trim() === '') throw new StartError(`${where} is empty: write a line into it, or drop the flag`)
+  const refuse = (problem: string): never => {
+    throw new StartError(`${where} ${problem}: write a real password, such as one from 'openssl rand -hex 32'`)
+  }
+  const lines = linesOf(content, refuse).map(({ number, text }) => ({ where: `line ${number} of ${where}`, text }))
   return { where, lines, isPublic, isLasting }
 }

@@ -7,7 +7,7 @@ import { IGNORED_KEYS, TRANSLATED_KEYS } from './special-keys.js'
 import { keysOf, type Setting } from './setting.js'
 import { SETTINGS } from './settings.js'
 import { UsageError } from './usage-error.js'
-import { NOT_UTF8, textIn } from './utf8-text.js'
+import { NOT_UTF8, textIn } from './credential-text.js'
 import type { Peer } from './values.js'
 import { addressOf, formatAddress, nodeIdOf, parseCount, parseWrittenDuration, splitMember } from './values.js'
 

@@ -1,5 +1,6 @@
 // Resolves the sources of a server's passwords from flags and the environment. Reads no files, and never includes a
 // password in a message.
+import { mistakeIn } from './credential-text.js'
 import { variableOf } from './flags.js'
 import { inSecurity, type Setting, setting } from './setting.js'
 import type { SettingValues } from './setting-values.js'
@@ -64,5 +65,6 @@ export function passwordProblem(password: string): string | null {
   if (password !== password.trim()) return 'begins or ends with a space: remove it'
   if (/[\u0000-\u001f\u007f]/.test(password)) return 'holds a control character: remove it'
   if (Buffer.byteLength(password) > MAX_PASSWORD_BYTES) return `is longer than ${MAX_PASSWORD_BYTES} bytes`
-  return null
+  const mistake = mistakeIn(password)
+  return mistake === null ? null : `is ${mistake}: write a real password, such as one from 'openssl rand -hex 32'`
 }

@@ -1,5 +1,5 @@
 // Notices settings that a template or a shell never filled in. These are warnings, because the value may be intended.
-// They never include a value, which may be a secret. Pure.
+// They never include a value. Pure.
 import type { GivenValue, SettingValues } from './setting-values.js'
 import type { Setting } from './setting.js'
 
@@ -12,9 +12,11 @@ export function unfilledWarnings(settings: readonly Setting[], values: SettingVa
     .filter(isAboutSecurity)
     .filter(({ name }) => !values.all().has(siblingOf(name)))
     .flatMap(({ name }) => values.emptyMentions(name))
+  // A secret may contain such characters by chance, and a real placeholder in one is refused.
+  const plainValues = settings.filter(({ isSecret }) => !isSecret).flatMap(({ name }) => values.all().get(name) ?? [])
   return [
     ...emptySources.map((where) => `${where} is set but empty, so it is ignored: give it a value, or unset it`),
-    ...unexpandedWarnings([...values.all().values()]),
+    ...unexpandedWarnings(plainValues),
   ]
 }
 

@@ -7,7 +7,7 @@ import { createSecureContext, type SecureContextOptions } from 'node:tls'
 import type { Logger } from 'helios-raft'
 import type { CertificateFiles } from '../config/tls-options.js'
 import { StartError } from '../config/usage-error.js'
-import { NOT_PEM, textIn } from '../config/utf8-text.js'
+import { NOT_PEM, textIn } from '../config/credential-text.js'
 import { errorText } from '../log/error-text.js'
 
 /** Polling interval for the files. */

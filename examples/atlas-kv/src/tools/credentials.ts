@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { firstPasswordIn } from '../access/password-file.js'
 import type { Login } from '../config/login-options.js'
 import { StartError } from '../config/usage-error.js'
-import { NOT_PEM, textIn } from '../config/utf8-text.js'
+import { NOT_PEM, textIn } from '../config/credential-text.js'
 import type { Trust } from '../net/outbound.js'
 import { reasonOf } from '../node/start-error.js'
 

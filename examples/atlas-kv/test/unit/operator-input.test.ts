@@ -48,7 +48,7 @@ describe('unfilled settings', () => {
     )
   })
 
-  it.each(['requirepass: ${HIDDEN}', 'data_dir: ~/HIDDEN', 'data_dir: data/$(HIDDEN)'])(
+  it.each(['data_dir: ~/HIDDEN', 'data_dir: data/$(HIDDEN)'])(
     'the setting "%s" gets a warning without its value',
     (line) => {
       const { warnings } = optionsIn(`atlas:\n  ${line}`)
@@ -57,8 +57,14 @@ describe('unfilled settings', () => {
     },
   )
 
+  it.each(['${HIDDEN}', '{{ HIDDEN }}', '# HIDDEN'])('the password "%s" is refused without its value', (text) => {
+    expect(() => optionsIn(`atlas:\n  requirepass: "${text}"`)).toThrow(
+      /^(?!.*HIDDEN).*f.yaml:2.* is (an unfilled placeholder|a comment)/,
+    )
+  })
+
   it('an ordinary $ or ~, and an empty setting that is not about security, get no warning', async () => {
-    expect(await check(['--data-dir=a~/b'], { ATLAS_REQUIREPASS: '~pa$$', ATLAS_HTTP: '' })).toBe(
+    expect(await check(['--data-dir=a~/b'], { ATLAS_REQUIREPASS: '#~pa$$${x}', ATLAS_HTTP: '' })).toBe(
       'The settings are valid.\n',
     )
   })
@@ -86,9 +92,9 @@ describe('files that settings name', () => {
   })
 
   it.each([
-    ['requirepass-file', '#HIDDEN\nHIDDEN', 'looks like a comment'],
+    ['requirepass-file', '#HIDDEN', 'has only comments'],
     ['users-file', 'ann read HIDDEN', 'no user with the admin right'],
-    ['raft-secret-file', '# HIDDEN and long enough', 'delete the comment'],
+    ['raft-secret-file', '# HIDDEN and long enough', 'has only comments'],
     ['raft-secret-file', 'HIDDEN', 'fewer than 16'],
     ['tls-cert tls-key tls-ca', 'HIDDEN', 'holds no certificate'],
   ])('--check-config reads %s, and reports %j with the path only', async (names, content, problem) => {

@@ -1,4 +1,4 @@
-// Lines of a password file that have a #: which of them log in, sign requests and get a warning.
+// Comments and placeholders in password files: which lines log in, sign requests and are refused.
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
@@ -63,23 +63,43 @@ it.each([`${COMMENT}\n# second\nhunter2`, `hunter2\n${COMMENT}`, `${COMMENT} \nh
 )
 
 it.each([
-  ['# hunter2', '', 'the file has no other'],
-  ['#hunter2', 'other', 'no space follows'],
-  ['#', '', 'the file has no other'],
-  ['${hunter2}', '', 'unexpanded'],
-])('the line %j above %j stays a password, with a warning', async (password, other, reason) => {
-  const { file, access, warnings } = await open(`${password}\n${other}`)
-  expect(access.check(null, Buffer.from(password))).not.toBeNull()
-  expect(await atlasctlLogin(file)).toMatchObject({ password })
-  expect(warnings).toEqual([expect.stringContaining(reason)])
-  expect(warnings.join()).not.toContain('hunter2')
+  ['# hunter2', 'has only comments'],
+  ['#hunter2', 'has only comments'],
+  ['other\n${hunter2}', 'has an unfilled placeholder in line 2'],
+])('the server and atlasctl refuse the password file %j, without quoting it', async (content, problem) => {
+  const passwordFile = fileWith(content)
+  for (const read of [() => accessOf({ passwordFile }), () => atlasctlLogin(passwordFile)]) {
+    const message = await read().then(() => 'accepted', String)
+    expect(message).toContain(`${JSON.stringify(passwordFile)} ${problem}`)
+    expect(message).not.toContain('hunter2')
+  }
+})
+
+it('a password that was disabled with a # no longer logs in', async () => {
+  const { file, access } = await open('#leaked\nhunter2')
+  for (const password of ['#leaked', 'leaked']) expect(access.check(null, Buffer.from(password))).toBeNull()
+  expect(await atlasctlLogin(file)).toMatchObject({ password: 'hunter2' })
+})
+
+it.each([
+  ['# rotated', 'a comment'],
+  ['$ANN_PASSWORD', 'an unfilled placeholder'],
+])("a user's password %j is refused as %s", async (password, mistake) => {
+  const usersFile = fileWith(`ann admin ${password}`)
+  await expect(accessOf({ usersFile })).rejects.toThrow(new RegExp(`line 1 of --users-file .* is ${mistake}`))
+})
+
+it('a users file can give a password that begins with #, or have only comments', async () => {
+  const named = await accessOf({ usersFile: fileWith('default admin #hunter2') })
+  expect(named.check(null, Buffer.from('#hunter2'))).not.toBeNull()
+  const commented = await accessOf({ password: '#hunter2', usersFile: fileWith(COMMENT) })
+  expect(commented.check(null, Buffer.from('#hunter2'))).not.toBeNull()
 })
 
 it.each([
   ['--requirepass-file', '', 'hunter2 # rotated in May'],
   ['--users-file', 'ann admin ', 'hunter2 # rotated in May'],
   ['--users-file', 'ann admin ', 'hunter2\u00a0#rotated'],
-  ['--users-file', 'ann admin ', '# rotated'],
 ])(
   'in %s, a line that starts with %j and ends with %j keeps its # in the password, and the server and --check-config warn without quoting it',
   async (flag, start, password) => {
@@ -117,19 +137,9 @@ it('a # and a no-break space start a comment too', async () => {
   expect(await atlasctlLogin(fileWith('#\u00a0pasted\nhunter2'))).toMatchObject({ password: 'hunter2' })
 })
 
-it('a password added below a lone comment revokes logins with the comment', async () => {
-  const { file, access, warnings } = await open(COMMENT)
-  const identity = access.check(null, Buffer.from(COMMENT))!
-  writeFileSync(file, `${COMMENT}\nhunter2`)
-  await access.reload()
-  expect(access.accepts(identity)).toBe(false)
-  expect(access.check(null, Buffer.from(COMMENT))).toBeNull()
-  expect(warnings.slice(1)).toEqual([])
-})
-
 it('the server and atlasctl both refuse a password file with indentation', async () => {
   const passwordFile = fileWith(`  ${COMMENT}\n  hunter2`)
-  const message = /line 1 of .*passwords.* begins or ends with a space/
+  const message = /line 2 of .*passwords.* begins or ends with a space/
   await expect(accessOf({ passwordFile })).rejects.toThrow(message)
   await expect(atlasctlLogin(passwordFile)).rejects.toThrow(message)
 })
@@ -173,11 +183,4 @@ it('a reload that finds only comments left keeps the previous passwords, and log
   expect(access.check(null, Buffer.from(COMMENT))).toBeNull()
   expect(access.check(null, Buffer.from('hunter2'))).not.toBeNull()
   expect(warnings).toEqual([expect.stringMatching(/Keeping the previous passwords: .*only comments/)])
-})
-
-it('a reload can replace a lone password that looks like a comment with another', async () => {
-  const { file, access } = await open('# old')
-  writeFileSync(file, '# new')
-  await access.reload()
-  expect(access.check(null, Buffer.from('# new'))).not.toBeNull()
 })

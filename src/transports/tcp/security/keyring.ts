@@ -2,13 +2,13 @@
 // set replaces the current one, so a half-written file is harmless.
 import type { Timer } from '../../../interfaces/clock.js'
 import { RaftError, textOf } from '../../../base/errors.js'
+import { oneLine } from '../../../base/values.js'
 import type { CounterSet } from '../counters.js'
 import { CREDENTIAL_POLL_MS } from '../limits.js'
 import type { TcpPlatform } from '../platform.js'
 import type { TcpCredentials } from './credential-options.js'
 import { Credentials } from './credentials.js'
 import { ExpiryWarner, problemOfTime } from './expiry.js'
-import { secretWarnings } from './shared-secrets.js'
 import { type CredentialTexts, filesOf, readCredentials, withFiles } from './text-sources.js'
 
 interface KeyringContext {
@@ -90,9 +90,6 @@ export class Keyring {
     this.#expiry.reset()
     this.#warnOfExpiry()
     if (credentials.warning !== null) this.#context.onWarning(credentials.warning)
-    for (const warning of secretWarnings(texts.secrets ?? [])) {
-      this.#context.onWarning(withFiles(warning, this.#options))
-    }
     // Plain connections have no credentials that could change or expire.
     if (credentials.isPlainOnly) return
     this.#timer ??= this.#context.platform.every(CREDENTIAL_POLL_MS, () => void this.#poll())
@@ -138,10 +135,8 @@ export class Keyring {
       const text = textOf(error)
       this.#problem = { text, looks: text === this.#problem.text ? this.#problem.looks + 1 : 1 }
       if (this.#problem.looks !== 2) return
-      this.#context.counters.record(
-        'failedReloads',
-        `the new credentials were rejected, and the old ones stay in use: ${text}`,
-      )
+      this.#context.counters.record('failedReloads')
+      this.#context.onWarning(oneLine(`the new credentials were rejected, and the old ones stay in use: ${text}`))
     }
   }
 
