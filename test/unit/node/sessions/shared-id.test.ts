@@ -134,9 +134,8 @@ describe('a collision during a retry', () => {
     await settled(early.propose(bytes(1)))
     await cluster.expectTotal(1)
     loseNextForward()
-    const { sequence } = await errorOf(settled(late.propose(bytes(10), { timeoutMs: 20 })))
-    expect(sequence).toBe(1)
-    expect(await errorOf(settled(late.propose(bytes(10), { sequence })))).toMatchObject(COLLISION)
+    expect(await errorOf(settled(late.propose(bytes(10), { timeoutMs: 20 })))).toMatchObject({ sequence: 1 })
+    expect(await errorOf(settled(late.propose(bytes(10), { sequence: 1 })))).toMatchObject(COLLISION)
   })
 
   it.each([
@@ -196,10 +195,10 @@ describe("a client's own retry", () => {
 
   it('a retry gets the answer of a retry through another node, in a later term', async () => {
     loseNextForward()
-    const { sequence } = await errorOf(settled(late.propose(bytes(10), { timeoutMs: 20 })))
+    expect(await errorOf(settled(late.propose(bytes(10), { timeoutMs: 20 })))).toMatchObject({ sequence: 1 })
     await settled(cluster.leader.transferLeadership(lateNode.id))
-    const elsewhere = await settled(early.propose(bytes(10), { sequence, ...PATIENT }))
-    expect(await settled(late.propose(bytes(10), { sequence }))).toEqual(elsewhere)
+    const elsewhere = await settled(early.propose(bytes(10), { sequence: 1, ...PATIENT }))
+    expect(await settled(late.propose(bytes(10), { sequence: 1 }))).toEqual(elsewhere)
     expect(await settled(late.propose(bytes(1)))).toMatchObject({ result: 11 })
   })
 })
