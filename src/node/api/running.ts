@@ -47,6 +47,9 @@ export interface Running {
    * transfers leadership. This takes at most `transferMs`. Any calls still pending after that reject with RAFT_STOPPED. Finally it closes
    * the transport and the stores. You may call it at any time, and more than once: only the first call's options apply.
    *
+   * If another program has deleted its snapshot or a log file, it takes a new snapshot before it closes, and waits beyond `transferMs`
+   * while that advances. A `transferMs` of 0 skips this.
+   *
    * Beyond that, it doesn't wait for an `apply` that is in progress, or for `ready`, `writable` or `waitFor`. If the disk hangs, it waits at
    * most 2 × `electionTimeoutMs`; the promise then resolves, but the stores stay locked until the write ends.
    *

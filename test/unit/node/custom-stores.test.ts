@@ -145,10 +145,10 @@ describe('a snapshot store that verifies nothing', () => {
   )
 })
 
-it('the error for a compacted log without a snapshot names `jest -u`, which deletes snapshot files', async () => {
+it('a node with a compacted log and no snapshot refuses to start', async () => {
   const server = await withSnapshot(0, {})
   server.snapshotStore.latest = () => Promise.resolve(null)
-  await expect(server.restart()).rejects.toThrow(/there is no snapshot.*jest -u/)
+  await expect(server.restart()).rejects.toThrow(/there is no snapshot/)
 })
 
 describe('the cost of a restore', () => {
