@@ -28,6 +28,17 @@ export interface Packet {
 /** The timings that the production guide gives for round trips of 150 ms. */
 export const GUIDE_TIMINGS = { electionTimeoutMs: 1_500, heartbeatIntervalMs: 300 }
 
+/** A state machine without a state, whose snapshot has this size. */
+export function paddedState(snapshotBytes: number) {
+  return {
+    apply() {},
+    snapshot: () => new Uint8Array(snapshotBytes),
+    async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+      for await (const _ of chunks);
+    },
+  }
+}
+
 /** Starts the members, and makes `a` the leader. */
 export async function startFarCluster(layout: Layout = {}): Promise<FarCluster> {
   const world = new FarCluster(layout)
@@ -94,7 +105,7 @@ export class FarCluster {
     const bootstrap = this.ids.map((each) => {
       return { id: each, address: each, suffrage: learners.includes(each) ? ('learner' as const) : ('voter' as const) }
     })
-    const stateMachine = { apply() {}, snapshot: () => new Uint8Array(snapshotBytes), async restore() {} }
+    const stateMachine = paddedState(snapshotBytes)
     this.#nodes.set(id, new RaftNode({ id, bootstrap, stateMachine, transport, ...storage, ...options }))
     await this.node(id).start()
   }

@@ -26,7 +26,10 @@ export function slowToRestore(clock: ManualClock): RaftNodeOptions<number, unkno
     async *snapshot() {
       yield new Uint8Array(1)
     },
-    restore: () => new Promise<void>((resolve) => clock.schedule(clock.now() + 6_000, resolve)),
+    async restore(chunks) {
+      await new Promise<void>((resolve) => clock.schedule(clock.now() + 6_000, resolve))
+      for await (const _ of chunks);
+    },
   }
 }
 

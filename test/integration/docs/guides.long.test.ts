@@ -237,7 +237,8 @@ function backupCommand(name: string): string {
  * guides.
  */
 const CLUSTER = `
-import { MemorySnapshotStore, RaftNode } from 'helios-raft'
+import { RaftNode } from 'helios-raft'
+import { FileSnapshotStore } from 'helios-raft/files'
 import { TcpTransport } from 'helios-raft/tcp'
 import { walStorage } from 'helios-raft/wal'
 import { proposeUntil } from './commands.mjs'
@@ -276,7 +277,8 @@ const bootstrap = []
 for (const [at, id] of ids.entries()) bootstrap.push({ id, address: '127.0.0.1:' + (await transports[at].listen(0)) })
 const others = ids.map(summing)
 const nodes = ids.map((id, at) => {
-  const stores = { logStore: new FileLogStore('./own-' + id), snapshotStore: new MemorySnapshotStore() }
+  const snapshotStore = new FileSnapshotStore({ directory: './snapshots-' + id })
+  const stores = { logStore: new FileLogStore('./own-' + id), snapshotStore }
   return new RaftNode({ id, stateMachine: others[at], transport: transports[at], bootstrap, ...stores })
 })
 for (const node of nodes) await node.start()

@@ -24,7 +24,9 @@ class Values {
     yield Buffer.concat([...this.#values.values()])
   }
 
-  async restore(): Promise<void> {}
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    for await (const _ of chunks);
+  }
 }
 
 async function bytesIn(directory: string): Promise<number> {

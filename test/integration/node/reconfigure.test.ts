@@ -1,5 +1,6 @@
 // Changes the timings, limits and snapshot policy of three nodes over TCP during writes: no acknowledged write is lost,
 // and leadership stays stable.
+import { json } from 'node:stream/consumers'
 import { memoryStorage, presets, RaftNode, type StateMachine } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -9,12 +10,14 @@ import { PacedClock } from '../../support/paced-clock.js'
 const IDS = ['a', 'b', 'c'] as const
 
 class Sums implements StateMachine<number, number> {
-  readonly values: number[] = []
+  values: number[] = []
   readonly apply = (value: number): number => this.values.push(value)
   async *snapshot(): AsyncIterable<Uint8Array> {
     yield new TextEncoder().encode(JSON.stringify(this.values))
   }
-  async restore(): Promise<void> {}
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    this.values = (await json(chunks)) as number[]
+  }
 }
 
 interface Member {

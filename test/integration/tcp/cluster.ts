@@ -1,4 +1,5 @@
 // Three real nodes over TCP under continuous writes, for testing how other changes affect those writes.
+import { json } from 'node:stream/consumers'
 import { memoryStorage, RaftNode, type StateMachine, type TransportLocal } from 'helios-raft'
 import { type TcpCredentials, TcpTransport } from 'helios-raft/tcp'
 
@@ -11,7 +12,9 @@ class Values implements StateMachine<number, number> {
   async *snapshot(): AsyncIterable<Uint8Array> {
     yield new TextEncoder().encode(JSON.stringify(this.values))
   }
-  async restore(): Promise<void> {}
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    this.values = (await json(chunks)) as number[]
+  }
 }
 
 /** Records the connections that the node loses. */

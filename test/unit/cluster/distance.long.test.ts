@@ -1,11 +1,11 @@
 // The layers above the node, on long or slow links.
 import { describe, expect, it } from 'vitest'
-import { type FarCluster, GUIDE_TIMINGS, startFarCluster } from '../../support/far-cluster.js'
+import { type FarCluster, GUIDE_TIMINGS, paddedState, startFarCluster } from '../../support/far-cluster.js'
 
 const REGIONS = { roundTrips: { ab: 80, ac: 80, bc: 80 }, node: GUIDE_TIMINGS }
 const VALUE = new Uint8Array(16_000)
 
-const withState = () => ({ states: { own: { apply() {}, snapshot: () => new Uint8Array(1), async restore() {} } } })
+const withState = () => ({ states: { own: paddedState(1) } })
 
 /** Has 256 callers make 1,536 writes in all, and returns how long that took in ms. */
 function load(world: FarCluster, write: (caller: number) => Promise<unknown>): Promise<number> {

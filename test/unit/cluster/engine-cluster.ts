@@ -1,6 +1,7 @@
 // An application's processes on one manual clock. Each is a node with the cluster layer on top, and can be partitioned,
 // paused or killed. Nothing here waits in real time.
 import { MemorySnapshotStore, RaftNode, type Transport, type TransportLocal } from 'helios-raft'
+import { newMemoryStores } from '../../../src/base/store-traits.js'
 import { announceVersions } from '../../../src/cluster/engine/announce-versions.js'
 import { Engine, type EngineOptions } from '../../../src/cluster/engine/engine.js'
 import { LocalCluster } from '../../../src/cluster/local-cluster.js'
@@ -111,6 +112,9 @@ export class EngineCluster {
     // Use a copy, because a killed process may still have the old store open.
     const logStore = Object.assign(new TestLogStore(), durableDataOf(this.#stores.get(id)))
     this.#stores.set(id, logStore)
+    // This log always reopens with all its entries, so the node need not refuse new snapshots in memory.
+    const snapshotStore = new MemorySnapshotStore()
+    newMemoryStores.delete(snapshotStore)
     this.heal({ id })
     const node = new RaftNode({
       ...options,
@@ -118,7 +122,7 @@ export class EngineCluster {
       stateMachine: withSlicedApply(state, this.clock),
       logger: QUIET,
       maxVersion: this.maxVersion,
-      snapshotStore: new MemorySnapshotStore(),
+      snapshotStore,
       transport: this.#transport(id),
     }) as unknown as RaftNode
     const wrap = (command: unknown): unknown => command

@@ -10,7 +10,8 @@ async function waitForHungVoter(caller: 'leader' | 'follower') {
   const { leader, followerId } = cluster
   const { machine } = await cluster.startNode(hungId)
   let endRestore: (() => void) | undefined
-  machine.restore = () => new Promise((resolve) => (endRestore = resolve))
+  const restore = machine.restore.bind(machine)
+  machine.restore = (...args) => new Promise<void>((resolve) => (endRestore = resolve)).then(() => restore(...args))
   onTestFinished(async () => {
     endRestore?.()
     for (const id of cluster.members.keys()) await cluster.stop(id)

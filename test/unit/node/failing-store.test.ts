@@ -1,7 +1,7 @@
 // Real nodes on a log store whose database fails once and would then succeed. The failure is permanent until a restart,
 // which recovers everything that was acknowledged (H78).
 import { afterEach, describe, expect, test } from 'vitest'
-import { MemoryNetwork, memoryStorage, type RaftError, RaftNode } from '../../../src/index.js'
+import { MemoryNetwork, memoryStorage, type RaftError, RaftNode, type RaftStorage } from '../../../src/index.js'
 import { LevelLogStore } from '../../../src/stores/level/index.js'
 import { Counter } from '../../support/counter.js'
 import { PacedClock } from '../../support/paced-clock.js'
@@ -16,7 +16,7 @@ afterEach(async () => {
   await Promise.all(running.splice(0).map((node) => node.stop()))
 })
 
-async function start(id: string, network: MemoryNetwork, database?: WatchedDatabase) {
+async function start(id: string, network: MemoryNetwork, storage: RaftStorage = memoryStorage()) {
   const machine = new Counter()
   const node = new RaftNode<number, number>({
     id,
@@ -24,8 +24,7 @@ async function start(id: string, network: MemoryNetwork, database?: WatchedDatab
     stateMachine: machine,
     transport: network.transport(id),
     bootstrap: IDS.map((member) => ({ id: member, address: member })),
-    ...memoryStorage(),
-    ...(database === undefined ? {} : { logStore: new LevelLogStore({ database }) }),
+    ...storage,
   })
   const fatal = new Promise<RaftError>((resolve) => node.once('fatal', resolve))
   running.push(node)
@@ -37,7 +36,9 @@ describe('a node whose disk fails one write', () => {
   test('after one failed write a node acknowledges nothing more, the others continue, and a restart recovers its log', async () => {
     const network = new MemoryNetwork()
     const database = new WatchedDatabase()
-    const [a, b, c] = await Promise.all([start('a', network), start('b', network), start('c', network, database)])
+    const { snapshotStore } = memoryStorage()
+    const startC = () => start('c', network, { logStore: new LevelLogStore({ database }), snapshotStore })
+    const [a, b, c] = await Promise.all([start('a', network), start('b', network), startC()])
     await Promise.all([a.node.ready(), c.node.ready()])
     await a.node.propose(1)
     await c.node.waitFor((status) => status.persistedIndex >= a.node.status().commitIndex)
@@ -62,7 +63,7 @@ describe('a node whose disk fails one write', () => {
     expect(database.writes).toHaveLength(length)
     await c.node.stop()
 
-    const again = await start('c', network, database)
+    const again = await startC()
     expect(again.node.status().lastIndex).toBeGreaterThanOrEqual(persistedIndex)
     const { commitIndex } = a.node.status()
     await again.node.waitFor((status) => status.lastApplied >= commitIndex)

@@ -12,7 +12,7 @@ class MinimalStore extends MemoryLogStore {
 }
 
 const bootstrap = ['a', 'b', 'c'].map((id) => ({ id, address: id }))
-const stateMachine = { apply: (value: number) => value, async *snapshot() {}, async restore() {} }
+const echo = () => ({ apply: (value: number) => value, async *snapshot() {}, async restore() {} })
 
 describe('a log store that persists only the required identity fields', () => {
   test('nodes on a minimal log store can be restarted both before and after the cluster bootstraps', async () => {
@@ -21,7 +21,7 @@ describe('a log store that persists only the required identity fields', () => {
     const stores = bootstrap.map(() => ({ logStore: new MinimalStore(), snapshotStore: new MemorySnapshotStore() }))
     const start = async (at: number): Promise<RaftNode<number, number>> => {
       const { id } = bootstrap[at]!
-      const plugins = { ...stores[at]!, transport: network.transport(id), stateMachine }
+      const plugins = { ...stores[at]!, transport: network.transport(id), stateMachine: echo() }
       const node = new RaftNode<number, number>({ id, bootstrap, clock, ...plugins })
       await node.start()
       return node

@@ -44,8 +44,8 @@ async function upgrading(): Promise<{ cluster: TestCluster; node: TestNode }> {
   const beforePropose = (): never => {
     throw new RaftError('RAFT_VERSION', 'a member is too old', { retryable: true })
   }
-  const stateMachine = { apply: () => 0, async *snapshot() {}, async restore() {}, beforePropose }
-  const cluster = await started({ stateMachine })
+  const cluster = await started()
+  for (const machine of cluster.machines.values()) Object.assign(machine, { beforePropose })
   return { cluster, node: cluster.leader }
 }
 

@@ -2,7 +2,7 @@
 // refuse connections from this node, whose bootstrap list differs from theirs, so a temporary in-memory node asks them
 // for the cluster's members. The temporary node connects only to nodes whose bootstrap list names exactly these peers,
 // so no cluster that is being created can count the temporary node as a member (H113).
-import { type Member, MemoryNetwork, type Message, memoryStorage, RaftNode } from 'helios-raft'
+import { type Member, MemoryNetwork, type Message, memoryStorage, RaftNode, type StateMachine } from 'helios-raft'
 import type { AtlasOptions } from '../config/options.js'
 import { formatAddress, isLoopback, type Peer } from '../config/values.js'
 import { raftCredentials } from './client-tls.js'
@@ -15,7 +15,6 @@ const ANSWER_MS = 1_000
  * configuration, and changes nothing.
  */
 const QUESTION: Message = { type: 'membershipRequest', term: 0, boot: 0, number: 0, change: null, force: false }
-const NO_STATE = { apply: (): null => null, async *snapshot(): AsyncIterable<Uint8Array> {}, async restore() {} }
 
 /**
  * The members of the peers' cluster; `idTaken` if a member already has this node's id; null if no cluster of these
@@ -55,7 +54,7 @@ export class PeerCluster {
         },
       },
     )
-    const node = new RaftNode({ id, clusterId: this.#clusterId, stateMachine: NO_STATE, transport, ...this.#storage })
+    const node = new RaftNode({ id, clusterId: this.#clusterId, stateMachine: noState(), transport, ...this.#storage })
     let timer: NodeJS.Timeout | undefined
     try {
       await node.start()
@@ -73,11 +72,16 @@ export class PeerCluster {
 async function clusterIdOf(bootstrap: readonly Peer[]): Promise<string> {
   const id = bootstrap[0]?.id ?? ''
   const transport = new MemoryNetwork().transport(id)
-  const node = new RaftNode({ id, bootstrap, stateMachine: NO_STATE, transport, ...memoryStorage() })
+  const node = new RaftNode({ id, bootstrap, stateMachine: noState(), transport, ...memoryStorage() })
   try {
     await node.start()
     return node.status().clusterId
   } finally {
     await node.stop()
   }
+}
+
+/** Returns a new state machine without a state, because two nodes can't share one. */
+function noState(): StateMachine<unknown, null> {
+  return { apply: () => null, async *snapshot() {}, async restore() {} }
 }

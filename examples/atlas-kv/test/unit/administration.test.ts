@@ -4,13 +4,13 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { Administration } from '../../src/admin/administration.js'
 import { PacedClock } from '../../../../test/support/paced-clock.js'
 
-const stateless = { apply: () => null, async *snapshot() {}, async restore() {} }
+const stateless = () => ({ apply: () => null, async *snapshot() {}, async restore() {} })
 
 async function startFollower(): Promise<RaftNode> {
   const network = new MemoryNetwork()
   const clock = new PacedClock()
   const start = async (id: string, place: object): Promise<RaftNode> => {
-    const parts = { stateMachine: stateless, transport: network.transport(id), ...memoryStorage() }
+    const parts = { stateMachine: stateless(), transport: network.transport(id), ...memoryStorage() }
     const node = new RaftNode({ id, clock, ...parts, ...place })
     onTestFinished(() => node.stop({ transferMs: 0 }))
     await node.start()

@@ -122,9 +122,9 @@ describe('leaveUnusedCluster', () => {
     const bootstrap = [self, { id: 'node-2', address: 'node-2' }]
     const network = new MemoryNetwork()
     const { logStore, snapshotStore } = await storageFor(join(directory, 'raft'), 'wal', '--data-dir')
-    const shared = { bootstrap, codec: kvCommandCodec, stateMachine: new KvStateMachine() }
+    const common = () => ({ bootstrap, codec: kvCommandCodec, stateMachine: new KvStateMachine() })
     const initialMember = new RaftNode({
-      ...shared,
+      ...common(),
       id: self.id,
       transport: network.transport(self.id),
       logStore,
@@ -132,7 +132,7 @@ describe('leaveUnusedCluster', () => {
     })
     // The peer's disk rejects every entry, so the bootstrapping node never replicates anything.
     const stalled = memoryStorage()
-    const other = new RaftNode({ ...shared, id: 'node-2', transport: network.transport('node-2'), ...stalled })
+    const other = new RaftNode({ ...common(), id: 'node-2', transport: network.transport('node-2'), ...stalled })
     await other.start()
     const isAsked = new Promise<void>((resolve) => {
       stalled.logStore.write = () => {

@@ -10,7 +10,9 @@ const workload = Array.from({ length: 5 }, (_, at): WorkloadStep<Add> => {
 })
 
 class Forgetful extends Counter {
-  override async restore(): Promise<void> {}
+  override async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    for await (const _ of chunks);
+  }
 }
 
 /** Has a field that appears in no result and no snapshot. */

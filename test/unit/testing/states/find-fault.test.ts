@@ -71,7 +71,9 @@ class FirstItem extends Stock {
 }
 
 class ForgetsAll extends Stock {
-  override async restore() {}
+  override async restore(chunks: AsyncIterable<Uint8Array>) {
+    for await (const _ of chunks);
+  }
 }
 
 class YieldsText extends Stock {

@@ -85,7 +85,9 @@ async function openDirect(folder: string, { skips = false } = {}) {
       return balance
     },
     snapshot: () => snapshotOf(db),
-    restore: async () => {},
+    async restore(chunks: AsyncIterable<Uint8Array>) {
+      for await (const _ of chunks);
+    },
   }
 }
 
