@@ -17,5 +17,5 @@ export const fileDigests: WeakSet<Uint8Array> = processWide('file-digests', () =
 /** Each `MemoryLogStore` that has been opened. */
 export const memoryLogs: WeakSet<object> = processWide('memory-logs', () => new WeakSet())
 
-/** Each `MemorySnapshotStore`, until a node starts on it or it is closed. */
+/** Each `MemorySnapshotStore`, until a node has accepted it beside its log. */
 export const newMemoryStores: WeakSet<object> = processWide('new-memory-stores', () => new WeakSet())

@@ -107,7 +107,7 @@ export class Machine implements Clock {
     const warn = (_: object, text = ''): void => void this.warnings.push(text)
     const logger = { debug() {}, info() {}, warn, error: warn }
     const stores = { logStore: this.#logStore(), snapshotStore: new MemorySnapshotStore() }
-    // It stands for a durable store, so the node must not warn of snapshots in memory.
+    // It stands for a durable store, so the node must not refuse it as snapshots in memory.
     newMemoryStores.delete(stores.snapshotStore)
     return { clock: this, logger, transport: this.#transport(), ...stores }
   }

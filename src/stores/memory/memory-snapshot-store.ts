@@ -29,7 +29,10 @@ interface Partial extends Content {
   readonly expectedBytes: number
 }
 
-/** Snapshots in memory, for tests, examples and browsers. Holds the latest one; older ones live as long as their readers. */
+/**
+ * Snapshots in memory, for tests, examples and browsers. Holds the latest one; older ones live as long as their readers.
+ * A node refuses it beside a durable log.
+ */
 export class MemorySnapshotStore implements SnapshotStore {
   #latest: StoredSnapshot | null = null
   #partial: Partial | null = null
@@ -72,7 +75,6 @@ export class MemorySnapshotStore implements SnapshotStore {
   async close(): Promise<void> {
     for (const sink of this.#openSinks.values()) sink.end()
     this.#openSinks.clear()
-    newMemoryStores.delete(this)
   }
 
   #resume(meta: SnapshotMeta, source: SnapshotSource): Content {

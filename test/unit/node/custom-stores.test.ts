@@ -1,6 +1,5 @@
 // What a node does about the mistakes of a custom log store or snapshot store.
 import {
-  MemoryLogStore,
   MemorySnapshotStore,
   recoverCluster,
   type RestoredLog,
@@ -61,13 +60,6 @@ async function withSnapshot(trailingEntries: number, changes: Partial<StoredSnap
   await server.settled(server.node.takeSnapshot())
   snapshotStore.changes = changes
   return server
-}
-
-function recordStderr(): string[] {
-  const lines: string[] = []
-  const spy = vi.spyOn(console, 'error').mockImplementation((line: string) => void lines.push(line))
-  onTestFinished(() => spy.mockRestore())
-  return lines
 }
 
 describe('a snapshot store that verifies nothing', () => {
@@ -167,7 +159,7 @@ describe('the cost of a restore', () => {
     'a long restore from a synchronous store yields to the event loop, although the clock is stopped (%#)',
     async (Store) => {
       const snapshot = await snapshotIn(new Store(), Array(24).fill(new Uint8Array(64 * 1024)))
-      const stateMachine = { apply() {}, async *snapshot() {}, restore: vi.fn() }
+      const stateMachine = { apply() {}, async *snapshot() {}, restore: vi.fn().mockImplementation(collect) }
       const otherWork = vi.fn()
       setImmediate(otherWork)
       await restore({ id: 'a', clock: new TestClock(), logger: SILENT, stateMachine }, snapshot, CONTEXT)
@@ -217,48 +209,4 @@ describe('an inconsistent log from open', () => {
     const server = await restartWith(changes)
     expect(server.machine.values).toEqual([1, 2, 3])
   })
-})
-
-describe('a durable log with snapshots in memory', () => {
-  const WARNING = [expect.stringContaining('replace MemorySnapshotStore with FileSnapshotStore')]
-  const NO_LOGGER = { logger: undefined }
-
-  function customLog(sizeBytes?: number): { logStore: MemoryLogStore } {
-    const inner = new MemoryLogStore()
-    const names = ['open', 'write', 'read', 'compact', 'close'] as const
-    const methods = Object.fromEntries(names.map((name) => [name, inner[name].bind(inner)]))
-    return { logStore: { ...methods, sizeBytes } as never }
-  }
-
-  it('snapshots in memory cause no warning if the log is a MemoryLogStore, even a used one', async () => {
-    const lines = recordStderr()
-    const { node, logStore } = await started(NO_LOGGER)
-    await node.stop()
-    await started(NO_LOGGER, { logStore })
-    expect(lines).toEqual([])
-  })
-
-  it('snapshots in memory cause one warning if the log reports disk usage, even without a logger', async () => {
-    const lines = recordStderr()
-    await (await started(NO_LOGGER, customLog(0))).restart()
-    expect(lines).toEqual(WARNING)
-  })
-
-  it('snapshots in memory cause a warning only once the log has outlived their store', async () => {
-    const lines = recordStderr()
-    const { node, logStore } = await (await started(NO_LOGGER, customLog())).restart()
-    await node.stop()
-    expect(lines).toEqual([])
-    await started(NO_LOGGER, { logStore })
-    expect(lines).toEqual(WARNING)
-  })
-
-  it.each([{ trailingEntries: Infinity }, { everyEntries: Infinity, everyBytes: Infinity }])(
-    'snapshots in memory cause no warning if the policy %o never compacts the log',
-    async (snapshot) => {
-      const lines = recordStderr()
-      await started({ ...NO_LOGGER, snapshot }, customLog(0))
-      expect(lines).toEqual([])
-    },
-  )
 })
