@@ -1,5 +1,6 @@
-// Keeps a state machine that an earlier node has used from getting the log twice unnoticed. It is reset where that is
-// certain to be right. Any other reuse only causes a warning, because a program with idempotent commands works.
+// Keeps a state machine that another node has used from getting the log twice. It is reset where that is certain to be
+// right, and refused otherwise.
+import { RaftError } from '../../base/errors.js'
 import { processWide } from '../../base/process-wide.js'
 import { ORIGIN, type Reset, type Subtree, subtreesOf, warnerOf } from '../application/machine-tree.js'
 
@@ -12,52 +13,82 @@ interface Usage {
   /** The store whose log the state reflects. */
   storeId?: string
   isChanged?: boolean
-  hasWarned?: boolean
 }
+
+/** The state machine, or one of its parts. */
+interface UsedPart {
+  readonly name: string
+  readonly tree: Subtree
+  readonly usage: Usage
+}
+
+const ADVICE = 'create a new state machine for each node and each restart'
 
 const usages = processWide('state-machine-usages', () => new WeakMap<object, Usage>())
 
-/** One node's use of a state machine and its parts. Create it before a snapshot is restored. */
+/** One node's use of a state machine and its parts. */
 export class MachineUse {
-  readonly #parts: readonly (readonly [string, Subtree, Usage])[]
+  readonly #parts: readonly UsedPart[]
   readonly #warn: (message: string) => void
 
-  constructor(tree: Subtree, warn: (message: string) => void) {
+  /**
+   * Create it before a state on disk is opened or a snapshot is restored, which would disturb another node.
+   * @throws RaftError RAFT_LOCKED if another node uses the state machine
+   */
+  constructor(whole: Subtree, warn: (message: string) => void) {
     this.#warn = warn
-    this.#parts = subtreesOf(tree).map(([name, part]) => [name, part, usageOf(part)])
-  }
-
-  /** Resets each used object, or warns of it. Called before the log is replayed. */
-  begin(storeId: string, hasSnapshot: boolean): void {
-    for (const [name, { given, diskStates, wasInSnapshot = true }, usage] of this.#parts) {
-      const origin = given[ORIGIN]
-      const isShared = usage.users.size > 0
+    this.#parts = subtreesOf(whole).map(([name, tree]) => ({ name, tree, usage: usageOf(tree) }))
+    const shared = this.#parts.find(({ tree, usage }) => !isCombined(tree) && usage.users.size > 0)
+    if (shared !== undefined) {
+      const text = `another node uses ${shared.name}, or has stopped while its \`apply\` or \`restore\` still runs`
+      throw new RaftError('RAFT_LOCKED', `${text}: ${ADVICE}`)
+    }
+    for (const { tree, usage } of this.#parts) {
       usage.users.add(this)
-      warnerOf.set(given, this.#warn)
-      const onReplaced = (): void =>
-        this.#warn(
-          `The reset of ${name} replaced the objects of its large state, so earlier references to them are stale: take them from \`state\` again, or create a new state machine for each restart`,
-        )
-      if (!isShared && ((hasSnapshot && wasInSnapshot) || !usage.isChanged)) {
-        usage.storeId = storeId
-      } else if (origin?.machine === given && !isShared && usage.storeId === storeId && usage.reset?.(onReplaced)) {
-        usage.isChanged = false
-      } else if (!usage.hasWarned && !origin?.parts && diskStates.size === 0) {
-        // A combined state machine leaves the warning to its parts, and a state on disk skips what it already holds.
-        usage.hasWarned = true
-        this.#warn(
-          `Another node has already used ${name}, so commands may be applied twice and replicas may differ: create a new state machine for each node and each restart`,
-        )
-      }
+      warnerOf.set(tree.given, warn)
     }
   }
 
-  /** Records that the node no longer changes the state. @param isChanged - whether it ever did */
-  end(isChanged: boolean): void {
-    for (const [, , usage] of this.#parts) {
-      usage.users.delete(this)
-      usage.isChanged ||= isChanged
+  /**
+   * Resets each used object that no snapshot has replaced. Call it before the stores are written.
+   * @throws RaftError RAFT_INVALID_OPTION if one can't be reset
+   */
+  begin(storeId: string, hasSnapshot: boolean): void {
+    const stale: UsedPart[] = []
+    for (const part of this.#parts) {
+      const isRestored = hasSnapshot && part.tree.wasInSnapshot !== false
+      // A state on disk skips the commands that it already holds.
+      if (isRestored || !part.usage.isChanged || isOnDisk(part.tree)) part.usage.storeId = storeId
+      else stale.push(part)
     }
+    // Check all parts first, so that a refusal leaves the others as they are. Only its parts hold a combined state.
+    for (const part of stale) if (!mayReset(part, storeId) && !isCombined(part.tree)) refuseReuse(part)
+    for (const part of stale) if (mayReset(part, storeId)) this.#reset(part)
+  }
+
+  /**
+   * Records that the node has stopped.
+   * @param lastChange - the latest `apply` or `restore`, which may still change a state in memory
+   * @param isChanged - returns whether the state machine has received a command or a snapshot
+   */
+  end(lastChange: Promise<unknown> | null, isChanged: () => boolean): void {
+    for (const { tree, usage } of this.#parts) {
+      const release = (): void => {
+        usage.users.delete(this)
+        usage.isChanged ||= isChanged() && (!tree.isNew || tree.wasInSnapshot === true)
+      }
+      if (lastChange === null || isOnDisk(tree)) release()
+      else lastChange.then(release, release)
+    }
+  }
+
+  #reset(part: UsedPart): void {
+    const onReplaced = (): void =>
+      this.#warn(
+        `The reset of ${part.name} replaced the objects of its large state, so earlier references to them are stale: take them from \`state\` again, or create a new state machine for each restart`,
+      )
+    if (!part.usage.reset?.(onReplaced)) refuseReuse(part)
+    part.usage.isChanged = false
   }
 }
 
@@ -67,4 +98,22 @@ function usageOf({ given }: Subtree): Usage {
   const usage = usages.get(machine) ?? { reset: origin?.capture(), users: new Set() }
   usages.set(machine, usage)
   return usage
+}
+
+function isCombined({ given }: Subtree): boolean {
+  return given[ORIGIN]?.parts !== undefined
+}
+
+function isOnDisk(tree: Subtree): boolean {
+  return tree.diskStates.size > 0 && !isCombined(tree)
+}
+
+/** A copy may hold more than the reset knows of, and another log may not have begun with the captured state. */
+function mayReset({ tree: { given }, usage }: UsedPart, storeId: string): boolean {
+  return given[ORIGIN]?.machine === given && usage.storeId === storeId && Boolean(usage.reset)
+}
+
+function refuseReuse({ name }: UsedPart): never {
+  const text = `another node has already used ${name}, so commands would be applied twice`
+  throw new RaftError('RAFT_INVALID_OPTION', `${text}: ${ADVICE}`)
 }

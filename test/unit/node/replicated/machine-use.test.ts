@@ -1,5 +1,5 @@
-// A state machine that an earlier node has used is reset, or causes a warning.
-import { combine, createStateMachine, MemoryNetwork, memoryStorage } from 'helios-raft'
+// A state machine that an earlier node has used is reset, or refused.
+import { combine, createStateMachine, MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { LevelState } from 'helios-raft/abstract-level'
 import { openCluster } from 'helios-raft/cluster'
 import { levelStorage } from 'helios-raft/level'
@@ -11,8 +11,11 @@ import { createRestarts } from './restarts.js'
 const createCounter = () =>
   createStateMachine({ initialState: { total: 0 }, apply: (state, by: number) => (state.total += by) })
 
-const REUSED: unknown = expect.stringMatching(/already used the state machine.*create a new state machine/)
-const REPLAYED_TWICE = /replaying its log gives another state.*'total'/
+const REUSED = {
+  code: 'RAFT_INVALID_OPTION',
+  message: expect.stringMatching(/already used the state machine.*create a new state machine/) as unknown,
+}
+const SHARED = { code: 'RAFT_LOCKED', message: expect.stringMatching(/another node uses.*create a new/) as unknown }
 
 it('each restart resets an object from createStateMachine to its state at the first start', async () => {
   const { run, warnings } = createRestarts()
@@ -22,12 +25,29 @@ it('each restart resets an object from createStateMachine to its state at the fi
   expect(warnings).toEqual([])
 })
 
-it('a restart resets a nested plain part, and warns of a class beside it', async () => {
+it('a restart resets a nested plain part', async () => {
   const { run, warnings } = createRestarts()
-  const shop = combine({ plain: createCounter(), own: new Counter() })
+  const shop = combine({ plain: createCounter() })
   const command = { part: 'shop', command: { part: 'plain', command: 100 } }
   for (const total of [100, 200]) expect(await run(combine({ shop }), command)).toBe(total)
-  expect(warnings).toEqual([expect.stringContaining("already used the part 'shop/own'")])
+  expect(warnings).toEqual([])
+})
+
+it('a used class in a nested part is refused before another part is reset', async () => {
+  const { start } = createRestarts()
+  const plain = createCounter()
+  const shop = combine({ plain, own: new Counter() })
+  const node = await start(combine({ shop }))
+  for (const part of ['plain', 'own']) await node.propose({ part: 'shop', command: { part, command: 100 } })
+  await node.stop()
+  await expect(start(combine({ shop }))).rejects.toThrow("already used the part 'shop/own'")
+  expect(plain.state.total).toBe(100)
+})
+
+it('one object may be two parts of the same node', async () => {
+  const { run } = createRestarts()
+  const retired = { apply: () => 'retired', async *snapshot() {}, async restore() {} }
+  expect(await run(combine({ one: retired, other: retired }), { part: 'one', command: 1 })).toBe('retired')
 })
 
 it('a reused combined state machine replays old commands by their old version', async () => {
@@ -66,7 +86,7 @@ it('a restart resets a part that is newer than the restored snapshot', async () 
 })
 
 it('openCluster resets the states of a cluster that was closed', async () => {
-  const { storage, warnings } = createRestarts()
+  const { storage } = createRestarts()
   const states = { counter: createCounter() }
   for (const total of [100, 200]) {
     const cluster = await openCluster({ id: 'a', storage, states, transport: new MemoryNetwork().transport('a') })
@@ -74,59 +94,96 @@ it('openCluster resets the states of a cluster that was closed', async () => {
     await cluster.close()
     expect(result).toBe(total)
   }
-  expect(warnings.join()).not.toContain('already used')
 })
 
-it('a reused class instance keeps its state, and causes one warning', async () => {
-  const { run, warnings } = createRestarts()
+it('openCluster refuses a class in its states that an earlier cluster has used', async () => {
+  const { storage } = createRestarts()
+  const states = { counter: new Counter() }
+  const open = () => openCluster({ id: 'a', storage, states, transport: new MemoryNetwork().transport('a') })
+  const cluster = await open()
+  await cluster.state('counter').propose(100)
+  await cluster.close()
+  await expect(open()).rejects.toThrow("already used the part 'counter'")
+})
+
+it('a reused class instance is refused each time, and a new one finds the data intact', async () => {
+  const { run } = createRestarts()
   const counter = new Counter()
-  for (const total of [1, 3, 6]) expect(await run(counter, 1)).toBe(total)
-  expect(warnings).toEqual([REUSED])
+  await run(counter, 100)
+  for (const by of [1, 2]) await expect(run(counter, by)).rejects.toMatchObject(REUSED)
+  expect(counter.total).toBe(100)
+  expect(await run(new Counter(), 1)).toBe(101)
 })
 
-it('a new copy of a used object from createStateMachine causes a warning, and fails the replay check', async () => {
-  const { run, warnings } = createRestarts()
+it('a new copy of a used object from createStateMachine is refused', async () => {
+  const { run } = createRestarts()
   const counter = createCounter()
   expect(await run({ ...counter }, 1)).toBe(1)
-  await expect(run({ ...counter }, 1)).rejects.toThrow(REPLAYED_TWICE)
-  expect(warnings).toContainEqual(REUSED)
+  await expect(run({ ...counter }, 1)).rejects.toMatchObject(REUSED)
 })
 
-it('a state machine from another store keeps its state, and causes a warning', async () => {
-  const { run, warnings } = createRestarts()
+it('a state machine from another store is refused before the new store is written', async () => {
+  const { run } = createRestarts()
   const counter = createCounter()
-  for (const total of [1, 2]) expect(await run(counter, 1, memoryStorage())).toBe(total)
-  expect(warnings).toEqual([REUSED])
+  await run(counter, 1)
+  const other = memoryStorage()
+  await expect(run(counter, 1, other)).rejects.toMatchObject(REUSED)
+  expect((await other.logStore.open()).identity).toBeNull()
+  expect(await run(counter, 1)).toBe(2)
 })
 
-it('nodes that share a state machine cause one warning, before any command', async () => {
-  const { start, warnings } = createRestarts()
+it('only the first of three nodes that share a state machine starts', async () => {
+  const { start } = createRestarts()
   const counter = createCounter()
-  await Promise.all([1, 2, 3].map(() => start(counter, memoryStorage())))
-  expect(warnings).toEqual([REUSED])
+  const [first, ...others] = [1, 2, 3].map(() => start(counter, memoryStorage()))
+  await Promise.all(others.map((started) => expect(started).rejects.toMatchObject(SHARED)))
+  expect((await (await first!).propose(1)).result).toBe(1)
+  await expect(start(counter, memoryStorage())).rejects.toMatchObject(SHARED)
 })
 
-it('a state machine whose apply has outlasted its node causes a warning', async () => {
-  const { start, warnings } = createRestarts()
-  let onFirstCall: (() => void) | undefined
-  const called = new Promise<void>((resolve) => (onFirstCall = resolve))
-  const machine = createStateMachine({ initialState: {}, apply: () => onFirstCall && new Promise(onFirstCall) })
+it('a node that never starts leaves its state machine to another', async () => {
+  const { run } = createRestarts()
+  const stateMachine = new Counter()
+  const idle = new RaftNode({
+    id: 'b',
+    stateMachine,
+    transport: new MemoryNetwork().transport('b'),
+    ...memoryStorage(),
+  })
+  expect(await run(stateMachine, 1)).toBe(1)
+  await idle.stop()
+})
+
+it('a state machine is refused until the apply that has outlasted its node has ended', async () => {
+  const { start, run } = createRestarts()
+  let onCalled = (): void => undefined
+  let release = (): void => undefined
+  const called = new Promise<void>((resolve) => (onCalled = resolve))
+  const released = new Promise<void>((resolve) => (release = resolve))
+  const machine = createStateMachine({
+    initialState: { total: 0 },
+    async apply(state, by: number) {
+      onCalled()
+      await released
+      return (state.total += by)
+    },
+  })
   const node = await start(machine)
-  node.propose(1).catch(() => undefined)
+  node.propose(100).catch(() => undefined)
   await called
-  onFirstCall = undefined
   await node.stop({ transferMs: 0 })
-  await start(machine)
-  expect(warnings).toEqual([REUSED])
+  await expect(start(machine)).rejects.toMatchObject(SHARED)
+  release()
+  await released
+  expect(await run(machine, 1)).toBe(101)
 })
 
-it("a state that isn't plain data starts, and its reuse causes a warning and fails the replay check", async () => {
-  const { run, warnings } = createRestarts()
+it("a state that isn't plain data starts, and its reuse is refused", async () => {
+  const { run } = createRestarts()
   const counter = createCounter()
   Object.assign(counter.state, { helper: new Counter() })
   expect(await run(counter, 1)).toBe(1)
-  await expect(run(counter, 1)).rejects.toThrow(REPLAYED_TWICE)
-  expect(warnings).toContainEqual(REUSED)
+  await expect(run(counter, 1)).rejects.toMatchObject(REUSED)
 })
 
 it.each([
@@ -143,25 +200,45 @@ it.each([
   expect(warnings).toEqual([])
 })
 
-it('a second attempt after a failed start causes no warning', async () => {
-  const { run, start, warnings } = createRestarts()
-  const counter = new Counter()
+function busyPort(): object {
   const transport = new MemoryNetwork().transport('a')
   transport.start = () => Promise.reject(new Error('busy port'))
-  await expect(start(counter, { transport })).rejects.toThrow('busy port')
+  return { transport }
+}
+
+it('a second attempt after a failed start is accepted', async () => {
+  const { run, start } = createRestarts()
+  const counter = new Counter()
+  await expect(start(counter, busyPort())).rejects.toThrow('busy port')
   expect(await run(counter, 1)).toBe(1)
-  expect(warnings).toEqual([])
 })
 
-it('a reused state on disk causes no warning', { tags: 'slow' }, async () => {
+it('a second attempt is accepted after a failed start that restored only the other parts', async () => {
+  const { start } = createRestarts()
+  const first = await start(combine({ old: new Counter() }))
+  await first.propose({ part: 'old', command: 100 })
+  await first.takeSnapshot()
+  await first.stop()
+  const machine = combine({ old: new Counter(), added: new Counter() })
+  await expect(start(machine, busyPort())).rejects.toThrow('busy port')
+  await start(machine)
+  expect(machine.parts.old.total).toBe(100)
+})
+
+it('a state on disk is refused while its node runs, and accepted afterwards', { tags: 'slow' }, async () => {
   const directory = tempDirectory()
-  const { run, warnings } = createRestarts()
-  class Idle extends LevelState {
-    override execute(): void {}
+  const { run, start } = createRestarts()
+  class Echo extends LevelState<number, number> {
+    override execute(command: number): number {
+      return command
+    }
   }
-  const state = new Idle()
-  for (const command of [1, 2]) await run(state, command, levelStorage({ directory }))
-  expect(warnings).toEqual([])
+  const state = new Echo()
+  const node = await start(state, levelStorage({ directory }))
+  await expect(start(state, levelStorage({ directory: tempDirectory() }))).rejects.toMatchObject(SHARED)
+  expect((await node.propose(1)).result).toBe(1)
+  await node.stop()
+  expect(await run(state, 2, levelStorage({ directory }))).toBe(2)
 })
 
 it('a reset refills the objects of the first start, so references to them stay valid', async () => {
@@ -184,24 +261,23 @@ it('a reset refills the objects of the first start, so references to them stay v
   expect(warnings).toEqual([])
 })
 
-it('a sealed state restarts without a reset, causes a warning, and fails the replay check', async () => {
-  const { run, warnings } = createRestarts()
+it('a sealed state that has changed is refused, because it cannot be reset', async () => {
+  const { run } = createRestarts()
   const counter = createCounter()
   Object.seal(counter.state)
   expect(await run(counter, 1)).toBe(1)
-  await expect(run(counter, 1)).rejects.toThrow(REPLAYED_TWICE)
-  expect(warnings).toContainEqual(REUSED)
+  await expect(run(counter, 1)).rejects.toMatchObject(REUSED)
 })
 
-it('a node that restores a snapshot into the state machine of a running node causes a warning', async () => {
-  const { start, warnings } = createRestarts()
+it('a node is refused before it restores its snapshot into the state machine of a running node', async () => {
+  const { start, run } = createRestarts()
   const first = await start(createCounter())
   await first.takeSnapshot()
   await first.stop()
   const counter = createCounter()
-  await start(counter, memoryStorage())
-  await start(counter)
-  expect(warnings).toEqual([REUSED])
+  await (await start(counter, memoryStorage())).propose(100)
+  await expect(run(counter, 1)).rejects.toMatchObject(SHARED)
+  expect(counter.state.total).toBe(100)
 })
 
 /** A state of `objectCount` objects, which was filled before the first start. */
