@@ -14,12 +14,12 @@ import { diskOfParts, type NamedDiskStates } from '../../node/states-on-disk/fin
 import { isThenable } from '../../node/platform/promises.js'
 import { partVersionsOf } from '../../node/replicated/part-versions.js'
 import { print } from '../states/difference.js'
-import { isVerdict, VERDICT_WARNING } from '../states/likely-mistakes.js'
 import type { Invariants } from './invariants.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import { copyResult } from '../../node/application/copy-result.js'
 import { snapshotChunks } from '../../node/application/snapshot-chunks.js'
-import { callAddsData, callBeforePropose } from '../../node/application/reserved-names.js'
+import { BeforeProposeMistake, prepareCommand } from '../../node/application/before-propose.js'
+import { callAddsData } from '../../node/application/reserved-names.js'
 
 interface CheckedStateMachineOptions<Command, Result> {
   readonly id: NodeId
@@ -63,11 +63,11 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
     if (inner.beforePropose === undefined) return
     this.beforePropose = (command, context) => {
       try {
-        const prepared = callBeforePropose(inner, command, context)
+        const prepared = prepareCommand(inner, command, context)
         this.prepared.push(prepared as Command)
-        if (isVerdict(command, prepared)) options.invariants.warnings.add(VERDICT_WARNING)
         return prepared
       } catch (error) {
+        if (error instanceof BeforeProposeMistake) options.invariants.fail('call-error', error.message)
         this.refusals.add(error)
         throw error
       }

@@ -1,4 +1,4 @@
-// Finds signs of three mistakes that change data although no comparison of replicas fails. Correct code can show the
+// Finds signs of two mistakes that change data although no comparison of replicas fails. Correct code can show the
 // same signs, so they only cause warnings. The texts omit values, so that each is emitted once.
 import { isDeepStrictEqual } from 'node:util'
 import { isMap, isPlainObject, isSet } from '../../base/values.js'
@@ -14,19 +14,11 @@ const MAX_COMMANDS = 80
 /** A state with more objects isn't inspected, because reading private fields is slow. */
 const MAX_OBJECTS = 2_000
 
-export const VERDICT_WARNING =
-  '`beforePropose` turned an object into a boolean, which replaces the command in the log: return the command, and throw to refuse it'
-
 const SHARED_RESULT_WARNING =
   '`apply` returned a class instance that the state also holds, or that refers to it, so a caller that changes the result makes its node diverge: return plain data, which is copied'
 
 const RESTORE_WARNING =
   'after `restore` these fields of class instances differ: add them to the snapshot if they are state. The option `digest` defines what must be equal'
-
-/** Returns whether `beforePropose` seems to have returned the outcome of a validation, instead of the command. */
-export function isVerdict(command: unknown, prepared: unknown): boolean {
-  return typeof innerCommandOf(prepared) === 'boolean' && isObject(innerCommandOf(command))
-}
 
 /** Returns warnings of class instances: one in a result that exposes the state, and a field that a restore changes. */
 export async function findLikelyMistakes({ create, log, digest }: TriedMachine): Promise<ReadonlySet<string>> {
@@ -58,11 +50,6 @@ export async function findLikelyMistakes({ create, log, digest }: TriedMachine):
     // The other checks report a broken contract, and a state that can't be inspected is no fault.
   }
   return warnings
-}
-
-/** Unwraps the command for a part of a combined state machine. */
-function innerCommandOf(value: unknown): unknown {
-  return isObject(value) && 'part' in value && 'command' in value ? innerCommandOf(value.command) : value
 }
 
 /** Returns the distinct values of each field among the instances of each class, by a name such as `Account.history`. */

@@ -7,11 +7,11 @@ import { encoderOf } from '../../node/proposals/encoder.js'
 import { NODE_RULES } from '../../node/rules/node-rules.js'
 import { isPlainObject } from '../../base/values.js'
 import { print } from '../states/difference.js'
-import { isVerdict, VERDICT_WARNING } from '../states/likely-mistakes.js'
 import { nameOfPart } from '../states/parts.js'
 import { warnOnce } from '../states/warn-once.js'
 import type { Machine } from './state-machine-instances.js'
-import { callAddsData, callBeforePropose, checkAddsData } from '../../node/application/reserved-names.js'
+import { BeforeProposeMistake, prepareCommand } from '../../node/application/before-propose.js'
+import { callAddsData, checkAddsData } from '../../node/application/reserved-names.js'
 
 /** A warning is emitted if `beforePropose` accepts less than this share of the commands. */
 const MIN_ACCEPTED_RATIO = 0.1
@@ -53,7 +53,7 @@ export class Proposer {
   /**
    * Proposes a command on one replica.
    * @param isCounted - false before an upgrade, when new commands are rightly refused
-   * @throws if `addsData` does, or if the accepted command can't be encoded
+   * @throws if `addsData` does, if `beforePropose` returns no command, or if the accepted command can't be encoded
    */
   propose(
     machine: Machine,
@@ -65,13 +65,13 @@ export class Proposer {
     tally.proposedCount += 1
     let prepared: unknown
     try {
-      prepared = callBeforePropose(machine, command, { version })
+      prepared = prepareCommand(machine, command, { version })
     } catch (error) {
+      if (error instanceof BeforeProposeMistake) throw error
       tally.firstRefusal ??= `${print(generated)} with ${print(textOf(error))}`
       return { decode: null }
     }
     tally.acceptedCount += 1
-    if (isVerdict(command, prepared)) warnOnce([VERDICT_WARNING])
     const decode = this.#decoderOf(prepared, generated)
     checkAddsData(machine, 'the state machine', (message) => warnOnce([message]))
     try {

@@ -39,8 +39,6 @@ class Bank {
   }
 }
 
-const validating = () => createStateMachine({ initialState: {}, beforePropose: Boolean, apply: () => null })
-
 class Reply {
   readonly user: object
   constructor(user: object) {
@@ -63,7 +61,6 @@ async function simulatedWarnings(stateMachine: () => AnyStateMachine, command: u
 }
 
 it.each<[string, () => AnyStateMachine, string]>([
-  ['a beforePropose that returns a verdict', validating, 'into a boolean'],
   ['a snapshot that omits a field of an instance', () => new Bank(), '`Account.#history`'],
   ['an instance that refers to the state', returning((user) => new Reply(user)), 'the state also holds'],
 ])('testStateMachine and simulate pass %s with a warning', async (_, create, text) => {
@@ -77,7 +74,6 @@ it.each<[string, () => AnyStateMachine, string]>([
 })
 
 it.each<[string, () => AnyStateMachine, object]>([
-  ['a command that is a boolean', validating, {}],
   ['a field of an instance that the digest omits', () => new Bank(), { digest: (bank: Bank) => bank.account.balance }],
   ['plain data that the state also holds', returning((user) => ({ user })), {}],
   ['an instance that refers to a frozen record', returning((user) => new Reply(Object.freeze(user))), {}],
