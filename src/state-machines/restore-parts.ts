@@ -5,6 +5,7 @@ import { RaftError, textOf } from '../base/errors.js'
 import type { SnapshotMeta } from '../interfaces/state-machine.js'
 import { ChunkBuffer } from '../node/platform/chunk-buffer.js'
 import { ignore } from '../node/platform/promises.js'
+import { restoreCompletely } from '../node/application/complete-restore.js'
 import { type StepHost, stepHosts } from '../node/application/steps.js'
 import type { Part } from './part.js'
 import { readTable, type Section, SectionReader } from './sections.js'
@@ -44,9 +45,9 @@ interface Replaced {
 
 /**
  * Restores all parts of a combined state machine from a snapshot. If the promise rejects, every part is either
- * unchanged or refuses all further calls.
- * @throws RaftError RAFT_VERSION if this program doesn't support a part or its version; RAFT_CORRUPTION; any error from
- * a part, prefixed with the part's name
+ * unchanged or refuses all further calls, except for one whose restore was incomplete.
+ * @throws RaftError RAFT_VERSION if this program doesn't support a part or its version; RAFT_CORRUPTION;
+ * RAFT_STATE_MACHINE for an incomplete restore; any error from a part, prefixed with the part's name
  */
 export async function restoreParts(restore: Restore, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   const { parts, host } = restore
@@ -63,14 +64,16 @@ export async function restoreParts(restore: Restore, chunks: AsyncIterable<Uint8
       // and older programs that lack it could no longer start.
       if (part !== undefined && (section.version > 0 || !part.isNew || part.diskStates.size === 0)) {
         const before = isLast ? null : await keep(part, restore, MAX_KEPT_BYTES - keptBytesOf(replaced))
-        const own = reader.chunks()
-        if (host) stepHosts.set(own, host)
-        await part.restore(own, metaFor(restore.meta, section.version, host))
-        // Nothing can fail after the last part is restored, so it never needs to be rolled back.
-        if (isLast) break
-        replaced.push({ part, before })
+        const restorePart = async (own: AsyncIterable<Uint8Array>): Promise<void> => {
+          if (host) stepHosts.set(own, host)
+          await part.restore(own, metaFor(restore.meta, section.version, host))
+          // Only its own incomplete restore can fail after the last part, and no node continues after that.
+          if (!isLast) replaced.push({ part, before })
+        }
+        await restoreCompletely(reader.chunks(), restorePart, `the part '${part.name}'`)
+      } else {
+        await reader.skip()
       }
-      await reader.skip()
     }
     for (const { name, version } of sections) parts.get(name)?.restored(version)
   } catch (error) {

@@ -112,7 +112,7 @@ export class SectionReader {
   }
 
   /**
-   * Yields the snapshot chunks for one part's state machine, which may stop reading before the end.
+   * Yields the snapshot chunks for one part's state machine.
    * @throws RaftError RAFT_CORRUPTION; any error from the stream
    */
   async *chunks(): AsyncGenerator<Uint8Array, void> {
@@ -120,7 +120,7 @@ export class SectionReader {
   }
 
   /**
-   * Skips the snapshot blocks that the part's state machine left unread.
+   * Skips the blocks of a part that isn't restored.
    * @throws RaftError RAFT_CORRUPTION; any error from the stream
    */
   async skip(): Promise<void> {

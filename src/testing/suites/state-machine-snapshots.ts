@@ -1,6 +1,7 @@
 // Conformance cases for the `snapshot` and `restore` methods of StateMachine. A snapshot captures the state at the time
 // of the call, regardless of what is applied while its chunks are pulled. A restore replaces either the whole state or
 // nothing.
+import { isRaftError } from '../../base/errors.js'
 import type { Position } from './state-machine-history.js'
 import { type Replica, concat, expectChunk, streamOf } from './state-machine-replica.js'
 import { type Fixture, rule, type StateMachineCase } from './state-machine-rule.js'
@@ -152,14 +153,15 @@ function brokenRestoreCase(name: string, failure: string | null): StateMachineCa
       const replica = await fixture.applied(old, LAGGING)
       const { chunks, position } = await fixture.snapshotOf(log)
       const stream = new BrokenStream(part(concat(chunks), share), failure === null ? null : new Error(failure))
-      if (await rejectsRestore(replica, stream, position)) {
+      const outcome = await outcomeOfRestore(replica, stream, position)
+      if (outcome === 'rejected') {
         await fixture.expectSame('after a restore that rejected', replica, {
           replica: await fixture.applied(old, LAGGING),
           next,
         })
       }
-      // `restore` may stop reading once it has enough, and may accept a truncated snapshot, which the stores detect.
-      else if (stream.hasThrown) {
+      // `restore` may accept a truncated snapshot, which the stores detect.
+      else if (outcome === 'resolved' && stream.hasThrown) {
         throw new Error('restore resolved although its chunks failed')
       }
     },
@@ -243,16 +245,20 @@ function cut(bytes: Uint8Array, sizes: readonly number[]): Uint8Array[] {
 }
 
 /**
- * Returns whether `restore` rejects a broken stream. The on-disk states are committed first, because a node closes them
- * after a failed restore.
+ * Restores a broken stream. The outcome is `incomplete` if `restore` resolved before it reached the break; no node
+ * continues after that. The on-disk states are committed first, because a node closes them after a failed restore.
  */
-async function rejectsRestore(replica: Replica, stream: BrokenStream, position: Position): Promise<boolean> {
+async function outcomeOfRestore(
+  replica: Replica,
+  stream: BrokenStream,
+  position: Position,
+): Promise<'resolved' | 'rejected' | 'incomplete'> {
   await replica.commit()
   try {
     await replica.restoreUncommitted(stream.chunks(), position)
-    return false
-  } catch {
+    return 'resolved'
+  } catch (error) {
     await replica.reopen()
-    return true
+    return isRaftError(error, 'RAFT_STATE_MACHINE') ? 'incomplete' : 'rejected'
   }
 }

@@ -35,7 +35,7 @@ describe('the property testing example', () => {
     const { stdout } = await run('faults')
     const [, nothing, count, clock] = stdout.split(/^(?=\w)/m)
     for (const tool of ['simulate', 'testStateMachine']) {
-      expect(nothing).toMatch(new RegExp(`  ${tool}: .*after .restore. the state differs: .items. was .* and is empty`))
+      expect(nothing).toMatch(new RegExp(`  ${tool}: .*.restore. of the state machine read only 0 of its \\d+ bytes`))
       expect(count).toMatch(new RegExp(`  ${tool}: .*after .restore. the state differs: .count. was \\d+ and is 0`))
       expect(clock).toMatch(
         new RegExp(`  ${tool}: .*apply. reads the wall clock \\(Date.now\\).*.changedAt. is \\d+ on one`),

@@ -161,7 +161,9 @@ describe('a snapshot of a combined state machine', () => {
         async *snapshot() {
           for (let count = 0; count < 32; count++, pulledCount++) yield mebibyte
         },
-        restore: async () => undefined,
+        async restore(chunks: AsyncIterable<Uint8Array>) {
+          for await (const _ of chunks);
+        },
       })
     const bytes = await snapshotOf(combine({ a: new Blob(), b: new Blob(), c: new Blob(), last: new Total() }))
     const last = Object.assign(new Total(), { restore: () => Promise.reject(new Error('no room')) })
@@ -191,7 +193,7 @@ describe('a snapshot of a combined state machine', () => {
     expect(() => target.snapshot({ index: 1, term: 1, signal })).toThrow('no way back')
   })
 
-  it('with combine(), a sub-state-machine is restored correctly even if the preceding sub-state-machine did not read all of its snapshot data', async () => {
+  it('a part that leaves bytes unread fails the restore before a later part is changed', async () => {
     const source = combine({ blob: new Blob(), total: new Total() })
     void source.apply({ part: 'blob', command: new Uint8Array(3 * BLOCK_BYTES) }, context)
     void source.apply({ part: 'total', command: { add: 5 } }, context)
@@ -201,8 +203,8 @@ describe('a snapshot of a combined state machine', () => {
       },
     })
     const target = combine({ blob: lazy, total: new Total() })
-    await target.restore(streamOf(await snapshotOf(source)), meta)
-    expect(target.parts.total.value).toBe(5)
+    await expect(target.restore(streamOf(await snapshotOf(source)), meta)).rejects.toThrow("part 'blob' read only")
+    expect(target.parts.total.value).toBe(0)
   })
 
   it('with combine(), restoring a snapshot that includes an unknown sub-state-machine fails, unless that sub-state-machine never applied a command', async () => {
