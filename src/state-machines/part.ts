@@ -8,6 +8,7 @@ import type { DiskState } from '../node/states-on-disk/disk-state.js'
 import { findDisks, type NamedDiskStates } from '../node/states-on-disk/find-disks.js'
 import { isThenable } from '../node/platform/promises.js'
 import { beforeProposeOf } from '../node/application/before-propose.js'
+import { declaredVersionOf } from '../node/application/declared-version.js'
 
 /** The version of a state machine that declares none. */
 const FIRST_VERSION = 1
@@ -22,6 +23,8 @@ export class Part {
   /** The state machine as the application gave it. `machine` wraps it if it has a `disk`. */
   readonly given: AnyStateMachine
   readonly machine: StateMachine<unknown, unknown, SnapshotData>
+  /** The newest version that this program can apply. */
+  readonly newestVersion: number
   /** The states on disk in this sub-state machine. */
   readonly diskStates: NamedDiskStates
   /** The states on disk in the other parts, which this part's `apply` may read. */
@@ -43,16 +46,12 @@ export class Part {
   constructor(name: string, machine: AnyStateMachine, isAdopted: boolean) {
     this.name = name
     this.given = machine
+    this.newestVersion = declaredVersionOf(machine)
     const found = findDisks(machine, isAdopted ? undefined : name)
     this.machine = found.machine
     this.diskStates = found.states
     this.isAdopted = isAdopted
-    this.#beforePropose = beforeProposeOf(this.machine, machine, `the part '${name}'`)
-  }
-
-  /** The newest version that this program can apply. */
-  get newestVersion(): number {
-    return this.machine.version ?? FIRST_VERSION
+    this.#beforePropose = beforeProposeOf(this.machine, `the part '${name}'`)
   }
 
   /**

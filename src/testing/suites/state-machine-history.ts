@@ -3,6 +3,7 @@
 // others reuse that. So `beforePropose` may read a clock or draw random numbers.
 import type { LogIndex } from '../../core/types.js'
 import type { ApplyContext } from '../../interfaces/state-machine.js'
+import { declaredVersionOf } from '../../node/application/declared-version.js'
 import type { Arbitrary, FastCheck } from '../base/fast-check.js'
 import type { Machine, Traits } from './state-machine-instances.js'
 import type { Proposal, Proposer } from './state-machine-proposals.js'
@@ -88,7 +89,7 @@ export class History {
   /** Proposes a command on a state machine that is at `position`, unless another has already done so there. */
   propose(machine: Machine, position: Position, command: unknown): Proposal {
     const { version, upgrades, commandCount, proposals } = position
-    const isCounted = supportedVersion(upgrades, commandCount) >= newestVersionOf(machine)
+    const isCounted = supportedVersion(upgrades, commandCount) >= declaredVersionOf(machine)
     const proposal = proposals.get(command) ?? this.#proposer.propose(machine, command, { version, isCounted })
     proposals.set(command, proposal)
     return proposal
@@ -153,14 +154,10 @@ export function describeUpgrades(upgrades: readonly Upgrade[], { newestVersion, 
   return [...stages, nameOf(newestVersion)].join(', then ')
 }
 
-function newestVersionOf({ version = 1 }: Pick<Machine, 'version'>): number {
-  return version
-}
-
 /** Returns the version that a node would ask the cluster for. */
 export function wantedVersionOf(machine: Machine): number {
   const wanted = machine.wantedVersion
-  const newest = newestVersionOf(machine)
+  const newest = declaredVersionOf(machine)
   return Number.isInteger(wanted) ? Math.max(1, Math.min(wanted as number, newest)) : newest
 }
 

@@ -6,13 +6,12 @@ import { join } from 'node:path'
 import { textOf } from '../../base/errors.js'
 import type { SnapshotData, StateMachine } from '../../interfaces/state-machine.js'
 import { findDisks, type NamedDiskStates } from '../../node/states-on-disk/find-disks.js'
-import { watchVersions } from '../../node/replicated/version-watch.js'
+import { declaredVersionOf } from '../../node/application/declared-version.js'
 import { refuse } from '../../base/option-checks.js'
 import { kindOf } from '../../base/values.js'
 import { findIgnoredDisks, type IgnoredDisk } from '../states/ignored-disks.js'
 import { isLevelState, type LevelStateWatch } from '../states/level-state-watch.js'
 import { partsByPath } from '../states/parts.js'
-import { warnOnce } from '../states/warn-once.js'
 import { DiskDriver } from './state-machine-disks.js'
 
 export type Machine = StateMachine<unknown, unknown, SnapshotData>
@@ -76,7 +75,6 @@ export class Instance {
   #current: { readonly given: Machine; readonly machine: Machine; readonly states: NamedDiskStates } | null = null
   /** The state machine object that still needs cleanup. It is set even if the object's `disk` property is invalid. */
   #unreleased: Machine | null = null
-  #checkVersions: (() => void) | undefined
 
   constructor(options: InstanceOptions, passesFolder: boolean, watch?: LevelStateWatch) {
     this.#watch = watch
@@ -123,13 +121,12 @@ export class Instance {
     this.#current = { given: this.#unreleased, ...findDisks(this.#unreleased) }
     this.disks.attach(this.#current.states)
     this.#watch?.add(this.#unreleased)
-    const tree = { given: this.#unreleased, diskStates: this.#current.states }
-    this.#checkVersions = watchVersions(tree, (message) => warnOnce([message]))
+    // Like a node, read the version before a command or a snapshot can change it.
+    declaredVersionOf(this.#current.machine)
   }
 
   /** Closes the disks and cleans up the state machine, but keeps the folder. */
   async stop(): Promise<void> {
-    this.#checkVersions?.()
     await runAll([() => this.disks.close(), () => this.#cleanUp()])
   }
 

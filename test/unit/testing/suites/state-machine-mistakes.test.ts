@@ -29,13 +29,13 @@ class TextLength extends Counter {
   }
 }
 
-it('testStateMachine warns once of an apply that changes version', { tags: 'slow' }, async () => {
+it('testStateMachine ignores a version that apply changes', { tags: 'slow' }, async () => {
   class Edits extends Counter {
     get version(): number {
       return this.total + 1
     }
   }
-  expect(await warningsOf(() => new Edits(), 1)).toEqual([expect.stringMatching(/`version` of.*rename your field/)])
+  expect(await warningsOf(() => new Edits(), 1)).toEqual([])
 })
 
 it.each([
