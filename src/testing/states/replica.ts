@@ -4,6 +4,7 @@ import type { ApplyContext, SnapshotData, SnapshotMeta } from '../../interfaces/
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { textOf } from '../../base/errors.js'
 import { isBytes, kindOf } from '../../base/values.js'
+import { restoreCompletely } from '../../node/application/complete-restore.js'
 import { copyResult } from '../../node/application/copy-result.js'
 import { snapshotChunks } from '../../node/application/snapshot-chunks.js'
 import { harnessSignal } from './harness-signal.js'
@@ -119,7 +120,7 @@ export class Replica {
       isRead = true
     })
     try {
-      await this.stateMachine.restore(chunks, meta)
+      await restoreCompletely(chunks, (own) => this.stateMachine.restore(own, meta))
       return null
     } catch (error) {
       const reason = textOf(error)

@@ -3,6 +3,7 @@
 import type { LogIndex } from '../../core/types.js'
 import { textOf } from '../../base/errors.js'
 import type { ApplyContext, SnapshotMeta } from '../../interfaces/state-machine.js'
+import { restoreCompletely } from '../../node/application/complete-restore.js'
 import { copyResult } from '../../node/application/copy-result.js'
 import { ignore } from '../../node/platform/promises.js'
 import { isBytes, kindOf } from '../../base/values.js'
@@ -192,7 +193,8 @@ export class Replica {
       },
       configurationIndex: 0,
     }
-    await this.instance.disks.restoring(() => this.instance.machine.restore(chunks, meta))
+    const { disks, machine } = this.instance
+    await disks.restoring(() => restoreCompletely(chunks, (own) => machine.restore(own, meta)))
     this.#position = position
   }
 

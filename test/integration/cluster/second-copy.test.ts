@@ -226,15 +226,13 @@ describe('a second copy of another build', () => {
     },
   )
 
-  it("a node warns of a durable log beside another build's MemorySnapshotStore", async () => {
-    const warn = vi.fn()
-    await startNode({
+  it("a node refuses a durable log beside another build's MemorySnapshotStore", async () => {
+    const started = startNode({
       stateMachine: original.createStateMachine({ initialState: {}, apply() {} }),
       logStore: diskStorage().logStore,
       snapshotStore: new otherBuild.MemorySnapshotStore(),
-      logger: { ...logger, warn },
     })
-    expect(warn).toHaveBeenCalledWith(expect.anything(), expect.stringContaining('its snapshots are in memory'))
+    await expect(started).rejects.toThrow('its snapshots are in memory')
   })
 
   it("combine refuses another build's part that uses the option adopt", () => {
