@@ -5,6 +5,11 @@ const NEW_FINDINGS = 'Handle the new kinds of findings'
 const CONFIRMED_CHANGES = 'Changes of voters are always confirmed in the core'
 const DIVERGENCE = 'Check for a divergence first'
 const COPIED_RESULTS = 'Results are copies'
+const SESSION_RESULTS = 'Return plain values through sessions'
+const RANDOM_SECRET = 'Make a random secret the first line'
+const TWO_NAMES = 'Expect two names for a snapshot file'
+const OWN_MACHINE = 'Create a state machine for each node'
+const WHOLE_SNAPSHOT = 'Read the whole snapshot in restore'
 
 /** Each of `titles` is a test's title as it stands in `file`, or a part of it without placeholders. */
 export const EXCLUSIONS = [
@@ -79,12 +84,7 @@ export const EXCLUSIONS = [
   {
     step: DIVERGENCE,
     file: 'test/unit/node/replicated/machine-use.test.ts',
-    titles: [
-      'a new copy of a used object from createStateMachine keeps its state',
-      "a state that isn't plain data starts, and its reuse causes a warning",
-      'a sealed state restarts without a reset',
-      'holds a symbol',
-    ],
+    titles: ['holds a symbol'],
   },
   {
     step: DIVERGENCE,
@@ -110,5 +110,86 @@ export const EXCLUSIONS = [
     step: COPIED_RESULTS,
     file: 'test/unit/testing/suites/state-machine-sequences.test.ts',
     titles: ['a result does not change'],
+  },
+  {
+    step: SESSION_RESULTS,
+    file: 'test/integration/cluster/second-copy.test.ts',
+    titles: ['a session converts a result that is not plain'],
+  },
+  {
+    step: SESSION_RESULTS,
+    file: 'test/unit/node/replicated/mistakes.test.ts',
+    titles: ['warns once when it converts a bigint'],
+  },
+  {
+    step: SESSION_RESULTS,
+    file: 'test/unit/node/sessions/session.test.ts',
+    titles: ['a client session converts command results such as a Date, Map or cyclic object to plain values'],
+  },
+  {
+    step: RANDOM_SECRET,
+    file: 'test/integration/admin/tokens.test.ts',
+    titles: ['adminHandler refuses to start without a usable token, and its error never shows one'],
+  },
+  {
+    step: 'Snapshot errors hide keys',
+    file: 'test/unit/state-machines/create-state-machine.test.ts',
+    titles: ['createStateMachine refuses a snapshot when'],
+  },
+  {
+    step: TWO_NAMES,
+    file: 'test/integration/node/missing-snapshot.test.ts',
+    titles: [
+      'was deleted warns, and sends a new snapshot to a member that needs it',
+      'was deleted fails, after which a backup and a restart succeed',
+    ],
+  },
+  {
+    step: TWO_NAMES,
+    file: 'test/integration/node/snapshots.test.ts',
+    titles: ['snapshots keep the log bounded, and every node restores its state from them after a restart'],
+  },
+  {
+    step: OWN_MACHINE,
+    file: 'test/unit/node/minimal-store.test.ts',
+    titles: ['nodes on a minimal log store can be restarted both before and after the cluster bootstraps'],
+  },
+  {
+    step: OWN_MACHINE,
+    file: 'test/unit/node/replicated/machine-use.test.ts',
+    titles: [
+      'a new copy of a used object from createStateMachine keeps its state',
+      "a state that isn't plain data starts, and its reuse causes a warning",
+      'a sealed state restarts without a reset',
+      'a restart resets a nested plain part, and warns of a class beside it',
+      'a reused class instance keeps its state, and causes one warning',
+      'a state machine from another store keeps its state, and causes a warning',
+      'nodes that share a state machine cause one warning, before any command',
+      'a state machine whose apply has outlasted its node causes a warning',
+      'a node that restores a snapshot into the state machine of a running node causes a warning',
+    ],
+  },
+  {
+    step: WHOLE_SNAPSHOT,
+    file: 'test/unit/state-machines/combine.test.ts',
+    titles: ['even if the preceding sub-state-machine did not read all of its snapshot data'],
+  },
+  {
+    step: WHOLE_SNAPSHOT,
+    file: 'test/unit/node/bootstrap/replaced-member.test.ts',
+    titles: ['a replaced initial member keeps the metadata from addMember while its first snapshot is slow to install'],
+  },
+  {
+    step: WHOLE_SNAPSHOT,
+    file: 'test/unit/testing/simulate/reapply.test.ts',
+    titles: [
+      'simulate() fails and names the field that restore() loses in the state machine',
+      'SimulatedCluster also tests snapshot and restore when it is disposed',
+    ],
+  },
+  {
+    step: 'Return the command from beforePropose',
+    file: 'test/unit/testing/states/likely-mistakes.long.test.ts',
+    titles: ['a beforePropose that returns a verdict'],
   },
 ]
