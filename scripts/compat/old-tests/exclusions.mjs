@@ -5,8 +5,6 @@ const NEW_FINDINGS = 'Handle the new kinds of findings'
 const CONFIRMED_CHANGES = 'Changes of voters are always confirmed in the core'
 const DIVERGENCE = 'Check for a divergence first'
 const COPIED_RESULTS = 'Results are copies'
-const SESSION_RESULTS = 'Return plain values through sessions'
-const RANDOM_SECRET = 'Make a random secret the first line'
 const TWO_NAMES = 'Expect two names for a snapshot file'
 const OWN_MACHINE = 'Create a state machine for each node'
 const WHOLE_SNAPSHOT = 'Read the whole snapshot in restore'
@@ -110,26 +108,6 @@ export const EXCLUSIONS = [
     step: COPIED_RESULTS,
     file: 'test/unit/testing/suites/state-machine-sequences.test.ts',
     titles: ['a result does not change'],
-  },
-  {
-    step: SESSION_RESULTS,
-    file: 'test/integration/cluster/second-copy.test.ts',
-    titles: ['a session converts a result that is not plain'],
-  },
-  {
-    step: SESSION_RESULTS,
-    file: 'test/unit/node/replicated/mistakes.test.ts',
-    titles: ['warns once when it converts a bigint'],
-  },
-  {
-    step: SESSION_RESULTS,
-    file: 'test/unit/node/sessions/session.test.ts',
-    titles: ['a client session converts command results such as a Date, Map or cyclic object to plain values'],
-  },
-  {
-    step: RANDOM_SECRET,
-    file: 'test/integration/admin/tokens.test.ts',
-    titles: ['adminHandler refuses to start without a usable token, and its error never shows one'],
   },
   {
     step: 'Snapshot errors hide keys',
