@@ -37,7 +37,7 @@ function deployment() {
     try {
       await cluster.sync()
       const map = cluster.map<number>('runs')
-      expect((await map.get('count')) ?? 0).toBe(runCount)
+      expect(map.get('count') ?? 0).toBe(runCount)
       if (!takesSnapshot) return
       await map.set('count', ++runCount)
       const { lastIncludedIndex } = await cluster.node.takeSnapshot()
