@@ -28,6 +28,8 @@ export class LostFiles {
   readonly #place: NodeStorePlace | undefined
   /** The check of the latest snapshot; undefined if it has none, or is already known to be lost. */
   #snapshotCheck: SnapshotCheck | undefined
+  /** The last loss of a log file that was reported. A store that can't begin a new file finds it at each check. */
+  #reportedLoss = ''
   /** The timer of the next check, or of the one in progress. */
   #timer: Timer | null = null
 
@@ -88,7 +90,9 @@ export class LostFiles {
         ? 'The node is saving its entries by a flush of LevelDB'
         : `The node can start again only once it has a snapshot of index ${lostIndex}, so keep it running until it has taken that`
     const text = `Another program deleted, rotated or truncated the current log file. ${rescue}. ${ADVICE}`
-    reportMistake(logger, { node, file }, text)
+    const loss = `${file} ${lostIndex}`
+    if (loss !== this.#reportedLoss) reportMistake(logger, { node, file }, text)
+    this.#reportedLoss = loss
     this.#rescue.cover(lostIndex)
   }
 }

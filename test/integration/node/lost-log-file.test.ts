@@ -1,5 +1,5 @@
 // Another program destroys the log files of all members together, on real directories.
-import { copyFileSync, existsSync, mkdirSync, readdirSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Logger, MemoryNetwork, RaftNode, type RaftNodeOptions } from 'helios-raft'
 import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'
@@ -161,6 +161,15 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
       expect((await start(root, setup)).map(({ machine }) => machine.total)).toEqual([8, 8, 8])
     },
   )
+
+  test('a node whose directory is removed before its stop reports the lost log file once', async () => {
+    const root = tempDirectory('helios-lost-')
+    const { node, reports } = (await start(root, { store: 'wal', machine: () => new Counter(), ids: ['a'] }))[0]!
+    await node.propose(1, PATIENT)
+    rmSync(join(root, 'a'), { recursive: true })
+    await node.stop()
+    expect(reports).toHaveLength(1)
+  })
 
   test('a LevelState and its log keep all keys if their journals are rotated just before a clean stop', async () => {
     const warnings = recordWarnings()
