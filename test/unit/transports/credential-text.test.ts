@@ -10,6 +10,12 @@ it.each([
   '${X}',
   '${SECRET:?set it first}',
   '${var.raftSecret}',
+  '${K8S_RAFT_SECRET}',
+  '${clusterSecretID}',
+  '$(/usr/bin/raft-secret)',
+  '{{raft_secret|quote}}',
+  '%E2E_RAFT_SECRET%',
+  '<your-base64url-secret>',
   '${{ secrets.RAFT }}',
   '$RAFT_CLUSTER_SECRET',
   '$K8S_RAFT_SECRET',
@@ -30,14 +36,23 @@ it.each([
   "export RAFT_SECRET='<your-secret>'",
   '$RAFT_SECRET # from the vault',
   'production-${RAFT_SECRET}',
+  'production-${K8S_SECRET}',
   'production-{{ raft_secret }}',
 ])('the value %s is an unfilled placeholder', (value) => {
   expect(mistakeIn(value)).toBe('an unfilled placeholder')
 })
 
+it.each([';Managed by Ansible', '//Managed by Ansible', '/* Managed by Ansible */', '-- Managed by Ansible'])(
+  'the value %s is refused as a comment',
+  (value) => {
+    expect(mistakeIn(value)).toBe('a comment')
+  },
+)
+
 it.each([
   'correct horse battery staple',
   '//8Zm9vYmFy+/ZmFzdGVyIQ==',
+  '//8Zm9vYmFy+/ZmFzdGVyIQ== # production',
   ';k9$Tq{2}x<Lp>7#vB',
   '#k9Tq2xLp7vBw4Zr',
   '$k9Tq2xLp7vBw4Zr',

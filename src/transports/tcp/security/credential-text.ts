@@ -25,16 +25,19 @@ export const NOT_PEM: string = `is not PEM in UTF-8. If it is DER, convert it wi
 /** A comment marker as a word of its own. Without the space it may be random: base64 can begin with `//`. */
 const COMMENT = /^(#+|;|\/\/)(\s|$)/
 
+/** Other comments, which show by a second word. They are refused instead of skipped, in case one is a passphrase. */
+const OTHER_COMMENT = /^(;|\/\/|\/\*|--)\S*\s+[^\s#]/
+
 // Random secrets contain `$`, `<`, `{` and `%` too, so brackets alone prove nothing. A placeholder also has a space,
 // which no generator writes, or a name that consists of words.
 const WORD = /([A-Z]+|[A-Z]?[a-z]+([A-Z][a-z]{2,})*)\d{0,3}/.source
-const NAME = `${WORD}([._-]${WORD}|[._-]\\d+)*`
+const ONE_CASE_NAME = /[A-Z][A-Z\d]*([._-][A-Z\d]+)+|[a-z][a-z\d]*([._-][a-z\d]+)+/.source
+const NAME = `(${WORD}([._-]${WORD}|[._-]\\d+)*|${ONE_CASE_NAME})`
 
 /** Placeholders that are recognised only as the whole value. */
 const WHOLE_VALUES: readonly string[] = [
-  `\\$\\{${NAME}(:.*)?\\}`,
-  `\\$\\(${NAME}\\)`,
-  `\\{\\{\\.?${NAME}\\}\\}`,
+  // Three or four fixed characters are too unlikely in a random secret, so any name will do.
+  /\$\{[\w.-]+(:.*)?\}|\$\([\w./-]+\)|\{\{.+\}\}/.source,
   `<(${NAME}|[^\\s<>]+ [^<>]*)>`,
   `%${NAME}%`,
   `__${NAME}__`,
@@ -45,7 +48,7 @@ const PLACEHOLDERS: readonly RegExp[] = [
   // The value may be written as in an environment file: after a name, in quotes, or before a comment.
   new RegExp(`^((export )?${NAME} ?[=:] ?)?["']?(${WHOLE_VALUES.join('|')})["']?(\\s+#.*)?$`, 's'),
   // Within other text, a short name could occur by chance.
-  /\$[{(]([A-Z_]{5}[A-Z\d_]*|[a-z_.]{5,})[})]/,
+  /\$[{(]([A-Z_]{5,}|[A-Z\d_]{6,}|[a-z_.]{5,})[})]/,
   /\{\{-? [^{}]*\}\}|<%=? [^<>]*%>|\$\([a-z]+ [^()]*\)/,
 ]
 
@@ -81,8 +84,8 @@ export function linesIn(text: string): readonly CredentialLine[] {
 /** Returns what a value is instead of a secret, such as "a comment", or null if it can be one. */
 export function mistakeIn(value: string): string | null {
   const text = visibleText(value)
-  if (COMMENT.test(text)) return 'a comment'
   if (text.startsWith('-----BEGIN ')) return 'the header of a PEM file'
+  if (COMMENT.test(text) || OTHER_COMMENT.test(text)) return 'a comment'
   return PLACEHOLDERS.some((pattern) => pattern.test(text)) ? 'an unfilled placeholder' : null
 }
 
