@@ -44,6 +44,20 @@ it('a used class in a nested part is refused before another part is reset', asyn
   expect(plain.state.total).toBe(100)
 })
 
+it('a start that fails after its stores are recovered releases the state machine', async () => {
+  const { start, run } = createRestarts()
+  let isConfigured = false
+  const counter = Object.defineProperty(new Counter(), 'wantedVersion', {
+    get() {
+      if (!isConfigured) throw new Error('not configured')
+      return 1
+    },
+  })
+  await expect(start(counter)).rejects.toThrow('not configured')
+  isConfigured = true
+  expect(await run(counter, 100)).toBe(100)
+})
+
 it('one object may be two parts of the same node', async () => {
   const { run } = createRestarts()
   const retired = { apply: () => 'retired', async *snapshot() {}, async restore() {} }
