@@ -71,7 +71,7 @@ function cluster(store: keyof typeof STORES, wrap = (snapshots: SnapshotStore) =
     })
     onTestFinished(() => node.stop())
     await node.start()
-    return { node, machine, warnings, folder: join(root, id, 'snapshots') }
+    return { node, machine, warnings, network, folder: join(root, id, 'snapshots') }
   }
   return start
 }
@@ -152,7 +152,10 @@ test('a follower replaces a deleted snapshot that it has received', async () => 
   expect((await start('b')).machine.total).toBe(7)
 })
 
-test('a stop waits beyond transferMs for the snapshot that replaces a deleted one', async () => {
+test.each([
+  ['waits beyond transferMs for the snapshot that replaces a deleted one', (): void => undefined],
+  ['repeats a replacement whose folder is deleted while it is written', DELETIONS.folder],
+])('a stop %s', async (_, duringSnapshot) => {
   const first = await startWithSnapshot('wal')
   await first.node.stop()
   const clock = new TestClock()
@@ -160,8 +163,9 @@ test('a stop waits beyond transferMs for the snapshot that replaces a deleted on
   const stepping = { stepMs: 0.001, withinMs: 60_000 }
   const { node, machine, folder } = await first.start('a', { clock })
   await clock.settled(node.ready(PATIENT), { ...stepping, stepMs: 1 })
-  const slowSnapshot = vi.spyOn(machine, 'snapshot').mockImplementation(async function* () {
+  const slowSnapshot = vi.spyOn(machine, 'snapshot').mockImplementationOnce(async function* () {
     await new Promise<void>((resolve) => clock.schedule(clock.now() + 5_000, resolve))
+    duringSnapshot(folder)
     yield Buffer.from('7')
   })
   DELETIONS.file(folder)
@@ -181,6 +185,29 @@ test('a stop retries a failed replacement without its backoff', async () => {
   await poll(() => node.status().snapshotFailure !== undefined, PATIENT)
   await node.stop()
   expect((await start('a')).machine.total).toBe(7)
+})
+
+test("a stop takes no snapshot once the leader's has replaced the deleted one", async () => {
+  const { node, start, network } = await startWithSnapshot('wal')
+  const learner = await start('b')
+  await node.addMember({ id: 'b', address: 'b', suffrage: 'learner' }, PATIENT)
+  await node.waitFor(({ peers, lastIndex }) => peers[0]?.matchIndex === lastIndex, PATIENT)
+  const snapshot = vi.spyOn(learner.machine, 'snapshot').mockImplementation(() => {
+    throw new Error('not now')
+  })
+  network.partition(['a'], ['b'])
+  DELETIONS.file(learner.folder)
+  await poll(() => learner.node.status().snapshotFailure !== undefined, PATIENT)
+  // The leader keeps its log for a peer that is catching up, or that it has heard from recently.
+  await node.waitFor(({ peers }) => peers.every(({ silent }) => silent), PATIENT)
+  const { index } = await node.propose(1, PATIENT)
+  await node.takeSnapshot(PATIENT)
+  await poll(() => node.status().firstIndex > index, PATIENT)
+  network.heal()
+  await poll(() => learner.node.status().snapshotIndex >= index, PATIENT)
+  snapshot.mockClear()
+  await learner.node.stop()
+  expect(snapshot).not.toHaveBeenCalled()
 })
 
 test('a stop whose replacement fails ends, and warns that the node may not start', async () => {
