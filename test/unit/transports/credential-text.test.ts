@@ -24,6 +24,7 @@ it.each([
   '$raft_cluster_secret',
   '$(RAFT_SECRET)',
   '$(openssl rand -hex 32)',
+  '`openssl rand -hex 32`',
   '{{ .Values.raftSecret | quote }}',
   '{{.Values.raftSecret}}',
   '<%= @raft_secret %>',

@@ -49,7 +49,7 @@ const PLACEHOLDERS: readonly RegExp[] = [
   new RegExp(`^((export )?${NAME} ?[=:] ?)?["']?(${WHOLE_VALUES.join('|')})["']?(\\s+#.*)?$`, 's'),
   // Within other text, a short name could occur by chance.
   /\$[{(]([A-Z_]{5,}|[A-Z\d_]{6,}|[a-z_.]{5,})[})]/,
-  /\{\{-? [^{}]*\}\}|<%=? [^<>]*%>|\$\([a-z]+ [^()]*\)/,
+  /\{\{-? [^{}]*\}\}|<%=? [^<>]*%>|\$\([a-z]+ [^()]*\)|`[a-z]+ [^`]*`/,
 ]
 
 /** Decodes UTF-8, and drops a byte order mark. Returns null if the bytes are not UTF-8 text. */
