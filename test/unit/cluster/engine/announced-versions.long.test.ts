@@ -34,9 +34,12 @@ async function restart(id: string, options?: ProcessOptions): Promise<void> {
 /**
  * Starts a cluster that stays on the first state version, because the processes in `olderIds` pose as an older release.
  */
-async function bootstrapOlder(olderIds: readonly string[], options: ProcessOptions = {}): Promise<Set<string>> {
+async function bootstrapOlder(
+  olderIds: readonly string[],
+  optionsOf = (): ProcessOptions => ({}),
+): Promise<Set<string>> {
   const older = poseAsOlderRelease(olderIds)
-  await sim.bootstrap(IDS, () => options)
+  await sim.bootstrap(IDS, optionsOf)
   await sim.run(ALIVE_MS)
   return older
 }
@@ -92,7 +95,7 @@ it('the state version upgrade for the first job succeeds with one member down an
 })
 
 it("the state version upgrades that the first job and the application's state machine need both succeed while a member is down", async () => {
-  const older = await bootstrapOlder(['a'], withOrders(2))
+  const older = await bootstrapOlder(['a'], () => withOrders(2))
   await kill('c')
   older.clear()
   await addJob(sim.leader)

@@ -395,15 +395,15 @@ describe('a rolling upgrade', () => {
   it.each(['its log', 'a snapshot'])(
     'a member that restarts from %s with a newer application state machine postpones its upgrade for a limited time, in case an older diskless process returns',
     async (source) => {
-      const worker = { ...withOrders(1), storage: undefined }
+      const worker = () => ({ ...withOrders(1), storage: undefined })
       const ordersVersion = (id: string) => sim.settled(sim.of(id).state('orders').propose(1))
       await sim.bootstrap(['a'], () => withOrders(1))
-      await sim.add('worker', worker)
+      await sim.add('worker', worker())
       await sim.close('worker')
       if (source === 'a snapshot') await sim.settled(sim.of('a').node.takeSnapshot())
       await restart('a', withOrders(2))
       await sim.run(ALIVE_MS)
-      await sim.add('worker', worker)
+      await sim.add('worker', worker())
       expect(await ordersVersion('worker')).toBe(1)
       await sim.close('worker')
       await sim.run(RESTART_MS - ALIVE_MS)
