@@ -56,7 +56,7 @@ it('the status page names no key of a part whose wrapper passes on its own signa
   await expect(node.takeSnapshot()).rejects.toThrow('is a URL')
 
   const response = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`)
-  const page = await response.text()
-  expect(page).toContain('state.logins[…][…] is a URL')
-  expect(page).not.toContain(TOKEN)
+  const html = await response.text()
+  expect(html).toContain('state.logins[…][…] is a URL')
+  expect(html).not.toContain(TOKEN)
 })
