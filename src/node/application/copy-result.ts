@@ -4,7 +4,7 @@ import { unguardedMethodsOf } from '../../base/values.js'
 import { hasHiddenKey, kindOfObject, setField } from './plain-data.js'
 
 /** Completes a shallow copy, given the function that returns the copy of a nested value. */
-type Link = (copyOf: (value: unknown) => unknown) => void
+type Link = (copyOf: (value: unknown, isFromGetter?: boolean) => unknown) => void
 
 /**
  * Returns a deep copy of plain data, with the same shared references and cycles, and nothing frozen. Any other object
@@ -25,15 +25,19 @@ export function copyResult<Result>(result: Result): Result {
   }
 }
 
-function copyNested(links: Link[], copies: Map<object, object>): void {
-  const copyOf = (value: unknown): unknown => {
+/** Follows getters only one level deep, because each may create an object with another getter, without end. */
+function copyNested(links: Link[], copies: Map<object, object>, followsGetters = true): void {
+  const getterLinks: Link[] = []
+  const copyOf = (value: unknown, isFromGetter = false): unknown => {
     if (!isObject(value)) return value
-    const copy = copies.get(value) ?? tryShallowCopy(value, links)
+    if (isFromGetter && !followsGetters) return copies.get(value) ?? value
+    const copy = copies.get(value) ?? tryShallowCopy(value, isFromGetter ? getterLinks : links)
     copies.set(value, copy)
     return copy
   }
   // The list grows during the loop. Unlike recursion, this can't overflow the stack on a long chain of objects.
   for (let link = links.pop(); link !== undefined; link = links.pop()) link(copyOf)
+  if (getterLinks.length > 0) copyNested(getterLinks, copies, false)
 }
 
 /** Never throws, because the command has been applied, and an error would stop the node. */
@@ -76,7 +80,7 @@ function copyObject(object: Record<string, unknown>, links: Link[]): object {
   if (hasHiddenKey(object, keys)) return copyFields(object, {}, links)
   // V8 clones an object in one step, which is several times faster than adding its fields.
   const copy = { ...object }
-  for (const key of keys) if (isObject(copy[key])) linkField(copy, key, links)
+  for (const key of keys) if (isObject(copy[key])) linkField({ source: object, target: copy, key }, links)
   return copy
 }
 
@@ -135,12 +139,13 @@ function copyField({ source, target, key }: Field, links: Link[]): void {
   else if (!('value' in field)) Object.defineProperty(target, key, { ...field, configurable: true })
   // The `length` of an array is the only property that exists already, and it can't become configurable.
   else Object.defineProperty(target, key, { value, writable: true, configurable: !Object.hasOwn(target, key) })
-  if (isObject(value)) linkField(target, key, links)
+  if (isObject(value)) linkField({ source, target, key }, links)
 }
 
 /** A separate function, because a closure in `copyField` would make V8 allocate a context for every field. */
-function linkField(target: object, key: string | symbol, links: Link[]): void {
-  links.push((copyOf) => Reflect.set(target, key, copyOf(Reflect.get(target, key))))
+function linkField({ source, target, key }: Field, links: Link[]): void {
+  const isGetter = Object.getOwnPropertyDescriptor(source, key)?.get !== undefined
+  links.push((copyOf) => Reflect.set(target, key, copyOf(Reflect.get(target, key), isGetter)))
 }
 
 function isObject(value: unknown): value is object {

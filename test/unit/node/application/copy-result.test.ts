@@ -73,6 +73,18 @@ describe('copyResult', () => {
     expect(Reflect.get(copy, 'account')).toEqual({ cents: 100 })
   })
 
+  test.each([{}, { [Symbol('tag')]: 1 }])('getters beside %o that create objects without end still work', (others) => {
+    let createdCount = 0
+    const money = (cents: number): object => {
+      if (++createdCount > 100) throw new Error('too many objects')
+      const get = () => money(-cents)
+      return Object.defineProperty({ ...others, cents }, 'negated', { get, enumerable: true })
+    }
+    const copy = copyResult(money(5))
+    expect(createdCount).toBe(3)
+    expect(copy).toHaveProperty('negated.negated.negated.cents', -5)
+  })
+
   test('a hidden getter is kept, and not called', () => {
     const get = vi.fn(() => 1)
     const copy = copyResult(Object.defineProperty({}, 'euros', { get }))
