@@ -1,15 +1,20 @@
 // The lines that a node logs at startup: its address, and any disagreement between its options and its stored configuration.
-import type { Configuration, Member } from '../../core/types.js'
+import type { Configuration, LogIndex, Member } from '../../core/types.js'
 import { portOf } from '../options/member-spec.js'
 import type { FixedOptions } from '../options/options.js'
 import { bootstrapDigest } from '../identity/store-identity.js'
 import { tagsOf } from '../options/member-tags.js'
 import { reportMistake } from '../platform/fallback-logger.js'
 
+interface StoredConfiguration {
+  readonly configuration: Configuration
+  readonly index: LogIndex
+}
+
 /** @param inForce - the active configuration according to the node's stores; null if there is none */
-export function logStartup(options: FixedOptions, inForce: Configuration | null, clusterId: string): void {
+export function logStartup(options: FixedOptions, inForce: StoredConfiguration | null, clusterId: string): void {
   const { id, bootstrap, logger } = options
-  const members = (inForce ?? bootstrap)?.members
+  const members = (inForce?.configuration ?? bootstrap)?.members
   const own = members?.find((member) => member.id === id)
   // A node with the `join` option asks to be added by itself, and logs its own warning if that fails, so don't warn
   // here.
@@ -52,8 +57,9 @@ function warnOfOtherPort({ id, transport, logger, ownAddress }: FixedOptions, di
  * removed, so the line is a warning only if the operator seems to have edited the list in an attempt to change the
  * members.
  */
-function logOtherList({ id, bootstrap, logger }: FixedOptions, { members }: Configuration, clusterId: string): void {
+function logOtherList({ id, bootstrap, logger }: FixedOptions, inForce: StoredConfiguration, clusterId: string): void {
   if (bootstrap === null) return
+  const { members } = inForce.configuration
   const listed = idsOf(bootstrap.members)
   const held = idsOf(members)
   // Log nothing under `openCluster`, where members come and go automatically and the bootstrap list names only the
@@ -67,12 +73,11 @@ function logOtherList({ id, bootstrap, logger }: FixedOptions, { members }: Conf
     )
     return
   }
-  // Nodes that were each tried alone, and then given one list, remain separate clusters that all accept writes.
-  reportMistake(
-    logger,
-    { node: id },
-    `The bootstrap list (${listed}) is ignored: the members of this cluster are ${held}; change them with addMember and removeMember, or make the list match`,
-  )
+  const text = `The bootstrap list (${listed}) is ignored: the members of this cluster are ${held}; change them with addMember and removeMember, or make the list match`
+  // Nodes that were each tried alone, and then given one list, remain separate clusters that all accept writes. Only
+  // the first configuration proves that: a removal or a restored backup also leaves fewer members than the list has.
+  if (inForce.index === 1) reportMistake(logger, { node: id }, text)
+  else logger.warn({ node: id }, text)
 }
 
 /** Whether every listed node is a member, and every other member was added after the cluster was created. */

@@ -1,5 +1,12 @@
 // Nodes that are meant to be one cluster, but are two, both accept writes. So they report that without a logger too.
-import { createStateMachine, MemoryNetwork, memoryStorage, RaftNode, type RaftNodeOptions } from 'helios-raft'
+import {
+  createStateMachine,
+  MemoryNetwork,
+  memoryStorage,
+  RaftNode,
+  type RaftNodeOptions,
+  restoreBackup,
+} from 'helios-raft'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { TestClock } from '../../../support/test-cluster.js'
 
@@ -60,4 +67,26 @@ it('a node that has run alone prints without a logger that a longer bootstrap li
   const { printed, start, runAlone } = createHost()
   await start('a', { ...(await runAlone('a')), bootstrap: membersOf('a', 'b', 'c') })
   expect(printed).toEqual([expect.stringContaining('The bootstrap list (a, b, c) is ignored')])
+})
+
+it('a node with a clusterId and its original bootstrap list prints nothing after a member was removed', async () => {
+  const { printed, settled, start } = createHost()
+  const options = { clusterId: 'shop', bootstrap: membersOf('a', 'b') }
+  const storage = memoryStorage()
+  const [a, b] = await Promise.all([start('a', { ...options, ...storage }), start('b', options)])
+  await settled(a.removeMember('b'))
+  await settled(Promise.all([a.stop(), b.stop()]))
+  await start('a', { ...options, ...storage })
+  expect(printed).toEqual([])
+})
+
+it('a restored node prints nothing about its bootstrap list', async () => {
+  const { printed, settled, start } = createHost()
+  const original = await start('a', { bootstrap: membersOf('a') })
+  await settled(original.propose(null))
+  const storage = memoryStorage()
+  await settled(restoreBackup({ ...storage, member: { id: 'a', address: 'a' }, backup: original.backup() }))
+  await settled(original.stop())
+  await start('a', { ...storage, bootstrap: membersOf('a', 'b', 'c') })
+  expect(printed).toEqual([])
 })
