@@ -12,7 +12,7 @@ export function readEntries(root) {
     target: ts.ScriptTarget.ES2023,
     module: ts.ModuleKind.NodeNext,
     moduleResolution: ts.ModuleResolutionKind.NodeNext,
-    lib: ['lib.es2023.d.ts', 'lib.esnext.disposable.d.ts'],
+    lib: ['lib.es2025.d.ts', 'lib.esnext.disposable.d.ts'],
     types: [],
     strict: true,
     skipLibCheck: true,
