@@ -85,7 +85,7 @@ export class FileThread {
       resourceLimits: { maxYoungGenerationSizeMb: 1, codeRangeSizeMb: 8 },
     })
     this.#worker.on('message', (reply: Reply) => this.#onMessage(reply))
-    this.#worker.on('error', (error) => this.#onFailed(error))
+    this.#worker.on('error', (error: Error) => this.#onFailed(error))
     this.#worker.on('exit', (code) => this.#onFailed(new Error(`the thread exited with code ${code}`)))
     this.#worker.unref()
   }
