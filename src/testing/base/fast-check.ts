@@ -19,10 +19,12 @@ export type FastCheck = typeof fastCheck
 export type Arbitrary<T> = fastCheck.Arbitrary<T>
 /** A command for fast-check's model-based tests. */
 export type AsyncCommand<Model extends object, Real> = fastCheck.AsyncCommand<Model, Real>
+/** A property, which versions 4 and 5 export under different names. */
+type Property<Inputs> = Parameters<typeof fastCheck.assert<Inputs>>[0]
 
 const require = createRequire(import.meta.url)
 
-const USE_VERSION_4 = '@4, because version 5 needs Node.js 22.12, and a test runner that can `require` an ES module'
+const USE_VERSION_4 = '@4, because version 5 needs a test runner that can `require` an ES module'
 
 /**
  * Returns the fast-check module, loading it on the first call.
@@ -32,8 +34,7 @@ const USE_VERSION_4 = '@4, because version 5 needs Node.js 22.12, and a test run
  */
 export function fastCheckFor(user: string, load: (name: string) => unknown = require): FastCheck {
   try {
-    const loaded = load('fast-check') as FastCheck
-    return Object.hasOwn(loaded, 'check') ? loaded : { ...loaded, check: checkWith(loaded) }
+    return load('fast-check') as FastCheck
   } catch (error) {
     const isMissing = (error as { code?: unknown } | null)?.code === 'MODULE_NOT_FOUND'
     const advice = `npm install --save-dev fast-check${isMissing ? '' : USE_VERSION_4}`
@@ -42,17 +43,22 @@ export function fastCheckFor(user: string, load: (name: string) => unknown = req
   }
 }
 
-/** Rebuilds `check` for asynchronous properties. fast-check 5 has removed it, and reports a run only to plugins. */
-function checkWith({ assert }: FastCheck): FastCheck['check'] {
-  const check = async (property: fastCheck.IAsyncProperty<unknown>, parameters?: object): Promise<unknown> => {
-    let details: unknown
-    const collect = (): object => ({ onAllRunsComplete: (result: unknown) => void (details = result) })
-    // The default plugin would throw for a failed run.
-    const options: object = { ...parameters, noDefaultPlugins: true, plugins: [collect] }
-    await assert(property, options)
-    return details
-  }
-  return check as FastCheck['check']
+/** Runs a property, and resolves with the details of the run, whether it passed or failed. */
+export async function runProperty<Inputs>(
+  fc: FastCheck,
+  property: Property<Inputs>,
+  parameters: fastCheck.Parameters<Inputs>,
+): Promise<fastCheck.RunDetails<Inputs>> {
+  // Version 4 has `check` for this. Version 5 reports a run only to plugins, and its default one throws on a failure.
+  const { check } = fc as { check?: (property: unknown, parameters: unknown) => Promise<fastCheck.RunDetails<Inputs>> }
+  if (check !== undefined) return await check(property, parameters)
+  const { promise, resolve } = Promise.withResolvers<fastCheck.RunDetails<Inputs>>()
+  await fc.assert(property, {
+    ...parameters,
+    noDefaultPlugins: true,
+    plugins: [() => ({ onAllRunsComplete: resolve })],
+  })
+  return await promise
 }
 
 /** Accepts an arbitrary from any copy of fast-check. @throws RaftError RAFT_INVALID_OPTION */

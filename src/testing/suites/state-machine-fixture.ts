@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { textOf } from '../../base/errors.js'
 import { oneLine } from '../../base/values.js'
-import type { Arbitrary, FastCheck } from '../base/fast-check.js'
+import { type Arbitrary, type FastCheck, runProperty } from '../base/fast-check.js'
 import { type Contrast, digestDifferenceOf, type Pair, printPair } from '../states/difference.js'
 import { DIGEST_ADVICE, type TriedMachine } from '../states/find-fault.js'
 import { withPatchedSources } from '../states/impurity-detector.js'
@@ -270,16 +270,18 @@ export class StateMachineFixture {
       })
     const run = ({ value, upgrades, stepMs }: Run<Input>): Promise<void> =>
       this.#run(() => body(value), new History(proposer, upgrades, stepMs))
-    const property = fc.asyncProperty(runs, run)
+    // eslint-disable-next-line @typescript-eslint/no-deprecated -- `property` doesn't await in fast-check 4
+    const newProperty = () => fc.asyncProperty(runs, run)
+    const property = newProperty()
     this.#shrinker.control(property, defaultRuns, () => this.#history.commandCount)
-    const details = await withPatchedSources(() => fc.check(property, { seed, numRuns }))
+    const details = await withPatchedSources(() => runProperty(fc, property, { seed, numRuns }))
     warnOnce(proposer.takeWarnings())
     if (!details.failed) return
     const { counterexample, errorInstance, numShrinks } = details
     const { value, upgrades = [], stepMs } = counterexample?.[0] ?? {}
     // A clock that can't be patched fails whichever case is running when it ticks.
     const examples = counterexample === null ? [] : [counterexample]
-    const repeated = await fc.check(fc.asyncProperty(runs, run), { examples, numRuns: 1, endOnFailure: true })
+    const repeated = await runProperty(fc, newProperty(), { examples, numRuns: 1, endOnFailure: true })
     const lines = [
       textOf(errorInstance),
       ...(repeated.failed ? [] : [NOT_REPEATABLE]),
