@@ -1,6 +1,6 @@
 // §5.3, log replication: the consistency check, the Log Matching Property, and how a leader repairs its followers' logs
 // (figure 7).
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Term } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { CoreCluster, diskOf, ofType, to } from '../support/core-cluster.js'

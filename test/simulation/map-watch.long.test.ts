@@ -1,7 +1,7 @@
 // Watchers of a replicated map while processes crash and links fail. Each records the changes that it receives, and
 // resumes after its last seen version when it restarts. In the end, all must have received the same changes, once and
 // in order.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type FaultKind, SimulatedCluster } from 'helios-raft/testing'
 import { expect, it } from 'vitest'
 import type { Change } from '../../src/cluster/index.js'

@@ -1,6 +1,6 @@
 // The test tools accept a state machine whose `snapshot` returns bytes, and still find its mistakes.
 import { buffer } from 'node:stream/consumers'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createStateMachine } from 'helios-raft'
 import { simulate, testStateMachine, type WorkloadStep } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'

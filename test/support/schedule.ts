@@ -1,7 +1,7 @@
 // A random cluster schedule as plain data, so that fast-check can print, shrink and replay it. It orders deliveries,
 // drops, duplicates, reorderings, writes, crashes and link cuts. The numbers in a step select among the choices
 // available at that point.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { NodeId } from 'helios-raft/core'
 import type { CoreCluster } from './core-cluster.js'
 import type { SimulatedNode } from './core-node.js'

@@ -1,6 +1,6 @@
 // Compares ReplicatedLevel with a sorted list as its model, with buffered writes, with commits in progress, and after
 // restarts and restores.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Driver } from '../../support/level-driver.js'
 

@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type AnyStateMachine, testStateMachine } from 'helios-raft/testing'
 import { expect, it } from 'vitest'
 import { tempDirectory } from '../../support/temp-directory.js'

@@ -3,7 +3,7 @@
 import { readdirSync } from 'node:fs'
 import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { simulate, testStateMachine } from 'helios-raft/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { Row } from '../../../examples/state-on-disk/src/sqlite-connection.js'

@@ -1,5 +1,5 @@
 import { runInNewContext } from 'node:vm'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { bytesCodec, jsonCodec, msgpackCodec } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 import { encodeTemporarily } from '../../../src/codec/msgpack.js'

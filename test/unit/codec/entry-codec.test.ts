@@ -1,5 +1,5 @@
 // The on-disk record of a log entry: round trip, golden bytes, and detection of corruption.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { crc32 } from '../../../src/codec/crc32.js'
 import { decodeEntry, ENTRY_HEADER_BYTES, encodeEntry } from '../../../src/codec/entry-codec.js'

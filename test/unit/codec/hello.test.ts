@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeHello, encodeHello, type Hello, MAX_HELLO_BYTES } from '../../../src/codec/hello.js'
 import { isRaftError } from '../../../src/base/errors.js'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { entryOverheadBytes, MAX_ENTRIES_PER_MESSAGE } from '../../../src/codec/entries-field.js'
 import { commandOverheadBytes, MAX_COMMANDS_PER_MESSAGE } from '../../../src/codec/field.js'

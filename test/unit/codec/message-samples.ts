@@ -1,5 +1,5 @@
 // A fast-check arbitrary of all valid messages, for the tests of the wire format.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type {
   AppendEntries,
   Configuration,

@@ -1,7 +1,7 @@
 // msgpackr's extensions belong to the whole process, but must not change a command or a stored result. They can't be
 // removed again, so this file needs a process of its own, which `vi.resetModules` gives it.
 import { createRequire } from 'node:module'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { msgpackValues } from './plain-values.js'
 

@@ -1,6 +1,6 @@
 // Generators of plain values, and the previous release's MessagePack codec for compatibility tests.
 import { createRequire } from 'node:module'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 interface Packer {
   pack(value: unknown): Uint8Array

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { crc32 } from '../../../src/codec/crc32.js'
 import { plainCrc32, portableCrc32 } from '../../../src/codec/portable-crc32.js'

@@ -2,7 +2,7 @@
 // loads.
 import { deepStrictEqual } from 'node:assert/strict'
 import { createRequire } from 'node:module'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { jsonCodec, msgpackCodec } from 'helios-raft'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { msgpackValues, previousCodec } from './plain-values.js'

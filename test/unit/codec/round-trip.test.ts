@@ -1,6 +1,6 @@
 // Tests that every value that a built-in codec accepts decodes unchanged, including on a node of the previous release.
 import { deepStrictEqual } from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Codec, jsonCodec, msgpackCodec } from 'helios-raft'
 import { expect, it } from 'vitest'
 import { resultCodecOf } from '../../../src/codec/result-codec.js'

@@ -1,6 +1,6 @@
 // SHA-256, the digest of stored content, in both implementations: Node's and plain JavaScript.
 import { createHash } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { PlainSha256, Sha256, sha256 } from '../../../src/codec/sha256.js'
 

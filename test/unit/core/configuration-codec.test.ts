@@ -1,5 +1,5 @@
 // The payload of a configuration entry. It is stored permanently, so the meaning of its bytes must never change.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   type Configuration,
   configurationProblem,

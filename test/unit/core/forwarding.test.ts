@@ -1,5 +1,5 @@
 // Forwarded proposals: each is appended at most once, however the transport duplicates or reorders them (H37, H115).
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { FORWARD_WINDOW, type ProposeRequest } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { dropCachedResponses } from '../../../src/core/forward-origins.js'

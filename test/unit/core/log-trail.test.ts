@@ -1,5 +1,5 @@
 // Tests LogTrail against a plain array of terms. Both must agree after any appends, truncations and compactions (§5.3).
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   appendRun,

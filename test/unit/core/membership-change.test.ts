@@ -1,5 +1,5 @@
 // Table tests of the configuration that results from each membership change (§6, thesis §4.3, H48).
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   type Configuration,
   configurationProblem,

@@ -1,6 +1,6 @@
 // The merge rules of Output. Stepping a batch of events into one Output has the same effects as processing them one by
 // one, and any event that may end a batch gets its own Output.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Configuration, type CoreEvent, type Envelope, Output, RaftCore } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { configurationOf, CoreCluster } from '../../support/core-cluster.js'

@@ -1,6 +1,6 @@
 // Tests Quorum against brute force: every set of supporters, every size up to 7, and both halves of joint
 // configurations (§6; H31, H32, H41).
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { hasQuorum, isVoter, type NodeId, type Quorum, quorumOf, quorumValue } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { isSoleVoter } from '../../../src/core/quorum.js'

@@ -1,5 +1,5 @@
 // ReadIndex and freshness (§8, thesis §6.4; H62-H67, H121).
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { freshness, type Message } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { MAX_PENDING_READS } from '../../../src/core/read-index.js'

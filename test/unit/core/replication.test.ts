@@ -1,5 +1,5 @@
 // The leader's in-flight window for each peer (H24, H28, H29, H129) and its own log (H26, H127).
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { AppendEntries } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { both, CoreCluster, diskOf, ofType, to } from '../../support/core-cluster.js'

@@ -1,6 +1,6 @@
 // Random schedules on a cluster of cores. The harness checks the safety rules after each step. Each run ends by healing
 // the cluster, which must then make progress (figure 3, §5.2-§5.4; H1, H13, H21-H31).
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { CoreCluster } from '../../support/core-cluster.js'
 import { arbSchedule, healAll, play, repairAll } from '../../support/schedule.js'

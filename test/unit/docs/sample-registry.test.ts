@@ -1,7 +1,7 @@
 // Tests the registry in examples/guides/registry on virtual time, and the promises of the node that it relies on.
 import { Readable, Writable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { memoryStorage, MemoryNetwork, RaftNode, recoverCluster, restoreBackup } from 'helios-raft'
 import { simulate, type WorkloadStep } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'

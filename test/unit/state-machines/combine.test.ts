@@ -1,6 +1,6 @@
 // `combine` builds one state machine from several: the overall contract, what each part receives, and what happens when
 // a part fails.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, test } from 'vitest'
 import { combine, type SnapshotMeta, type StateMachine } from '../../../src/index.js'
 import { testStateMachine } from '../../../src/testing/index.js'

@@ -1,5 +1,5 @@
 import { runInNewContext } from 'node:vm'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createStateMachine, type PlainStateMachine, type SnapshotMeta } from '../../../src/index.js'
 import { harnessSignal } from '../../../src/testing/states/harness-signal.js'

@@ -1,6 +1,6 @@
 // DueQueue returns items in order of due time, identically on every node, whether a few are taken per entry or all
 // together.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { DueQueue } from '../../../src/index.js'
 import { bySize } from '../../support/test-size.js'

@@ -1,6 +1,6 @@
 // A `Date` that was made under a test runner's fake timers. Jest uses the same fake timers as Vitest, and
 // `npm run loaders` runs both.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createStateMachine, jsonCodec, msgpackCodec, type SnapshotMeta } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
 import { afterEach, describe, expect, it, vi } from 'vitest'

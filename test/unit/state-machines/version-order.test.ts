@@ -1,5 +1,5 @@
 // How a combined version is divided among the parts.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { Part } from '../../../src/state-machines/part.js'
 import { VersionOrder } from '../../../src/state-machines/version-order.js'

@@ -1,6 +1,6 @@
 // Argument validation in the rest of the testing subpath. Each error names the bad argument, which is never mistaken
 // for a contract violation, a valid history or a default.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   arbCluster,

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { FRAME_HEADER_BYTES, type FrameKind, FrameParser, makeFrame } from '../../../src/transports/tcp/frame.js'
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { encodeMessage } from '../../../src/codec/message-codec.js'
 import type { AppendEntries } from '../../../src/core/index.js'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { Backoff } from '../../../src/transports/tcp/backoff.js'
 import { CounterSet } from '../../../src/transports/tcp/counters.js'

@@ -1,5 +1,5 @@
 // How the session table stores command results.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { KvResult } from '../../src/state-machine/command.js'
 import { kvResultCodec } from '../../src/state-machine/result-codec.js'

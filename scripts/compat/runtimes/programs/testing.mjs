@@ -1,5 +1,5 @@
 // Runs the state machine conformance suite, then a seeded simulation of a cluster with fault injection.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { simulate, testStateMachine } from 'helios-raft/testing'
 import { Counter, expect } from './counter.mjs'
 

@@ -1,6 +1,6 @@
 // Channels in virtual time: delivery is at most once and in order, and every lost message is counted, whatever the
 // network and the listeners do.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { Delivery } from '../../../../src/cluster/index.js'
 import type { ChannelBatch } from '../../../../src/core/channel-messages.js'

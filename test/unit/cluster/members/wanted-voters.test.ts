@@ -1,5 +1,5 @@
 // Voter selection by `wantedVoters`: example cases, and properties that hold for any cluster.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { failureTolerance } from '../../../../src/node/reporting/failure-tolerance.js'
 import type { MemberHealth } from '../../../../src/cluster/members/member-health.js'

@@ -1,5 +1,5 @@
 // Tests how the replicated state enforces the budgets of maps, sessions, caches, rate limits and memory.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { BudgetReplica } from './budget-replica.js'
 

@@ -1,5 +1,5 @@
 // A `ClusterState` for `testStateMachine`, which reaches the newest version.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type ClusterCommand, ClusterState, versionRequest } from '../../../../src/cluster/state/cluster-state.js'
 import { ENTRY_KINDS } from '../../../../src/cluster/state/maps/entry.js'
 import { NEWEST_VERSION } from '../../../../src/cluster/state/versions.js'

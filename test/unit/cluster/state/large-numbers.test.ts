@@ -1,6 +1,6 @@
 // Job ids and digests convert large numbers to text in two halves. Nodes of different releases compare both, so the
 // result must equal that of the plain conversion.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { Fingerprint } from '../../../../src/cluster/state/fingerprint.js'
 import { idOf } from '../../../../src/cluster/state/queues/job.js'

@@ -1,6 +1,6 @@
 // Compares the replicated maps with a simple model: same results, changes and expirations, also on a node restored from
 // a snapshot.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { testStateMachine } from 'helios-raft/testing'
 import { expect, test } from 'vitest'
 import { msgpackCodec } from '../../../../src/index.js'

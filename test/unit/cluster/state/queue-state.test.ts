@@ -1,5 +1,5 @@
 // The replicated queue state, driven by commands: its limits, and identical behaviour after a snapshot restore.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ClusterCommand, ClusterState } from '../../../../src/cluster/state/cluster-state.js'
 import type { QueueCommand } from '../../../../src/cluster/state/queues/commands.js'

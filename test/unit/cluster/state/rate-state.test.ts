@@ -1,5 +1,5 @@
 // Rate limit counters in the replicated state: their limits, and identical counting after a snapshot restore.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type ClusterAnswer, ClusterState } from '../../../../src/cluster/state/cluster-state.js'
 import { RATE_LIMITS, type RateCommand } from '../../../../src/cluster/state/rates.js'

@@ -1,6 +1,6 @@
 // Tests that RecordWriter writes the same bytes as msgpackCodec, wherever the boundaries between its output chunks
 // fall.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { RecordWriter } from '../../../../src/cluster/state/record-writer.js'
 import { msgpackCodec } from '../../../../src/codec/msgpack.js'

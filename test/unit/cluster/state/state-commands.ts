@@ -1,5 +1,5 @@
 // fast-check arbitraries for ClusterState commands. They use few processes and locks, so that commands conflict.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { ClusterCommand } from '../../../../src/cluster/state/cluster-state.js'
 
 const plain = { noNullPrototype: true }

@@ -1,6 +1,6 @@
 // Property tests of `ClusterState`: the state machine contract, a reference model of locks, and snapshots at any point.
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { testStateMachine } from 'helios-raft/testing'
 import { describe, expect, it, test } from 'vitest'
 import { type ClusterCommand, ClusterState } from '../../../../src/cluster/state/cluster-state.js'

@@ -1,5 +1,5 @@
 // The rules for members whose states differ, without a node.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Dispute, Standing } from '../../../../src/core/digest-messages.js'
 import {

@@ -1,6 +1,6 @@
 // The hashes of a plain state: what changes them, what doesn't, and their limits.
 import { runInNewContext } from 'node:vm'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { combine, createStateMachine, encodeMessage } from 'helios-raft'
 import { expect, it, vi } from 'vitest'
 import { groupByKeys } from '../../../../src/node/digests/divergence.js'

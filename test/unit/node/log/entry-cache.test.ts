@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { LogEntry } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 import { EntryCache } from '../../../../src/node/log/entry-cache.js'

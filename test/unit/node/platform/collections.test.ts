@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { BoundedMap } from '../../../../src/node/platform/bounded-map.js'
 import { Queue } from '../../../../src/node/platform/queue.js'

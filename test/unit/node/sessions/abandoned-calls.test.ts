@@ -1,5 +1,5 @@
 // `forgetAbandonedCalls`: a session acknowledges the calls whose outcome is unknown, and still runs nothing twice or out of order.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Session } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
 import { MAX_ANSWERS } from '../../../../src/node/replicated/session-table.js'

@@ -1,5 +1,5 @@
 // Tests session calls that are batched into one log entry: each keeps its own result, error, deadline and order.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeSessionEntry, jsonCodec } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
 import type { BatchingSession } from '../../../../src/node/sessions/session.js'

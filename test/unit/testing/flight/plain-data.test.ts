@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { PlainReader } from '../../../../src/testing/flight/plain-reader.js'
 import { PlainWriter } from '../../../../src/testing/flight/plain-writer.js'

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type Fault, FAULT_TYPES, type FaultKind } from '../../../../src/testing/cluster/fault-plan.js'
 import { PLAN_DEFAULTS, type PlannedCall, type SimulationPlan } from '../../../tools/src/plan/plan.js'

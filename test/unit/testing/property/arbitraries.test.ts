@@ -1,5 +1,5 @@
 // The simulation arbitraries generate plain data that is always valid for `simulate` and shrinks to an empty case.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   arbCluster,
   arbFaultPlan,

@@ -1,7 +1,7 @@
 // fast-check is an optional peer dependency: users who don't use it needn't install it, and users with another copy can
 // mix the two.
 import { createRequire } from 'node:module'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type FastCheck, fastCheckFor } from '../../../../src/testing/base/fast-check.js'
 import { arbFaultPlan } from '../../../../src/testing/property/arb-fault-plan.js'

@@ -1,5 +1,5 @@
 // `raft-commands.long.test.ts` has more runs, and the tests that shrink a counterexample.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { raftCommands } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
 import { Counter } from './machines.js'

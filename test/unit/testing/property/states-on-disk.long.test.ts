@@ -1,6 +1,6 @@
 // `raftCommands` compares a user's LevelState with a model, through crashes and an upgrade. No callback has a type
 // annotation, so compiling this file also tests that the types follow from `stateMachine` and `model`.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type ApplyContext, combine } from 'helios-raft'
 import type { LevelTransaction } from 'helios-raft/abstract-level'
 import { type Fault, raftCommands, SimulatedCluster } from 'helios-raft/testing'

@@ -1,5 +1,5 @@
 // A counter model, random commands for it, and a helper that runs them.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { raftCommands, SimulatedCluster } from 'helios-raft/testing'
 import type { Add, Counter } from './machines.js'
 

@@ -1,5 +1,5 @@
 // By default every simulation, however short, exercises `snapshot` and `restore`, and reports it if it could not.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type ApplyContext, type RaftNode, type StateMachine } from 'helios-raft'
 import { arbWorkload, simulate, SimulatedCluster, type WorkloadStep } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'

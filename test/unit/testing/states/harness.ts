@@ -1,5 +1,5 @@
 // Runs one case of testStateMachine, or a short simulation, and returns 'passed' or the failure's message.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { simulate, type WorkloadStep } from 'helios-raft/testing'
 import type { AnyStateMachine } from '../../../../src/interfaces/state-machine-types.js'
 import { outcomeOf } from '../suites/disk-machines.js'

@@ -1,7 +1,7 @@
 // The harness warns of mistakes that change data although all replicas agree, and not of the correct alternatives.
 // Each text is emitted once in a process, so this file needs one of its own, as long tests have.
 import { json } from 'node:stream/consumers'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { combine, createStateMachine, DueQueue } from 'helios-raft'
 import { simulate } from 'helios-raft/testing'
 import { expect, it } from 'vitest'

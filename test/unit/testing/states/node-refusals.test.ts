@@ -1,5 +1,5 @@
 // The harness fails a state machine that a node would refuse.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { combine, createStateMachine } from 'helios-raft'
 import { expect, it } from 'vitest'
 import { caseOutcome, proposals, simulationOutcome } from './harness.js'

@@ -2,7 +2,7 @@
 // correctly, unless a test switches on a mistake. The others write to the database but have no `disk` property.
 import { mkdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { ApplyContext, StateCommit, StateDisk, StateMachine } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
 

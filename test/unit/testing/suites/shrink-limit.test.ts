@@ -1,5 +1,5 @@
 // Shrinking ends at a limit of counts, and a failure says if it reached that limit.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createStateMachine } from 'helios-raft'
 import { simulate, testStateMachine, type WorkloadStep } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'

@@ -1,6 +1,6 @@
 // Checks that testStateMachine accepts a correct state machine with a `disk` property, and that each mistake fails the
 // case that describes it, with a message that names the fix.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { combine, type StateDisk } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
 import { beforeAll, describe, expect, it } from 'vitest'

@@ -1,5 +1,5 @@
 // Checks that one bug in a state machine gives one failure under a test runner, in whichever order it runs the cases.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createStateMachine } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
 import { describe, expect, it, test } from 'vitest'

@@ -1,6 +1,6 @@
 // Checks that testStateMachine calls a state machine as a node does: with versions that rise, through `beforePropose`
 // and the codec, and with its `digest`.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type ApplyContext, combine, createStateMachine, type SnapshotContext, type SnapshotMeta } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
 import { text } from 'node:stream/consumers'

@@ -1,5 +1,5 @@
 // Checks the option `invariant` of testStateMachine, which finds the mistakes that every node makes alike.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type ApplyContext, combine, createStateMachine } from 'helios-raft'
 import { simulate, testStateMachine } from 'helios-raft/testing'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'

@@ -1,5 +1,5 @@
 // Checks that testStateMachine explains the mistakes in a subclass of LevelState in that class's own terms.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type ApplyContext, combine } from 'helios-raft'
 import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
 import { testStateMachine } from 'helios-raft/testing'

@@ -1,5 +1,5 @@
 // Checks that testStateMachine compares a state machine with its previous release.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type ApplyContext, combine, createStateMachine, type SnapshotContext } from 'helios-raft'
 import { text } from 'node:stream/consumers'
 import { describe, expect, it } from 'vitest'

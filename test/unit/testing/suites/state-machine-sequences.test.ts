@@ -1,6 +1,6 @@
 // Checks that testStateMachine reaches faults that need a sequence of commands, and names their real cause.
 import { hostname } from 'node:os'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { combine, createStateMachine } from 'helios-raft'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Bank, outcomeOf, payment } from './disk-machines.js'

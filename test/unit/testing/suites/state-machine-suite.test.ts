@@ -1,6 +1,6 @@
 // Checks that testStateMachine detects bugs: each faulty state machine fails the case that describes its fault, with a
 // small counterexample.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { StateMachine } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
 import { describe, expect, it, test } from 'vitest'
