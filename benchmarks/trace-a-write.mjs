@@ -3,7 +3,9 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-node'
+import { context } from '@opentelemetry/api'
+import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks'
+import { InMemorySpanExporter, SimpleSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace'
 import { RaftNode } from 'helios-raft'
 import { openTelemetryInstrumentation } from 'helios-raft/opentelemetry'
 import { TcpTransport } from 'helios-raft/tcp'
@@ -11,9 +13,9 @@ import { walStorage } from 'helios-raft/wal'
 import { freeAddresses } from '../test/support/free-addresses.js'
 
 const exporter = new InMemorySpanExporter()
-const provider = new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] })
+const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] })
 // Registers the context manager, without which a proposal wouldn't see the caller's active span.
-provider.register()
+context.setGlobalContextManager(new AsyncLocalStorageContextManager())
 const tracer = provider.getTracer('trace-a-write')
 
 const directory = await mkdtemp(join(tmpdir(), 'helios-trace-'))

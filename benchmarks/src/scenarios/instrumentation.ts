@@ -1,7 +1,7 @@
 // Measures the CPU time that metrics, traces and the flight recorder add to a proposal. Three nodes with stores in
 // memory run in this process, and get commands of 100 bytes.
 import { join } from 'node:path'
-import { NodeTracerProvider, ParentBasedSampler, TraceIdRatioBasedSampler } from '@opentelemetry/sdk-trace-node'
+import { ParentBasedSampler, TraceIdRatioBasedSampler, TracerProvider } from '@opentelemetry/sdk-trace'
 import type { Instrumentation, RaftNode } from 'helios-raft'
 import { Registry } from 'prom-client'
 import { nextCommand, withLocalNodes } from '../cluster/local-nodes.js'
@@ -99,7 +99,7 @@ function metrics({ proposals }: Options): Promise<readonly Table[]> {
 function traces({ proposals: count, rounds }: Options): Promise<readonly Table[]> {
   const tracing = (share: number) => {
     const sampler = new ParentBasedSampler({ root: new TraceIdRatioBasedSampler(share) })
-    return openTelemetryInstrumentation({ tracer: new NodeTracerProvider({ sampler }).getTracer('benchmark') })
+    return openTelemetryInstrumentation({ tracer: new TracerProvider({ sampler }).getTracer('benchmark') })
   }
   const unrecorded = { end() {} }
   const nothing: Instrumentation = { name: 'nothing' }

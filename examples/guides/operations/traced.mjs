@@ -1,10 +1,15 @@
 // Prints the OpenTelemetry spans of one write. In production, use an exporter for your collector instead.
-import { ConsoleSpanExporter, NodeTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-node'
+import { context, trace } from '@opentelemetry/api'
+import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks'
+import { ConsoleSpanExporter, SimpleSpanProcessor, TracerProvider } from '@opentelemetry/sdk-trace'
 import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { openTelemetryInstrumentation } from 'helios-raft/opentelemetry'
 
-const provider = new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(new ConsoleSpanExporter())] })
-provider.register() // makes each proposal a child of the active span
+const exporter = new ConsoleSpanExporter()
+const provider = new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })] })
+trace.setGlobalTracerProvider(provider)
+// Makes each proposal a child of the active span.
+context.setGlobalContextManager(new AsyncLocalStorageContextManager())
 
 const node = new RaftNode({
   id: 'a',

@@ -17,7 +17,7 @@ export const atlas = [
     [
       '@opentelemetry/api',
       '@opentelemetry/resources',
-      '@opentelemetry/sdk-trace-node',
+      '@opentelemetry/sdk-node',
       '@opentelemetry/exporter-trace-otlp-proto',
     ],
   ),

@@ -25,7 +25,7 @@ export const benchmarks = [
   folder(
     'scenarios',
     ['base', 'report', 'measure', 'cluster', 'applications'],
-    ['helios-raft', '@opentelemetry/sdk-trace-node', 'prom-client'],
+    ['helios-raft', '@opentelemetry/sdk-trace', 'prom-client'],
   ),
   folder('store', ['base', 'report', 'measure', 'cluster'], ['helios-raft']),
   folder('peers', ['base', 'report', 'measure', 'cluster']),

@@ -1,21 +1,24 @@
 // Spans as the OpenTelemetry SDK records them.
 import { context, trace } from '@opentelemetry/api'
+import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks'
 import {
   InMemorySpanExporter,
-  NodeTracerProvider,
   type ReadableSpan,
   type Sampler,
   SimpleSpanProcessor,
   TraceIdRatioBasedSampler,
-} from '@opentelemetry/sdk-trace-node'
+  TracerProvider,
+} from '@opentelemetry/sdk-trace'
 import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { openTelemetryInstrumentation } from 'helios-raft/opentelemetry'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { PacedClock } from '../../support/paced-clock.js'
 
-// Propagates the active span across promises. It has no exporter.
-const contexts = new NodeTracerProvider()
-beforeAll(() => contexts.register())
+// Propagates the active span across promises. The global provider has no exporter.
+beforeAll(() => {
+  context.setGlobalContextManager(new AsyncLocalStorageContextManager())
+  trace.setGlobalTracerProvider(new TracerProvider())
+})
 afterAll(() => {
   context.disable()
   trace.disable()
@@ -25,8 +28,8 @@ const bootstrap = ['a', 'b', 'c'].map((id) => ({ id, address: id }))
 
 async function traced(sampler?: Sampler) {
   const exporter = new InMemorySpanExporter()
-  const spanProcessors = [new SimpleSpanProcessor(exporter)]
-  const tracer = new NodeTracerProvider({ spanProcessors, ...(sampler && { sampler }) }).getTracer('test')
+  const spanProcessors = [new SimpleSpanProcessor({ exporter })]
+  const tracer = new TracerProvider({ spanProcessors, ...(sampler && { sampler }) }).getTracer('test')
   const network = new MemoryNetwork()
   const clock = new PacedClock()
   const nodes = bootstrap.map(({ id }) => {

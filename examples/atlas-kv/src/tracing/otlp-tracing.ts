@@ -1,9 +1,9 @@
 // Exports traces over OTLP with the OpenTelemetry SDK, which reads the endpoint, headers, sampler and other settings
 // from its standard environment variables.
-import { context, diag, DiagLogLevel, propagation, ROOT_CONTEXT } from '@opentelemetry/api'
+import { context, diag, DiagLogLevel, propagation, ROOT_CONTEXT, trace } from '@opentelemetry/api'
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto'
-import { defaultResource, detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources'
-import { BatchSpanProcessor, NodeTracerProvider } from '@opentelemetry/sdk-trace-node'
+import { defaultResource, envDetector, resourceFromAttributes } from '@opentelemetry/resources'
+import { NodeSDK } from '@opentelemetry/sdk-node'
 import type { Instrumentation, Logger } from 'helios-raft'
 import { openTelemetryInstrumentation } from 'helios-raft/opentelemetry'
 
@@ -32,23 +32,26 @@ const LOG_INTERVAL_MS = 60_000
 
 export class OtlpTracing implements Tracing {
   readonly instrumentation: Instrumentation
-  readonly #provider: NodeTracerProvider
+  readonly #sdk: NodeSDK
 
   constructor(
     { nodeId, version, tracesMessages, logger }: TracingOptions,
     environment: Readonly<Record<string, string | undefined>>,
   ) {
     const own = { 'service.name': 'atlas-kv', 'service.version': version, 'service.instance.id': nodeId }
-    // Merged last, so that OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES take precedence.
-    const given = detectResources({ detectors: [envDetector] })
     forwardSdkWarnings(logger)
-    this.#provider = new NodeTracerProvider({
-      resource: defaultResource().merge(resourceFromAttributes(own)).merge(given),
-      spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter())],
+    this.#sdk = new NodeSDK({
+      resource: defaultResource().merge(resourceFromAttributes(own)),
+      // Merged last, so that OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES take precedence.
+      resourceDetectors: [envDetector],
+      traceExporter: new OTLPTraceExporter(),
+      // By default, the SDK would also export metrics and logs, to a default address if only traces have an endpoint.
+      metricReaders: [],
+      logRecordProcessors: [],
     })
-    // Installs the context manager that propagates a client's trace from the request to the proposal.
-    this.#provider.register()
-    const tracer = this.#provider.getTracer('helios-raft', version)
+    // Also installs the context manager that propagates a client's trace from the request to the proposal.
+    this.#sdk.start()
+    const tracer = trace.getTracer('helios-raft', version)
     this.instrumentation = openTelemetryInstrumentation({ tracer, perMessage: tracesMessages })
     const sampler = environment['OTEL_TRACES_SAMPLER'] ?? 'parentbased_always_on'
     logger.info({ sampler, messages: tracesMessages }, 'Sending traces over OTLP')
@@ -63,7 +66,7 @@ export class OtlpTracing implements Tracing {
     const late = new Promise<void>((resolve) => {
       timer = setTimeout(resolve, FLUSH_TIMEOUT_MS)
     })
-    await Promise.race([this.#provider.shutdown().catch(() => undefined), late])
+    await Promise.race([this.#sdk.shutdown().catch(() => undefined), late])
     clearTimeout(timer)
   }
 }

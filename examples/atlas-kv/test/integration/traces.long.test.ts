@@ -38,3 +38,23 @@ test("an HTTP write on a follower produces one trace across the nodes, as a chil
   expect(receiver.spans.some(({ name }) => name === 'raft.heartbeat')).toBe(true)
   expect([...receiver.paths]).toEqual(['POST /v1/traces'])
 }, 180_000)
+
+test('the sampler in OTEL_TRACES_SAMPLER decides which writes are traced', async () => {
+  const receiver = new OtlpReceiver()
+  vi.stubEnv('OTEL_EXPORTER_OTLP_ENDPOINT', await receiver.listen())
+  vi.stubEnv('OTEL_TRACES_SAMPLER', 'parentbased_traceidratio')
+  vi.stubEnv('OTEL_TRACES_SAMPLER_ARG', '0')
+  const cluster = await AtlasCluster.start()
+  await cluster.leader()
+  const sampled = '1'.repeat(32)
+  for (const headers of [{}, { traceparent: `00-${sampled}-${'2'.repeat(16)}-01` }]) {
+    const url = `http://127.0.0.1:${cluster.nodes[0]!.http}/kv/name`
+    const answer = await fetch(url, { method: 'PUT', body: JSON.stringify({ value: 'Alice' }), headers })
+    expect(answer.status).toBeLessThan(300)
+    await answer.arrayBuffer()
+  }
+  await Promise.all(cluster.nodes.map(({ id }) => cluster.kill(id, 'SIGTERM')))
+  await receiver.close()
+
+  expect(new Set(receiver.spans.map(({ traceId }) => traceId))).toEqual(new Set([sampled]))
+}, 180_000)

@@ -1,8 +1,7 @@
-// An OpenTelemetry collector for tests. Receives OTLP over HTTP on loopback and decodes it with the official protobuf
-// definitions.
+// An OpenTelemetry collector for tests. Receives OTLP over HTTP on loopback and decodes its spans.
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import root from 'otlp-messages/build/src/generated/root.js'
+import protobuf from 'protobufjs'
 
 export interface ReceivedSpan {
   readonly name: string
@@ -16,21 +15,26 @@ export interface ReceivedSpan {
   readonly attributes: Readonly<Record<string, unknown>>
 }
 
-/** Shape of the generated protobuf module, which ships no types. */
-interface Messages {
-  readonly opentelemetry: {
-    readonly proto: {
-      readonly collector: {
-        readonly trace: { readonly v1: { readonly ExportTraceServiceRequest: ProtobufMessage } }
-      }
-    }
+/** The fields of an OTLP export request that the tests read. The decoder skips all others. */
+const SCHEMA = `
+  syntax = "proto3";
+  message Sent { repeated FromProcess resourceSpans = 1; }
+  message FromProcess { Process resource = 1; repeated FromTracer scopeSpans = 2; }
+  message Process { repeated Pair attributes = 1; }
+  message FromTracer { repeated SentSpan spans = 2; }
+  message SentSpan {
+    bytes traceId = 1;
+    bytes spanId = 2;
+    bytes parentSpanId = 4;
+    string name = 5;
+    fixed64 startTimeUnixNano = 7;
+    fixed64 endTimeUnixNano = 8;
+    repeated Pair attributes = 9;
   }
-}
-
-interface ProtobufMessage {
-  decode(bytes: Uint8Array): object
-  toObject(message: object, options: object): object
-}
+  message Pair { string key = 1; Value value = 2; }
+  message Value { oneof kind { string text = 1; bool flag = 2; int64 integer = 3; double real = 4; } }
+`
+const REQUEST = protobuf.parse(SCHEMA).root.lookupType('Sent')
 
 interface KeyValue {
   readonly key: string
@@ -76,9 +80,8 @@ export class OtlpReceiver {
   }
 
   #take(body: Buffer): void {
-    const { ExportTraceServiceRequest } = (root as unknown as Messages).opentelemetry.proto.collector.trace.v1
     const options = { longs: String, bytes: String, defaults: true } as const
-    const sent = ExportTraceServiceRequest.toObject(ExportTraceServiceRequest.decode(body), options) as Sent
+    const sent = REQUEST.toObject(REQUEST.decode(body), options) as Sent
     for (const { resource, scopeSpans } of sent.resourceSpans) {
       for (const span of scopeSpans.flatMap(({ spans }) => spans)) {
         const { name, startTimeUnixNano, endTimeUnixNano } = span
