@@ -6,9 +6,9 @@ import { consoleLogger, MemoryNetwork } from 'helios-raft'
 import { type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import type { Command, Result } from './bank.js'
 import { LevelBank } from './level-bank.js'
+import { SqliteBank } from './sqlite-bank.js'
 
-// Node 20 has no `node:sqlite`, so it is loaded only on request.
-const Bank = process.argv[2] === 'sqlite' ? (await import('./sqlite-bank.js')).SqliteBank : LevelBank
+const Bank = process.argv[2] === 'sqlite' ? SqliteBank : LevelBank
 
 async function payIn(options: ClusterOptions): Promise<void> {
   const bank = new Bank()

@@ -1,4 +1,4 @@
-// The bank on SQLite, for Node 22.13 or newer.
+// The bank on SQLite.
 import type { DatabaseSync } from 'node:sqlite'
 import { type Command, execute, type Result } from './bank.js'
 import type { RecordLoader } from './sqlite-snapshot.js'

@@ -103,7 +103,7 @@ export class SqliteConnection {
       // An invalid argument has no code. It never reaches SQLite, and must not stop the node.
       if (code === undefined) throw error
       const isBadStatement = code === SQLITE_ERROR || isBadValue(code)
-      if (!isBadStatement || !isInTransaction(this.#db)) this.#failure = error
+      if (!isBadStatement || !this.#db.isTransaction) this.#failure = error
       // Report corruption explicitly, because errors reach the node only from `apply`, not from a query.
       if (code === SQLITE_CORRUPT) this.#context.reportCorruption(error)
       throw error
@@ -137,14 +137,4 @@ function resultCodeOf(error: unknown): number | undefined {
 /** Whether SQLite refused a value, which it does alike on every node. */
 function isBadValue(code: number | undefined): boolean {
   return code === SQLITE_CONSTRAINT || code === SQLITE_MISMATCH
-}
-
-/** Node.js 22.13 has no `isTransaction`, but SQLite refuses to begin a transaction within another. */
-function isInTransaction(db: DatabaseSync): boolean {
-  try {
-    db.exec('BEGIN')
-    return false
-  } catch (error) {
-    return resultCodeOf(error) === SQLITE_ERROR
-  }
 }

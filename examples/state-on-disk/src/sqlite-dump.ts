@@ -25,9 +25,6 @@ const SELECT_TABLES: string = `
   WHERE schema = 'main' AND type IN ('table', 'shadow') AND name != 'receipts' AND name NOT GLOB 'sqlite_*'
   ORDER BY name`
 
-/** Node.js 22.13 may garbage-collect a statement while its iterator is in use. */
-const statementOfIterator: WeakMap<object, StatementSync> = new WeakMap()
-
 /** Dumps the database. Call it within a transaction, so that all tables are read as of the same commit. */
 export function* dump(db: DatabaseSync): Generator<DumpStatement> {
   const [header] = db.prepare('PRAGMA user_version').all()
@@ -72,11 +69,9 @@ function columnsOf(db: DatabaseSync, table: string): string[] {
 }
 
 function* batchesOf(select: StatementSync): Generator<Value[][]> {
-  const iterator = select.iterate()
-  statementOfIterator.set(iterator, select)
   let batch: Value[][] = []
   let sizeBytes = 0
-  for (const row of iterator) {
+  for (const row of select.iterate()) {
     const values = Object.values(row) as Value[]
     batch.push(values)
     for (const value of values) sizeBytes += value instanceof Uint8Array ? value.length : NUMBER_BYTES

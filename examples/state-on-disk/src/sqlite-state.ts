@@ -1,5 +1,5 @@
-// A state machine on a SQLite file of any schema, for Node 22.13 or newer. A subclass supplies the schema and
-// `execute`; this class handles commits, snapshots and migrations.
+// A state machine on a SQLite file of any schema. A subclass supplies the schema and `execute`; this class handles
+// commits, snapshots and migrations.
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import type { ApplyContext, StateCommit, StateDisk, StateMachine, StateOpenContext } from 'helios-raft'

@@ -1,5 +1,5 @@
 // Writes the data of a release's SQLite bank to test/golden/sqlite-bank: a stopped node's directory, and a backup.
-// The fixture is from 761343a4. Usage, on Node.js 22.13 or newer: node make-sqlite-fixture.mjs BUILT_CLONE
+// The fixture is from 761343a4. Usage: node make-sqlite-fixture.mjs BUILT_CLONE
 import { writeFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { join, resolve } from 'node:path'

@@ -1,5 +1,5 @@
 // The SQLite bank opens what its release without `SqliteState` wrote; see make-sqlite-fixture.mjs.
-// sqlite-bank.long.test.ts loads these tests on a Node.js that has `node:sqlite`.
+// sqlite-bank.long.test.ts loads these tests.
 import { cpSync, createReadStream } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
