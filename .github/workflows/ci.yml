@@ -17,7 +17,7 @@ jobs:
     runs-on: ubuntu-24.04
     # As root on Debian, .ci/run installs the programs that some tests need.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       # Without an init process, stopped servers stay zombies, and the tests mistake them for running processes.
       # The tests of full disks and of IPv6 mount volumes and create namespaces.
       options: --init --privileged
@@ -50,7 +50,7 @@ jobs:
           path: My Projécts/helios-raft
       - uses: actions/setup-node@2028fbc5c25fe9cf00d9f06a71cc4710d4507903 # v6.0.0
         with:
-          node-version: lts/*
+          node-version: 26
           package-manager-cache: false
       # No install step: the first command must do that itself.
       - run: npm run demo

@@ -27,7 +27,7 @@ jobs:
     runs-on: ubuntu-24.04
     # As root on Debian, .ci/run installs the programs that some tests need.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       # Without an init process, stopped servers stay zombies, and the tests mistake them for running processes.
       # The tests of full disks and of IPv6 mount volumes and create namespaces.
       options: --init --privileged

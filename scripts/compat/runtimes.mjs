@@ -1,7 +1,7 @@
 // `npm run runtimes [-- --check | NAME...]`: packs the package and Atlas KV, installs them into an empty folder, and
 // tests each feature on each version of Node.js, Bun and Deno. Writes the results table to scripts/compat/README.md.
 // With `--check` it only compares the results with that table, and exits with 1 if they differ. With names, such as
-// Deno or "Node.js 22", it runs only those runtimes and prints the table. Needs a built dist.
+// Deno or "Node.js 26", it runs only those runtimes and prints the table. Needs a built dist.
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

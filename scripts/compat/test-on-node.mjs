@@ -1,5 +1,5 @@
 // `npm run test:node -- RELEASE [ARGUMENT...]`: runs `npm test` on the newest version of a Node.js release line, such
-// as 24, or on the newest release of all. Further arguments go to `npm test`, whose exit code it returns.
+// as 26, or on the newest release of all. Further arguments go to `npm test`, whose exit code it returns.
 import { spawnSync } from 'node:child_process'
 import { delimiter, dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
