@@ -23,7 +23,6 @@ const OTHER_SKIPS = [
   // has() decides the list.
   'skip(LEFT_OUT.includes(what))',
   // The behaviour doesn't exist in some Node.js releases.
-  "skip(stdout === '', 'this Node.js allows no sync",
   'skip(probe.rows("SELECT 1 FROM pragma_module_list',
 ]
 

@@ -14,20 +14,11 @@ const OPEN = `
 `
 const script = (source: string) => ['--input-type=module', '-e', source, tempDirectory('helios-restricted-')]
 
-test("walStorage opens under Node's permission model, in the versions that allow any sync", async ({ skip }) => {
-  const model = process.allowedNodeEnvironmentFlags.has('--permission') ? '--permission' : '--experimental-permission'
-  const net = process.allowedNodeEnvironmentFlags.has('--allow-net') ? ['--allow-net'] : []
-  const source = `
-    const handle = await (await import('node:fs/promises')).open(process.argv[1] + '/probe', 'w')
-    await handle.sync().then(() => handle.close(), () => process.exit())
-    ${OPEN}
-    await logStore.close()
-    console.log('ok')
-  `
-  const flags = [model, '--allow-fs-read=*', '--allow-fs-write=*', ...net]
-  const { stdout } = await run(process.execPath, [...flags, ...script(source)])
-  skip(stdout === '', 'this Node.js allows no sync under its permission model')
-  expect(stdout).toBe('ok\n')
+test("under Node's permission model, which forbids fsync, walStorage fails to open and names the flag", async () => {
+  const flags = ['--permission', '--allow-fs-read=*', '--allow-fs-write=*', '--allow-net']
+  await expect(run(process.execPath, [...flags, ...script(OPEN)])).rejects.toMatchObject({
+    stderr: expect.stringContaining('run without --permission'),
+  })
 })
 
 test.runIf(has('linux'))(
