@@ -114,7 +114,6 @@ cluster.queue('mails').work(async ({ id, data, signal }) => {
 
 // Messages, in place of PUBLISH and SUBSCRIBE: a browser hears of the sales of all processes.
 app.get('/news', async (_, response) => {
-  // Avoid AbortSignal.any here: on Node.js 20 it would leak a record of every request in the `closing` signal.
   const deliveries = news.listen({ signal: closing.signal })[Symbol.asyncIterator]()
   response.on('close', () => deliveries.return())
   response.writeHead(200, { 'Content-Type': 'text/event-stream', Connection: 'close' }).flushHeaders()

@@ -1,6 +1,6 @@
-// Builds a CommonJS copy of the compiled library, for loaders that can't `require` ES modules: Jest, and Node.js before
-// 22.12. All other loaders get the ES modules for `require` too. scripts/ensure.mjs and scripts/prepare.mjs run this
-// after the compiler.
+// Builds a CommonJS copy of the compiled library, for loaders that can't `require` ES modules, such as Jest. All
+// other loaders get the ES modules for `require` too. scripts/ensure.mjs and scripts/prepare.mjs run this after the
+// compiler.
 import { readFileSync, utimesSync, writeFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { basename, join, posix } from 'node:path'

@@ -12,7 +12,6 @@ export const MAX_SPARE_BUFFERS = 8
 const spares: WeakRef<ArrayBuffer>[] = []
 const reusable = new WeakSet<ArrayBufferLike>()
 const nonRetaining = new WeakSet<object>()
-let closedPort: InstanceType<typeof MessageChannel>['port1'] | undefined
 
 /** Returns a buffer that `freeBuffer` keeps for reuse. It may hold old data, so the caller must overwrite all of it. */
 export function reusableBuffer(sizeBytes: number): Uint8Array<ArrayBuffer> {
@@ -53,22 +52,13 @@ function free(buffer: ArrayBuffer): void {
   if (buffer.byteLength < MIN_FREED_BYTES) return
   try {
     if (reusable.has(buffer)) keep(buffer)
-    else drop(buffer)
+    else buffer.transfer(0)
   } catch {
     // Leave a buffer that can't be transferred to the garbage collector.
   }
 }
 
 function keep(buffer: ArrayBuffer): void {
-  spares.push(new WeakRef(structuredClone(buffer, { transfer: [buffer] })))
+  spares.push(new WeakRef(buffer.transfer()))
   if (spares.length > MAX_SPARE_BUFFERS) spares.shift()
-}
-
-/** Node 20 lacks `ArrayBuffer.prototype.transfer`. A transfer to a closed port also releases the memory at once. */
-function drop(buffer: ArrayBuffer): void {
-  if (closedPort === undefined) {
-    closedPort = new MessageChannel().port1
-    closedPort.close()
-  }
-  closedPort.postMessage(null, [buffer])
 }

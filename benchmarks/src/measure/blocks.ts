@@ -1,5 +1,5 @@
 // Measures the longest block of this process's event loop, by the clock and in the main thread's CPU time. Other
-// programs hardly affect the latter. Before Node.js 24, CPU time includes all threads.
+// programs hardly affect the latter.
 
 const TICK_MS = 2
 
@@ -14,8 +14,7 @@ export interface Blocks {
 
 /** Returns the CPU time of the calling thread, in ms. */
 export function threadCpuMs(): number {
-  const { threadCpuUsage } = process as { threadCpuUsage?: () => NodeJS.CpuUsage }
-  const { user, system } = threadCpuUsage?.() ?? process.cpuUsage()
+  const { user, system } = process.threadCpuUsage()
   return (user + system) / 1_000
 }
 

@@ -46,8 +46,6 @@ async function ratesOf(name: string, call: () => Promise<unknown>, { proposers, 
   for (const callers of proposers) {
     rows[`${name}, ${callers} callers`] = await rateOf(callers, call)
     rows[`${name}, ${callers} callers, AsyncLocalStorage`] = await rateOf(callers, () => request.run({}, call))
-    // Before Node.js 24, an enabled storage slows down every promise, also those of the next row.
-    request.disable()
   }
   return rows
 }

@@ -105,9 +105,8 @@ export function maxLockWaiters(heapBytes: number = heapLimit()): number {
 }
 
 function memoryOfProcess(): Memory {
-  // Without a container limit, `constrainedMemory` returns 0, undefined or a huge number, depending on the Node
-  // release.
-  const constrained = process.constrainedMemory?.() || Number.POSITIVE_INFINITY
+  // Without a container limit, `constrainedMemory` returns 0 or a huge number.
+  const constrained = process.constrainedMemory() || Number.POSITIVE_INFINITY
   return { heapBytes: heapLimit(), totalBytes: Math.min(constrained, totalmem()) }
 }
 
@@ -115,7 +114,7 @@ function memoryOfProcess(): Memory {
 function heapLimit(): number {
   // Bun has no heap limit. What it reports is a multiple of the memory that the process has used so far.
   if ('bun' in process.versions) return Number.POSITIVE_INFINITY
-  // Prefer `--max-old-space-size` to V8's reported heap limit. On Node 24, the reported limit exceeds the flag's value
-  // by four times `YOUNG_BYTES`, and long-lived data can't use that space.
+  // Prefer `--max-old-space-size` to V8's reported heap limit. That limit exceeds the flag's value by more than
+  // `YOUNG_BYTES`, and long-lived data can't use that space.
   return Math.min(getHeapStatistics().heap_size_limit, (spaceFlag('old') || Number.POSITIVE_INFINITY) + YOUNG_BYTES)
 }

@@ -2,7 +2,7 @@
 // an acquisition failed.
 //
 // A task that requests its own lock isn't refused, because that deadlocks only if it awaits the call.
-// `AsyncLocalStorage` couldn't tell whether it does, and hooks every promise on Node 20 and 22.
+// `AsyncLocalStorage` couldn't tell whether it does.
 import { isRaftError, RaftError } from '../../base/errors.js'
 import { fitsInHeap } from '../../base/heap.js'
 import type { Timer } from '../../interfaces/clock.js'

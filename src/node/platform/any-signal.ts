@@ -3,7 +3,7 @@ import { unwatchAbort, watchAbort } from './abort-watch.js'
 
 /**
  * Runs `work` with a signal that is aborted when any of `signals` is, until `work` settles. Use it in place of
- * `AbortSignal.any`, which on Node.js 20 leaves a record in each source signal until that signal is garbage-collected.
+ * `AbortSignal.any`, whose signal lives as long as its sources if `work` leaves a listener on it.
  */
 export async function withAnySignal<T>(
   signals: readonly (AbortSignal | undefined)[],

@@ -11,7 +11,7 @@ it.runIf(has('unixSignals'))(
     const { printed } = await run(root, ['test/integration/node/two-copies.mjs'])
     expect(printed.split('\n')).toEqual([
       'two copies: true',
-      `require of Node.js adds none: ${process.features.require_module}`,
+      'require of Node.js adds none: true',
       'a is at 127.0.0.1:PORT',
       'terms told: 2',
       'a is closed',

@@ -1,5 +1,5 @@
 // A process with two copies of the library, for two-copies.long.test.ts: the ES modules, and the CommonJS
-// that Jest and Node.js 22 before 22.12 get.
+// that Jest gets.
 import { createRequire } from 'node:module'
 import { setImmediate as turn } from 'node:timers/promises'
 import { Registry } from 'prom-client'

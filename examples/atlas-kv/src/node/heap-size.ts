@@ -4,7 +4,7 @@
 import { getHeapStatistics } from 'node:v8'
 
 const MIB = 1024 * 1024
-/** Size of the young generation up to Node 22. Later releases reserve up to four times as much. */
+/** The part of the heap limit that is assumed to be the young generation. V8 may reserve more. */
 const YOUNG_BYTES: number = 48 * MIB
 /**
  * The old generation gets at least this share of the heap limit, because V8 shrinks the young generation when the heap

@@ -1,5 +1,5 @@
 // Tests the heap size from which Atlas KV derives its limits. In these tests V8 reports a heap limit far above
-// --max-old-space-size, as it does on Node 24.
+// --max-old-space-size.
 import { totalmem } from 'node:os'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { resolveLimits } from '../../../../src/cluster/budgets/own-limits.js'

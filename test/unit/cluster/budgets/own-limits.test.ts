@@ -30,7 +30,7 @@ it("on Bun, which has no real heap limit, the default limits are based on the ma
   expect(resolveLimits()).toEqual(resolveLimits({}, { heapBytes: Number.POSITIVE_INFINITY, totalBytes }))
 })
 
-it('the default limits are based on --max-old-space-size if V8 reports a much larger heap, as in Node 24', () => {
+it('the default limits are based on --max-old-space-size if V8 reports a much larger heap', () => {
   process.execArgv.push('--max-old-space-size=256')
   onTestFinished(() => void process.execArgv.pop())
   expect(resolveLimits().limits).toEqual(limitsFor(256))
