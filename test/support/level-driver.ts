@@ -117,4 +117,4 @@ export function gate(): { opened: Promise<void>; open: () => void } {
   return { opened: new Promise<void>((resolve) => (open = resolve)), open }
 }
 
-export const turn = (): Promise<void> => new Promise(setImmediate)
+export const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
