@@ -4,6 +4,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { afterEach, describe, expect, it } from 'vitest'
 import { has } from '../../support/facilities.js'
@@ -185,4 +186,19 @@ describe('ensure.mjs', () => {
     const tree = createTree()
     expect(await end(ensure(tree, ['no-such-program']))).toEqual({ code: 127, signal: null })
   })
+})
+
+it('ensure.mjs names the Node.js that package.json requires, and installs nothing, on an older release', async () => {
+  const { engines } = JSON.parse(readFileSync(join(scripts, '../package.json'), 'utf8'))
+  const oldest = Number(engines.node.replace('>=', ''))
+  const tree = createTree()
+  writeFileSync(
+    join(tree, 'older.cjs'),
+    `Object.defineProperty(process.versions, 'node', { value: '${oldest - 1}.9.0' })`,
+  )
+  const child = ensure(tree, [], { NODE_OPTIONS: '--require ./older.cjs' })
+  const [printed, { code }] = await Promise.all([text(child.stderr!), end(child)])
+  expect(printed).toContain(`needs Node.js ${oldest} or later`)
+  expect(code).toBe(1)
+  expect(existsSync(join(tree, 'calls'))).toBe(false)
 })
