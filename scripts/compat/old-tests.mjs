@@ -1,7 +1,7 @@
 // Runs the previous release's tests that use only public entry points against the working tree's build.
 // Usage: node scripts/compat/old-tests.mjs [--list] [PART_OF_A_PATH...]
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { copyFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
@@ -54,7 +54,9 @@ function selectTests() {
 function runTests(files) {
   // With these, the programs that tests start get today's build too, whether they import it by name or by path.
   copyFileSync(join(ROOT, 'package.json'), join(checkout, 'package.json'))
-  symlinkSync(join(ROOT, 'dist'), join(checkout, 'dist'), 'junction')
+  cpSync(join(ROOT, 'dist'), join(checkout, 'dist'), { recursive: true })
+  // The tests are written for fast-check 4. The build is a copy, because through a link it would find version 5.
+  cpSync(join(ROOT, 'node_modules/fast-check-4'), join(checkout, 'node_modules/fast-check'), { recursive: true })
   writeFileSync(join(checkout, 'selected.json'), JSON.stringify(files))
   console.log(`Running ${files.length} test files of ${PREVIOUS_RELEASE} on today's build`)
   for (const { step, file, titles } of EXCLUSIONS.filter(({ file }) => files.includes(file))) {

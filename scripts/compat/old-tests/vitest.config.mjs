@@ -2,12 +2,10 @@
 import { readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { dirname, join, relative, resolve, sep } from 'node:path'
-import { COMPILED } from '../../test/compiled-modules.mjs'
 import { EXCLUSIONS } from './exclusions.mjs'
 
 const checkout = process.cwd()
 const excludedTitles = EXCLUSIONS.flatMap(({ titles }) => titles)
-const escapeRegExp = (text) => text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
 
 /** Tests of that release import an entry point by the path of its source, which the copy doesn't have. */
 const buildForSources = {
@@ -27,7 +25,7 @@ export default {
   oxc: { tsconfig: false },
   test: {
     include: JSON.parse(readFileSync('selected.json', 'utf8')),
-    testNamePattern: `^${excludedTitles.map((title) => `(?!.*${escapeRegExp(title)})`).join('')}`,
+    testNamePattern: `^${excludedTitles.map((title) => `(?!.*${RegExp.escape(title)})`).join('')}`,
     // Slow tests run too, so their tag needs no definition.
     strictTags: false,
     // The timeouts, workers and setup files are those of that release.
@@ -35,6 +33,7 @@ export default {
     hookTimeout: 90_000,
     maxWorkers: Math.max(2, Math.floor(availableParallelism() / 2)),
     setupFiles: ['test/support/same-inputs.ts', 'test/support/shared-process.ts'],
-    server: { deps: { external: [COMPILED] } },
+    // Node.js loads the build without Vitest's transform, as it does for users.
+    server: { deps: { external: [/\/old-tests-\w+\/dist\//] } },
   },
 }
