@@ -7,7 +7,7 @@ import { createStock } from './stock.mjs'
 
 const command = fc.record({ item: fc.constantFrom('bolts', 'nuts'), by: fc.integer({ min: -3, max: 5 }) })
 
-const property = fc.asyncProperty(
+const property = fc.property(
   arbCluster({ voters: [1, 5] }),
   arbFaultPlan({ nodes: ['n1', 'n2', 'n3', 'n4', 'n5'] }),
   arbWorkload({ command, query: fc.constantFrom('bolts', 'nuts') }),

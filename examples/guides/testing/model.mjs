@@ -25,7 +25,7 @@ const commands = raftCommands({
 })
 
 // fast-check's default length seldom reaches a rule that needs several commands first.
-const property = fc.asyncProperty(
+const property = fc.property(
   fc.commands(commands, { maxCommands: 100, size: 'max' }),
   fc.nat(),
   async (drawn, seed) => {
@@ -37,5 +37,5 @@ const property = fc.asyncProperty(
     }
   },
 )
-await fc.assert(property, { numRuns: 20, includeErrorInReport: true })
+await fc.assert(property, { numRuns: 20 })
 console.log('the stock is what the model says')

@@ -4,7 +4,7 @@ import * as fc from 'fast-check'
 import { MemoryLogStore, MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { ManualClock } from 'helios-raft/testing'
 
-const property = fc.asyncProperty(fc.scheduler(), async (scheduler) => {
+const property = fc.property(fc.scheduler(), async (scheduler) => {
   class ScheduledStore extends MemoryLogStore {
     async write(batch) {
       await scheduler.schedule(Promise.resolve())

@@ -23,7 +23,7 @@ async function findBySimulation(stateMachine: () => Locks): Promise<string | nul
   })
   // fast-check shrinks a failing input, so the last failure is the smallest.
   let failure: string | null = null
-  const holds = fc.asyncProperty(run, async (drawn) => {
+  const holds = fc.property(run, async (drawn) => {
     await simulate({ stateMachine, ...drawn }).catch((error: Error) => {
       failure = `${error.message}\n  counterexample: ${fc.stringify(drawn)}`
       throw error

@@ -1,10 +1,10 @@
-// fast-check is an optional peer dependency: users who don't use it needn't install it, and users with another copy can
-// mix the two.
+// fast-check is an optional peer dependency: users who don't use it needn't install it, and the others may have
+// version 4 or 5.
 import { createRequire } from 'node:module'
-import * as fc from 'fast-check'
+import * as fc5 from 'fast-check'
+import * as fc4 from 'fast-check-4'
 import { describe, expect, it } from 'vitest'
-import { type FastCheck, fastCheckFor } from '../../../../src/testing/base/fast-check.js'
-import { arbFaultPlan } from '../../../../src/testing/property/arb-fault-plan.js'
+import { type FastCheck, fastCheckFor, runProperty } from '../../../../src/testing/base/fast-check.js'
 
 describe('fast-check as an optional peer dependency', () => {
   it('if fast-check is missing, the error names the package, the caller and the install command', () => {
@@ -21,35 +21,29 @@ describe('fast-check as an optional peer dependency', () => {
 
   it('if fast-check is installed but fails to load, the error advises version 4 and says what version 5 needs', () => {
     const load = (): never => {
-      throw new ReferenceError('Iterator is not defined')
+      throw new SyntaxError('Cannot use import statement outside a module')
     }
-    expect(() => fastCheckFor('arbCluster', load)).toThrow(/fast-check@4, because version 5 needs Node\.js 22\.12/)
+    expect(() => fastCheckFor('arbCluster', load)).toThrow(/fast-check@4, because version 5 needs a test runner/)
   })
+})
 
-  it('arbitraries from the CommonJS and ESM copies of fast-check can be combined', () => {
-    const other = fastCheckFor('this test')
-    expect(other.array).not.toBe(fc.array)
-    const nested = fc.array(other.integer()).chain((numbers) => other.constant(numbers))
-    const both = fc.tuple(nested, other.tuple(fc.nat(), arbFaultPlan()))
-    const property = fc.property(both, ([numbers]) => numbers.length < 3)
-    const { counterexample } = fc.check(property, { seed: 1 })
-    expect(counterexample).toEqual([
-      [
-        [0, 0, 0],
-        [0, { faults: [] }],
-      ],
-    ])
-  })
-
-  it("fc.pre() preconditions work from both the user's copy of fast-check and the copy that the library loads", () => {
-    const other: FastCheck = fastCheckFor('this test')
-    const skipsOdd = fc.property(other.nat(), (number) => {
-      other.pre(number % 2 === 0)
-      fc.pre(number % 3 !== 0)
-      return number % 2 === 0 && number % 3 !== 0
+describe.each([
+  { version: 4, fc: fc4 as unknown as FastCheck },
+  { version: 5, fc: fc5 },
+])('runProperty on fast-check $version', ({ fc }) => {
+  it('a failing property resolves with its smallest counterexample and its error', async () => {
+    const property = fc.asyncProperty(fc.nat(), async (number) => {
+      if (number >= 3) throw new Error(`${number} is too large`)
     })
-    const { failed, numSkips } = fc.check(skipsOdd, { seed: 1 })
-    expect(failed).toBe(false)
-    expect(numSkips).toBeGreaterThan(0)
+    expect(await runProperty(fc, property, { seed: 1 })).toMatchObject({
+      failed: true,
+      counterexample: [3],
+      errorInstance: new Error('3 is too large'),
+    })
+  })
+
+  it('a passing property resolves with the number of its runs', async () => {
+    const property = fc.asyncProperty(fc.nat(), async (number) => number >= 0)
+    expect(await runProperty(fc, property, { seed: 1, numRuns: 7 })).toMatchObject({ failed: false, numRuns: 7 })
   })
 })
