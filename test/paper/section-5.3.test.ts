@@ -140,7 +140,7 @@ describe('§5.3: log replication', () => {
     expect(rounds).toEqual({ a: 2, b: 2, c: 1, d: 1, e: 2, f: 2 })
   })
 
-  it('log matching: two logs with the same term at an index are identical up to that index', () => {
+  it('log matching: two logs with the same term at an index are identical up to that index', async () => {
     const append = fc.record({ from: fc.nat(6), length: fc.nat(4), drop: fc.boolean() })
     const property = fc.property(fc.array(append, { maxLength: 20 }), (steps) => {
       // Nodes take turns as leader, and their entries are delivered or dropped. The harness compares every entry.
@@ -164,6 +164,6 @@ describe('§5.3: log replication', () => {
         }
       }
     })
-    fc.assert(property, { numRuns: 40 })
+    await fc.assert(property, { numRuns: 40 })
   })
 })

@@ -18,7 +18,7 @@ const command: fc.Arbitrary<CombinedCommand<Parts>> = fc.oneof(
 
 /** Checks that, under random faults, the parts end up identical on all nodes and no acknowledged write is lost. */
 export async function survivesFaults(numRuns: number): Promise<void> {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     arbCluster({ voters: [1, 5] }),
     arbFaultPlan({ nodes: ['n1', 'n2', 'n3', 'n4', 'n5'] }),
     arbWorkload({ command, query: fc.constant('total') }),

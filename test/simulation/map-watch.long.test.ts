@@ -140,7 +140,7 @@ it('a map watcher that resumes from its last seen version receives each change o
 }, async () => {
   let resets = 0
   await fc.assert(
-    fc.asyncProperty(scenarios, fc.nat(), async (story, seed) => {
+    fc.property(scenarios, fc.nat(), async (story, seed) => {
       resets += await runScenario(story, seed)
     }),
     { numRuns: 7, examples: [[LEFT_BEHIND, 1]] },

@@ -83,7 +83,7 @@ async function play(scheduler: fc.Scheduler) {
 
 describe('nodes whose store and transport are scheduled by fast-check', () => {
   it('proposals and reads return consistent results when fast-check randomizes the order of disk writes and message deliveries', async () => {
-    const property = fc.asyncProperty(fc.scheduler(), async (scheduler) => {
+    const property = fc.property(fc.scheduler(), async (scheduler) => {
       const { results, reads } = await play(scheduler)
       const acknowledged = results.filter((result) => result > 0)
       expect(new Set(acknowledged).size).toBe(acknowledged.length)
@@ -94,8 +94,8 @@ describe('nodes whose store and transport are scheduled by fast-check', () => {
   }, 180_000)
 
   it('a cluster returns the same results in two runs in which fast-check orders disk writes and messages from the same seed', async () => {
-    const [scheduler] = fc.sample(fc.scheduler(), { seed: 5, numRuns: 1 })
-    const [same] = fc.sample(fc.scheduler(), { seed: 5, numRuns: 1 })
+    const [scheduler] = await fc.sample(fc.scheduler(), { seed: 5, numRuns: 1 })
+    const [same] = await fc.sample(fc.scheduler(), { seed: 5, numRuns: 1 })
     if (scheduler === undefined || same === undefined) throw new Error('no scheduler')
     expect(await play(scheduler)).toEqual(await play(same))
   }, 180_000)

@@ -35,7 +35,7 @@ function expected(model: Model, { gt, gte, lt, lte, reverse, limit }: Range): [B
 
 describe('ReplicatedLevel', () => {
   it('after random operations, a ReplicatedLevel and each of its open read snapshots match a sorted-list model', async () => {
-    const property = fc.asyncProperty(fc.array(step, { maxLength: 40, size: 'max' }), async (steps) => {
+    const property = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), async (steps) => {
       const driver = await Driver.open()
       const db = driver.level<Buffer, Buffer>('b', BINARY)
       // Write to other databases whose names sort just before and after this one. Their keys must never appear in this

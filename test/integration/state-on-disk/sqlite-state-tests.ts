@@ -68,7 +68,7 @@ it('a SqliteState with a migration passes testStateMachine without a digest', as
 }, 120_000)
 
 it('a SqliteState passes simulate without a digest, while a crashed node catches up', async () => {
-  const workload = fc.sample(command, { numRuns: 40, seed: 1 }).map((sampled, at) => ({
+  const workload = (await fc.sample(command, { numRuns: 40, seed: 1 })).map((sampled, at) => ({
     atMs: 1_000 + at * 200,
     client: 0,
     on: 'any' as const,

@@ -60,8 +60,8 @@ const arbAnswer: fc.Arbitrary<AppendEntriesResponse> = fc.record({
 })
 
 describe('append codec', () => {
-  it('the fast-path AppendEntries encoder produces the same bytes as the generic encoder, and the bytes decode to the original message', () => {
-    fc.assert(
+  it('the fast-path AppendEntries encoder produces the same bytes as the generic encoder, and the bytes decode to the original message', async () => {
+    await fc.assert(
       fc.property(arbAppend, (message) => {
         const bytes = encodeAppend(message, 0, zeros)!
         expect(hex(bytes)).toBe(byTable(message))
@@ -72,8 +72,8 @@ describe('append codec', () => {
     )
   })
 
-  it('the fast-path encoder for AppendEntries responses produces the same bytes as the generic encoder, and the bytes decode to the original', () => {
-    fc.assert(
+  it('the fast-path encoder for AppendEntries responses produces the same bytes as the generic encoder, and the bytes decode to the original', async () => {
+    await fc.assert(
       fc.property(arbAnswer, (message) => {
         const bytes = encodeAppendResponse(message, 0, zeros)!
         expect(hex(bytes)).toBe(byTable(message))

@@ -46,7 +46,7 @@ describe('msgpackCodec', () => {
     expect(() => msgpackCodec.decode(input as never)).toThrow(/damaged/)
   })
 
-  test('msgpackCodec round-trips every plain value, and re-encodes it to the same bytes', () => {
+  test('msgpackCodec round-trips every plain value, and re-encodes it to the same bytes', async () => {
     const key = fc.string({ unit: 'grapheme' }).filter((text) => text !== '__proto__')
     const plain = fc.letrec((tie) => ({
       value: fc.oneof(
@@ -61,7 +61,7 @@ describe('msgpackCodec', () => {
         fc.dictionary(key, tie('value'), { noNullPrototype: true }),
       ),
     })).value
-    fc.assert(
+    await fc.assert(
       fc.property(plain, (value) => {
         const decoded = roundTrip(msgpackCodec, value)
         expect(decoded).toEqual(value)

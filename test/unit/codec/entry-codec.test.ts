@@ -20,8 +20,8 @@ const arbEntry: fc.Arbitrary<LogEntry> = fc.record({
 })
 
 describe('entry codec', () => {
-  test('every entry round-trips through encodeEntry and decodeEntry (H83, H102)', () => {
-    fc.assert(
+  test('every entry round-trips through encodeEntry and decodeEntry (H83, H102)', async () => {
+    await fc.assert(
       fc.property(arbEntry, (entry) => {
         expect(decodeEntry(encodeEntry(entry), entry.index, damage)).toEqual(entry)
       }),
@@ -75,9 +75,9 @@ describe('entry codec', () => {
     expect(data.buffer.byteLength).toBe(3)
   })
 
-  test("a record's CRC is zlib's CRC-32 of its header and payload, also for an empty payload without memory", () => {
+  test("a record's CRC is zlib's CRC-32 of its header and payload, also for an empty payload without memory", async () => {
     const empty: LogEntry = { index: 1, term: 1, type: 'noop', timestamp: 0, data: new Uint8Array(new ArrayBuffer(0)) }
-    for (const entry of [empty, ...fc.sample(arbEntry, { seed: 1, numRuns: 50 })]) {
+    for (const entry of [empty, ...(await fc.sample(arbEntry, { seed: 1, numRuns: 50 }))]) {
       const record = Buffer.from(encodeEntry(entry))
       expect(record.readUInt32BE(32)).toBe(crc32(Buffer.concat([record.subarray(0, 32), entry.data])))
     }

@@ -38,8 +38,8 @@ describe('hello', () => {
     expect(decodeHello(Buffer.from(GOLDEN, 'hex'))).toEqual({ ...sample, auth: new Uint8Array(0) })
   })
 
-  it('every connection handshake message (hello) is unchanged after encoding and decoding', () => {
-    fc.assert(
+  it('every connection handshake message (hello) is unchanged after encoding and decoding', async () => {
+    await fc.assert(
       fc.property(arbHello, (hello) => {
         expect(decodeHello(encodeHello(hello))).toEqual(hello)
       }),

@@ -82,8 +82,8 @@ describe('message codec', () => {
   })
 
   // Parity: H EncodeDecode
-  it('every message round-trips, and its length equals encodedSize', () => {
-    fc.assert(
+  it('every message round-trips, and its length equals encodedSize', async () => {
+    await fc.assert(
       fc.property(arbMessage, (message) => {
         const encoded = encodeMessage(message)
         expect(decodeMessage(encoded)).toEqual(message)
@@ -162,9 +162,9 @@ describe('message codec', () => {
     }
   })
 
-  it('arbitrary bytes are rejected as corrupt or decode to a valid message', () => {
+  it('arbitrary bytes are rejected as corrupt or decode to a valid message', async () => {
     const header = fc.integer({ min: 1, max: 17 }).map((type) => [1, type, 0, 0, 0, 0, 0, 0])
-    fc.assert(
+    await fc.assert(
       fc.property(header, fc.uint8Array({ maxLength: 200 }), (head, tail) => {
         const bytes = Uint8Array.from([...head, ...tail])
         const decoded = decodeOrCorrupt(bytes)
@@ -174,8 +174,8 @@ describe('message codec', () => {
     )
   })
 
-  it('decodeMessage copies payloads, so overwriting the input afterwards has no effect (H96)', () => {
-    fc.assert(
+  it('decodeMessage copies payloads, so overwriting the input afterwards has no effect (H96)', async () => {
+    await fc.assert(
       fc.property(arbMessage, (message) => {
         const encoded = encodeMessage(message)
         const decoded = decodeMessage(encoded)

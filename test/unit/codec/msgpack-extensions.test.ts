@@ -9,7 +9,7 @@ class Path extends Array<number> {}
 class Hash extends Uint8Array {}
 
 const VALUES: readonly unknown[] = [
-  ...fc.sample(msgpackValues, { seed: 1, numRuns: 300 }),
+  ...(await fc.sample(msgpackValues, { seed: 1, numRuns: 300 })),
   ...[0, 255, 256, 65_535, 65_536].map((length) => [Buffer.alloc(length, 0xd3), -0, new Uint8Array(length)]),
   { path: Path.from([1, 2]), hash: Hash.from([3]), text: '\ufeff'.repeat(30) },
   { constructor: 'text', bytes: Buffer.from('x') },

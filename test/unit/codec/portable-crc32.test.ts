@@ -11,7 +11,7 @@ describe.each([
     expect(crc32Of(new TextEncoder().encode('123456789'))).toBe(0xcbf4_3926)
   })
 
-  it('CRC-32 matches zlib for inputs of any length', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 70 }), (bytes) => crc32Of(bytes) === crc32(bytes)))
+  it('CRC-32 matches zlib for inputs of any length', async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 70 }), (bytes) => crc32Of(bytes) === crc32(bytes)))
   })
 })

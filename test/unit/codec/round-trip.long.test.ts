@@ -34,12 +34,12 @@ describe.each([
     }
   })
 
-  it(`random values encoded by msgpackCodec decode unchanged in this and the previous release, ${word} msgpackr's native addon`, () => {
+  it(`random values encoded by msgpackCodec decode unchanged in this and the previous release, ${word} msgpackr's native addon`, async () => {
     const property = fc.property(msgpackValues, (value) => {
       const bytes = msgpackCodec.encode(value)
       deepStrictEqual(msgpackCodec.decode(bytes), value)
       deepStrictEqual(previousCodec.decode(bytes), value)
     })
-    fc.assert(property, { numRuns: 10_000 })
+    await fc.assert(property, { numRuns: 10_000 })
   })
 })

@@ -10,18 +10,18 @@ const RUNS = { numRuns: 200 }
 const LONG = MARK + 'x'.repeat(70)
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 
-it('a value encoded by msgpackCodec decodes unchanged in both the current and the previous release', () => {
+it('a value encoded by msgpackCodec decodes unchanged in both the current and the previous release', async () => {
   const property = fc.property(msgpackValues, (value) => {
     const bytes = msgpackCodec.encode(value)
     deepStrictEqual(msgpackCodec.decode(bytes), value)
     deepStrictEqual(previousCodec.decode(bytes), value)
     expect(hex(msgpackCodec.encode(msgpackCodec.decode(bytes)))).toBe(hex(bytes))
   })
-  fc.assert(property, RUNS)
+  await fc.assert(property, RUNS)
 })
 
-it('jsonCodec decodes what it encodes to the original value', () => {
-  fc.assert(
+it('jsonCodec decodes what it encodes to the original value', async () => {
+  await fc.assert(
     fc.property(jsonValues, (value) => deepStrictEqual(jsonCodec.decode(jsonCodec.encode(value)), value)),
     RUNS,
   )

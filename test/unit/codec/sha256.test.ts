@@ -49,8 +49,8 @@ describe('sha256', () => {
     vi.resetModules()
   })
 
-  it('both SHA-256 implementations give the same digest, however the input is split', () => {
-    fc.assert(
+  it('both SHA-256 implementations give the same digest, however the input is split', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 8 }), (pieces) => {
         const platform = new Sha256()
         const plain = new PlainSha256()

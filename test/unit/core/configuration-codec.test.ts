@@ -21,8 +21,8 @@ const member = (id: string, more: Partial<Member> = {}): Member => ({
 
 describe('the configuration codec', () => {
   // Parity: E confchange Restore round-trips
-  it('every cluster configuration survives encoding and decoding, and decoding returns null if bytes are missing or added at the end', () => {
-    fc.assert(
+  it('every cluster configuration survives encoding and decoding, and decoding returns null if bytes are missing or added at the end', async () => {
+    await fc.assert(
       fc.property(arbConfiguration, (configuration) => {
         const bytes = encodeConfiguration(configuration)
         expect(decodeConfiguration(bytes)).toEqual(configuration)

@@ -147,7 +147,7 @@ describe('a forwarded proposal', () => {
     expect(ask(leader, { number: FORWARD_WINDOW })).toEqual([])
   })
 
-  it('H37: forwarded proposals are appended at most once and in order, however they are duplicated or reordered', () => {
+  it('H37: forwarded proposals are appended at most once and in order, however they are duplicated or reordered', async () => {
     const property = fc.property(fc.array(fc.integer({ min: 1, max: 12 }), { maxLength: 60 }), (numbers) => {
       const leader = leaderOf()
       const answers = new Map<number, unknown>()
@@ -159,7 +159,7 @@ describe('a forwarded proposal', () => {
       const taken = commandsOf(leader).map((command) => Number(command.slice('forward '.length)))
       expect(taken).toEqual([...new Set(taken)].sort((x, y) => x - y))
     })
-    fc.assert(property, { numRuns: 100 })
+    await fc.assert(property, { numRuns: 100 })
   })
 })
 

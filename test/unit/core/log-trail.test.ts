@@ -43,7 +43,7 @@ function termOf({ baseIndex, baseTerm, terms }: Model, index: number): number | 
 
 describe('LogTrail', () => {
   // Parity: E log FindConflictByTerm; E log Term
-  it('the in-memory index of log terms (LogTrail) matches a plain array of terms after random appends, truncations and compactions', () => {
+  it('the in-memory index of log terms (LogTrail) matches a plain array of terms after random appends, truncations and compactions', async () => {
     const property = fc.property(bases, steps, ([baseIndex, baseTerm], sequence) => {
       const trail = emptyTrail(baseIndex, baseTerm)
       const model: Model = { baseIndex, baseTerm, terms: [] }
@@ -67,7 +67,7 @@ describe('LogTrail', () => {
         compare(trail, model)
       }
     })
-    fc.assert(property, { numRuns: 200 })
+    await fc.assert(property, { numRuns: 200 })
   })
 
   it('the in-memory index of log terms (LogTrail) stores one record per term, not one per log entry', () => {

@@ -138,7 +138,7 @@ describe('wantedMembers', () => {
   })
 
   // Parity: E confchange quick: joint equals simple
-  it('no sequence of changes yields an invalid configuration or lets a client set addedAt or storeId (H48)', () => {
+  it('no sequence of changes yields an invalid configuration or lets a client set addedAt or storeId (H48)', async () => {
     const id = fc.constantFrom('a', 'b', 'c', 'd', 'e')
     const member: fc.Arbitrary<Member> = fc.record({
       id,
@@ -151,7 +151,7 @@ describe('wantedMembers', () => {
       type: fc.constantFrom<MembershipChange['type']>('add', 'update', 'promote', 'demote', 'remove', 'set'),
       members: fc.array(member, { minLength: 1, maxLength: 3 }),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(change, { maxLength: 20 }), (changes) => {
         let current = simple('a b c')
         let index = 1

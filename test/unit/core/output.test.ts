@@ -105,7 +105,7 @@ function stepInBatches(events: readonly CoreEvent[], sizes: readonly number[], s
 }
 
 describe('Output', () => {
-  it('the Raft core produces the same effects and state whether it processes events in batches or one at a time', () => {
+  it('the Raft core produces the same effects and state whether it processes events in batches or one at a time', async () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1, maxLength: 8 })
     let merged = 0
     const property = fc.property(arbSchedule(300), sizes, fc.nat(50), (schedule, batches, seed) => {
@@ -121,11 +121,11 @@ describe('Output', () => {
       expect(comparable(together.core)).toEqual(comparable(alone.core))
       merged += events.length
     })
-    fc.assert(property, { numRuns: 60 })
+    await fc.assert(property, { numRuns: 60 })
     expect(merged).toBeGreaterThan(1_000)
   })
 
-  it('the Raft core starts a new batch of output for any event that changes the term or role, or truncates the log', () => {
+  it('the Raft core starts a new batch of output for any event that changes the term or role, or truncates the log', async () => {
     // `step` asserts this too. Here, all events of a random run share one Output until an event ends the batch.
     const property = fc.property(arbSchedule(300), fc.nat(50), (schedule, seed) => {
       const core = newCore(seed)
@@ -143,7 +143,7 @@ describe('Output', () => {
         output = returned.endsBatch ? new Output() : returned
       }
     })
-    fc.assert(property, { numRuns: 60 })
+    await fc.assert(property, { numRuns: 60 })
   })
 
   it('the Raft core starts a new batch of output when a node wins an election by persisting its own vote, and when AppendEntries truncates the log', () => {

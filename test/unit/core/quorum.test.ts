@@ -55,14 +55,14 @@ describe('Quorum', () => {
   })
 
   // Parity: E quorum majority_commit; E quorum joint_commit
-  it('quorumValue returns the largest value that a quorum has reached', () => {
+  it('quorumValue returns the largest value that a quorum has reached', async () => {
     const halves = fc.tuple(fc.subarray(IDS, { minLength: 1 }), fc.subarray(IDS))
     const property = fc.property(halves, fc.array(fc.nat(9), { minLength: 7, maxLength: 7 }), (voters, numbers) => {
       const quorum = { incoming: voters[0], outgoing: voters[1] }
       const values = new Map(IDS.map((id, at) => [id, numbers[at] ?? 0]))
       expect(quorumValue(quorum, (id) => values.get(id) ?? 0)).toBe(bestValue(quorum, values))
     })
-    fc.assert(property, { numRuns: 500 })
+    await fc.assert(property, { numRuns: 500 })
   })
 
   it('H31: every quorum of a joint configuration intersects every quorum of the old and of the new configuration', () => {

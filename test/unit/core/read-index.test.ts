@@ -247,7 +247,7 @@ describe('a linearizable read on a follower', () => {
     expect(node.reads).toEqual([{ type: 'retry', id }])
   })
 
-  it('a read index covers everything committed before the read, under random delays and elections', () => {
+  it('a read index covers everything committed before the read, under random delays and elections', async () => {
     const lives = fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c'), fc.nat(3), fc.boolean()), { maxLength: 60 })
     const holds = fc.property(lives, (steps) => {
       const cluster = new CoreCluster()
@@ -264,7 +264,7 @@ describe('a linearizable read on a follower', () => {
       }
       cluster.settle()
     })
-    fc.assert(holds, { numRuns: 30 })
+    await fc.assert(holds, { numRuns: 30 })
   })
 })
 

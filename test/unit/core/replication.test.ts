@@ -226,7 +226,7 @@ describe('backtracking', () => {
     fc.array(fc.nat(5), { maxLength: 16 }).map((terms) => terms.map((term) => low + 2 * term).sort((x, y) => x - y))
   const logs = fc.tuple(fc.array(fc.constant(1), { maxLength: 8 }), rising(2), rising(3))
 
-  it("H28: the leader finds where a follower's log diverges from its own with about one AppendEntries per distinct term in the two logs", () => {
+  it("H28: the leader finds where a follower's log diverges from its own with about one AppendEntries per distinct term in the two logs", async () => {
     const property = fc.property(logs, ([prefix, left, right]) => {
       const ours = [...prefix, ...left]
       const theirs = [...prefix, ...right]
@@ -247,7 +247,7 @@ describe('backtracking', () => {
       expect(cluster.node('b').log).toEqual(cluster.node('a').log)
       expect(probes).toBeLessThanOrEqual(new Set([...ours, ...theirs]).size + 3)
     })
-    fc.assert(property, { numRuns: 200 })
+    await fc.assert(property, { numRuns: 200 })
   })
 })
 

@@ -15,7 +15,7 @@ const shapes = fc.record({
 })
 
 describe('random schedules', () => {
-  it("random event sequences violate none of Raft's safety properties (paper, figure 3), and the cluster commits again once all faults are repaired", () => {
+  it("random event sequences violate none of Raft's safety properties (paper, figure 3), and the cluster commits again once all faults are repaired", async () => {
     const property = fc.property(shapes, arbSchedule(400), (shape, schedule) => {
       const cluster = new CoreCluster(shape)
       for (const step of schedule) play(cluster, step)
@@ -29,10 +29,10 @@ describe('random schedules', () => {
       }
       cluster.checks.checkNothingLost()
     })
-    fc.assert(property, { numRuns: bySize({ quick: 30, full: 150 }) })
+    await fc.assert(property, { numRuns: bySize({ quick: 30, full: 150 }) })
   })
 
-  it('H13, H14: the cluster commits under a stable leader while a minority has permanently broken or one-way links', () => {
+  it('H13, H14: the cluster commits under a stable leader while a minority has permanently broken or one-way links', async () => {
     const cuts = fc.array(fc.tuple(fc.nat(4), fc.nat(4)), { maxLength: 8 })
     const property = fc.property(shapes, arbSchedule(200), fc.nat(4), cuts, (shape, schedule, first, links) => {
       const cluster = new CoreCluster(shape)
@@ -52,6 +52,6 @@ describe('random schedules', () => {
       expect(leader?.state.commitIndex).toBe(leader?.state.log.lastIndex)
       expect(cluster.leader?.state.currentTerm).toBe(term)
     })
-    fc.assert(property, { numRuns: 40 })
+    await fc.assert(property, { numRuns: 40 })
   })
 })

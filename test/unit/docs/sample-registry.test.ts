@@ -109,11 +109,13 @@ describe("the registry's state machine", () => {
       address: fc.constantFrom('one:80', 'two:80'),
       ttlMs: fc.constantFrom(200, 1_000),
     })
-    const workload = fc.sample(command, { numRuns: 120, seed: 1 }).map((each, at): WorkloadStep<object, number> => {
-      const action =
-        at % 5 === 4 ? ({ type: 'read', query: 2 } as const) : ({ type: 'propose', command: each } as const)
-      return { atMs: 70 * at, client: at % 4, on: 'any', action }
-    })
+    const workload = (await fc.sample(command, { numRuns: 120, seed: 1 })).map(
+      (each, at): WorkloadStep<object, number> => {
+        const action =
+          at % 5 === 4 ? ({ type: 'read', query: 2 } as const) : ({ type: 'propose', command: each } as const)
+        return { atMs: 70 * at, client: at % 4, on: 'any', action }
+      },
+    )
     const faults = [
       { atMs: 1_000, type: 'crash', node: 'leader' } as const,
       ...['n1', 'n2', 'n3'].map((node) => ({ atMs: 2_500, type: 'restart', node }) as const),

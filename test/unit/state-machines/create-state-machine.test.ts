@@ -51,7 +51,7 @@ describe('createStateMachine', () => {
 
   it('createStateMachine restores any supported value unchanged', async () => {
     const all = { withBigInt: true, withDate: true, withMap: true, withSet: true, withNullPrototype: true }
-    const property = fc.asyncProperty(fc.anything({ ...all, maxDepth: 2 }), async (value) => {
+    const property = fc.property(fc.anything({ ...all, maxDepth: 2 }), async (value) => {
       expect(await restored(holding(value))).toStrictEqual({ value })
     })
     await fc.assert(property)

@@ -70,9 +70,9 @@ it('without a part of the library, no part rises before the combined version cov
   expect([3, 4].map((version) => divide(version, [3]))).toEqual([[0], [3]])
 })
 
-it('a later program never activates a version or part that an earlier program with that combined version lacks', () => {
+it('a later program never activates a version or part that an earlier program with that combined version lacks', async () => {
   const part = fc.record({ earlier: fc.nat(4), added: fc.nat(3) }).filter(({ earlier, added }) => earlier + added > 0)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part, { minLength: 1, maxLength: 4 }), fc.nat(8), fc.boolean(), (parts, held, hasLibrary) => {
       const newest = parts.map(({ earlier, added }) => earlier + added)
       const sum = parts.reduce((total, { earlier }) => total + earlier, hasLibrary ? 1 + BASELINE : 1)

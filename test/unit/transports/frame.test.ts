@@ -30,10 +30,10 @@ describe('TCP frames', () => {
     expect(hex(makeFrame('ping'))).toBe('4852010300000000a7ec57da')
   })
 
-  it('FrameParser reports a chunk as copied only if no payload refers to it, wherever the stream is split', () => {
+  it('FrameParser reports a chunk as copied only if no payload refers to it, wherever the stream is split', async () => {
     const arbCuts = fc.array(fc.integer({ min: 1, max: 100 }), { minLength: 1 })
     let copiedCount = 0
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(arbFrame), arbCuts, (frames, cuts) => {
         const stream = Buffer.concat(frames.map(({ kind, payload }) => makeFrame(kind, payload)))
         const payloads: Uint8Array[] = []
@@ -71,8 +71,8 @@ describe('TCP frames', () => {
     }
   })
 
-  it('FrameParser reassembles frames from chunks of any size, including single bytes (H92)', () => {
-    fc.assert(
+  it('FrameParser reassembles frames from chunks of any size, including single bytes (H92)', async () => {
+    await fc.assert(
       fc.property(fc.array(arbFrame, { maxLength: 8 }), fc.array(fc.integer({ min: 1, max: 40 })), (frames, sizes) => {
         const stream = Buffer.concat(frames.map(({ kind, payload }) => makeFrame(kind, payload)))
         const { parser: whole, seen } = parser()

@@ -18,9 +18,9 @@ function framesOf(maxPayloadBytes = 1_000_000) {
   return { frames: new MessageFrames(maxPayloadBytes, { record: (...all) => void warnings.push(all) }), warnings }
 }
 
-test('the pieces of a frame add up to the contiguous frame, for any mix of empty, small and large entries', () => {
+test('the pieces of a frame add up to the contiguous frame, for any mix of empty, small and large entries', async () => {
   const sizes = fc.array(fc.constantFrom(0, 1, 300, 4_097, 40_000), { maxLength: 5 })
-  fc.assert(
+  await fc.assert(
     fc.property(sizes, fc.boolean(), (each, hasExtension) => {
       const message = { ...append(each, 7), ...(hasExtension && { prevTermTimestamp: 3 }) }
       const { bytes, rest, sizeBytes } = framesOf().frames.of(message)!

@@ -75,13 +75,13 @@ describe('options of TcpTransport', () => {
     expect(Object.isFrozen(resolveOptions({ listen: '127.0.0.1:0' }))).toBe(true)
   })
 
-  it('formatHostPort and parseHostPort round-trip any host and port', () => {
+  it('formatHostPort and parseHostPort round-trip any host and port', async () => {
     const host = fc.oneof(
       fc.ipV4(),
       fc.domain(),
       fc.constantFrom('localhost', '::1', 'fe80::1', 'fe80::1%br-0a.1', 'node_1'),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(host, fc.integer({ min: 0, max: 0xffff }), (name, port) => {
         expect(parseHostPort(formatHostPort({ host: name, port }))).toEqual({ host: name, port })
       }),

@@ -6,8 +6,8 @@ import { commandSize, kvCommandCodec } from '../../src/state-machine/command-cod
 import { arbCommand, set } from './commands.js'
 
 describe('kvCommandCodec', () => {
-  it('every key-value command is unchanged by encoding and decoding, and commandSize predicts its encoded size', () => {
-    fc.assert(
+  it('every key-value command is unchanged by encoding and decoding, and commandSize predicts its encoded size', async () => {
+    await fc.assert(
       fc.property(arbCommand, (command) => {
         const encoded = kvCommandCodec.encode(command)
         expect(encoded.length).toBe(commandSize(command))
@@ -16,16 +16,16 @@ describe('kvCommandCodec', () => {
     )
   })
 
-  it('a key-value command is marked as state machine version 1 if and only if a version 1 release can decode the command', () => {
-    fc.assert(
+  it('a key-value command is marked as state machine version 1 if and only if a version 1 release can decode the command', async () => {
+    await fc.assert(
       fc.property(arbCommand, (command) => {
         expect(versionOf(command) === 1).toBe((kvCommandCodec.encode(command)[0] ?? 0) <= 9)
       }),
     )
   })
 
-  it('decoding a key-value command throws if the data is truncated at any position or has an extra byte at the end', () => {
-    fc.assert(
+  it('decoding a key-value command throws if the data is truncated at any position or has an extra byte at the end', async () => {
+    await fc.assert(
       fc.property(arbCommand, (command) => {
         const encoded = kvCommandCodec.encode(command)
         for (let length = 0; length < encoded.length; length++) {
@@ -36,8 +36,8 @@ describe('kvCommandCodec', () => {
     )
   })
 
-  it('the command decoder throws only RAFT_CORRUPTION on random bytes, and rejects a huge length prefix without allocating memory (H91)', () => {
-    fc.assert(
+  it('the command decoder throws only RAFT_CORRUPTION on random bytes, and rejects a huge length prefix without allocating memory (H91)', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (data) => {
         try {
           kvCommandCodec.decode(data)

@@ -19,8 +19,8 @@ const step = fc.oneof(
 )
 
 describe('ExpiryTree', () => {
-  it('the index of key expiry times (ExpiryTree) removes and returns exactly the keys that have expired by a given time', () => {
-    fc.assert(
+  it('the index of key expiry times (ExpiryTree) removes and returns exactly the keys that have expired by a given time', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 800, size: 'max' }), (steps) => {
         // Small leaves, so that few keys make many branches.
         const tree = new ExpiryTree(4)

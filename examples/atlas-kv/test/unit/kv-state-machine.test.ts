@@ -63,7 +63,7 @@ describe('log time', () => {
 
   it('applying the same log twice gives identical snapshots, regardless of the local clock (H74)', async () => {
     await fc.assert(
-      fc.asyncProperty(arbLog, async (log) => {
+      fc.property(arbLog, async (log) => {
         const first = await snapshotBytes(applyAll(log))
         const second = await snapshotBytes(applyAll(log))
         expect(second.equals(first)).toBe(true)
@@ -73,7 +73,7 @@ describe('log time', () => {
 
   it('the checksum of the key-value state is the same after snapshot and restore, and changes when a value changes', async () => {
     await fc.assert(
-      fc.asyncProperty(arbLog, async (log) => {
+      fc.property(arbLog, async (log) => {
         const machine = applyAll(log)
         const copy = new KvStateMachine()
         await copy.restore(chunksOf(await snapshotBytes(machine), CHUNK_BYTES), META)
@@ -109,8 +109,8 @@ describe('log time', () => {
     expect(machine.digest()).toBe('2/1/1300/2357232974')
   })
 
-  it('after any sequence of commands, the key-value state holds no expired key and correctly counts the keys that have a TTL', () => {
-    fc.assert(
+  it('after any sequence of commands, the key-value state holds no expired key and correctly counts the keys that have a TTL', async () => {
+    await fc.assert(
       fc.property(arbLog, (log) => {
         const machine = applyAll(log)
         const { state } = machine
@@ -262,7 +262,7 @@ describe('snapshot and restore', () => {
 
   it('restoring a snapshot taken at any log index and applying the remaining entries gives the same state as applying the whole log', async () => {
     await fc.assert(
-      fc.asyncProperty(arbLog, fc.nat(60), fc.integer({ min: 1, max: 700 }), async (log, at, chunkSize) => {
+      fc.property(arbLog, fc.nat(60), fc.integer({ min: 1, max: 700 }), async (log, at, chunkSize) => {
         const cut = Math.min(at, log.length)
         const content = await snapshotBytes(applyAll(log.slice(0, cut)))
         const restored = new KvStateMachine()

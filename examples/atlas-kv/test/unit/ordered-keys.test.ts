@@ -33,7 +33,7 @@ async function pageFrom(orderedKeys: OrderedKeys, parts: readonly KeyPart[], ran
 it('OrderedKeys finds the unexpired keys of any range, whichever ranges it searched before', async () => {
   const arbKeys = fc.uniqueArray(arbKey, { maxLength: 60, size: 'max' })
   await fc.assert(
-    fc.asyncProperty(arbKeys, fc.array(arbRange, { minLength: 5 }), async (keys, ranges) => {
+    fc.property(arbKeys, fc.array(arbRange, { minLength: 5 }), async (keys, ranges) => {
       const entries = keys.map((key, at) => [key, entryOf(at, at % 5 === 0 ? 10 : NEVER)] as const)
       const parts = [0, 1, 2].map((part) => new Map(entries.filter((_, at) => at % 3 === part)))
       const unexpired = entries.filter(([, { expireAt }]) => expireAt === NEVER)
@@ -87,7 +87,7 @@ it('listing all keys with GET /kv reads each key a few times, not once per page'
   vi.spyOn(database, 'capture').mockReturnValue(database.capture().map(counted))
 
   const listed = new Set<string>()
-  for (let path: string | null = '/kv'; path !== null; ) {
+  for (let path: string | null = '/kv'; path !== null;) {
     const response = await app.request(`http://127.0.0.1:8080${path}`)
     const page = (await response.json()) as { keys: { key: string }[]; next: string | null }
     for (const { key } of page.keys) listed.add(key)

@@ -48,7 +48,7 @@ describe.runIf(has('redisServer'))('comparison with redis-server', () => {
     async (_what, arbitrary) => {
       let count = 0
       await fc.assert(
-        fc.asyncProperty(fc.array(arbitrary, { minLength: 1, maxLength: 40 }), async (commands) => {
+        fc.property(fc.array(arbitrary, { minLength: 1, maxLength: 40 }), async (commands) => {
           const runner = new CommandRunner()
           runner.timestamp = Date.now()
           const ask = (args: readonly Buffer[]): string | Promise<string> =>
@@ -74,29 +74,25 @@ describe.runIf(has('redisServer'))('comparison with redis-server', () => {
     })
     const sorted = (reply: string): string => reply.split('\r\n').sort().join()
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(letters, { minLength: 1, maxLength: 30 }),
-        fc.array(letters),
-        async (keys, patterns) => {
-          const runner = new CommandRunner()
-          const both = async (...words: string[]): Promise<[string, string]> => {
-            const args = words.map((text) => Buffer.from(text))
-            return [runner.run(args), await redis.send(args)]
+      fc.property(fc.array(letters, { minLength: 1, maxLength: 30 }), fc.array(letters), async (keys, patterns) => {
+        const runner = new CommandRunner()
+        const both = async (...words: string[]): Promise<[string, string]> => {
+          const args = words.map((text) => Buffer.from(text))
+          return [runner.run(args), await redis.send(args)]
+        }
+        await redis.send([Buffer.from('RESET')])
+        await redis.send([Buffer.from('FLUSHALL')])
+        for (const name of keys) await both('SET', name, 'v')
+        for (const pattern of patterns) {
+          for (const command of [
+            ['KEYS', pattern],
+            ['SCAN', '0', 'COUNT', '1000', 'MATCH', pattern],
+          ]) {
+            const [actual, expected] = await both(...command)
+            expect(sorted(actual), JSON.stringify(command)).toBe(sorted(expected))
           }
-          await redis.send([Buffer.from('RESET')])
-          await redis.send([Buffer.from('FLUSHALL')])
-          for (const name of keys) await both('SET', name, 'v')
-          for (const pattern of patterns) {
-            for (const command of [
-              ['KEYS', pattern],
-              ['SCAN', '0', 'COUNT', '1000', 'MATCH', pattern],
-            ]) {
-              const [actual, expected] = await both(...command)
-              expect(sorted(actual), JSON.stringify(command)).toBe(sorted(expected))
-            }
-          }
-        },
-      ),
+        }
+      }),
       {
         numRuns: bySize({ quick: 20, full: 100 }),
         examples: [

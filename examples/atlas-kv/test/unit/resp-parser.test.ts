@@ -30,8 +30,8 @@ const arbCommands = fc.array(fc.array(fc.uint8Array({ maxLength: 20 }), { minLen
 })
 
 describe('RespParser', () => {
-  it('RespParser returns the same commands wherever the stream is split', () => {
-    fc.assert(
+  it('RespParser returns the same commands wherever the stream is split', async () => {
+    await fc.assert(
       fc.property(arbCommands, fc.array(fc.nat(400)), (commands, cuts) => {
         const stream = Buffer.concat(commands.map(encode))
         const ends = [...new Set([...cuts.filter((cut) => cut < stream.length), stream.length])].sort((a, b) => a - b)
@@ -51,7 +51,7 @@ describe('RespParser', () => {
     }
   })
 
-  it("after rejecting a command, the Redis protocol parser's fast path skips only the following commands that have the same name", () => {
+  it("after rejecting a command, the Redis protocol parser's fast path skips only the following commands that have the same name", async () => {
     const refusalOf = (name: Buffer): string | null => (name.toString('latin1') === 'SET' ? 'BUSY' : null)
     const arbArg = fc.constantFrom('SET', 'SET ', 'GET', '', 'x'.repeat(12), '\r\n', '$1')
     const arbArray = fc
@@ -84,7 +84,7 @@ describe('RespParser', () => {
       }
       return found
     }
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.oneof(arbArray, arbText)),
         fc.nat(200),

@@ -30,8 +30,8 @@ describe('kvResultCodec', () => {
     expect([...kvResultCodec.encode([-0])]).toEqual([0x91, 0])
   })
 
-  it('every key-value command result keeps its value and type when encoded and decoded', () => {
-    fc.assert(
+  it('every key-value command result keeps its value and type when encoded and decoded', async () => {
+    await fc.assert(
       fc.property(result, (value) => {
         const decoded = kvResultCodec.decode(kvResultCodec.encode(value))
         expect(decoded).toStrictEqual(value)

@@ -100,12 +100,12 @@ describe('machine-readable log formats', () => {
     })
   })
 
-  it('any text logged in the json or logfmt format can be parsed back unchanged, and the log line contains no control characters', () => {
+  it('any text logged in the json or logfmt format can be parsed back unchanged, and the log line contains no control characters', async () => {
     const text = fc.oneof(
       fc.string({ unit: 'binary' }),
       fc.string({ unit: fc.constantFrom('\\', '"', ' ', '=', '\n', '\u001b', '\u009b', 'n') }),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, (message, value) => {
         const record = { msg: message, value }
         const all = (['text', 'logfmt', 'json'] as const).map((format) => lineOf(format, message, { value }))

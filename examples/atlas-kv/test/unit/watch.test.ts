@@ -189,7 +189,7 @@ describe('watch events', () => {
 
   /** Applies all events after `from` to `known`, as a client would. */
   function follow(history: ChangeHistory, from: number, known: Map<string, unknown>): void {
-    for (let place = from; ; ) {
+    for (let place = from; ;) {
       const entry = history.behind(place)
       if (entry === null) return
       place = entry.index
@@ -216,7 +216,7 @@ describe('watch events', () => {
 
   it('applying the change events for GET /watch in order reproduces the key-value data, also on a node restored from a snapshot', async () => {
     await fc.assert(
-      fc.asyncProperty(arbLongLog, fc.nat(), async (log, place) => {
+      fc.property(arbLongLog, fc.nat(), async (log, place) => {
         const cut = place % (log.length + 1)
         const machine = new KvStateMachine()
         const history = new ChangeHistory()

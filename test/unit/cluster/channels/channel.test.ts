@@ -195,7 +195,7 @@ describe('lost messages', () => {
     const { stage: sim, a, b } = await three()
     let round = 0
     const delays = fc.array(fc.array(fc.nat(300), { maxLength: 2 }), { minLength: 1, maxLength: 30 })
-    const property = fc.asyncProperty(delays, async (copies) => {
+    const property = fc.property(delays, async (copies) => {
       const name = `round ${(round += 1)}`
       const heard = receivedBy(b, name)
       const fates = [...copies]

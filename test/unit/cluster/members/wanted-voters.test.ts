@@ -127,7 +127,7 @@ describe('wantedVoters', () => {
       all.map(([votes, state, tags], at) => member(String.fromCharCode(97 + at), votes || at === 0, state, tags)),
     )
 
-  it('automatic voter selection converges, never lowers fault tolerance needlessly, and promotes only healthy, eligible members', () => {
+  it('automatic voter selection converges, never lowers fault tolerance needlessly, and promotes only healthy, eligible members', async () => {
     const tolerance = (seen: readonly MemberHealth[], failedZone = ''): number =>
       failureTolerance(
         seen.filter(({ votes }) => votes),
@@ -150,6 +150,6 @@ describe('wantedVoters', () => {
         seen = next
       }
     }
-    fc.assert(fc.property(anyCluster, fc.constantFrom(1, 3, 5, 7), law), { numRuns: 500 })
+    await fc.assert(fc.property(anyCluster, fc.constantFrom(1, 3, 5, 7), law), { numRuns: 500 })
   })
 })

@@ -214,7 +214,7 @@ it('a replica that is restored from a snapshot evicts and refuses like the origi
     ),
   )
   const steps = fc.array(step, { minLength: 40, maxLength: 60 })
-  const property = fc.asyncProperty(steps, steps, async (before, after) => {
+  const property = fc.property(steps, steps, async (before, after) => {
     replica = new BudgetReplica()
     replica.limit({ sessionBytes: 2_500, cacheBytes: 1_000, rateLimitBytes: 6 * COUNTER, memoryBytes: 5_000 })
     for (const run of before) run(replica)

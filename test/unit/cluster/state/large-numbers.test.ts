@@ -16,17 +16,17 @@ function fingerprintOf(...fields: readonly (string | number)[]): string {
   return fingerprint.text
 }
 
-test("a generated job id is the job's number written in base 36", () => {
+test("a generated job id is the job's number written in base 36", async () => {
   const numbers = fc.oneof(fc.nat(), fc.maxSafeNat(), nearMultipleOf(36 ** 5))
-  fc.assert(
+  await fc.assert(
     fc.property(numbers, (number) => void expect(idOf(number)).toBe(number.toString(36))),
     { numRuns: 1_000 },
   )
 })
 
-test('the state checksum hashes a numeric field to the same value as that number written as a string', () => {
+test('the state checksum hashes a numeric field to the same value as that number written as a string', async () => {
   const field = fc.oneof(fc.string(), fc.nat(), fc.maxSafeInteger(), fc.double(), nearMultipleOf(1e8))
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(field),
       (fields) => void expect(fingerprintOf(...fields)).toBe(fingerprintOf(fields.join('\u0000'))),

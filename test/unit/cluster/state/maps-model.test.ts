@@ -160,8 +160,8 @@ function changesOf(maps: Maps, map: string, from: number): readonly string[] {
   }
 }
 
-test('replicated maps behave like a simple reference model under random commands, including after a snapshot restore', () => {
-  fc.assert(
+test('replicated maps behave like a simple reference model under random commands, including after a snapshot restore', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(steps, fc.nat({ max: 20 })), { maxLength: 40 }),
       fc.nat({ max: 40 }),

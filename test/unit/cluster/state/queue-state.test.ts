@@ -164,7 +164,7 @@ it('queue state restored from a snapshot behaves identically to the original', a
   }
   const jobsOf = ({ state }: Log) => ['q', 'r'].map((queue) => state.parts.queues.table(queue)?.jobs)
   const steps = fc.array(fc.tuple(command, fc.constantFrom('a', 'b')), { minLength: 10, maxLength: 50, size: 'max' })
-  const property = fc.asyncProperty(steps, steps, async (before, after) => {
+  const property = fc.property(steps, steps, async (before, after) => {
     const original = new Log()
     const restored = new Log()
     for (const [given, by] of before) step(original, given, by)

@@ -126,7 +126,7 @@ describe('rate limit counters', () => {
     ) as fc.Arbitrary<RateCommand>
     const log = fc.array(fc.tuple(command, fc.constantFrom(0, 0.5, 300)), { minLength: 20 })
     await fc.assert(
-      fc.asyncProperty(log, fc.nat(19), async (entries, cut) => {
+      fc.property(log, fc.nat(19), async (entries, cut) => {
         const one = new Replica()
         const other = new Replica()
         for (const [at, [asked, afterMs]] of entries.entries()) {

@@ -60,8 +60,8 @@ describe('ClusterState', () => {
     test,
   )
 
-  it('ClusterState agrees with the reference model of locks on random commands', () => {
-    fc.assert(
+  it('ClusterState agrees with the reference model of locks on random commands', async () => {
+    await fc.assert(
       fc.property(log(ofModel), (entries) => {
         const state = new ClusterState()
         const model = new LockModel()
@@ -86,7 +86,7 @@ describe('ClusterState', () => {
 
   it('ClusterState behaves identically after being restored from a snapshot taken at any point', async () => {
     await fc.assert(
-      fc.asyncProperty(log(), fc.nat(40), async (entries, cut) => {
+      fc.property(log(), fc.nat(40), async (entries, cut) => {
         const state = new ClusterState()
         let restored = new ClusterState()
         let timestamp = STARTED

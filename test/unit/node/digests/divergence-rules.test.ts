@@ -120,7 +120,7 @@ describe('the outcomes of a comparison (a: agreed, o: outvoted, c: contradicted)
     ])
   })
 
-  it('whatever the answers, members that agree have no difference, and those that stop leave a majority', () => {
+  it('whatever the answers, members that agree have no difference, and those that stop leave a majority', async () => {
     const answer = fc.tuple(fc.constantFrom('', '*', '?'), fc.stringMatching(/^[112-]{2}$/))
     const word = fc.option(
       answer.map(([mark, digits]) => `${mark}=${digits}`),
@@ -145,7 +145,7 @@ describe('the outcomes of a comparison (a: agreed, o: outvoted, c: contradicted)
         expect(remaining.filter(counts).length).toBeGreaterThan(voters.length / 2)
       }
     })
-    fc.assert(property, { seed: 142, numRuns: 2_000 })
+    await fc.assert(property, { seed: 142, numRuns: 2_000 })
   })
 })
 

@@ -90,7 +90,7 @@ function editsOf(object: any, other: unknown): (() => unknown)[] {
 }
 
 it('a restored state has the hashes of the original, also with shared references and cycles', async () => {
-  const property = fc.asyncProperty(smallState, async (build) => {
+  const property = fc.property(smallState, async (build) => {
     const data = build()
     const original = machineOf({ data, first: data[0] })
     const restored = machineOf({ data: null, first: null })
@@ -101,7 +101,7 @@ it('a restored state has the hashes of the original, also with shared references
   await fc.assert(property, { numRuns: 200 })
 })
 
-it('every single edit of a small state changes its hash', () => {
+it('every single edit of a small state changes its hash', async () => {
   const property = fc.property(smallState, primitive, (build, other) => {
     const allEdits = (data: object) => objectsIn(data).flatMap((object) => editsOf(object, other))
     const before = hashOf(build())
@@ -111,15 +111,15 @@ it('every single edit of a small state changes its hash', () => {
       expect(hashOf(data)).not.toBe(before)
     }
   })
-  fc.assert(property, { numRuns: 200 })
+  await fc.assert(property, { numRuns: 200 })
 })
 
-it('a shared constant hashes like copies of it, even if it has cycles', () => {
+it('a shared constant hashes like copies of it, even if it has cycles', async () => {
   const property = fc.property(smallState, (build) => {
     const constant = build()
     expect(hashOf([constant, { constant }])).toBe(hashOf([build(), { constant: build() }]))
   })
-  fc.assert(property, { numRuns: 200 })
+  await fc.assert(property, { numRuns: 200 })
 })
 
 const SAMPLE = `({ text: 'é😀', numbers: [0, -0, 1.5, NaN, -7n], none: [undefined, null, false, true],

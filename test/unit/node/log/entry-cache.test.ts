@@ -60,14 +60,14 @@ describe('EntryCache', () => {
   })
 
   // Parity: E unstable MaybeFirstIndex; E unstable TruncateAndAppend
-  test('EntryCache matches a simple model under random appends, truncations and trims', () => {
+  test('EntryCache matches a simple model under random appends, truncations and trims', async () => {
     const step = fc.record({
       back: fc.nat(6),
       count: fc.integer({ min: 1, max: 8 }),
       persisted: fc.nat(60),
       settled: fc.nat(60),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const cache = new EntryCache(138 * 4, 138 * 2)
         let log: LogEntry[] = []

@@ -102,14 +102,14 @@ describe('LogBudget', () => {
     expect([budget.usedBytes(true), budget.receivableBytes()]).toEqual([0, Number.POSITIVE_INFINITY])
   })
 
-  test('LogBudget never undercounts or leaks bytes under random appends, truncations and commits', () => {
+  test('LogBudget never undercounts or leaks bytes under random appends, truncations and commits', async () => {
     const step = fc.record({
       back: fc.nat(4),
       count: fc.integer({ min: 1, max: 4 }),
       persist: fc.nat(5),
       commit: fc.nat(5),
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const budget = new LogBudget({ limits: { uncommittedBytes: 1e9 } })
         let last = 0

@@ -236,7 +236,7 @@ describe('LogWriter', () => {
   test('the store ends up with the result of applying all appends in order, however LogWriter batches them (H22, H26)', async () => {
     const step = fc.record({ back: fc.nat(5), count: fc.integer({ min: 1, max: 4 }), release: fc.boolean() })
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 25 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 25 }), async (steps) => {
         const { store, writer, durable } = await makeWriter()
         let log: LogEntry[] = []
         let epoch = 0

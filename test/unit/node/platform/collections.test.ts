@@ -4,9 +4,9 @@ import { BoundedMap } from '../../../../src/node/platform/bounded-map.js'
 import { Queue } from '../../../../src/node/platform/queue.js'
 
 describe('Queue', () => {
-  test('Queue behaves like an array under random pushes, shifts and pops', () => {
+  test('Queue behaves like an array under random pushes, shifts and pops', async () => {
     const step = fc.record({ pushes: fc.nat(1_500), shifts: fc.nat(1_500), pops: fc.nat(3) })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
         const queue = new Queue<{ readonly id: number }>()
         const items: { readonly id: number }[] = []

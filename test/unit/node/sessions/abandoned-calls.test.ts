@@ -152,7 +152,7 @@ describe('a session with forgetAbandonedCalls', () => {
   it("with forgetAbandonedCalls and random faults, no session command runs twice or out of order, and a command reported as 'rejected' never runs", async () => {
     const seen = new Set<string>()
     await fc.assert(
-      fc.asyncProperty(fc.array(ROUND, { minLength: 10, maxLength: 20 }), async (rounds) => {
+      fc.property(fc.array(ROUND, { minLength: 10, maxLength: 20 }), async (rounds) => {
         await openOnFollower(FORGETTING)
         const ends = await play(rounds)
         const values = applied()

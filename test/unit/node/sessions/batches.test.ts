@@ -234,7 +234,7 @@ describe('a call of a batch that ends early', () => {
   it("under random faults, no batched session command runs twice or out of order, and one reported as 'rejected' never runs", async () => {
     const seen = new Set<string>()
     await fc.assert(
-      fc.asyncProperty(fc.array(ROUND, { minLength: 10, maxLength: 16 }), async (rounds) => {
+      fc.property(fc.array(ROUND, { minLength: 10, maxLength: 16 }), async (rounds) => {
         await openOnFollower()
         const ends = await play(rounds)
         const values = applied()

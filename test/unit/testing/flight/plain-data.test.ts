@@ -18,7 +18,7 @@ function roundTrip(values: readonly unknown[], isRedacting = false): unknown[] {
 }
 
 describe('PlainWriter and PlainReader', () => {
-  it("the flight recorder's serializer round-trips primitives, arrays, objects, Maps and Sets, preserving types and key order", () => {
+  it("the flight recorder's serializer round-trips primitives, arrays, objects, Maps and Sets, preserving types and key order", async () => {
     const leaf = fc.oneof(fc.string({ unit: 'binary' }), fc.double(), fc.integer(), fc.constant(undefined))
     const key = fc.string()
     const plain = fc.letrec((tie) => ({
@@ -33,7 +33,7 @@ describe('PlainWriter and PlainReader', () => {
         fc.array(fc.tuple(leaf, tie('value'))).map((items) => new Map(items)),
       ),
     })).value
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(plain), (values) => {
         // Negative zero is written as zero, because the core doesn't distinguish them.
         const read = roundTrip(values)

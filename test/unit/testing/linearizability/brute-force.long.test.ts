@@ -15,24 +15,27 @@ function bare(model: LinearizabilityModel<unknown, any, any>): LinearizabilityMo
 }
 
 describe('checkLinearizability compared with brute force', () => {
-  it.each(names)('%s: checkLinearizability agrees with brute force on histories of up to eight operations', (name) => {
-    const { model } = objects[name]
-    const counts = { ok: 0, illegal: 0, undecided: 0 }
-    const property = fc.property(arbHistory(objects[name]), (history) => {
-      const { verdict, failure } = checkLinearizability(model(), history, { timeoutMs: Infinity })
-      expect(verdict).toBe(bruteForce(model(), history))
-      expect(checkLinearizability(bare(model()), history, { timeoutMs: Infinity }).verdict).toBe(verdict)
-      expect(failure === null).toBe(verdict === 'ok')
-      counts[verdict] += 1
-    })
-    fc.assert(property, { numRuns: CASES })
-    expect(counts.ok).toBeGreaterThan(CASES / 10)
-    expect(counts.illegal).toBeGreaterThan(CASES / 10)
-  })
+  it.each(names)(
+    '%s: checkLinearizability agrees with brute force on histories of up to eight operations',
+    async (name) => {
+      const { model } = objects[name]
+      const counts = { ok: 0, illegal: 0, undecided: 0 }
+      const property = fc.property(arbHistory(objects[name]), (history) => {
+        const { verdict, failure } = checkLinearizability(model(), history, { timeoutMs: Infinity })
+        expect(verdict).toBe(bruteForce(model(), history))
+        expect(checkLinearizability(bare(model()), history, { timeoutMs: Infinity }).verdict).toBe(verdict)
+        expect(failure === null).toBe(verdict === 'ok')
+        counts[verdict] += 1
+      })
+      await fc.assert(property, { numRuns: CASES })
+      expect(counts.ok).toBeGreaterThan(CASES / 10)
+      expect(counts.illegal).toBeGreaterThan(CASES / 10)
+    },
+  )
 
   it.each(names)(
     '%s: the operations that checkLinearizability reports as a counterexample are a minimal non-linearizable subset of the history',
-    (name) => {
+    async (name) => {
       const { model } = objects[name]
       let windows = 0
       const property = fc.property(arbHistory(objects[name]), (history) => {
@@ -47,7 +50,7 @@ describe('checkLinearizability compared with brute force', () => {
         }
         expect(failure.text.split('\n')).toHaveLength(failure.window.length + 1)
       })
-      fc.assert(property, { numRuns: 1_000 })
+      await fc.assert(property, { numRuns: 1_000 })
       expect(windows).toBeGreaterThan(100)
     },
   )

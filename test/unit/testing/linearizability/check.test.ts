@@ -116,7 +116,7 @@ describe('pruning of unknown writes', () => {
     ).toBe('ok')
   })
 
-  it('skipping unobserved writes with an unknown outcome never changes the linearizability verdict', () => {
+  it('skipping unobserved writes with an unknown outcome never changes the linearizability verdict', async () => {
     const counts = { ok: 0, illegal: 0, undecided: 0 }
     const histories = fc.array(arbHistory(objects.kv), { minLength: 3, maxLength: 4 }).map((parts) =>
       parts.flatMap((part, number) =>
@@ -133,7 +133,7 @@ describe('pruning of unknown writes', () => {
       expect(checkLinearizability(withoutShortcut, all, { timeoutMs: Infinity }).verdict).toBe(verdict)
       counts[verdict] += 1
     })
-    fc.assert(property, { numRuns: bySize({ quick: 120, full: 600 }) })
+    await fc.assert(property, { numRuns: bySize({ quick: 120, full: 600 }) })
     expect(counts.ok).toBeGreaterThan(bySize({ quick: 10, full: 50 }))
     expect(counts.illegal).toBeGreaterThan(bySize({ quick: 10, full: 50 }))
   })

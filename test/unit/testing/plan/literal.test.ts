@@ -5,10 +5,10 @@ import { literalOf } from '../../../../src/testing/base/literal.js'
 const evaluate = (text: string): unknown => (new Function(`return (${text})`) as () => unknown)()
 
 describe('literalOf', () => {
-  it('literalOf prints a value as JavaScript source that evaluates to an equal value', () => {
+  it('literalOf prints a value as JavaScript source that evaluates to an equal value', async () => {
     const withAll = { withBigInt: true, withDate: true, withMap: true, withSet: true, withUint8Array: true } as const
     const value = fc.anything({ ...withAll, withTypedArray: false, withNullPrototype: false, maxDepth: 4 })
-    fc.assert(
+    await fc.assert(
       fc.property(
         value.filter((drawn) => !hasFieldWithoutValue(drawn)),
         (drawn) => {

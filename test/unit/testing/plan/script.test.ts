@@ -106,8 +106,8 @@ const arbPlan: fc.Arbitrary<SimulationPlan> = fc.record({
 })
 
 describe('simulation scripts', () => {
-  it('a simulation plan is unchanged after being printed as a script and parsed back', () => {
-    fc.assert(
+  it('a simulation plan is unchanged after being printed as a script and parsed back', async () => {
+    await fc.assert(
       fc.property(arbPlan, (plan) => {
         const text = printScript(plan, ['A title.', '', 'More of it.'])
         expect(parseScript(text)).toEqual(plan)

@@ -12,54 +12,62 @@ import {
 import { describe, expect, it } from 'vitest'
 import { FAULT_TYPES } from '../../../../src/testing/cluster/fault-plan.js'
 import { bySize } from '../../../support/test-size.js'
+import { runProperty } from '../../../../src/testing/base/fast-check.js'
 import { type Add, Counter } from './machines.js'
 
 const command = fc.record({ add: fc.nat(9) })
 const SEED = { seed: 1 }
 
 /** Returns the value that an always-failing property shrinks to. */
-function smallest(arbitrary: fc.Arbitrary<unknown>, seed: number): unknown {
+async function smallest(arbitrary: fc.Arbitrary<unknown>, seed: number): Promise<unknown> {
   const never = fc.property(arbitrary, () => false)
-  return fc.check(never, { seed }).counterexample?.[0]
+  const { counterexample } = await runProperty(fc, never, { seed })
+  return counterexample?.[0]
 }
 
 describe('simulation arbitraries', { timeout: 360_000 }, () => {
   it('a correct counter state machine passes simulate() with randomly generated clusters, faults and workloads', async () => {
     const workload = arbWorkload({ command, query: fc.constant('sum' as const), maxSteps: 10 })
     const nodes = ['n1', 'n2', 'n3', 'n4', 'n5']
-    const property = fc.asyncProperty(arbCluster(), arbFaultPlan({ nodes }), workload, fc.nat(), async (...drawn) => {
-      const [cluster, faults, steps, seed] = drawn
-      const query = ({ sum }: Counter): number => sum
-      await simulate({ stateMachine: () => new Counter(), query, cluster, faults, workload: steps, seed })
-    })
+    const property = fc.property(
+      arbCluster(),
+      arbFaultPlan({ nodes }),
+      workload,
+      fc.nat(),
+      async (cluster, faults, steps, seed) => {
+        const query = ({ sum }: Counter): number => sum
+        await simulate({ stateMachine: () => new Counter(), query, cluster, faults, workload: steps, seed })
+      },
+    )
     await fc.assert(property, { numRuns: bySize({ quick: 5, full: 25 }) })
   })
 
   it.each([1, 2, 3])(
     'the fast-check generators for simulations shrink to a single voter with default options, no faults and an empty workload (seed %i)',
-    (seed) => {
-      expect(smallest(arbCluster(), seed)).toEqual({ voters: 1, learners: 0, options: {} })
-      expect(smallest(arbFaultPlan(), seed)).toEqual({ faults: [] })
-      expect(smallest(arbWorkload({ command }), seed)).toEqual([])
+    async (seed) => {
+      expect(await smallest(arbCluster(), seed)).toEqual({ voters: 1, learners: 0, options: {} })
+      expect(await smallest(arbFaultPlan(), seed)).toEqual({ faults: [] })
+      expect(await smallest(arbWorkload({ command }), seed)).toEqual([])
     },
   )
 
-  it('the fast-check generator arbCluster shrinks to the smallest allowed numbers of voters and learners', () => {
-    expect(smallest(arbCluster({ voters: [3, 7], learners: [0, 2] }), 1)).toEqual({
+  it('the fast-check generator arbCluster shrinks to the smallest allowed numbers of voters and learners', async () => {
+    expect(await smallest(arbCluster({ voters: [3, 7], learners: [0, 2] }), 1)).toEqual({
       voters: 3,
       learners: 0,
       options: {},
     })
   })
 
-  it('fast-check shrinks a generated fault plan that disconnects nodes to a single partition into two groups at time 0', () => {
+  it('fast-check shrinks a generated fault plan that disconnects nodes to a single partition into two groups at time 0', async () => {
     const cuts = ({ faults }: FaultPlan): boolean => {
       return faults.some((fault) => {
         return fault.type === 'cut' || (fault.type === 'partition' && fault.groups.length > 1)
       })
     }
     for (const seed of [1, 2, 3, 4]) {
-      const { counterexample } = fc.check(
+      const { counterexample } = await runProperty(
+        fc,
         fc.property(arbFaultPlan({ types: ['cut', 'partition', 'heal'] }), (plan) => !cuts(plan)),
         { seed },
       )
@@ -69,21 +77,24 @@ describe('simulation arbitraries', { timeout: 360_000 }, () => {
     }
   })
 
-  it('generated fault plans, clusters and workloads print as code that can be pasted into a test', () => {
+  it('generated fault plans, clusters and workloads print as code that can be pasted into a test', async () => {
     const revive = (text: string): unknown => new Function(`return ${text}`)()
     const print = (values: readonly unknown[]): unknown[] => values.map((value) => revive(fc.stringify(value)))
-    const plans: FaultPlan[] = fc.sample(arbFaultPlan(), { ...SEED, numRuns: 200 })
+    const plans: FaultPlan[] = await fc.sample(arbFaultPlan(), { ...SEED, numRuns: 200 })
     expect(print(plans)).toEqual(plans)
-    const shapes: ClusterShape[] = fc.sample(arbCluster(), { ...SEED, numRuns: 50 })
+    const shapes: ClusterShape[] = await fc.sample(arbCluster(), { ...SEED, numRuns: 50 })
     expect(print(shapes)).toEqual(shapes)
-    const workloads: (readonly WorkloadStep<Add>[])[] = fc.sample(arbWorkload({ command }), { ...SEED, numRuns: 50 })
+    const workloads: (readonly WorkloadStep<Add>[])[] = await fc.sample(arbWorkload({ command }), {
+      ...SEED,
+      numRuns: 50,
+    })
     expect(print(workloads)).toEqual(workloads)
     expect(JSON.parse(JSON.stringify(plans))).toEqual(plans)
   })
 })
 
-describe('arbFaultPlan', () => {
-  const plans = fc.sample(arbFaultPlan(), { ...SEED, numRuns: 1_000 })
+describe('arbFaultPlan', async () => {
+  const plans = await fc.sample(arbFaultPlan(), { ...SEED, numRuns: 1_000 })
 
   it('arbFaultPlan generates every fault type, sorted by time, in whole ms and within bounds', { tags: 'slow' }, () => {
     const faults = plans.flatMap((plan) => plan.faults)
@@ -119,14 +130,18 @@ describe('arbFaultPlan', () => {
     expect(ended.length / known.length).toBeGreaterThan(0.3)
   })
 
-  it('arbFaultPlan respects types, durationMs and maxFaults', () => {
-    const some = fc.sample(arbFaultPlan({ types: ['crash', 'heal'], durationMs: 10, maxFaults: 2 }), 300)
+  it('arbFaultPlan respects types, durationMs and maxFaults', async () => {
+    const some = await fc.sample(arbFaultPlan({ types: ['crash', 'heal'], durationMs: 10, maxFaults: 2 }), {
+      numRuns: 300,
+    })
     expect(new Set(some.flatMap(({ faults }) => faults.map(({ type }) => type)))).toEqual(new Set(['crash', 'heal']))
     expect(Math.max(...some.flatMap(({ faults }) => faults.map(({ atMs }) => atMs)))).toBeLessThanOrEqual(10)
     expect(Math.max(...some.map(({ faults }) => faults.length))).toBe(2)
-    expect(fc.sample(arbFaultPlan({ types: [] }), 1)).toEqual([{ faults: [] }])
-    expect(fc.sample(arbFaultPlan({ types: ['partition'], nodes: ['n1'] }), 1)).toEqual([{ faults: [] }])
-    expect(fc.sample(arbFaultPlan({ maxFaults: 0 }), 1)).toEqual([{ faults: [] }])
+    expect(await fc.sample(arbFaultPlan({ types: [] }), { numRuns: 1 })).toEqual([{ faults: [] }])
+    expect(await fc.sample(arbFaultPlan({ types: ['partition'], nodes: ['n1'] }), { numRuns: 1 })).toEqual([
+      { faults: [] },
+    ])
+    expect(await fc.sample(arbFaultPlan({ maxFaults: 0 }), { numRuns: 1 })).toEqual([{ faults: [] }])
   })
 
   it.each([
@@ -144,13 +159,13 @@ describe('arbFaultPlan', () => {
 })
 
 describe('arbWorkload', () => {
-  it('arbWorkload respects clients, maxSteps and durationMs, and generates reads only if given a query', () => {
-    const writes = fc.sample(arbWorkload({ command, clients: 2, maxSteps: 4, durationMs: 50 }), 300)
+  it('arbWorkload respects clients, maxSteps and durationMs, and generates reads only if given a query', async () => {
+    const writes = await fc.sample(arbWorkload({ command, clients: 2, maxSteps: 4, durationMs: 50 }), { numRuns: 300 })
     expect(new Set(writes.flat().map(({ client }) => client))).toEqual(new Set([0, 1]))
     expect(new Set(writes.flat().map(({ action }) => action.type))).toEqual(new Set(['propose']))
     expect(Math.max(...writes.map(({ length }) => length))).toBe(4)
     expect(Math.max(...writes.flat().map(({ atMs }) => atMs))).toBeLessThanOrEqual(50)
-    const both = fc.sample(arbWorkload({ command, query: fc.constant('sum') }), 50)
+    const both = await fc.sample(arbWorkload({ command, query: fc.constant('sum') }), { numRuns: 50 })
     expect(new Set(both.flat().map(({ action }) => action.type))).toEqual(new Set(['propose', 'read']))
   })
 
@@ -161,8 +176,8 @@ describe('arbWorkload', () => {
 })
 
 describe('arbCluster', () => {
-  it('arbCluster keeps the number of voters within the given range', () => {
-    const shapes = fc.sample(arbCluster({ voters: [2, 4] }), 300)
+  it('arbCluster keeps the number of voters within the given range', async () => {
+    const shapes = await fc.sample(arbCluster({ voters: [2, 4] }), { numRuns: 300 })
     expect(new Set(shapes.map(({ voters }) => voters))).toEqual(new Set([2, 3, 4]))
   })
 

@@ -14,8 +14,11 @@ describe('raftCommands', { timeout: 360_000 }, () => {
     expect(failed).toBe(false)
   })
 
-  it('each fast-check command from raftCommands prints as a readable call, such as propose(...) or inject(...)', () => {
-    const texts = fc.sample(fc.commands(arbitraries(), { size: 'max', maxCommands: 40 }), { seed: 1, numRuns: 20 })
+  it('each fast-check command from raftCommands prints as a readable call, such as propose(...) or inject(...)', async () => {
+    const texts = await fc.sample(fc.commands(arbitraries(), { size: 'max', maxCommands: 40 }), {
+      seed: 1,
+      numRuns: 20,
+    })
     const shapes = new Set(texts.flatMap((commands) => [...commands].map((one) => /^\w+\(/.exec(String(one))?.[0])))
     expect(shapes).toEqual(new Set(['propose(', 'read(', 'advance(', 'compare(', 'inject(']))
     const injected = texts.flatMap((commands) => [...commands].map(String).filter((text) => text.startsWith('inject')))

@@ -5,6 +5,7 @@ import { type ApplyContext, combine } from 'helios-raft'
 import type { LevelTransaction } from 'helios-raft/abstract-level'
 import { type Fault, raftCommands, SimulatedCluster } from 'helios-raft/testing'
 import { describe, expect, expectTypeOf, it } from 'vitest'
+import { runProperty } from '../../../../src/testing/base/fast-check.js'
 import { Bank, type Deposit } from '../simulate/disk-machines.js'
 
 const deposit = fc.record({ account: fc.constantFrom('ann', 'bob'), cents: fc.integer({ min: 0, max: 9 }) })
@@ -33,11 +34,11 @@ async function runBank(stateMachine: () => Bank, types: readonly Fault['type'][]
     },
     clone: (balances) => new Map(balances),
   })
-  const property = fc.asyncProperty(fc.commands(commands, { maxCommands: 25, size: 'max' }), async (drawn) => {
+  const property = fc.property(fc.commands(commands, { maxCommands: 25, size: 'max' }), async (drawn) => {
     const real = new SimulatedCluster({ stateMachine, cluster, seed: 1 })
     await fc.asyncModelRun(() => ({ model: model(), real }), drawn).finally(() => real[Symbol.asyncDispose]())
   })
-  return { versions, details: await fc.check(property, { seed: 1, numRuns, endOnFailure: true }) }
+  return { versions, details: await runProperty(fc, property, { seed: 1, numRuns, endOnFailure: true }) }
 }
 
 describe('raftCommands with a LevelState', () => {
@@ -71,7 +72,7 @@ describe('raftCommands with a LevelState', () => {
       },
       check: ({ sum }, { parts }) => expect(parts.bank.balance('ann')).toBe(sum),
     })
-    const property = fc.asyncProperty(fc.commands(commands, { size: '+1' }), async (drawn) => {
+    const property = fc.property(fc.commands(commands, { size: '+1' }), async (drawn) => {
       const real = new SimulatedCluster({ stateMachine, cluster, seed: 1 })
       await fc.asyncModelRun(() => ({ model: { sum: 0 }, real }), drawn).finally(() => real[Symbol.asyncDispose]())
     })

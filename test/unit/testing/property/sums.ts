@@ -1,6 +1,7 @@
 // A counter model, random commands for it, and a helper that runs them.
 import * as fc from 'fast-check'
 import { raftCommands, SimulatedCluster } from 'helios-raft/testing'
+import { runProperty } from '../../../../src/testing/base/fast-check.js'
 import type { Add, Counter } from './machines.js'
 
 export interface Model {
@@ -24,7 +25,7 @@ export async function run(
   options: { commands?: ReturnType<typeof arbitraries>; numRuns?: number; seed?: number } = {},
 ) {
   const { commands = arbitraries(), numRuns = 50, seed = 1 } = options
-  const property = fc.asyncProperty(fc.commands(commands), fc.nat(), async (drawn, clusterSeed) => {
+  const property = fc.property(fc.commands(commands), fc.nat(), async (drawn, clusterSeed) => {
     const cluster = new SimulatedCluster({ stateMachine: machine, seed: clusterSeed })
     try {
       await fc.asyncModelRun(() => ({ model: { sum: 0 }, real: cluster }), drawn)
@@ -32,5 +33,5 @@ export async function run(
       await cluster[Symbol.asyncDispose]()
     }
   })
-  return await fc.check(property, { seed, numRuns })
+  return await runProperty(fc, property, { seed, numRuns })
 }

@@ -106,7 +106,7 @@ describe('simulate', () => {
   })
 
   it('simulate gives no warning for an empty workload that arbWorkload generated', async () => {
-    const [generated] = fc.sample(arbWorkload({ command: fc.constant({ add: 1 }), maxSteps: 0 }), { seed: 1 })
+    const [generated] = await fc.sample(arbWorkload({ command: fc.constant({ add: 1 }), maxSteps: 0 }), { seed: 1 })
     const report = await simulate({ stateMachine: () => new Counter(), workload: generated!, seed: 1 })
     expect(report.warnings).toEqual([])
   })

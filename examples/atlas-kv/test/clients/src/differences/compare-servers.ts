@@ -42,7 +42,7 @@ export async function compareServers(port: number): Promise<Differences> {
       (args) => atlas.send(args),
       (args) => redis.send(args),
     )
-    for (const sequence of sequences()) {
+    for (const sequence of await sequences()) {
       await comparison.begin()
       for (const command of sequence) {
         const { replies, reason } = await comparison.send(command)
@@ -85,13 +85,14 @@ async function differencesOf(script: string, comparison: Comparison): Promise<re
   return lines
 }
 
-function sequences(): readonly (readonly string[][])[] {
-  return [arbCommand, arbInTransactions].flatMap((command) =>
+async function sequences(): Promise<readonly (readonly string[][])[]> {
+  const samples = [arbCommand, arbInTransactions].map((command) =>
     fc.sample(fc.array(command, { minLength: LONGEST / 2, maxLength: LONGEST }), {
       seed: SEED,
       numRuns: SEQUENCES / 2,
     }),
   )
+  return (await Promise.all(samples)).flat()
 }
 
 function rowOf(
