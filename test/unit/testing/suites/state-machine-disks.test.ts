@@ -3,7 +3,7 @@
 import * as fc from 'fast-check'
 import { combine, type StateDisk } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
-import { beforeAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { recordWarnings } from '../../../support/process-warnings.js'
 import { SEED } from '../../../support/seed.js'
 import { tempDirectory } from '../../../support/temp-directory.js'
@@ -99,13 +99,6 @@ const MISTAKES: readonly [mistake: Mistake, name: string, message: RegExp][] = [
 const ONE_FOR_EACH_CASE: typeof MISTAKES = [...new Map(MISTAKES.map((row) => [row[1], row])).values()]
 
 describe('testStateMachine on faulty state machines with a disk', { timeout: 360_000 }, () => {
-  // Turn off fast-check's shrinking, which would take most of the time.
-  beforeAll(() => {
-    const before = fc.readConfigureGlobal()
-    fc.configureGlobal({ ...before, endOnFailure: true })
-    return () => fc.configureGlobal(before)
-  })
-
   it.each(bySize({ quick: ONE_FOR_EACH_CASE, full: MISTAKES }))(
     'testStateMachine catches the mistake "%s" in the case "%s"',
     { tags: 'slow' },
