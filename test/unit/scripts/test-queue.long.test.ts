@@ -16,7 +16,7 @@ it('the longest recorded test files start first, whatever their project, and the
     ['a', 'test/unit/two.test.ts'],
     ['c', longest],
   ].map(([name, path]) => ({ project: projectOf(name!), moduleId: `/root/${path}`, path }))
-  const cache = { getFileTestResults: () => undefined, getFileStats: () => undefined }
+  const cache = { getTestSpecificationResult: () => undefined }
   const sorted: typeof files = await new LongestFirstSequencer({ cache, config: { root: '/root' } }).sort(files)
   expect(sorted.map(({ path }) => path)).toEqual([longest, shortest, 'test/unit/two.test.ts', 'test/unit/one.test.ts'])
 })
