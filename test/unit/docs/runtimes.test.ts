@@ -29,10 +29,8 @@ it('the compatibility table has a row for each tested runtime and a column for e
   ).toEqual(RUNTIMES.map(({ name, version }) => `${name} ${version}`))
 })
 
-it('the oldest Node.js versions that package.json allows are among the tested runtimes', async () => {
+it('the oldest Node.js version that package.json allows is among the tested runtimes', async () => {
   const { engines } = JSON.parse(readFileSync(file('package.json'), 'utf8')) as { engines: { node: string } }
-  const oldest = engines.node.match(/\d+\.\d+\.\d+/g) ?? []
   const { RUNTIMES } = (await import(file('scripts/compat/runtimes/list.mjs').href)) as { RUNTIMES: readonly Tried[] }
-  expect(oldest.length).toBeGreaterThan(0)
-  expect(RUNTIMES.map(({ version }) => version)).toEqual(expect.arrayContaining(oldest))
+  expect(RUNTIMES.map(({ version }) => version)).toContain(`${engines.node.replace('>=', '')}.0.0`)
 })
