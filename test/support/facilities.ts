@@ -81,8 +81,8 @@ const FACILITIES = {
   curl: { description: 'curl', probe: () => succeeds('curl') },
   chromium: { description: 'Chromium (Debian: chromium)', probe: () => findChromium() !== undefined },
   go: {
-    description: 'Go 1.22 or later',
-    probe: () => Number(/ go1\.(\d+)/.exec(outputOf('go', ['version']))?.[1]) >= 22,
+    description: 'Go 1.27 or later',
+    probe: () => Number(/ go1\.(\d+)/.exec(outputOf('go', ['version']))?.[1]) >= 27,
   },
   systemd: { description: 'systemd-analyze (Debian: systemd)', probe: () => succeeds('systemd-analyze') },
   prometheus: {

@@ -42,7 +42,7 @@ function verdictOfChaos(history: Calls): Decision['verdict'] {
 export function buildPorcupine(directory: string): (file: string) => Decision {
   const program = join(directory, process.platform === 'win32' ? 'porcupine.exe' : 'porcupine')
   if (spawnSync('go', ['version']).error !== undefined) {
-    throw new Error('Porcupine is written in Go, and there is no go on the PATH: install Go 1.22 or newer')
+    throw new Error('Porcupine is written in Go, and there is no go on the PATH: install Go 1.27 or newer')
   }
   outputOf('go', ['build', '-buildvcs=false', '-o', program, '.'])
   return (file) => JSON.parse(outputOf(program, [file])) as Decision
