@@ -1,12 +1,12 @@
 # Atlas KV. In the project's root: docker build -f examples/atlas-kv/deploy/Dockerfile -t atlas-kv .
-FROM node:22-bookworm-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /src
 COPY . .
 RUN npm run pack:atlas -- /packed
 RUN mkdir /app && tar -xzf /packed/atlas-kv-*.tgz -C /app --strip-components=1
 RUN ln -s bin/helios-atlasd bin/atlasctl bin/raft-example /app/
 
-FROM node:22-bookworm-slim
+FROM node:26-bookworm-slim
 COPY --from=build /app /app
 # A new volume that is mounted there belongs to the user, too. /secret is for what the nodes share.
 RUN install -d -m 700 -o node -g node /data /secret
