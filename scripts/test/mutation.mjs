@@ -1,6 +1,5 @@
 // `npm run mutation`: mutation testing, which measures how many small code changes the tests detect. The first run
-// installs StrykerJS and the Node version that it needs into test/mutation, so that they don't slow down a normal
-// install.
+// installs StrykerJS into test/mutation, so that it doesn't slow down a normal install.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -22,7 +21,6 @@ const USAGE = `usage: npm run mutation -- [--area NAME] [--since COMMIT] [--samp
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const folder = join(root, 'test', 'mutation')
-const node = join(folder, 'node_modules', 'node', 'bin', 'node')
 const stryker = join(folder, 'node_modules', '@stryker-mutator', 'core', 'bin', 'stryker.js')
 
 function refuse(why) {
@@ -99,7 +97,7 @@ const config = {
   warnings: { unknownOptions: false },
 }
 
-if (!existsSync(node) || !existsSync(stryker)) {
+if (!existsSync(stryker)) {
   console.error('installing StrykerJS ...')
   run(...commandLine('npm', ['ci', '--no-audit', '--no-fund', '--loglevel=error']), folder)
 }
@@ -108,7 +106,7 @@ dropUndecided(config.incrementalFile)
 writeFileSync(join(reports, 'config.json'), JSON.stringify(config))
 // The number of random inputs affects the score, so it must not depend on the caller's environment.
 process.env.TEST_SIZE = smoke ? 'quick' : 'standard'
-run(node, [stryker, 'run', join(reports, 'config.json')], root)
+run(process.execPath, [stryker, 'run', join(reports, 'config.json')], root)
 
 const mutants = chosenMutants(JSON.parse(readFileSync(config.jsonReporter.fileName, 'utf8')), choice)
 writeFileSync(join(reports, 'survivors.txt'), `${survivorLines(mutants).join('\n')}\n`)
