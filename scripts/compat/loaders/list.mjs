@@ -1,6 +1,6 @@
 // The tools that `npm run loaders` tests. Each has its packages, the files of a small project, and the commands that
 // build and run it.
-const TYPESCRIPT = ['typescript@5.9.3', '@types/node@22.20.8']
+const TYPESCRIPT = ['typescript@5.9.3', '@types/node@26.6.13']
 
 /** The module systems, one per table column. `type` goes into the project's package.json. */
 export const KINDS = [
@@ -106,7 +106,7 @@ const jest = (name, first) => ({
 
 const vitest = (name, first) => ({
   name,
-  packages: ['vitest@4.1.12'],
+  packages: ['vitest@5.1.2'],
   files: (kind) => ({ 'use.test.js': testOf(kind, first) }),
   commands: () => [['vitest/vitest.mjs', 'run', '--globals', '--testTimeout=60000']],
 })
@@ -169,13 +169,13 @@ const esbuild = (name, copy, optionsFor) => ({
 /** @param externals - the source of webpack's option */
 const webpack = (name, copy, externals) => ({
   name,
-  packages: ['webpack@5.114.3'],
+  packages: ['webpack@5.114.6'],
   files: (kind) => ({
     'main.js': program(kind, copy),
     'build.cjs': `const isModule = ${isEsm(kind)}
       const output = { path: __dirname + '/out', filename: 'main.js', module: isModule }
       const external = { externals: ${externals}, externalsType: isModule ? 'module' : 'commonjs' }
-      require('webpack')({ entry: './main.js', target: 'node20', mode: 'production', output, ...external, experiments: { outputModule: isModule } }, (error, stats) => {
+      require('webpack')({ entry: './main.js', target: 'node26', mode: 'production', output, ...external, experiments: { outputModule: isModule } }, (error, stats) => {
         if (error || stats.hasErrors() || stats.hasWarnings()) throw error ?? new Error(stats.toString('errors-warnings').trim())
       })`,
   }),
@@ -204,7 +204,7 @@ export const LOADERS = [
   },
   {
     name: 'tsx',
-    packages: ['tsx@4.23.16'],
+    packages: ['tsx@4.23.18'],
     files: () => ({ ...typescript('nodenext'), ...THREAD_JOB }),
     commands: () => [
       ['tsx/dist/cli.mjs', 'main.ts'],
