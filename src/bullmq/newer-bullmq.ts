@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { RaftError } from '../base/errors.js'
 
 /** The latest BullMQ release whose interface the backend implements. A test compares it with the installed version. */
-export const SUPPORTED_BULLMQ_VERSION = '6.9.0'
+export const SUPPORTED_BULLMQ_VERSION = '6.9.14'
 
 /**
  * Only a name that begins with a verb is treated as a method. Any other name stays undefined, because BullMQ and its

@@ -38,19 +38,6 @@ function keyExtendedLate({ call: { queue, args }, before }: Pick<Difference, 'ca
 }
 
 export const KNOWN_DIFFERENCES: Readonly<Record<string, (difference: Difference) => boolean>> = {
-  'priority is kept': ({ call: { name, queue }, before, redis, cluster, paths }) => {
-    if (name !== 'retryJobs' && name !== 'promoteJobs') return false
-    const hasMoved = (id: string): boolean => !readyIn(before, queue).includes(id)
-    const moved = redis[`${queue}.waiting`].filter((id: string) => hasMoved(id) && redis[`${queue}:${id}.priority`] > 0)
-    const others = (ids: string[]): string[] => ids.filter((id) => !moved.includes(id))
-    return (
-      isSame(paths, [`${queue}.waiting`, `${queue}.prioritized`]) &&
-      isSame(others(redis[`${queue}.waiting`]), cluster[`${queue}.waiting`]) &&
-      isSame(redis[`${queue}.prioritized`], others(cluster[`${queue}.prioritized`])) &&
-      isSame(readyIn(redis, queue).sort(), readyIn(cluster, queue).sort())
-    )
-  },
-
   'overdue run is kept': ({ call: { name, queue, args }, before, cluster, paths }) => {
     const [scheduler] = before[`${queue}.schedulers`]
     if (name !== 'schedule' || !args.rule.pattern || scheduler?.pattern !== args.rule.pattern) return false
@@ -95,14 +82,4 @@ export const KNOWN_DIFFERENCES: Readonly<Record<string, (difference: Difference)
     ['wait', 'delayed', 'prioritized'].includes(args.state) &&
     redis['answer'].length < args.limit &&
     cluster['answer'].length === args.limit,
-
-  "drain spares a scheduler's job": ({ call: { name, queue }, before, redis, cluster, paths }) => {
-    const id = `repeat:s:${before[`${queue}.schedulers`][0]?.next}`
-    if (name !== 'drain' || !isSame(cluster[`${queue}.waiting`], [id]) || redis[`${queue}.waiting`].length !== 1) {
-      return false
-    }
-    const [dangling] = redis[`${queue}.waiting`]
-    const own = [`${queue}.waiting`, `${queue}:${dangling}.isMissing`]
-    return paths.every((path) => own.includes(path) || path.startsWith(`${queue}:${id}.`))
-  },
 }
