@@ -34,6 +34,11 @@ export interface SessionStore {
   /** Saves a session as JSON. It expires at its `cookie.expires`. Does nothing if it was destroyed: see `logoutMs`. */
   set(id: string, session: object, done?: (error: Error | null) => void): void
   /**
+   * Replaces a session, for `@fastify/session` 11.2 and later. Passes an error with the code `ENOENT` if the session no
+   * longer exists, or was regenerated and so has another generation.
+   */
+  compareAndSet(id: string, generation: string, session: object, done?: (error: Error | null) => void): void
+  /**
    * Updates the cookie and its expiry. Does nothing if the session no longer exists, has changed, or was renewed by a
    * later request.
    */

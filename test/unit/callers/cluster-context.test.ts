@@ -55,6 +55,7 @@ describe('helios-raft/cluster', () => {
   it.each([
     ['get', ['id']],
     ['set', ['id', { cookie: {} }]],
+    ['compareAndSet', ['id', 'id', { cookie: {} }]],
     ['touch', ['id', { cookie: {} }]],
     ['destroy', ['id']],
     ['all', []],

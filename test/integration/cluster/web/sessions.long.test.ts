@@ -102,6 +102,11 @@ async function fastifySite(options: Partial<FastifySessionOptions> = {}) {
       request.session.options({ maxAge: Number(request.params.ms) })
       return 'set'
     })
+    app.get('/slow-add', async (request) => {
+      await slow.pass()
+      request.session.basket?.push('late')
+      return 'added'
+    })
     app.get('/reload', async (request) => {
       await slow.pass()
       await request.session.reload()
@@ -262,15 +267,34 @@ describe('a slow express-session request that does not modify the session', () =
   })
 })
 
+describe('a slow @fastify/session request that modifies the session', () => {
+  it.each([
+    ['a slow Fastify request does not restore a session destroyed in the meantime', '/logout', ''],
+    ['a slow Fastify request does not restore a session regenerated in the meantime', '/regenerate', ''],
+    ['a slow Fastify request replaces data saved in the meantime', '/add/nut', 'bolt,late'],
+  ])('%s', async (_, path, basket) => {
+    const { visitor, slow } = await fastifySite()
+    await visitor.read('/add/bolt')
+    const { cookie } = visitor
+    const page = visitor.open('/slow-add')
+    await slow.reached
+    await visitor.read(path)
+    slow.open()
+    expect((await page).status).toBe(200)
+    expect((await visitor.open('/basket', { cookie })).text).toBe(basket)
+  })
+})
+
 describe('sessionStore', () => {
   const storesOf = (options = {}) => {
     const map = `sessions ${++sites}`
     return members.map((cluster) => {
       const store = sessionStore(cluster, { map, ...options })
-      const { get, set, destroy, all, ids, length, clear } = store
+      const { get, set, compareAndSet, destroy, all, ids, length, clear } = store
       const calls = {
         get: promisify(get),
         set: promisify<string, object, void>(set),
+        compareAndSet: promisify<string, string, object, void>(compareAndSet),
         destroy: promisify(destroy),
         clear: promisify(clear),
       }
@@ -291,6 +315,27 @@ describe('sessionStore', () => {
     ])
     await a!.clear()
     expect([await b!.length(), await c!.get('one')]).toEqual([0, null])
+  })
+
+  it('only one of three processes that regenerate a web session concurrently succeeds', async () => {
+    const stores = storesOf()
+    // A session from before @fastify/session 11.2 has its id as its generation.
+    await stores[0]!.set('one', { cookie: {} })
+    await syncAll()
+    const regenerated = stores.map((_, at) => ({ __fastifySessionMetadata: { generation: `new ${at}` }, cookie: {} }))
+    const saves = stores.map((store, at) => store.compareAndSet('one', 'one', regenerated[at]!))
+    const codes = await Promise.all(saves.map((save) => save.catch((error: { code: string }) => error.code)))
+    expect(codes.toSorted()).toEqual(['ENOENT', 'ENOENT', undefined])
+    expect(await stores[0]!.get('one')).toEqual(regenerated[codes.indexOf(undefined)])
+  })
+
+  it('concurrent saves of one generation of a web session all succeed', async () => {
+    const stores = storesOf()
+    await stores[0]!.set('one', { cookie: {} })
+    await syncAll()
+    const [first] = await versionsIn(`sessions ${sites}`)
+    await Promise.all(stores.map((store, at) => store.compareAndSet('one', 'one', { at, cookie: {} })))
+    expect(await versionsIn(`sessions ${sites}`)).toEqual([Number(first) + stores.length])
   })
 
   it('the session store deletes a web session that is saved with an expiry date in the past', async () => {
