@@ -8,7 +8,7 @@ import { createRequire } from 'node:module'
 import { metered } from './metering.js'
 import { webAssembly, type WasmGlobal, type WasmImports, type WasmTable } from './web-assembly.js'
 
-/** Checksum of the module as shipped in its package, before metering is added. */
+/** Checksum of the module in wasmoon-lua5.1 1.18.10, before metering is added. Later releases ship another build. */
 const SHA256 = 'cba969b97e8a319eba8996b5df488aed5cdd22a56f2de53b42598e474014e610'
 /** Memory size in 64 KiB pages: 32 MiB, of which about 27 MiB are available to scripts. */
 const MEMORY_PAGES = 512
