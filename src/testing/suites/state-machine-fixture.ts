@@ -270,7 +270,7 @@ export class StateMachineFixture {
       })
     const run = ({ value, upgrades, stepMs }: Run<Input>): Promise<void> =>
       this.#run(() => body(value), new History(proposer, upgrades, stepMs))
-    // eslint-disable-next-line @typescript-eslint/no-deprecated -- `property` doesn't await in fast-check 4
+    // oxlint-disable-next-line typescript/no-deprecated -- `property` doesn't await in fast-check 4
     const newProperty = () => fc.asyncProperty(runs, run)
     const property = newProperty()
     this.#shrinker.control(property, defaultRuns, () => this.#history.commandCount)
