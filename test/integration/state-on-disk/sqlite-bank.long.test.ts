@@ -46,6 +46,6 @@ it('after a failed query has rolled back its transaction, the SQLite bank refuse
 
 it('the SQLite bank keeps working after a query with an invalid argument', async () => {
   const { bank } = await bankWithUncommittedDeposit()
-  expect(() => bank.balance(undefined as never)).toThrow('cannot be bound')
+  expect(() => bank.balance(Symbol() as never)).toThrow('cannot be bound')
   expect(bank.balance('ann')).toBe(110)
 })
