@@ -100,12 +100,8 @@ import('node:worker_threads').then(async ({ parentPort: port, workerData: { url,
     const { createRequire } = await import('node:module')
     const { resolve } = await import('node:path')
     const load = createRequire(loader.startsWith('file:') ? loader : resolve(loader))
-    // On Node.js 20, the CommonJS build of tsx/esm/api can't find its hooks, so the ES module is imported.
-    const { pathToFileURL } = await import('node:url')
-    const manifest = load.resolve('tsx/package.json')
-    const api = await import(new URL(load(manifest).exports['./esm/api'].import.default, pathToFileURL(manifest)))
     load('tsx/cjs/api').register()
-    api.register()
+    load('tsx/esm/api').register()
   }
   const send = (message, values) => {
     try {

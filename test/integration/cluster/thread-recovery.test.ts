@@ -165,8 +165,7 @@ const TSX = {
     name: 'tsx',
     exports: {
       '.': './dist/loader.mjs',
-      './package.json': './package.json',
-      './esm/api': { import: { default: './esm.mjs' } },
+      './esm/api': './esm.mjs',
       './cjs/api': './cjs.cjs',
     },
   }),
@@ -198,15 +197,8 @@ it.each([
 )
 
 it('under tsx, a TypeScript module that Node.js can load is loaded without tsx', SLOW, async () => {
-  // These hooks stand in for the type stripping of newer Node.js releases.
-  const { directory } = project({
-    ...TSX,
-    'job.ts': '',
-    'strip.cjs': "require('node:module').register('./strip.mjs', require('node:url').pathToFileURL(__filename))",
-    'strip.mjs': `export const load = (url, context, next) => url.endsWith('.ts')
-      ? { format: 'module', source: 'export default () => "native"', shortCircuit: true } : next(url)`,
-  })
-  const flags = ['--import', 'tsx', '--require', './strip.cjs']
+  const { directory } = project({ ...TSX, 'job.ts': "export default (): string => 'native'" })
+  const flags = ['--import', 'tsx']
   expect((await runProgram(directory, ['job.ts', 'next'], flags)).output).toContain('next: native')
 })
 
