@@ -2,7 +2,7 @@
 import type { Server } from 'node:http'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { createAdaptorServer, type HttpBindings } from '@hono/node-server'
+import { getRequestListener, type HttpBindings, RequestError } from '@hono/node-server'
 import type { Address } from '../config/values.js'
 import type { TlsTerminator } from '../net/tls-terminator.js'
 import type { HttpAppOptions } from './app-options.js'
@@ -20,10 +20,17 @@ const KEEP_ALIVE_MS = 75_000
 const STALLED_MS = 10_000
 /** Interval between checks for timed-out requests. Node's default of 30 s would double the timeouts. */
 const CHECK_MS = 1_000
+const TIMEOUTS = {
+  headersTimeout: HEADERS_TIMEOUT_MS,
+  requestTimeout: REQUEST_TIMEOUT_MS,
+  keepAliveTimeout: KEEP_ALIVE_MS,
+  connectionsCheckingInterval: CHECK_MS,
+}
 const MAX_HEADERS = 64
 const TOO_MANY_HEADERS = `the request has more than ${MAX_HEADERS} headers, so nothing was done: send fewer`
 const CROWDED = 'this server has reached its client limit: try again'
 const DOT_SEGMENT = 'the key has a segment . or .., which URLs drop: write its slashes as %2F'
+const KEY_ADVICE = 'in a key, write the slashes next to . and .. as %2F, and a backslash as %5C'
 const MAX_CONNECTIONS = 1_000
 /** Responses up to this size skip the memory check across all connections. */
 const SMALL_BYTES = 64 * 1024
@@ -52,7 +59,7 @@ export class HttpServer {
       if (turns.isSpent) await turns.next()
       if (bytes <= SMALL_BYTES) return
       const end = performance.now() + MAX_YIELD_MS
-      for (let seen = -1; seen !== slots.acceptedCount && performance.now() < end; ) {
+      for (let seen = -1; seen !== slots.acceptedCount && performance.now() < end;) {
         await slots.quiet()
         seen = slots.acceptedCount
         if (turns.isSpent) await turns.next()
@@ -60,8 +67,8 @@ export class HttpServer {
       slots.evictToFit(bytes)
     }
     const app = createHttpApp({ ...options, makeRoom, closing: this.#closing.signal })
-    this.#server = createAdaptorServer({
-      fetch: (request, env) => {
+    const listener = getRequestListener(
+      (request, env) => {
         const { socket, rawHeaders, url = '' } = (env as HttpBindings).incoming
         if (rawHeaders.length > 2 * MAX_HEADERS) return refusal(431, 'TOO_MANY_HEADERS', TOO_MANY_HEADERS)
         const { pathname } = new URL(request.url)
@@ -71,17 +78,10 @@ export class HttpServer {
         options.descriptors?.countRefusal()
         return refusal(503, 'CROWDED', CROWDED)
       },
-      // Default host for HTTP/1.0 requests without a Host header.
-      hostname: 'localhost',
-      overrideGlobalObjects: false,
-      createServer,
-      serverOptions: {
-        headersTimeout: HEADERS_TIMEOUT_MS,
-        requestTimeout: REQUEST_TIMEOUT_MS,
-        keepAliveTimeout: KEEP_ALIVE_MS,
-        connectionsCheckingInterval: CHECK_MS,
-      },
-    }) as Server
+      // The hostname is for HTTP/1.0 requests without a Host header.
+      { hostname: 'localhost', overrideGlobalObjects: false, errorHandler: responseToError },
+    )
+    this.#server = createServer(TIMEOUTS, (request, response) => void listener(request, response))
     // Node silently drops headers beyond this count, possibly including a condition. Allow one extra to detect the
     // overflow.
     this.#server.maxHeadersCount = MAX_HEADERS + 1
@@ -143,6 +143,12 @@ export class HttpServer {
  */
 function hasLostKeySegments(rawUrl: string, pathname: string): boolean {
   return /^\/kv\/.*\//.test(pathname) && /^[^?]*\/(\.|%2e){1,2}([/?]|$)/i.test(rawUrl)
+}
+
+/** The adapter refuses some URLs itself, such as those with an encoded dot segment, and by default gives no reason. */
+function responseToError(error: unknown): Response {
+  if (!(error instanceof RequestError)) return new Response(null, { status: 500 })
+  return refusal(400, 'BAD_REQUEST', `the URL is invalid (${error.message}): ${KEY_ADVICE}`)
 }
 
 function refusal(status: 400 | 431 | 503, code: string, message: string): Response {
