@@ -13,6 +13,6 @@ it("the README's first sample replicates a counter on three nodes", async () => 
 })
 
 // `npx` fetches a missing program from the registry, where an unrelated package may have its name.
-it("the README's npx commands can download no package but tsx, which it tells the reader to install", () => {
-  expect(page.match(/\bnpx (?!tsx\b|--no )\S+/g)).toBeNull()
+it("the README's npx commands can download no package", () => {
+  expect(page.match(/\bnpx (?!--no )\S+/g)).toBeNull()
 })
