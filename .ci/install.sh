@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Installs the programs that the tests need, as root on Debian. .ci/run sources this file.
 
-GO_VERSION=1.26.8
+GO_VERSION=1.27.5
 
 can_install() {
   [ "$(id -u)" -eq 0 ] && [ -f /etc/debian_version ]
