@@ -2,7 +2,12 @@
 // from its standard environment variables.
 import { context, diag, DiagLogLevel, propagation, ROOT_CONTEXT, trace } from '@opentelemetry/api'
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto'
-import { defaultResource, envDetector, resourceFromAttributes } from '@opentelemetry/resources'
+import {
+  defaultResource,
+  resourceAttributesEnvDetector,
+  resourceFromAttributes,
+  serviceNameEnvDetector,
+} from '@opentelemetry/resources'
 import { NodeSDK } from '@opentelemetry/sdk-node'
 import type { Instrumentation, Logger } from 'helios-raft'
 import { openTelemetryInstrumentation } from 'helios-raft/opentelemetry'
@@ -43,7 +48,7 @@ export class OtlpTracing implements Tracing {
     this.#sdk = new NodeSDK({
       resource: defaultResource().merge(resourceFromAttributes(own)),
       // Merged last, so that OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES take precedence.
-      resourceDetectors: [envDetector],
+      resourceDetectors: [resourceAttributesEnvDetector, serviceNameEnvDetector],
       traceExporter: new OTLPTraceExporter(),
       // By default, the SDK would also export metrics and logs, to a default address if only traces have an endpoint.
       metricReaders: [],
