@@ -26,7 +26,7 @@ export async function jobsToClean(engine: Engine, table: BullTable, request: Req
   const most = limit > 0 ? limit : Number.POSITIVE_INFINITY
   // Visit at most as many jobs as exist now, so that newly added jobs can't keep the scan running forever.
   let left = jobs.size
-  for (let page = jobs.slice(0, PAGE_JOBS); page.length > 0; ) {
+  for (let page = jobs.slice(0, PAGE_JOBS); page.length > 0;) {
     for (const job of page) {
       if (left-- === 0 || (isSortedByDate(job) && job.rank > until)) return found
       if (dateOf(job) <= until && !job.run?.isLocked && !isSpared(job) && found.push(job) >= most) return found

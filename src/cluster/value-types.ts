@@ -13,8 +13,7 @@ export type Frozen<V> = V
  * type, it evaluates to a string literal that describes the problem, which the compiler shows in its error.
  */
 export type IfPlain<V, Then> =
-  | { 0: Then }[[Fault<V>] extends [never] ? 0 : never]
-  | `${Fault<V>} can't be stored: use plain data`
+  { 0: Then }[[Fault<V>] extends [never] ? 0 : never] | `${Fault<V>} can't be stored: use plain data`
 
 /**
  * A parameter type that accepts a `V` unless the argument can't be stored: `set<Given = V>(value: Plain<V, Given>)`.

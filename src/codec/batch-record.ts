@@ -30,7 +30,7 @@ export function encodeRecords(
   maxEntries: number,
   put: (lastIndex: LogIndex, record: Uint8Array) => void,
 ): void {
-  for (let from = 0; from < entries.length; ) {
+  for (let from = 0; from < entries.length;) {
     const first = entries[from] as LogEntry
     let sizeBytes = FIELDS_BYTES + first.data.length + CRC_BYTES
     let count = 1
@@ -68,7 +68,7 @@ export function decodeRecord(record: Uint8Array, index: LogIndex, damage: Corrup
   if (uint32At(record, content.length) !== crc32(content)) throw damage('its batch record has a wrong CRC', index)
   const firstIndex = indexInRecord(record)
   const entries: LogEntry[] = []
-  for (let at = 0; at < content.length; ) {
+  for (let at = 0; at < content.length;) {
     const start = at + FIELDS_BYTES
     const end = start + uint32At(content, at + LENGTH_OFFSET)
     if (content[at] !== BATCH_VERSION || end > content.length) throw damage('its batch record is malformed', index)

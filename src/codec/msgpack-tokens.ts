@@ -50,7 +50,7 @@ export function correctTokens(
   const pieces: Uint8Array[] = []
   let copied = 0
   let binaryCount = 0
-  for (let at = 0; at < packed.length; ) {
+  for (let at = 0; at < packed.length;) {
     const type = packed[at] ?? 0
     const lengthBytes = LENGTH_BYTES[type] ?? 0
     const start = at + 1 + lengthBytes

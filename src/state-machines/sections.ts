@@ -81,7 +81,7 @@ export async function* encodeBlocks(chunks: AsyncIterator<Uint8Array>): AsyncGen
     if (!isBytes(chunk)) throw new Error(`it gave ${kindOf(chunk)} where a Uint8Array belongs`)
     // A part shows with an empty chunk that it is making progress.
     if (chunk.length === 0) yield chunk
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       if (used === 0) block = new Uint8Array(LENGTH_BYTES + BLOCK_BYTES)
       const taken = chunk.subarray(at, at + BLOCK_BYTES - used)
       block.set(taken, LENGTH_BYTES + used)

@@ -198,7 +198,7 @@ export class WalCluster {
 
   async until(condition: () => boolean, withinMs = DEFAULT_TIMEOUT_MS): Promise<void> {
     await nextTurn()
-    for (const untilMs = this.nowMs + withinMs; !condition(); ) {
+    for (const untilMs = this.nowMs + withinMs; !condition();) {
       if (this.nowMs >= untilMs) throw new Error(`not within ${withinMs} ms: ${String(condition)}`)
       this.nowMs += 1
       for (const machine of this.#machines) await machine.step()

@@ -20,7 +20,7 @@ describe('§8: client interaction', () => {
     cluster.elect('a').propose('x')
     cluster.settle()
     cluster.crash('a')
-    for (const id of ['b', 'c']) cluster.pass(0), cluster.node(id).tick(0)
+    for (const id of ['b', 'c']) (cluster.pass(0), cluster.node(id).tick(0))
     cluster.run(600)
     const id = cluster.read(cluster.leader?.id ?? '')
     cluster.settle()

@@ -37,7 +37,7 @@ export async function closedLoop(options: {
   let failed = 0
   let failure: string | null = null
   async function caller(): Promise<void> {
-    for (let now = began; now < end && options.signal?.aborted !== true; ) {
+    for (let now = began; now < end && options.signal?.aborted !== true;) {
       if (pauseMs > 0) await wait(pauseMs)
       const callBegan = performance.now()
       try {

@@ -67,7 +67,7 @@ async function missWrites(
 ): Promise<void> {
   progress(`a node is killed, and misses ${writes} writes of ${commandBytes} B to ${keys} keys`)
   const { commitIndex: began } = await cluster.status(cluster.leader)
-  for (let missed = 0; missed < writes; ) {
+  for (let missed = 0; missed < writes;) {
     await cluster.load({ callers: FILLING_PROPOSERS, seconds: 1, commandBytes, keys })
     missed = (await cluster.status(cluster.leader)).commitIndex - began
     progress(`${missed} of ${writes} writes`)

@@ -157,7 +157,7 @@ async function load(
   const began = performance.now()
   const cpuBefore = leader.cpuSeconds
   const seconds = (): number => (performance.now() - began) / 1_000
-  for (let doneMiB = fromMiB; doneMiB < toMiB; ) {
+  for (let doneMiB = fromMiB; doneMiB < toMiB;) {
     const nextMiB = Math.min(toMiB, doneMiB + LOAD_STEP_MIB)
     await leader.request('write', { first: doneMiB * RECORDS_PER_MIB, last: nextMiB * RECORDS_PER_MIB - 1 })
     doneMiB = nextMiB

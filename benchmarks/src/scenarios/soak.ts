@@ -31,7 +31,7 @@ export async function soakBenchmark(options: OptionsOf<'soak'>, progress: Progre
   const { directory, store, proposals, proposers: callers, commandBytes } = options
   await using cluster = await Cluster.start({ nodes: NODES, store, directory })
   const samples: Sample[] = []
-  for (let entries = 0; entries < proposals; ) {
+  for (let entries = 0; entries < proposals;) {
     const { load, spent } = await cluster.loadWithUsage({ callers, commandBytes, seconds: SAMPLE_SECONDS })
     entries += load.operations
     const cpuUs = [...spent.values()].reduce((sum, usage) => sum + usage.cpuUs, 0) / load.operations

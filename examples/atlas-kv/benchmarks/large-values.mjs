@@ -21,7 +21,7 @@ async function write(port, key, bytes) {
   const value = 'v'.repeat(bytes)
   const times = []
   const from = performance.now() + WARM_UP_MS
-  for (let began = 0; began < from + 1_000 * seconds; ) {
+  for (let began = 0; began < from + 1_000 * seconds;) {
     began = performance.now()
     const reply = await client.call('SET', key, value)
     if (reply !== 'OK') throw new Error(`a SET of ${bytes} bytes: ${reply}`)

@@ -60,7 +60,7 @@ async function load(port, count) {
 
 async function listAll(get) {
   let count = 0
-  for (let path = '/kv?prefix=user:'; path !== null; ) {
+  for (let path = '/kv?prefix=user:'; path !== null;) {
     const { keys, next } = await (await get(path)).json()
     count += keys.length
     path = next

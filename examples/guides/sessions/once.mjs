@@ -4,7 +4,7 @@ import { isRaftError } from 'helios-raft'
 
 /** Retries until the command is answered or `signal` aborts. The session must send only one command at a time. */
 export async function proposeOnce(session, command, { sequence, signal } = {}) {
-  for (let number = sequence, overloads = 0; ; ) {
+  for (let number = sequence, overloads = 0; ;) {
     try {
       return await session.propose(command, { sequence: number, signal })
     } catch (error) {

@@ -28,7 +28,7 @@ export class Books {
    * added.
    */
   async *follow(account: string): AsyncGenerator<Entry> {
-    for (let last = 0; ; ) {
+    for (let last = 0; ;) {
       try {
         for await (const entry of this.#followAfter(account, last)) {
           last = entry.number

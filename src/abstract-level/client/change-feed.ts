@@ -163,7 +163,7 @@ class Feed<K, V> {
   /** Collects the feed's part of the next changes: a page of the history, or about as much from memory. */
   async #readPage(reader: ChangeReader, matches: Match[]): Promise<void> {
     const isWanted = (key: string): boolean => contains(this.#options.range, key)
-    for (let readBytes = 0, count = 0; !this.#hasEnded && !reader.isAtHead(); ) {
+    for (let readBytes = 0, count = 0; !this.#hasEnded && !reader.isAtHead();) {
       const change = await reader.next()
       const writes: Pair[] = []
       for await (const slice of reader.slicesOf(change, isWanted)) {
@@ -180,7 +180,7 @@ class Feed<K, V> {
   }
 
   async *#follow(hub: FeedHub, subscription: Subscription): AsyncGenerator<Box<K, V>, void> {
-    for (let isProgressDue = false; !this.#hasEnded; ) {
+    for (let isProgressDue = false; !this.#hasEnded;) {
       const match = subscription.take()
       if (match !== undefined) yield* this.#deliver(match)
       else if (!subscription.isAttached) return
@@ -271,9 +271,9 @@ function sharedOf({ store, nextTurn }: Link): Shared {
 
 /** Removes the writes in slices that each take about one event loop turn to decode, and can then be freed. */
 function* slicesOf(writes: Pair[]): Generator<readonly Pair[]> {
-  for (writes.reverse(); writes.length > 0; ) {
+  for (writes.reverse(); writes.length > 0;) {
     let first = writes.length
-    for (let sizeBytes = 0; first > 0 && sizeBytes < LEVEL_LIMITS.feedTurnBytes; ) {
+    for (let sizeBytes = 0; first > 0 && sizeBytes < LEVEL_LIMITS.feedTurnBytes;) {
       sizeBytes += WRITE_OVERHEAD_BYTES + sizeOfPair(writes[--first] as Pair)
     }
     yield writes.splice(first).reverse()

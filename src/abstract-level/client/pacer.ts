@@ -28,7 +28,7 @@ export class Pacer {
   async #drain(): Promise<void> {
     while (this.#waiting.size > 0) {
       await this.#nextTurn()
-      for (this.#admittedBytes = 0; this.#admittedBytes < LEVEL_LIMITS.feedTurnBytes; ) {
+      for (this.#admittedBytes = 0; this.#admittedBytes < LEVEL_LIMITS.feedTurnBytes;) {
         const next = this.#waiting.shift()
         if (next === undefined) return
         this.#admittedBytes += next.sizeBytes

@@ -34,7 +34,7 @@ export async function upload(link: Link, write: LargeWrite): Promise<Conflicts> 
   if (sizeOfBatch({ conditions: write.conditions, writes: [] }) > link.commandBytes() - COMMAND_OVERHEAD_BYTES) {
     throw tooLargeError("the keys that the write depends on don't fit in a log entry: read fewer in one transaction")
   }
-  for (let attempt = 1; attempt <= MAX_ATTEMPTS; ) {
+  for (let attempt = 1; attempt <= MAX_ATTEMPTS;) {
     try {
       const conflicts = await send(link, write, partBytes)
       if (conflicts !== null) return conflicts

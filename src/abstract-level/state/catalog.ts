@@ -94,7 +94,7 @@ export class Catalog {
     const [header] = await database.getMany([CATALOG])
     if (header === undefined) return new Catalog()
     const databases = new Map<string, DatabaseInfo>()
-    for (let left = { ...withPrefix(CATALOG), gte: `${CATALOG}\0` }; !isEmpty(left); ) {
+    for (let left = { ...withPrefix(CATALOG), gte: `${CATALOG}\0` }; !isEmpty(left);) {
       const { entries, range } = await database.page(left, LEVEL_LIMITS.pageEntries)
       for (const [key, sealed] of entries) databases.set(key.slice(CATALOG.length), parseRecord(sealed))
       left = remainder(left, range)

@@ -91,7 +91,7 @@ async function rewrite(database: Database, keys: readonly MisorderedKey[]): Prom
 }
 
 async function verifyRecords(reader: Reader, onProgress: OnProgress): Promise<void> {
-  for (let left = ALL_KEYS, doneBytes = 0, count = LEVEL_LIMITS.pageEntries; !isEmpty(left); ) {
+  for (let left = ALL_KEYS, doneBytes = 0, count = LEVEL_LIMITS.pageEntries; !isEmpty(left);) {
     const { entries, range } = await retryOnExhaustion(
       () => readPage(reader, undefined, { range: left, count }),
       lacksFiles,

@@ -50,7 +50,7 @@ export async function decodeSnapshot(
       )
     }
     stream.drop(MAGIC.length)
-    for (let neededBytes = HEADER_BYTES; await stream.has(neededBytes); ) {
+    for (let neededBytes = HEADER_BYTES; await stream.has(neededBytes);) {
       const { entries, usedBytes, nextBytes } = decodeRecords(stream.peek(stream.heldBytes))
       stream.drop(usedBytes)
       neededBytes = nextBytes

@@ -190,7 +190,7 @@ export class UndoStore {
       this.#unswept = ALL_KEYS
       this.#hasGarbage = false
     }
-    for (let left = count; left > 0 && !isEmpty(this.#unswept); ) {
+    for (let left = count; left > 0 && !isEmpty(this.#unswept);) {
       const request = { range: this.#unswept, count: Math.min(left, LEVEL_LIMITS.pageEntries) }
       const page = await this.#database.read('latest', (reader) => readPage(reader, undefined, request))
       const operations: Operation[] = []

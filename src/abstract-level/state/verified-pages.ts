@@ -157,7 +157,7 @@ export function withChanges(
   for (const key of keys) {
     const sealed = contains(range, key) ? changeOf(key) : undefined
     if (sealed === undefined) continue
-    for (let next = entries[at]; next !== undefined && (range.reverse ? next[0] >= key : next[0] <= key); ) {
+    for (let next = entries[at]; next !== undefined && (range.reverse ? next[0] >= key : next[0] <= key);) {
       if (next[0] !== key) merged.push(next)
       next = entries[++at]
     }

@@ -83,7 +83,7 @@ export class View {
     keysOnly: boolean = false,
   ): AsyncGenerator<readonly Entry[]> {
     this.narrow([range])
-    for (let left = range, count = limit; !isEmpty(left) && count > 0; ) {
+    for (let left = range, count = limit; !isEmpty(left) && count > 0;) {
       const page = await this.page(left, count, keysOnly)
       left = remainder(left, page.range)
       this.narrow([left])

@@ -47,7 +47,7 @@ export function time(date: Date): Buffer {
 /** Returns the elements within a sequence, each with its tag and length. */
 export function childrenOf(parent: Buffer): readonly Buffer[] {
   const children: Buffer[] = []
-  for (let rest = contentOf(parent); rest.length > 0; ) {
+  for (let rest = contentOf(parent); rest.length > 0;) {
     const { end } = boundsOf(rest)
     children.push(rest.subarray(0, end))
     rest = rest.subarray(end)

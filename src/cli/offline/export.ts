@@ -121,7 +121,7 @@ async function databasesIn(store: LevelStore): Promise<readonly string[]> {
   try {
     for (const table of ['', EXTENDED]) {
       // Start after the system keys, whose database has an empty name.
-      for (let range = { ...withPrefix(table), gte: `${table}\x01` }; range.gte < range.lt; ) {
+      for (let range = { ...withPrefix(table), gte: `${table}\x01` }; range.gte < range.lt;) {
         const page = await view.page(range, 1, true)
         const prefix = page.entries[0] && databaseOf(page.entries[0][0].slice(table.length))
         if (prefix !== undefined) prefixes.add(prefix)

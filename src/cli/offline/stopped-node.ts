@@ -119,7 +119,7 @@ export async function* entriesOf(
   { logStore }: StoppedNode,
   { first, last }: { readonly first: LogIndex; readonly last: LogIndex },
 ): AsyncGenerator<readonly LogEntry[], void> {
-  for (let next = first; next <= last; ) {
+  for (let next = first; next <= last;) {
     const page = await logStore.read(next, last, PAGE_BYTES)
     if (page[0]?.index !== next) throw new RaftError('RAFT_CORRUPTION', `entry ${next} is missing`)
     yield page

@@ -73,7 +73,7 @@ async function verifyEntries(
   let sizeBytes = 0
   let count = 0
   let before: LogEntry | null = null
-  for (let next = first; next <= last; ) {
+  for (let next = first; next <= last;) {
     try {
       for await (const page of entriesOf(node, { first: next, last })) {
         for (const entry of page) {

@@ -127,7 +127,7 @@ export class Exchange {
   }
 
   #sendInParts(bytes: Uint8Array, to: string | undefined): void {
-    for (let at = 0, size = PART_BYTES; at < bytes.length; ) {
+    for (let at = 0, size = PART_BYTES; at < bytes.length;) {
       try {
         this.#notify(['part', [at, bytes.length, bytes.subarray(at, at + size)]], to)
         at += size

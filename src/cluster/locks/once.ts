@@ -118,7 +118,7 @@ export class OnceRunner {
     if (prefix !== '') checkName('prefix', prefix)
     checkCount('olderThanMs', olderThanMs, 0)
     await this.#engine.versions.require('deleteRuns', this.#engine.deadline({}))
-    for (let count = 0; ; ) {
+    for (let count = 0; ;) {
       const answer = (await this.#engine.propose('orders', { type: 'delete', prefix, olderThanMs })) as Deleted
       count += answer.count
       if (!answer.hasMore) return count

@@ -4,15 +4,7 @@ import { isBytes, isDate, isMap, isPlainObject, isSet } from '../../base/values.
 
 /** The kinds of plain objects. A `KeyedArray` has holes or named properties. */
 export type Kind =
-  | 'Object'
-  | 'NullPrototype'
-  | 'Array'
-  | 'KeyedArray'
-  | 'Map'
-  | 'Set'
-  | 'Date'
-  | 'Uint8Array'
-  | 'Buffer'
+  'Object' | 'NullPrototype' | 'Array' | 'KeyedArray' | 'Map' | 'Set' | 'Date' | 'Uint8Array' | 'Buffer'
 
 /** Returns the kind of a supported object; null for any other class, including a subclass of a supported one. */
 export function kindOfObject(value: object): Kind | null {

@@ -109,7 +109,7 @@ export class LogWriter {
     const hasEarlierWrites = this.#running !== null || this.#waiting.length > 0
     // The term goes first, because a stored entry must never have a higher term than the stored hard state.
     if (hardState !== undefined) this.#openBatch().hardState = hardState
-    if (append !== undefined) for (let at = 0; at < append.entries.length; ) at = this.#openBatch().add(append, at)
+    if (append !== undefined) for (let at = 0; at < append.entries.length;) at = this.#openBatch().add(append, at)
     if (output.messagesAfterPersist.length > 0) {
       const lastBatch = this.#waiting.at(-1) ?? this.#running
       if (lastBatch === null || !this.#answersWait({ writes, hasEarlierWrites })) {

@@ -71,7 +71,7 @@ export async function checkEntriesAfter(
   snapshot: SnapshotMeta | null,
   { logStore, log, check }: { readonly logStore: LogStore; readonly log: RestoredLog; readonly check?: () => void },
 ): Promise<void> {
-  for (let next = (snapshot?.lastIncludedIndex ?? 0) + 1; next <= log.lastIndex; ) {
+  for (let next = (snapshot?.lastIncludedIndex ?? 0) + 1; next <= log.lastIndex;) {
     const entries = await logStore.read(next, Math.min(next + READ.entries - 1, log.lastIndex), READ.bytes)
     check?.()
     if (entries.length === 0) return

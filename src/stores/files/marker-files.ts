@@ -67,7 +67,7 @@ async function readText(path: string): Promise<string> {
 async function writeSynced(path: string, bytes: Uint8Array): Promise<void> {
   const file = await openDescriptor(path, 'w', OWNER_ONLY)
   try {
-    for (let done = 0; done < bytes.length; ) done += await writeSome(file.fd, bytes.subarray(done), done)
+    for (let done = 0; done < bytes.length;) done += await writeSome(file.fd, bytes.subarray(done), done)
     await file.sync()
   } finally {
     await file.close()

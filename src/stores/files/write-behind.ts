@@ -30,7 +30,7 @@ export class WriteBehind {
 
   /** Appends bytes, which the caller may reuse once this resolves. Rejects if an earlier write or sync failed. */
   async append(bytes: Uint8Array): Promise<void> {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       if (this.#pieces[0] === NOTHING) this.#pieces = [new Uint8Array(PIECE_BYTES), this.#pieces[1]]
       const part = bytes.subarray(at, at + PIECE_BYTES - this.#filled)
       this.#pieces[0].set(part, this.#filled)

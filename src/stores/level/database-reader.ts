@@ -57,7 +57,7 @@ export class DatabaseReader {
    * open, and might return a deleted record instead.
    */
   async recordOf(index: LogIndex): Promise<FoundRecord> {
-    for (let distance = 0; distance < this.recordEntries; ) {
+    for (let distance = 0; distance < this.recordEntries;) {
       const length = Math.min(distance || 1, MAX_LOOKUPS)
       const lookups = Array.from({ length }, (_, at) => this.find(TABLE.entry, index + distance + at))
       await Promise.allSettled(lookups)

@@ -66,7 +66,7 @@ export class JournalScanner {
 
   #scanBlock(block: Uint8Array, onRecord: (record: JournalRecord) => void): void {
     let isDamaged = false
-    for (let at = 0; block.length - at >= HEADER_BYTES; ) {
+    for (let at = 0; block.length - at >= HEADER_BYTES;) {
       const fragment = fragmentAt(block, at)
       if (this.#isSearching && !isBeginning(fragment)) {
         // Try every byte of the damaged block, because its length fields can't be trusted.

@@ -110,7 +110,7 @@ export class DirectoryFiles implements WatchedFiles {
 /** Fills a file with zeros, syncing each chunk. Syncing all of them at the end would stall the log's writes. */
 async function fill(file: Descriptor, sizeBytes: number): Promise<void> {
   const zeros = Buffer.alloc(Math.min(ZEROS_BYTES, sizeBytes))
-  for (let done = 0; done < sizeBytes; ) {
+  for (let done = 0; done < sizeBytes;) {
     done += await writeSome(file.fd, zeros.subarray(0, sizeBytes - done), done)
     await file.sync()
   }
@@ -144,7 +144,7 @@ class DirectoryFile implements WatchedFile {
 
   async read(position: number, sizeBytes: number): Promise<Uint8Array<ArrayBuffer>> {
     const bytes = new Uint8Array(Math.max(0, Math.min(sizeBytes, this.sizeBytes - position)))
-    for (let done = 0; done < bytes.byteLength; ) {
+    for (let done = 0; done < bytes.byteLength;) {
       const count = await readSome(this.#descriptor.fd, bytes.subarray(done), position + done)
       if (count === 0) throw new Error(`a file of ${this.sizeBytes} bytes ends at byte ${position + done}`)
       done += count

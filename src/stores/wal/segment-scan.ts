@@ -57,7 +57,7 @@ export async function eachBatch(
 ): Promise<void> {
   const window = new BatchWindow(file, mark, SCAN_BYTES)
   let number: number | null = null
-  for (let offset = from; ; ) {
+  for (let offset = from; ;) {
     // Awaiting each of a hundred thousand small batches would cost more than reading them.
     const batch: Batch | null = window.find(offset) ?? (await window.batchAt(offset))
     if (batch === null || (number !== null && batch.number !== number + 1)) return

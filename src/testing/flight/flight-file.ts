@@ -155,7 +155,7 @@ export class FlightFile implements FlightSink {
   #writeNow(item: Write): void {
     if (item === 'rotate') return this.#rotateNow()
     const { bytes, position } = item
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       at += writeSync(this.#descriptor as number, bytes, at, bytes.length - at, position + at)
     }
   }

@@ -210,7 +210,7 @@ export class Search<State, Input, Output> {
   #tryOptional(): boolean {
     const limit = this.#optionalLimit[this.#pending.firstReturn] as number
     let previous = this.#cursor
-    for (let number = this.#optional.after(previous); number < this.#optional.length; ) {
+    for (let number = this.#optional.after(previous); number < this.#optional.length;) {
       if (this.#optional.isBeyond(number, limit)) return false
       if (this.#isUnseen(number)) this.#optional.skipAfter(previous)
       else {

@@ -108,7 +108,7 @@ class WindowSearch<State, Input, Output> {
    */
   #withoutPieces(kept: readonly Operation<Input, Output>[], size: number): readonly Operation<Input, Output>[] {
     let rest = kept
-    for (let at = 0; at < rest.length; ) {
+    for (let at = 0; at < rest.length;) {
       const fewer = [...rest.slice(0, at), ...rest.slice(at + size)]
       if (this.#isIllegal(fewer)) rest = fewer
       else at += size

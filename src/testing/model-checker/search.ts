@@ -134,7 +134,7 @@ export class Search {
 
   #expandAll(): void {
     const count = nodeCount(this.#model)
-    for (let at = 0; at < this.#frontier.length && this.#violation === null && !this.#isFull; ) {
+    for (let at = 0; at < this.#frontier.length && this.#violation === null && !this.#isFull;) {
       const number = this.#frontier.at(at++)
       const history = this.#frontier.at(at++)
       const nodes: number[] = []

@@ -25,7 +25,7 @@ export async function expectIntactSnapshots(
 ): Promise<void> {
   await replica.snapshot()
   const states = [...replica.concurrentStates]
-  for (const rest = [...log]; rest.length > 0; ) {
+  for (const rest = [...log]; rest.length > 0;) {
     const expected = tablesOf(states.map((state) => () => finish(encodeTable(state))))
     // The other checks report a state that can't be encoded.
     if (expected === null) return

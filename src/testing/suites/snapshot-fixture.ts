@@ -137,7 +137,7 @@ export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8A
 export async function writeAll(sink: SnapshotSink, content: Uint8Array, from: number = 0): Promise<void> {
   const slab = new Uint8Array(64 * 1024)
   let size = 1
-  for (let offset = from; offset < content.byteLength; ) {
+  for (let offset = from; offset < content.byteLength;) {
     const piece = content.subarray(offset, offset + size)
     slab.set(piece)
     await sink.write(slab.subarray(0, piece.byteLength))

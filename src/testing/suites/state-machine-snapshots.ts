@@ -236,7 +236,7 @@ function part(bytes: Uint8Array, share: number): Uint8Array {
 /** Splits the bytes into chunks, cycling through `sizes`. */
 function cut(bytes: Uint8Array, sizes: readonly number[]): Uint8Array[] {
   const chunks: Uint8Array[] = []
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     const size = sizes[chunks.length % sizes.length] ?? 1
     chunks.push(bytes.slice(offset, offset + size))
     offset += size

@@ -7,8 +7,7 @@ import type { TcpSocket } from './platform.js'
 
 /** The result of a probe. `reason` explains why no node responded, or why it isn't the expected one. */
 export type ProbeResult =
-  | { readonly id: NodeId }
-  | { readonly id: null; readonly reason: string; readonly counter?: CloseReason['counter'] }
+  { readonly id: NodeId } | { readonly id: null; readonly reason: string; readonly counter?: CloseReason['counter'] }
 
 export interface Probe {
   readonly connection: Connection

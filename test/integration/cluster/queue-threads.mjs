@@ -16,7 +16,7 @@ export default function run({ id, data, signal, progress }) {
   }
   if (data.echo) return { id, echo: data.echo, isMainThread }
   progress('computing')
-  for (const until = performance.now() + data.computeMs; performance.now() < until; ) {
+  for (const until = performance.now() + data.computeMs; performance.now() < until;) {
     if (data.looks) signal.throwIfAborted()
   }
   return 'computed'

@@ -21,7 +21,7 @@ async function startRedis(): Promise<{ readonly path: string }> {
   const path = join(directory, 'socket')
   const server = spawn('redis-server', ['--port', '0', '--save', '', '--dir', directory, '--unixsocket', path])
   killOnCleanUp(server)
-  for (let said = ''; !/ready to accept/i.test(said); ) said += String(await once(server.stdout, 'data'))
+  for (let said = ''; !/ready to accept/i.test(said);) said += String(await once(server.stdout, 'data'))
   return { path }
 }
 

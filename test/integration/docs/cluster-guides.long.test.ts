@@ -67,7 +67,7 @@ describe('cluster guides', () => {
     const [first = '', ...jobs] = await trial.next(said)
     const [, second = ''] = await trial.next(said)
     trial.type(`kill ${first}`)
-    for (let id = first; id === first; ) [id = ''] = await trial.next(said)
+    for (let id = first; id === first;) [id = ''] = await trial.next(said)
     expect([...jobs, second.split('@')[0]]).toEqual(['welcome-ada', 'digest'])
     await trial.end()
   }, 270_000)

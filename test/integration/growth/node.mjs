@@ -78,7 +78,7 @@ const handlers = {
     })
     const { value } = await node.read(summarize, PATIENT)
     let intact = 0
-    for (const pages = pagesOf(filled); pages.length > 0; ) {
+    for (const pages = pagesOf(filled); pages.length > 0;) {
       const some = pages.splice(0, 1_000)
       intact += (await node.read(() => some.filter((page) => countOf(page) === 1).length, PATIENT)).value
     }

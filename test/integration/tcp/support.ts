@@ -205,7 +205,7 @@ export class RawSocket {
 
   get kinds(): number[] {
     const kinds: number[] = []
-    for (let offset = 0; offset + 12 <= this.received.length; ) {
+    for (let offset = 0; offset + 12 <= this.received.length;) {
       kinds.push(this.received[offset + 3] ?? -1)
       offset += 12 + this.received.readUInt32BE(offset + 4)
     }

@@ -16,7 +16,7 @@ export async function copyDisk(process) {
   const copy = `${directory}.copy`
   process.sigstop()
   // A thread finishes its system call before it stops, which may rename a file during the copy.
-  for (let before, after = await listing(directory); before !== after; ) {
+  for (let before, after = await listing(directory); before !== after;) {
     await rm(copy, { recursive: true, force: true })
     await copyDirectory(directory, copy)
     before = after

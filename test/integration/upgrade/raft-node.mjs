@@ -34,7 +34,7 @@ export async function repairRolledBackDisk({ directory, previous, store, onStep 
     for (const lostWrites of [1, 2 * (everyEntries + trailingEntries)]) {
       await cluster.makeLeader(leader)
       const copy = await copyDisk(victim)
-      for (const goal = cluster.writes + lostWrites; cluster.writes < goal; ) await cluster.newWrite()
+      for (const goal = cluster.writes + lostWrites; cluster.writes < goal;) await cluster.newWrite()
       await cluster.compare()
       await putBack(cluster, { victim, copy, alsoKilled: other })
       onStep(`${victim.id} was rolled back by ${lostWrites} or more writes, and has caught up`)

@@ -65,7 +65,7 @@ describe('a cluster on the system clock', () => {
       apply: () => null,
       async *snapshot() {
         const turnsBefore = turns
-        for (const end = performance.now() + 1_000; turns < turnsBefore + 3 && performance.now() < end; ) {
+        for (const end = performance.now() + 1_000; turns < turnsBefore + 3 && performance.now() < end;) {
           yield new Uint8Array(1)
         }
       },

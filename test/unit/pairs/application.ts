@@ -125,7 +125,7 @@ export class Application extends ProcessCluster {
   /** Adds map keys until not even a small one fits. */
   async fillMemory(): Promise<void> {
     const map = this.leader.map('ballast')
-    for (let length = 8_192; length >= 1; ) {
+    for (let length = 8_192; length >= 1;) {
       await this.settled(map.set(`${map.size}`, 'x'.repeat(length))).catch((error: unknown) => {
         expect(error).toMatchObject({ code: 'RAFT_OVERLOADED' })
         length /= 2

@@ -21,7 +21,7 @@ export async function readWhole(path: string, maxBytes: number): Promise<WholeFi
   try {
     const status = await file.stat()
     const parts: Buffer[] = []
-    for (let left = maxBytes + 1; left > 0; ) {
+    for (let left = maxBytes + 1; left > 0;) {
       const { bytesRead, buffer } = await file.read({
         buffer: Buffer.alloc(Math.min(left, PART_BYTES)),
         position: null,

@@ -51,7 +51,7 @@ export class ConnectionSlots {
 
   async #untilQuiet(): Promise<void> {
     const end = performance.now() + MAX_QUIET_WAIT_MS
-    for (let seen = -1; seen !== this.#acceptedCount && performance.now() < end; ) {
+    for (let seen = -1; seen !== this.#acceptedCount && performance.now() < end;) {
       seen = this.#acceptedCount
       await new Promise<void>((resolve) => void setImmediate(resolve))
     }

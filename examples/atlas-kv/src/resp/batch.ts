@@ -45,8 +45,7 @@ export interface Client {
 }
 
 type Outcome =
-  | { readonly ok: true; readonly value: KvResult | ReadValue }
-  | { readonly ok: false; readonly line: string }
+  { readonly ok: true; readonly value: KvResult | ReadValue } | { readonly ok: false; readonly line: string }
 
 /** Adjacent steps that execute together: either reads or writes, plus any `answer` steps between them. */
 interface Run {
@@ -86,7 +85,7 @@ export class Batch {
     const { reader, turns } = this.#backend
     const { steps, error } = this.#parsed
     if (steps.length > 1 && turns.isSpent) await turns.next()
-    for (let from = 0; from < steps.length; ) {
+    for (let from = 0; from < steps.length;) {
       const first = steps[from]
       if (first?.kind === 'call') {
         await outbox.send()

@@ -132,7 +132,7 @@ export class Inbox {
     this.#hasWrites = false
     this.#isLate = backlog.beginBatch(this.#waitingBytes)
     try {
-      for (let taken = 0; taken < BATCH_COMMANDS && bytes < BATCH_BYTES; ) {
+      for (let taken = 0; taken < BATCH_COMMANDS && bytes < BATCH_BYTES;) {
         const command = this.#again ?? this.#parser.next()
         this.#again = null
         if (command === null) break

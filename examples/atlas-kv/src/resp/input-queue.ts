@@ -14,7 +14,7 @@ export class InputQueue {
 
   push(chunk: Buffer): void {
     this.#sizeBytes += chunk.length
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       let block = this.#blocks.at(-1)
       if (block?.hasCapacity(1) !== true) {
         block = new GrowableBuffer(BLOCK_BYTES)

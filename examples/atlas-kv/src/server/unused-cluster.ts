@@ -119,7 +119,7 @@ async function useOf(directory: string, nodeId: string): Promise<'empty' | 'unus
     // Entries compacted into a snapshot can't be inspected.
     if (firstIndex !== 1 || (await snapshotStore.latest()) !== null || identity?.nodeId !== nodeId) return 'used'
     if (configurations.length === 0) return lastIndex === 0 ? 'empty' : 'used'
-    for (let next = 1; next <= lastIndex; ) {
+    for (let next = 1; next <= lastIndex;) {
       const page = await logStore.read(next, lastIndex, PAGE_BYTES)
       if (page[0]?.index !== next || !page.every((entry) => isOwn(entry, nodeId))) return 'used'
       next += page.length

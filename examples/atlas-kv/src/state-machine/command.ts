@@ -234,14 +234,7 @@ export function addsData(command: KvCommand): boolean {
  * agree on it (H75).
  */
 type KvFailure =
-  | 'notInteger'
-  | 'overflow'
-  | 'expiryOutOfRange'
-  | 'notFloat'
-  | 'notFinite'
-  | 'noSuchKey'
-  | 'tooLong'
-  | 'answersTooLong'
+  'notInteger' | 'overflow' | 'expiryOutOfRange' | 'notFloat' | 'notFinite' | 'noSuchKey' | 'tooLong' | 'answersTooLong'
 
 /** The result of a command. `null` is Redis's nil. Numbers outside the safe integer range are 64-bit bigints. */
 export type KvResult =

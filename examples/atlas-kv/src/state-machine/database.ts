@@ -131,7 +131,7 @@ export class Database {
 
   /** Frees the memory of about `count` expired keys. Returns whether there are more. */
   sweep(count: number): boolean {
-    for (let left = count; left > 0; ) {
+    for (let left = count; left > 0;) {
       const branch = this.#expired.pop()
       if (branch === undefined) return false
       for (const child of branch.children ?? []) if (child !== undefined) this.#expired.push(child)

@@ -17,7 +17,7 @@ const STEP_CHARACTERS = 256
 export function globPattern(pattern: ByteString): GlobPattern {
   if (pattern === '*') return { matches: () => true, stepsFor: () => 0 }
   const parts: Part[] = []
-  for (let at = 0; at < pattern.length; ) {
+  for (let at = 0; at < pattern.length;) {
     const { part, next } = partAt(pattern, at)
     if (part !== 'star' || parts.at(-1) !== 'star') parts.push(part)
     at = next

@@ -142,7 +142,7 @@ function interrupted({ reason }: AbortSignal, file: string | null): StartError {
 
 async function save(body: AsyncIterable<Uint8Array>, handle: FileHandle): Promise<BackupSummary> {
   const summary = await verifyWhileWriting(body, async (piece) => {
-    for (let at = 0; at < piece.byteLength; ) at += (await handle.write(piece, at)).bytesWritten
+    for (let at = 0; at < piece.byteLength;) at += (await handle.write(piece, at)).bytesWritten
   })
   await handle.sync()
   return summary

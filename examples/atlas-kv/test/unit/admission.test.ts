@@ -42,7 +42,7 @@ describe('Admission', () => {
     const client = async (): Promise<void> => {
       while (now() - began < 30_000) {
         const since = now()
-        for (let left = count; left > 0; ) {
+        for (let left = count; left > 0;) {
           const taken = Math.min(left, admission.share)
           left -= taken
           const work = { count: taken, sizeBytes: 0, ageMs: now() - since }

@@ -57,7 +57,7 @@ it('a server that left standalone mode to join a cluster becomes standalone agai
     await other.stop({ transferMs: 0 })
     await added
     // The port reopens shortly.
-    for (let answer: unknown = null; answer !== 'OK'; ) {
+    for (let answer: unknown = null; answer !== 'OK';) {
       const client = await RespClient.connect(resp).catch(() => null)
       answer = await client?.call('SET', 'k', 'v').catch(() => null)
       client?.close()

@@ -207,7 +207,7 @@ describe('HEAD of a key', () => {
 describe('GET /kv', () => {
   async function pages(path: string): Promise<string[][]> {
     const found: string[][] = []
-    for (let next: string | null = path; next !== null; ) {
+    for (let next: string | null = path; next !== null;) {
       const { status, json } = await send('GET', next)
       expect(status).toBe(200)
       found.push(json.keys.map(({ key }: { key: string }) => key))

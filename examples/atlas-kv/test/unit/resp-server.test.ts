@@ -283,7 +283,7 @@ describe('RespServer', () => {
     for (let i = 0; i < rounds; i++) client.socket.write('GET big\nINCR n\n')
     const other = await connect()
     let seen = -1
-    for (let n = 0; n !== seen; ) {
+    for (let n = 0; n !== seen;) {
       seen = n
       for (let i = 0; i < 50; i++) await other.exchange('PING\n', '\r\n')
       n = Number(/^\$\d+\r\n(\d+)/.exec(await other.exchange('GET n\n', '\r\n'))?.[1] ?? 0)

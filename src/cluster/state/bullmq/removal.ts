@@ -73,7 +73,7 @@ export function obliterate(store: Store, table: BullTable, isForced: boolean): O
  * when both are in the same queue, and becomes ready to run when they aren't.
  */
 export function drop(store: Store, first: BullJob, { keepsKey = false }: { readonly keepsKey?: boolean } = {}): void {
-  for (let job: BullJob | undefined = first; job !== undefined; ) {
+  for (let job: BullJob | undefined = first; job !== undefined;) {
     const wasOpen = detach(store, job)
     if (job !== first || !keepsKey) freeKey(store, job)
     store.remove(job)

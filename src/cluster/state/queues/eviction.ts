@@ -49,7 +49,7 @@ export class Eviction {
   makeSpace(addedBytes: number, context: PartContext): void {
     if (context.version < BUDGETS_VERSION || addedBytes <= 0 || context.fitsInMemory(0)) return
     const victims: Victim[] = []
-    for (let left = addedBytes; left > 0 && !context.fitsInMemory(0); ) {
+    for (let left = addedBytes; left > 0 && !context.fitsInMemory(0);) {
       const victim = this.#overBudget(context)
       if (victim === null) break
       this.#contents.remove(victim[0])

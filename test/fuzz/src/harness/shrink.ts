@@ -27,13 +27,13 @@ export async function shrinkInput(
   const lines = Buffer.from(smallest)
     .toString('latin1')
     .split(/(?<=\n)/)
-  for (let at = 0; lines.length <= MAX_LINES && at < lines.length; ) {
+  for (let at = 0; lines.length <= MAX_LINES && at < lines.length;) {
     const without = Buffer.from(lines.toSpliced(at, 1).join(''), 'latin1')
     if (await replaces(without)) lines.splice(at, 1)
     else at += 1
   }
   for (let piece = Math.ceil(smallest.length / 2); piece >= 1; piece = piece === 1 ? 0 : Math.ceil(piece / 2)) {
-    for (let at = 0; at < smallest.length && hasBudget(); ) {
+    for (let at = 0; at < smallest.length && hasBudget();) {
       const without = Buffer.concat([smallest.subarray(0, at), smallest.subarray(at + piece)])
       if (!(await replaces(without))) at += piece
     }

@@ -48,7 +48,7 @@ function fragment(payload: Uint8Array): Uint8Array {
 
 function sealJournal(input: Uint8Array): void {
   const view = new DataView(input.buffer, input.byteOffset, input.byteLength)
-  for (let at = 0; at + FRAGMENT_HEADER_BYTES <= input.length; ) {
+  for (let at = 0; at + FRAGMENT_HEADER_BYTES <= input.length;) {
     const end = at + FRAGMENT_HEADER_BYTES + view.getUint16(at + 4, true)
     if (end > Math.min(input.length, BLOCK_BYTES)) return
     view.setUint32(at, masked(crc32c(input, at + 6, end)), true)

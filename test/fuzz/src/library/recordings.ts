@@ -70,7 +70,7 @@ const flights: FuzzTarget = {
   samples: () => [recorded(false), recorded(true)],
   seal(input) {
     const view = new DataView(input.buffer, input.byteOffset, input.byteLength)
-    for (let at = 0; at + FRAME_HEADER_BYTES <= input.length; ) {
+    for (let at = 0; at + FRAME_HEADER_BYTES <= input.length;) {
       const end = at + FRAME_HEADER_BYTES + view.getUint32(at + 1)
       if (end > input.length) return
       view.setUint32(at + 5, crc32(input.subarray(at + FRAME_HEADER_BYTES, end)))

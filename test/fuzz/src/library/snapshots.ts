@@ -110,7 +110,7 @@ const backups: FuzzTarget = {
 /** Recomputes each record's CRC, and the last record's digest of everything before it. */
 function sealBackup(input: Uint8Array): void {
   const view = new DataView(input.buffer, input.byteOffset, input.byteLength)
-  for (let at = PREAMBLE_BYTES; at + RECORD_HEAD_BYTES <= input.length; ) {
+  for (let at = PREAMBLE_BYTES; at + RECORD_HEAD_BYTES <= input.length;) {
     const end = at + RECORD_HEAD_BYTES + view.getUint32(at + 9)
     if (end > input.length) return
     if (end === input.length && end - 32 > at) {

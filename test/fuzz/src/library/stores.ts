@@ -124,7 +124,7 @@ function sealSegment(input: Uint8Array): void {
   const view = new DataView(input.buffer, input.byteOffset, input.byteLength)
   const mark = crc32(input.subarray(0, SEGMENT_HEADER_BYTES - 4))
   view.setUint32(SEGMENT_HEADER_BYTES - 4, mark)
-  for (let at = SEGMENT_HEADER_BYTES; at + BATCH_HEADER_BYTES + entryOverheadBytes <= input.length; ) {
+  for (let at = SEGMENT_HEADER_BYTES; at + BATCH_HEADER_BYTES + entryOverheadBytes <= input.length;) {
     const end = at + BATCH_HEADER_BYTES + view.getUint32(at + 4)
     if (end > input.length) return
     view.setUint32(at, mark)

@@ -79,7 +79,7 @@ function framesIn(chunks: readonly Uint8Array[]): readonly (string | Error)[] {
 /** Recomputes each frame's CRC, for as long as the length fields are valid. */
 function sealFrames(input: Uint8Array): void {
   const view = new DataView(input.buffer, input.byteOffset, input.byteLength)
-  for (let at = 0; at + FRAME_HEADER_BYTES <= input.length; ) {
+  for (let at = 0; at + FRAME_HEADER_BYTES <= input.length;) {
     const end = at + FRAME_HEADER_BYTES + view.getUint32(at + 4)
     if (end > input.length) return
     view.setUint32(at + 8, crc32(input.subarray(at + FRAME_HEADER_BYTES, end), crc32(input.subarray(at, at + 8))))

@@ -76,7 +76,7 @@ function checkMetadata(restored: RestoredLog, expected: NumberedLog, { lost, inv
 
 async function readAll(store: LogStore, first: LogIndex, last: LogIndex): Promise<ReadonlyMap<LogIndex, LogEntry>> {
   const found = new Map<LogIndex, LogEntry>()
-  for (let from = first; from <= last; ) {
+  for (let from = first; from <= last;) {
     const entries = await store.read(from, last, 1_000_000)
     if (entries.length === 0) break
     for (const entry of entries) found.set(entry.index, entry)

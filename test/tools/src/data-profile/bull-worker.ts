@@ -60,7 +60,7 @@ export class BullWorker {
       return void (await (limitedMs > 0 ? pause(this.#process, limitedMs) : this.#backend.waitForJob(WAIT_SECONDS)))
     }
     const running: Promise<unknown> = attempt(this.#process, 'bullmq.run', async () => {
-      for (let next: JobJson | null = job; next !== null; ) next = await this.#run(next, token)
+      for (let next: JobJson | null = job; next !== null;) next = await this.#run(next, token)
     }).then(() => this.#running.delete(running))
     this.#running.add(running)
   }

@@ -52,7 +52,7 @@ export class MemberFeeds {
 
   /** Watches a key that is never written. */
   async #idle(at: number): Promise<void> {
-    for (let after: string | undefined; ; ) {
+    for (let after: string | undefined; ;) {
       try {
         for await (const change of this.#db.changes({ key: `${WATCHED}idle/${at}`, progress: true, after })) {
           if (change.operations.length > 0) throw new Error(`it has reported '${change.operations[0]?.key}'`)

@@ -163,7 +163,7 @@ export class Steps {
 
   /** Checks the rest of a member's iterator, and returns the size of the values read. */
   async #scan(member: Member, checker: ViewChecker): Promise<number> {
-    for (let totalBytes = 0; ; ) {
+    for (let totalBytes = 0; ;) {
       const { page, sizeBytes } = await member.call('scan')
       checker.check(page)
       totalBytes += sizeBytes

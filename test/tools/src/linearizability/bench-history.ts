@@ -111,7 +111,7 @@ class CorrectStore {
   }
 
   #applyLate(nowMs: number): void {
-    for (let at = 0; at < this.#late.length; ) {
+    for (let at = 0; at < this.#late.length;) {
       const { input, atMs } = this.#late[at] as { input: KvInput; atMs: number }
       if (atMs > nowMs) at += 1
       else {

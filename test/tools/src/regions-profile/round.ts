@@ -221,7 +221,7 @@ export class Round {
       this.#awaited.length === 0 &&
       cluster.processes.every(({ isUp }) => isUp)
     // The limit grows once the length of a restart is known.
-    for (let limitMs = 0; limitMs < this.#limitMs; ) {
+    for (let limitMs = 0; limitMs < this.#limitMs;) {
       limitMs = this.#limitMs
       await cluster.run(startMs + limitMs, isDone)
     }

@@ -68,7 +68,7 @@ describe('a state of constant size on a tight volume', { tags: 'slow' }, () => {
   it('a node takes more writes than its volume holds, without resting between its snapshots', async () => {
     const cluster = await start({ a: TIGHT_BYTES })
     const began = cluster.clock.now()
-    for (let bytes = 0; bytes < TIGHT_BYTES; ) {
+    for (let bytes = 0; bytes < TIGHT_BYTES;) {
       if ((await overwrite(cluster)) === null) bytes += COMMAND.length
       else await cluster.clock.run(100)
       expect(cluster.lines).not.toContain('Snapshot failed')

@@ -168,7 +168,7 @@ export class BlockingCluster {
   async write({ forMs, perSecond, commandBytes = 1 }: Load): Promise<void> {
     const command = new Uint8Array(commandBytes)
     const meanCount = (perSecond * WRITE_INTERVAL_MS) / 1_000
-    for (const until = this.clock.now() + forMs; this.clock.now() < until; ) {
+    for (const until = this.clock.now() + forMs; this.clock.now() < until;) {
       const awake = [...this.nodes.values()].filter(({ id }) => !this.#machines.get(id)!.clock.isBlocked)
       const count = Math.ceil(meanCount / 2) + this.#random.below(meanCount)
       awake[this.#random.below(awake.length)]

@@ -18,7 +18,7 @@ function withReplaced(recording: Uint8Array, from: string | Uint8Array, to: stri
   const bytes = Buffer.from(recording)
   const frames: Uint8Array[] = []
   let isDone = false
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = bytes.readUInt32BE(at + 1)
     const payload = bytes.subarray(at + 9, at + 9 + length)
     const found: number = isDone ? -1 : payload.indexOf(from)

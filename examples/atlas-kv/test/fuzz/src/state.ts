@@ -103,7 +103,7 @@ const snapshots: FuzzTarget = {
 /** The last record holds the count, followed by the digest of everything before it. */
 function sealSnapshot(input: Uint8Array): void {
   const view = new DataView(input.buffer, input.byteOffset, input.byteLength)
-  for (let at = 0; at + 5 <= input.length; ) {
+  for (let at = 0; at + 5 <= input.length;) {
     const end = at + 4 + view.getUint32(at)
     if (end === input.length && end - 32 > at) {
       input.set(createHash('sha256').update(input.subarray(0, at)).digest(), end - 32)

@@ -26,7 +26,7 @@ export type NodeData = ReadonlyMap<string, Item>
 /** Reads all of a node's keys. Rejects if the node keeps failing to serve them. */
 export async function dataOf(cluster: ChaosCluster, member: Member): Promise<NodeData> {
   const items = new Map<string, Item>()
-  for (let path: string | null = FIRST_PAGE; path !== null; ) {
+  for (let path: string | null = FIRST_PAGE; path !== null;) {
     const page: Page = await pageAt(cluster, member, path)
     for (const item of page.keys) items.set(item.key, item)
     path = page.next

@@ -28,8 +28,7 @@ export interface ChaosOperation extends Operation<ChaosInput, ChaosOutput> {
  * applied.
  */
 export type Answer<Output = ChaosOutput> =
-  | { readonly outcome: 'ok'; readonly output: Output }
-  | { readonly outcome: 'rejected' | 'unknown' }
+  { readonly outcome: 'ok'; readonly output: Output } | { readonly outcome: 'rejected' | 'unknown' }
 
 /** Returns the object (key or key group) that an operation targets, which is the unit of checking. */
 export function objectOf(input: ChaosInput): string {
