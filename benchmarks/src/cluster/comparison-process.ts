@@ -33,6 +33,8 @@ const node = new RaftNode({
   id,
   bootstrap: Object.entries(addresses).map(([member, address]) => ({ id: member, address })),
   stateMachine,
+  // Only the measured member holds the records, so the states differ on purpose.
+  onDivergence: 'report',
   transport: new TcpTransport({ listen: addresses[id] ?? '' }),
   logger: consoleLogger('silent'),
   ...memoryStorage(),
