@@ -48,7 +48,10 @@ async function copyDependencies(from, stage, done = new Set()) {
     if (found === root) {
       await copyWorkspacePackage(root, join(stage, 'node_modules', LIBRARY), ['dist'])
     } else {
-      await cp(found, join(stage, relative(root, found)), { recursive: true, filter: (path) => !isNested(found, path) })
+      // npm may install a package in the root or in Atlas KV's own folder. The stage has one node_modules for both.
+      const base = found.startsWith(`${source}${sep}`) ? source : root
+      const filter = (path) => !isNested(found, path)
+      await cp(found, join(stage, relative(base, found)), { recursive: true, filter, force: false, errorOnExist: true })
     }
     await copyDependencies(found, stage, done)
   }
