@@ -2,6 +2,7 @@
 import type { StateMachine } from 'helios-raft'
 import { type Cluster, rateLimitStore } from 'helios-raft/cluster'
 import { afterEach, beforeEach, expect, it } from 'vitest'
+import { NEWEST_VERSION } from '../../../../src/cluster/state/versions.js'
 import { poseAsOlderRelease } from '../older-release.js'
 import { ALIVE_MS, ProcessCluster, type ProcessOptions } from '../process-cluster.js'
 
@@ -104,11 +105,11 @@ it("the state version upgrades that the first job and the application's state ma
 
 it("a stopped member with an older version of the application's state machine blocks the version upgrade", async () => {
   await sim.bootstrap(IDS, () => withOrders(1))
-  await sim.until(() => version() === 8)
+  await sim.until(() => version() === 2 + NEWEST_VERSION)
   for (const id of ['a', 'b']) await restart(id, withOrders(2))
   await kill('c')
   await sim.run(3 * ALIVE_MS)
-  expect(version()).toBe(8)
+  expect(version()).toBe(2 + NEWEST_VERSION)
 })
 
 it("a cluster's first job fails with RAFT_VERSION if a stopped member has a maxVersion that blocks the upgrade", async () => {

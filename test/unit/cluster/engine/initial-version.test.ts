@@ -37,15 +37,22 @@ describe('a new cluster of openCluster', () => {
     ['one process', ['a'], () => ({}), 1],
     ['three processes', IDS, () => ({}), 1],
     ['three processes with states', IDS, () => withOrders(2), 3],
-  ])('a new cluster of %s registers its first process by the newest rules', async (_, ids, optionsOf, others) => {
-    await sim.openAll(ids, optionsOf)
-    await sim.until(() => [...engineOf('a').state.processes.all()].length > 0)
-    expect(engineOf('a').state.versionInForce).toBe(NEWEST_VERSION)
-    expect(sim.of('a').node.status().stateVersion).toMatchObject({ inForce: others + NEWEST_VERSION, heldBackBy: [] })
-    // An upgrade would have left its request.
-    await sim.run(ALIVE_MS)
-    expect(engineOf('a').state.parts.orders.digest).toMatch(/^0\//)
-  })
+  ])(
+    'a new cluster of %s starts at the baseline, and applies its first write by the newest rules',
+    async (_, ids, optionsOf, others) => {
+      await sim.openAll(ids, optionsOf)
+      await sim.until(() => [...engineOf('a').state.processes.all()].length > 0)
+      expect(engineOf('a').state.versionInForce).toBeGreaterThanOrEqual(BASELINE_VERSION)
+      const versions: number[] = []
+      engineOf('a').state.events.on('changed', () => void versions.push(engineOf('a').state.versionInForce))
+      await sim.settled(sim.of('a').map('settings').set('first', true))
+      expect(versions).toEqual([NEWEST_VERSION])
+      expect(sim.of('a').node.status().stateVersion).toMatchObject({ inForce: others + NEWEST_VERSION, heldBackBy: [] })
+      // An upgrade to the baseline would have left its request.
+      await sim.run(ALIVE_MS)
+      expect(engineOf('a').state.isRequested(BASELINE_VERSION)).toBe(false)
+    },
+  )
 
   it('a process that joins a new cluster applies its first command by the newest rules', async () => {
     await sim.openAll(['a'], () => withOrders(2))
@@ -61,18 +68,15 @@ describe('a new cluster of openCluster', () => {
     'a new cluster in which only %s has version %i of a state never activates that version',
     { tags: 'slow' },
     async (newer, version) => {
-      expect(await firstVersion(IDS, (id) => withOrders(id === newer ? version : 1))).toBe(2 + NEWEST_VERSION)
+      expect(await firstVersion(IDS, (id) => withOrders(id === newer ? version : 1))).toBe(2 + BASELINE_VERSION)
       await sim.run(2 * ALIVE_MS)
       expect([await ordersVersion(newer), engineOf(newer).state.versionInForce]).toEqual([1, NEWEST_VERSION])
     },
   )
 
-  it.each(['a', 'c'])(
-    "a new cluster doesn't start at the newest version if the maxVersion of %s is lower",
-    async (held) => {
-      expect(await firstVersion(IDS, (id) => (id === held ? { maxVersion: NEWEST_VERSION } : {}))).toBe(2)
-    },
-  )
+  it.each(['a', 'c'])("a new cluster doesn't start at the baseline if the maxVersion of %s is lower", async (held) => {
+    expect(await firstVersion(IDS, (id) => (id === held ? { maxVersion: BASELINE_VERSION } : {}))).toBe(2)
+  })
 
   it("a new cluster whose maxVersion is below the library's own state reaches the version that it allows", {
     tags: 'slow',
@@ -104,7 +108,7 @@ describe('a new cluster of openCluster', () => {
   it('a new cluster in which one member has a further state runs the common one at its newest version', async () => {
     const stock = withOrders(1).states!['orders']!
     const optionsOf = (id: string) => ({ states: { ...withOrders(2).states, ...(id === 'a' && { stock }) } })
-    expect(await firstVersion(IDS, optionsOf)).toBe(3 + NEWEST_VERSION)
+    expect(await firstVersion(IDS, optionsOf)).toBe(3 + BASELINE_VERSION)
     expect(await ordersVersion('b')).toBe(2)
     await expect(sim.settled(sim.of('a').state('stock').propose(1))).rejects.toMatchObject({ code: 'RAFT_VERSION' })
   })
@@ -135,7 +139,7 @@ describe('a new cluster of openCluster', () => {
     })
     const tick = { part: 'cluster', command: ['tick'] } as const
     const loggedAt = (version: number) => machine.beforePropose?.(tick, { version })
-    expect(loggedAt(2 + NEWEST_VERSION)).toEqual({ ...tick, versions: { orders: 1, cluster: NEWEST_VERSION } })
-    expect(loggedAt(3 + NEWEST_VERSION)).toEqual({ ...tick, versions: { orders: 2, cluster: NEWEST_VERSION } })
+    expect(loggedAt(2 + BASELINE_VERSION)).toEqual({ ...tick, versions: { orders: 1, cluster: BASELINE_VERSION } })
+    expect(loggedAt(3 + BASELINE_VERSION)).toEqual({ ...tick, versions: { orders: 2, cluster: BASELINE_VERSION } })
   })
 })
