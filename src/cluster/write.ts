@@ -5,6 +5,7 @@ import { checkFunction, refuse } from '../base/option-checks.js'
 import { withCallContext } from './engine/call-errors.js'
 import { deleteCommandOf, fullError as mapsFullError, setCommandOf } from './maps/checks.js'
 import { checkName } from './engine/check-name.js'
+import { checkNoOptions } from './engine/check-no-options.js'
 import { addCommandOf } from './queues/checks.js'
 import { fullError as queuesFullError } from './queues/full-error.js'
 import type { ClusterQueues } from './queues/cluster-queues.js'
@@ -65,7 +66,8 @@ function collected(collect: (writes: Writes) => unknown): { changes: MapCommand[
     changes.set(changeKey, command)
   }
   const returned = collect({
-    map(name) {
+    map(name, misplaced?: unknown) {
+      checkNoOptions('writes.map', misplaced)
       const map = checkName('the name of a map', name)
       const mapKeyOf = (key: string) => ({ map, key: checkName('the key', key) })
       return {
@@ -73,7 +75,8 @@ function collected(collect: (writes: Writes) => unknown): { changes: MapCommand[
         delete: (key, options = {}) => change(deleteCommandOf(mapKeyOf(key), options)),
       }
     },
-    queue(name) {
+    queue(name, misplaced?: unknown) {
+      checkNoOptions('writes.queue', misplaced)
       checkName('the name of the queue', name)
       const add = (data: unknown, options = {}, ...more: readonly unknown[]): void => {
         checkCanAdd()

@@ -38,9 +38,10 @@ import { EncodingBatch } from './chained-batch.js'
 import { clearRange } from './clear.js'
 import { putOf } from './expiry-option.js'
 import { FEED_OPTIONS, Feeds } from './feeds.js'
+import { watchHook } from './hook-options.js'
 import { type IteratorOptions, type RangeSource, ViewIterator } from './iterator.js'
 import { type Link, linkTo } from './link.js'
-import { checkOptions, IGNORED } from './misplaced-options.js'
+import { checkOptions, IN_EFFECT } from './misplaced-options.js'
 import { PinnedView } from './pinned-view.js'
 import { ReadQueue } from './read-queue.js'
 import { Retention } from './retention.js'
@@ -129,6 +130,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
     const space = new KeySpace(name)
     checkOptions('new ReplicatedLevel', inherited, link)
     super(manifestFor(link), inherited)
+    watchHook(this.hooks.prewrite)
     this.#link = link
     this.#space = space
     this.#reads = new ReadQueue(link)
@@ -170,7 +172,7 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
    */
   changes<Key = K, Value = V>(options: ChangesOptions<Key, Value> = {}): AsyncGenerator<LevelChange<Key, Value>, void> {
     checkOptions('changes', options, this.#link)
-    checkGivenKeys({ ...options, ...IGNORED }, [...FEED_OPTIONS, ...KEYSPACE_KEYS], 'option of changes')
+    checkGivenKeys({ ...options, ...IN_EFFECT }, [...FEED_OPTIONS, ...KEYSPACE_KEYS], 'option of changes')
     if (this.status === 'closing' || this.status === 'closed') {
       throw new LevelError('LEVEL_DATABASE_NOT_OPEN', 'the database is closed')
     }
@@ -289,15 +291,16 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
 
   /** @internal */
   protected async _batch(operations: readonly Operation[], options: WriteCondition): Promise<void> {
-    checkOptions('batch', options, this.#link)
-    const writes = operations.map((operation) => this.#writeOf(operation, options))
+    checkOptions('batch', options, this.#link, { operations })
+    const context = { batch: options }
+    const writes = operations.map((operation) => this.#writeOf(operation, context))
     await this.#write(writes, this.#conditionsOf([options, ...operations].map(({ ifUnchanged }) => ifUnchanged)))
   }
 
   /** @internal */
   protected _chainedBatch(): object {
     return new EncodingBatch<Operation>(this, {
-      writeOf: (operation) => this.#writeOf(operation, {}),
+      writeOf: (operation) => this.#writeOf(operation),
       write: (writes, snapshots, options) => {
         checkOptions('batch', options, this.#link)
         return this.#write(writes, this.#conditionsOf([options.ifUnchanged, ...snapshots]), true)
@@ -373,10 +376,10 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
     )
   }
 
-  /** @param batch - the options of the whole batch */
-  #writeOf(operation: Operation, batch: WriteCondition): Pair {
+  /** @param context - has the options of the whole batch */
+  #writeOf(operation: Operation, context?: { readonly batch: WriteCondition }): Pair {
     const { type, key, value, sublevel } = operation
-    checkOptions(type, operation, this.#link, batch)
+    checkOptions(type, operation, this.#link, context)
     if (sublevel !== undefined && sublevel !== null) {
       refuse("an operation's sublevel belongs to another object: a batch writes only to one database and its sublevels")
     }

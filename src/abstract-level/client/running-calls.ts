@@ -2,6 +2,7 @@
 // those are closed only when the database already refuses the reads and writes that the calls still have to make.
 import type { AbstractOpenOptions } from 'abstract-level'
 import { until } from './conflict-retries.js'
+import { hasFunctions } from './hook-options.js'
 import type { Link } from './link.js'
 import { checkOptions } from './misplaced-options.js'
 
@@ -9,6 +10,7 @@ import { checkOptions } from './misplaced-options.js'
 interface Level {
   readonly parent?: Level | null
   readonly status: string
+  readonly hooks: { readonly postopen: object }
 }
 
 export class RunningCalls {
@@ -44,7 +46,7 @@ export class RunningCalls {
   /** Checks the options, and calls `open` after any `close` that is waiting, so that the later of the two decides. */
   open(level: Level, options: AbstractOpenOptions | undefined, open: () => Promise<void>): Promise<void> {
     try {
-      checkOptions('open', options, this.#link)
+      checkOptions('open', options, this.#link, { hasHook: hasFunctions(level.hooks.postopen) })
     } catch (error) {
       return Promise.reject(error)
     }

@@ -6,6 +6,7 @@ import { withFinalEncodings } from '../encodings.js'
 import { LevelError } from '../errors.js'
 import type { ExpiryOptions, KeyspaceOptions } from '../types.js'
 import { CopyingBatch } from './chained-batch.js'
+import { hasFunctions, watchHook } from './hook-options.js'
 import type { Link } from './link.js'
 import { checkOptions } from './misplaced-options.js'
 import type { Change, Keyspace, Prepare, Transactions } from './transactions.js'
@@ -42,10 +43,11 @@ export class Sublevel extends Base {
   #opened: AbortController | null = null
 
   /** @throws RaftError RAFT_INVALID_OPTION */
-  constructor(parent: object, name: unknown, options: { readonly manifest?: object }, shared: Shared) {
-    checkOptions('sublevel', options, shared.link)
+  constructor(parent: Keyspace, name: unknown, options: { readonly manifest?: object }, shared: Shared) {
+    checkOptions('sublevel', options, shared.link, { hasHook: hasFunctions(parent.hooks.newsub) })
     const additionalMethods = { update: true, transact: true, changes: true }
     super(parent, name, { ...options, manifest: { additionalMethods, ...options.manifest } })
+    watchHook(this.hooks.prewrite)
     this.#shared = shared
   }
 

@@ -8,7 +8,7 @@ import { asBuffer, type Coder, copyFor } from '../encodings.js'
 import type { KeyspaceOptions, ReplicatedSnapshot } from '../types.js'
 import { ConflictRetries } from './conflict-retries.js'
 import type { Link } from './link.js'
-import { checkOptions, IGNORED } from './misplaced-options.js'
+import { checkOptions, IN_EFFECT } from './misplaced-options.js'
 import type { ReadQueue } from './read-queue.js'
 import { RunningCalls } from './running-calls.js'
 import { TrackedRead } from './snapshot.js'
@@ -45,7 +45,7 @@ export class Transactions {
   ): Promise<Value> {
     if (typeof change !== 'function') refuse(`update takes a function that returns the new value, not ${show(change)}`)
     checkOptions('update', options, this.#link)
-    checkGivenKeys({ ...options, ...IGNORED }, UPDATE_KEYS, 'option of update')
+    checkGivenKeys({ ...options, ...IN_EFFECT }, UPDATE_KEYS, 'option of update')
     const { sublevel, ...putOptions } = options
     const { keyEncoding, valueEncoding } = putOptions
     const keyspace = keyspaceOf(level, sublevel)

@@ -1,5 +1,5 @@
 // Watching a replicated map delivers every change exactly once and in order, whatever happens to the watching node.
-import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import { RaftError, restoreBackup } from '../../../../src/index.js'
 import type { Change, ReplicatedMap } from '../../../../src/cluster/index.js'
 import { MAP_LIMITS } from '../../../../src/cluster/state/maps/limits.js'
@@ -37,15 +37,9 @@ async function one(options: object = {}) {
 }
 
 describe('watch', () => {
-  it('watch warns once if given an AbortSignal instead of options, and ignores the signal', async () => {
-    const { map, maps } = await one()
-    const warn = vi.spyOn(maps.engine.logger, 'warn')
-    onTestFinished(() => warn.mockRestore())
-    map.watch(AbortSignal.abort() as never)
-    const changes = map.watch(AbortSignal.abort() as never)
-    expect(warn.mock.calls).toEqual([[{ node: 'a', map: 'settings' }, expect.stringContaining('watch({ signal })')]])
-    await map.set('a', 1)
-    expect(await next(changes, 1)).toEqual([['set', 'a', undefined, 1]])
+  it('watch refuses an AbortSignal in place of options', async () => {
+    const { map } = await one()
+    expect(() => map.watch(AbortSignal.abort() as never)).toThrow('write watch({ signal })')
   })
 
   it('map.watch yields every change made after it was called, including changes made before iteration starts', async () => {
