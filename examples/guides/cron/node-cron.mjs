@@ -1,7 +1,6 @@
 // Runs each tick of a node-cron 4 task on only one server. Try it with `npx helios-raft try node-cron.mjs`, then type
-// `kill a`. The task needs a `name` and `distributed: true`. Given the option `tasks`, `runCoordinator` enforces
-// node-cron's `noOverlap` across servers and detects missed runs. It is safe for a run to last longer than node-cron's
-// `distributedLease`.
+// `kill a`. The task needs a `name` and `distributed: true`. `runCoordinator` enforces node-cron's `noOverlap` across
+// servers and detects missed runs. It is safe for a run to last longer than node-cron's `distributedLease`.
 import { runCoordinator } from 'helios-raft/cluster'
 import cron from 'node-cron'
 import { cluster } from './cluster.mjs'

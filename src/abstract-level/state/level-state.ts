@@ -1,10 +1,10 @@
 // The state machine behind ReplicatedLevel, and the base class for an application's own commands on the same data.
-import { inspect } from 'node:util'
 import { RaftError } from '../../base/errors.js'
 import type { StateDisk } from '../../interfaces/state-disk.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
 import type { NodeOpenContext, ReserveOptions } from '../../node/states-on-disk/open-context.js'
-import { hostListeners } from '../../node/layer-access.js'
+import { hostListeners, statesOfThisBuild } from '../../node/layer-access.js'
+import { checkBuild } from '../../node/other-build.js'
 import { BoundedMap } from '../../node/platform/bounded-map.js'
 import { memoized } from '../../node/application/hook-memo.js'
 import { ignore, isThenable } from '../../node/platform/promises.js'
@@ -33,10 +33,6 @@ import { type NamedEncodings, TypedDatabase } from './typed-database.js'
 
 const MIB = 1024 * 1024
 const DEFAULTS = { cacheBytes: 16 * MIB, feedBytes: 16 * MIB, verifiedBytes: 64 * MIB }
-
-const ASYNC_VALIDATE =
-  'the `validate` of a LevelState returned a promise, which is not awaited, so a throw after an `await` keeps no command out of the log: ' +
-  'remove `async`, and do what needs an `await` before you propose'
 
 /** The store of each LevelState. It is kept outside the class, so that it isn't part of the public API. */
 export const storeOfState: WeakMap<object, LevelStore> = buildWide('level-stores', () => new WeakMap())
@@ -73,7 +69,6 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
    * past that log entry anyway.
    */
   #checkMembers: (() => void) | undefined
-  #hasWarnedOfAsync = false
   #hasWarnedOfName = false
   readonly #validateOnce = memoized((command, context) => this.#validate(command as Command, context))
 
@@ -93,7 +88,9 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
       new LevelDatabases(folder, { cacheBytes, verifiedBytes, reserveBytes, keptBytes })
     this.#store = new LevelStore({ databasesIn: onDisk, feedBytes })
     storeOfState.set(this, this.#store)
+    statesOfThisBuild.add(this)
     hostListeners.set(this, (host) => {
+      checkBuild('the cluster of a LevelState', host.node)
       if (passesWrites(this)) this.#store.markReachable()
       Maintenance.of(this.#store, host)
     })
@@ -127,7 +124,7 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
 
   /**
    * Checks one of your own commands on the node that proposes it. Throw to keep it out of the log. It must be
-   * synchronous.
+   * synchronous: if it returns a promise, the command is refused with RAFT_INVALID_OPTION.
    * @defaultValue none: every command is accepted
    */
   protected validate?(command: Command, context: { readonly version: number }): void
@@ -202,23 +199,15 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
     return this.#store.restore(chunks)
   }
 
-  /**
-   * Warns of an async `validate` instead of refusing its commands, because a program whose commands are all valid works.
-   * Its rejection stays unhandled: handling it would hide that an invalid command is on its way into the log.
-   */
+  /** Waiting for a promise would reorder commands, and deadlock a `validate` that calls the node. */
   #validate(command: Command, context: { readonly version: number }): void {
     const result: unknown = this.validate?.(command, context)
     if (!isThenable(result)) return
-    // Only `inspect` shows synchronously that an async function threw before its first `await`. Waiting for the promise
-    // instead would reorder commands, and deadlock a `validate` that calls the node.
-    const [, reason] = /^Promise \{\s+<rejected> (.*)/.exec(inspect(result, { colors: false })) ?? []
-    if (reason !== undefined) {
-      Promise.resolve(result).catch(ignore)
-      refuse(`\`validate\` refused the command with ${reason}: remove its \`async\` to get that error itself`)
-    }
-    if (this.#hasWarnedOfAsync) return
-    this.#hasWarnedOfAsync = true
-    process.emitWarning(ASYNC_VALIDATE, 'HeliosRaftWarning')
+    // The call fails below, so a rejection must not end the process as unhandled.
+    Promise.resolve(result).catch(ignore)
+    refuse(
+      "the `validate` of a LevelState returned a promise, which can't keep a command out of the log: remove `async`, and await other checks before you propose",
+    )
   }
 
   #apply(command: Command, context: ApplyContext): Result | Promise<Result> {

@@ -3,9 +3,9 @@
 // (`Runs`). The process that succeeds executes the run through `cluster.once`, so that `cluster.runOf` can see it.
 import { isRaftError, RaftError } from '../../base/errors.js'
 import { causeLinesOf, reasonOf } from '../../node/platform/thrown.js'
-import { isForeignNode, warnOfOtherBuild } from '../../node/other-build.js'
+import { checkBuild } from '../../node/other-build.js'
 import { checkFunction, checkKeys } from '../../base/option-checks.js'
-import { oneLine } from '../../base/values.js'
+import { isMap, oneLine } from '../../base/values.js'
 import {
   type ClaimContext,
   type Decision,
@@ -58,9 +58,8 @@ export interface RunCoordinatorOptions {
   /**
    * Pass `cron.getTasks`. The coordinator needs node-cron's task objects to find the due times of missed runs, and to
    * see whether `noOverlap` is set.
-   * @defaultValue missed runs are not reported, and `noOverlap` applies within each process only
    */
-  readonly tasks?: (() => ReadonlyMap<string, CronTask>) | undefined
+  readonly tasks: () => ReadonlyMap<string, CronTask>
   /** Called for each lost run, in the process that claims the task's next run. @defaultValue a process warning */
   readonly onLost?: ((run: LostRun) => void) | undefined
 }
@@ -95,17 +94,22 @@ const DECIDED = new Error('another process has decided the run')
  */
 export function runCoordinator(
   cluster: Pick<Cluster, 'once' | 'runOf' | 'map'> & Partial<Pick<Cluster, 'lock' | 'health'>>,
-  options: RunCoordinatorOptions = {},
+  options: RunCoordinatorOptions,
 ): RunCoordinator {
-  checkKeys(options, ['tasks', 'onLost'], 'option of runCoordinator')
-  const { tasks, onLost = warnOfLost } = options
-  checkFunction('onLost', onLost, 'a function that is called for each lost run')
-  if (isForeignNode((cluster as Partial<Cluster> | undefined)?.node)) {
-    warnOfOtherBuild('runCoordinator can lose a run that it has just claimed when its cluster closes')
-  }
-  if (typeof tasks === 'function') return new Coordinator(cluster, tasks, onLost)
+  const given: Partial<RunCoordinatorOptions> = options ?? {}
+  checkKeys(given, ['tasks', 'onLost'], 'option of runCoordinator')
+  const { tasks, onLost = warnOfLost } = given
   // The map returned by `cron.getTasks()` is live, so it works as well as the function.
-  return new Coordinator(cluster, () => tasks ?? new Map(), onLost)
+  const getTasks = isMap(tasks) ? () => tasks : tasks
+  checkFunction(
+    'tasks',
+    getTasks,
+    'runCoordinator(cluster, { tasks: cron.getTasks }), so that noOverlap holds across processes',
+  )
+  checkFunction('onLost', onLost, 'a function that is called for each lost run')
+  // Otherwise a run that was just claimed could be lost when the cluster closes.
+  checkBuild('the cluster of runCoordinator', (cluster as Partial<Cluster> | undefined)?.node)
+  return new Coordinator(cluster, getTasks as RunCoordinatorOptions['tasks'], onLost)
 }
 
 class Coordinator implements RunCoordinator {

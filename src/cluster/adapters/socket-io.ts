@@ -1,6 +1,6 @@
 // A Socket.IO adapter on top of a channel. Socket.IO is not a dependency: the caller passes in its base class, which
 // handles rooms, acknowledgements and `fetchSockets`. The subclass here only transports the messages between servers.
-import { isForeignNode, warnOfOtherBuild } from '../../node/other-build.js'
+import { checkBuild } from '../../node/other-build.js'
 import { checkGivenKeys, checkMs, refuse, show } from '../../base/option-checks.js'
 import { microtask } from '../../base/timers.js'
 import { checkCluster } from '../engine/check-cluster.js'
@@ -74,9 +74,8 @@ export function socketIoAdapter<Adapter>(
   if (checkMs('heartbeatTimeout', heartbeatTimeout) <= checkMs('heartbeatInterval', heartbeatInterval)) {
     refuse(`heartbeatTimeout is ${heartbeatTimeout}: use more than heartbeatInterval, which is ${heartbeatInterval}`)
   }
-  if (isForeignNode(cluster.node)) {
-    warnOfOtherBuild('socketIoAdapter notices a crashed process of its cluster only after heartbeatTimeout')
-  }
+  // Otherwise a crashed process would be noticed only after `heartbeatTimeout`.
+  checkBuild('the cluster of socketIoAdapter', cluster.node)
   const channel = cluster.channel(options.channel ?? 'socket.io')
   const exchanges = new WeakMap<object, Exchange>()
   const exchangeOf = (server: object): Exchange => {

@@ -1,4 +1,6 @@
 // Objects of one copy of the library, given to another: Next.js gives each route its own copy, and they share one cluster.
+import { readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { Queue, Worker } from 'bullmq'
 import { ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
@@ -103,7 +105,7 @@ describe('a second copy of the same build', () => {
       void cluster.close()
       return once(...values)
     })
-    const coordinator = bundled.runCoordinator(cluster)
+    const coordinator = bundled.runCoordinator(cluster, { tasks: () => new Map() })
     const key = `report:${new Date().toISOString()}`
     expect(await coordinator.shouldRun(key, 60_000)).toBe(true)
     coordinator.onComplete(key)
@@ -175,8 +177,6 @@ describe('a second copy of another build', () => {
   it.each([
     ['sessionStore', (cluster: Cluster) => otherBuild.sessionStore(cluster)],
     ['keyvStore', (cluster: Cluster) => otherBuild.keyvStore(cluster.map('cache'))],
-    ['runCoordinator', (cluster: Cluster) => otherBuild.runCoordinator(cluster)],
-    ['socketIoAdapter', (cluster: Cluster) => otherBuild.socketIoAdapter(cluster, ClusterAdapterWithHeartbeat)],
   ])('%s of another build accepts the cluster, and warns once of the second copy', async (name, create) => {
     const warnings = recordWarnings()
     const cluster = await openCluster()
@@ -187,6 +187,8 @@ describe('a second copy of another build', () => {
   })
 
   it.each([
+    ['runCoordinator', (cluster: Cluster) => otherBuild.runCoordinator(cluster, { tasks: () => new Map() })],
+    ['socketIoAdapter', (cluster: Cluster) => otherBuild.socketIoAdapter(cluster, ClusterAdapterWithHeartbeat)],
     ['rateLimitStore', (cluster: Cluster) => otherBuild.rateLimitStore(cluster, 'logins')],
     ['bullmqBackend', (cluster: Cluster) => otherBuild.bullmqBackend(cluster)],
     ['keyvStore with fresh', (cluster: Cluster) => otherBuild.keyvStore(cluster.map('cache'), { fresh: true })],
@@ -196,14 +198,17 @@ describe('a second copy of another build', () => {
     expect(() => create(cluster)).toThrow(SECOND_COPY)
   })
 
-  it('a LevelState of another build warns of the second copy when the cluster opens, and still stores values', async () => {
-    const warnings = recordWarnings()
-    const cluster = await openCluster({ states: { data: new otherBuild.LevelState() } })
-    expect(warnings).toEqual([expect.stringMatching(SECOND_COPY)])
-    const db = new otherBuild.ReplicatedLevel(cluster.state('data'), 'shop')
-    await db.put('key', 'value')
-    expect(await db.get('key')).toBe('value')
-    await db.close()
+  it('openCluster refuses a LevelState of another build before it writes a file', async () => {
+    const directory = tempDirectory('second-copy-')
+    const storage = original.walStorage({ directory })
+    await expect(openCluster({ storage, states: { data: new otherBuild.LevelState() } })).rejects.toThrow(SECOND_COPY)
+    expect(readdirSync(directory)).toEqual([])
+  })
+
+  it('a ReplicatedLevel refuses a node of another build', async () => {
+    const machine = new otherBuild.LevelState()
+    const node = await startNode({ ...diskStorage(), stateMachine: machine })
+    expect(() => new otherBuild.ReplicatedLevel({ node, machine }, 'shop')).toThrow(SECOND_COPY)
   })
 
   it("a forgotten await and an application's own map are not taken for a second copy", async () => {
@@ -233,6 +238,18 @@ describe('a second copy of another build', () => {
       snapshotStore: new otherBuild.MemorySnapshotStore(),
     })
     await expect(started).rejects.toThrow('its snapshots are in memory')
+  })
+
+  it("a node replaces a deleted snapshot of another build's snapshot store", async () => {
+    const directory = tempDirectory('second-copy-')
+    const stateMachine = original.createStateMachine({ initialState: {}, apply() {} })
+    const node = await startNode({ stateMachine, ...otherBuild.walStorage({ directory }) })
+    await node.takeSnapshot()
+    const snapshots = () =>
+      readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((name) => name.includes('.snap'))
+    for (const name of snapshots()) rmSync(join(directory, name))
+    await node.stop()
+    expect(snapshots()).not.toEqual([])
   })
 
   it("combine refuses another build's part that uses the option adopt", () => {

@@ -198,25 +198,19 @@ describe('a command of a LevelState', () => {
     }
   })
 
-  it('a LevelState whose validate is async still takes commands, and warns once that it cannot refuse them after an await', () => {
-    class Hasty extends Scripted {}
-    Object.assign(Hasty.prototype, { async validate() {} })
-    const state = new Hasty()
-    const warnings = recordWarnings()
-    const command = () => 1
-    expect([1, 2].map(() => state.beforePropose(command, { version: 1 }))).toEqual([command, command])
-    expect(warnings).toEqual([expect.stringContaining('`validate` of a LevelState returned a promise')])
-  })
-
-  it('a LevelState whose async validate throws before its first await refuses the command, and names the error', () => {
-    class Hasty extends Scripted {}
-    Object.assign(Hasty.prototype, {
-      async validate() {
-        throw new TypeError('no such account')
-      },
-    })
-    expect(() => new Hasty().beforePropose(() => 1, { version: 1 })).toThrow('with TypeError: no such account: remove')
-  })
+  it.each([
+    ['resolves', async () => {}],
+    ['rejects', () => Promise.reject(new TypeError('no such account'))],
+  ])(
+    'a LevelState whose validate returns a promise that %s refuses the command, but still applies log entries',
+    async (_, validate) => {
+      class Hasty extends Scripted {}
+      Object.assign(Hasty.prototype, { validate })
+      const driver = await Driver.open(new Hasty())
+      expect(() => driver.state.beforePropose(() => 1, { version: 1 })).toThrow(/returned a promise.*remove `async`/)
+      expect(await driver.state.apply(() => 1, { index: 1, term: 1, timestamp: driver.now })).toBe(1)
+    },
+  )
 })
 
 describe('a LevelState', () => {

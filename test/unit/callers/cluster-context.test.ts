@@ -91,10 +91,12 @@ describe('helios-raft/cluster', () => {
     const other = sim.followers[1]!.cluster
     const keyOf = (name: string, minute: number) => `${name}:${new Date(minute * 60_000).toISOString()}`
     const names = ['billing', 'mails']
-    for (const name of names) await sim.settled(runCoordinator(closing).shouldRun(keyOf(name, 1), 3_000))
+    for (const name of names) {
+      await sim.settled(runCoordinator(closing, { tasks: () => new Map() }).shouldRun(keyOf(name, 1), 3_000))
+    }
     await sim.settled(closing.close())
     const seen = inTwoRequests((onLost) => {
-      const coordinator = runCoordinator(other, { onLost })
+      const coordinator = runCoordinator(other, { tasks: () => new Map(), onLost })
       return request.run('timer', () => coordinator.shouldRun(keyOf(names.shift()!, 2), 3_000))
     })
     expect(await sim.settled(seen)).toEqual(OWN_CONTEXTS)

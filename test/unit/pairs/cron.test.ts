@@ -8,7 +8,7 @@ const every = (ms: number) => ({ next: (after: Date) => new Date((Math.floor(aft
 
 /** Does what node-cron does when a run is due. Resolves with whether this process ran it. */
 async function fire(cluster: Cluster, key: string, lost: LostRun[] = []): Promise<boolean> {
-  const coordinator = runCoordinator(cluster, { onLost: (run) => lost.push(run) })
+  const coordinator = runCoordinator(cluster, { tasks: () => new Map(), onLost: (run) => lost.push(run) })
   const isOwn = await coordinator.shouldRun(key, 30_000)
   if (isOwn) coordinator.onComplete(key)
   return isOwn
@@ -78,7 +78,7 @@ it('after a restore, a finished once job is not repeated, and an unfinished node
   const bill = (cluster: Cluster) => app.settled(cluster.once('bill', { forMs: 24 * HOUR_MS }, () => {}))
   const dueAt = app.clock.wallTime()
   await bill(app.of('b'))
-  await app.settled(runCoordinator(app.of('b')).shouldRun(keyOf('report', dueAt), 30_000))
+  await app.settled(runCoordinator(app.of('b'), { tasks: () => new Map() }).shouldRun(keyOf('report', dueAt), 30_000))
   const restored = await app.restore(await app.backUp(), HOUR_MS)
   expect(await bill(restored)).toBe(false)
   await app.run(2 * ALIVE_MS)

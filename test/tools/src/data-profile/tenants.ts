@@ -23,7 +23,7 @@ export class Tenants {
       runOf: cluster.runOf.bind(cluster),
       map: cluster.map.bind(cluster),
     }
-    this.#cron = runCoordinator(calls, { onLost: () => {} })
+    this.#cron = runCoordinator(calls, { tasks: () => new Map(), onLost: () => {} })
   }
 
   begin(): void {

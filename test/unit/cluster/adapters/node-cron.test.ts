@@ -175,8 +175,16 @@ describe('node-cron runs', () => {
   })
 
   it('the node-cron coordinator lets exactly one process start a run, even if the key that identifies the run contains no date', async () => {
-    const asked = all.map(({ cluster }) => runCoordinator(cluster).shouldRun('billing', TTL_MS))
+    const asked = all.map(({ cluster }) =>
+      runCoordinator(cluster, { tasks: () => new Map() }).shouldRun('billing', TTL_MS),
+    )
     expect((await sim.settled(Promise.all(asked))).filter(Boolean)).toHaveLength(1)
+  })
+
+  it('runCoordinator refuses options without tasks, and accepts the map that getTasks returns', () => {
+    const create = (options?: object) => () => runCoordinator(all[0].cluster, options as never)
+    for (const options of [undefined, {}, { tasks: [] }]) expect(create(options)).toThrow('{ tasks: cron.getTasks }')
+    expect(create({ tasks: cron.getTasks() })).not.toThrow()
   })
 
   it("the node-cron coordinator's shouldRun() rejects a lease duration of 0 ms", async () => {
@@ -394,7 +402,7 @@ describe('lost runs', () => {
     const onLost = (): never => {
       throw new Error('no mail\n[INFO] forged', { cause: 'disk full' })
     }
-    const coordinator = runCoordinator(all[1].cluster, { onLost })
+    const coordinator = runCoordinator(all[1].cluster, { tasks: () => new Map(), onLost })
     expect(await sim.settled(coordinator.shouldRun(keyOf(2), TTL_MS))).toBe(true)
     expect(warnings).toEqual([expect.stringMatching(/was interrupted.*onLost failed: .*no mail.*forged.*disk full/)])
   })

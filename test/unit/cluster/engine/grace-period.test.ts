@@ -61,7 +61,7 @@ it('a process that waits for a once job before closing starts no other job', asy
 // Feature pair: cron, deployment
 it('a node-cron run finishes although its process begins to close right after claiming it', async () => {
   const key = `billing:${new Date(0).toISOString()}`
-  const coordinator = runCoordinator(closing.cluster)
+  const coordinator = runCoordinator(closing.cluster, { tasks: () => new Map() })
   const closed = new Promise((resolve) => closing.state.events.once('changed', () => resolve(closing.cluster.close())))
   expect(await sim.settled(coordinator.shouldRun(key, 30_000))).toBe(true)
   await sim.run(3_000)
