@@ -56,7 +56,7 @@ import('node:worker_threads').then(async ({ parentPort: port, workerData: { url,
     const root = add(thrown)
     const isPlain = attempt(() => [Object.prototype, null].includes(Object.getPrototypeOf(thrown)))
     for (const [value, copy] of copies) {
-      const own = value !== thrown ? [] : isPlain ? attempt(() => Object.keys(value)) ?? [] : ['stack', 'retry']
+      const own = value !== thrown ? [] : ['stack', 'retry', ...(isPlain ? ['status', 'statusCode'] : [])]
       for (const key of [...own, 'name', 'message', 'code']) {
         const field = attempt(() => value[key])
         if (field !== undefined && !isObject(field)) copy[key] = add(field)
@@ -80,7 +80,7 @@ import('node:worker_threads').then(async ({ parentPort: port, workerData: { url,
   const withNote = (error) => {
     const note = 'Uncaught in its thread, so it may belong to an earlier job'
     if (!isObject(error)) return { message: String(error), stack: note }
-    if (typeof error.stack !== 'string' && !error.message) return { ...error, note }
+    if (typeof error.stack !== 'string' && !error.message) return { ...error, stack: note }
     const stack = error.stack ?? [error.name, error.code, error.message].filter(Boolean).join(': ')
     return Object.assign(error, { stack: note + ':\\n' + stack })
   }

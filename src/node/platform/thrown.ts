@@ -7,6 +7,9 @@ const MAX_CAUSES = 16
 const CAUSE_CHARACTERS = 1_024
 /** The start of a stack that causes never displace, in characters. */
 const HEAD_CHARACTERS = 1_024
+/** With `message`, the fields that describe a thrown plain object. Any other may be a credential. */
+const STATUS_FIELDS = ['status', 'statusCode']
+const PLAIN_FIELDS = ['name', 'code', ...STATUS_FIELDS]
 
 /** Returns a thrown value's message, or else the best short description of it. */
 export function reasonOf(thrown: unknown): string {
@@ -16,7 +19,7 @@ export function reasonOf(thrown: unknown): string {
   return (
     stringOf(thrown) ||
     messageOf(thrown) ||
-    primitivesOf(thrown) ||
+    plainFieldsOf(thrown, PLAIN_FIELDS) ||
     summaryOf(thrown) ||
     'the thrown value has no message'
   )
@@ -28,8 +31,7 @@ export function reasonOf(thrown: unknown): string {
  */
 export function traceOf(thrown: unknown, maxCharacters: number = Number.POSITIVE_INFINITY): string {
   const stack = fieldOf(thrown, 'stack')
-  // The other fields may be credentials, so they are listed only if nothing else describes the value.
-  const head = typeof stack === 'string' ? stack : messageOf(thrown) ? summaryOf(thrown) : primitivesOf(thrown)
+  const head = typeof stack === 'string' ? stack : stacklessHeadOf(thrown)
   const causes = causeLinesOf(thrown).join('\n')
   if (causes === '') return head.slice(0, maxCharacters)
   const kept = head.slice(0, Math.max(HEAD_CHARACTERS, maxCharacters - causes.length - 1))
@@ -53,6 +55,11 @@ export function causeLinesOf(thrown: unknown): readonly string[] {
     .map(([cause, path]) => `${path}: ${summaryOf(cause) || 'no message'}`.slice(0, CAUSE_CHARACTERS))
 }
 
+function stacklessHeadOf(thrown: unknown): string {
+  if (messageOf(thrown) === '') return plainFieldsOf(thrown, PLAIN_FIELDS)
+  return [summaryOf(thrown), plainFieldsOf(thrown, STATUS_FIELDS)].filter(Boolean).join(', ')
+}
+
 function summaryOf(value: unknown): string {
   if (!isObject(value)) return String(value)
   const [name, code] = ['name', 'code'].map((key) => {
@@ -74,9 +81,9 @@ function stringOf(value: unknown): string {
   return text === '[object Object]' && isObject(value) ? '' : text
 }
 
-/** Returns the top-level primitives of a plain object, such as `status: 429, body: quota used up`. */
-function primitivesOf(value: unknown): string {
-  const keys = attempt(() => (isObject(value) && isPlainObject(value) ? Object.keys(value) : [])) ?? []
+/** Lists fields of a plain object, such as `code: E_QUOTA, status: 429`. It is empty for any other value. */
+function plainFieldsOf(value: unknown, keys: readonly string[]): string {
+  if (attempt(() => isObject(value) && isPlainObject(value)) !== true) return ''
   return keys
     .flatMap((key) => {
       const field = fieldOf(value, key)

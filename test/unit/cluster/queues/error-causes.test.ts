@@ -26,12 +26,17 @@ describe('failureOf', () => {
     })
   })
 
-  it('a thrown plain object gives its top-level primitives, but a cause gives only its name, code and message', () => {
-    const thrown = { status: 429, body: 'quota', headers: { key: 'hunter2' }, cause: { code: 7, key: 'hunter2' } }
-    expect(failureOf(thrown)).toMatchObject({
-      error: 'status: 429, body: quota',
-      stack: 'status: 429, body: quota\n[cause]: 7',
-    })
+  it('a thrown plain object gives only its name, code and status, and a cause only its name, code and message', () => {
+    const known = { name: 'Quota', code: 8, status: 429, statusCode: 503 }
+    const thrown = { ...known, apiKey: 'hunter2', headers: { key: 'hunter2' }, cause: { code: 7, key: 'hunter2' } }
+    const text = 'name: Quota, code: 8, status: 429, statusCode: 503'
+    expect(failureOf(thrown)).toMatchObject({ error: text, stack: `${text}\n[cause]: 7` })
+    expect(failureOf({ apiKey: 'hunter2' })).toMatchObject({ error: 'the thrown value has no message', stack: '' })
+  })
+
+  it('a thrown plain object with a message keeps its status in the stack', () => {
+    const failure = failureOf({ message: 'denied', status: 401, apiKey: 'hunter2' })
+    expect(failure).toMatchObject({ error: 'denied', stack: 'denied, status: 401' })
   })
 
   it.each([
@@ -63,7 +68,7 @@ describe('failureOf', () => {
     const error = Object.defineProperty(new JobError('not billed', { retry: false, cause }), 'errors', throwing)
     expect(failureOf(error)).toMatchObject({ error: 'not billed', isFinal: true })
     expect(causesIn(error)).toEqual(['[cause]: ECONNREFUSED: refused'])
-    expect(failureOf(Object.defineProperty({ status: 500 }, 'body', throwing)).error).toBe('status: 500')
+    expect(failureOf(Object.defineProperty({ status: 500 }, 'code', throwing)).error).toBe('status: 500')
   })
 
   it('a failure that exceeds the size limit loses frames before causes', () => {
@@ -106,7 +111,7 @@ describe('in a cluster', () => {
 
   it.each<[string, unknown, string, string]>([
     ['an error with a cause', new Error('fetch failed', { cause: refused() }), 'fetch failed', 'ECONNREFUSED'],
-    ['a plain object', { status: 429, headers: { key: 'hunter2' } }, 'status: 429', 'status: 429'],
+    ['a plain object', { status: 429, apiKey: 'hunter2' }, 'status: 429', 'status: 429'],
     ['an object without a prototype', Object.assign(Object.create(null), { code: 7 }), 'code: 7', 'code: 7'],
     ['a RaftError with a text as cause', new RaftError('RAFT_ABORTED', 'ended', { cause: 'why' }), 'ended', ': why'],
   ])("the log keeps the reason when a lock's task inside a role throws %s", async (_, thrown, reason, detail) => {

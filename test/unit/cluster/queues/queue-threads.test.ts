@@ -253,7 +253,7 @@ it("a thread's error keeps the codes and messages of its causes, despite cycles,
 })
 
 it.each([
-  ["{ status: 429, body: 'quota', headers: { key: 'hunter2' }, close() {} }", 'status: 429, body: quota'],
+  ["{ status: 429, apiKey: 'hunter2', headers: { key: 'hunter2' }, close() {} }", 'status: 429'],
   ['Object.create(null)', 'the thrown value has no message'],
   ['new TypeError()', 'TypeError'],
   ["'text'", 'text'],
