@@ -43,6 +43,8 @@ interface HandlerOptions {
   /** Polls the other members; null if the page has no `others` option. */
   readonly inquiry: StatusPoller | null
   readonly clock: Clock
+  /** Whether the page shows the ids and errors of failed jobs. The JSON, a node's status, has no jobs. */
+  readonly details?: boolean
   readonly queues: () => readonly StatusPageQueue[]
   readonly application?: () => ApplicationStatus | undefined
 }
@@ -95,7 +97,7 @@ export class PageHandler {
   }
 
   async #make(): Promise<string> {
-    const { node, recorder, inquiry, clock, queues } = this.#options
+    const { node, recorder, inquiry, clock, queues, details = false } = this.#options
     const { configuration } = node.status()
     const others = configuration.members.filter(({ id }) => id !== node.id)
     const askedAt = clock.wallTime()
@@ -106,7 +108,7 @@ export class PageHandler {
     // Timestamp a remote leader's status with the start of the poll, because an unresponsive member may have delayed
     // the end of the poll.
     if (leader !== null) recorder.observe(leader, leader === self ? clock.wallTime() : askedAt)
-    const moment = { now: clock.now(), wallTime: clock.wallTime(), queues: queues(), application }
+    const moment = { now: clock.now(), wallTime: clock.wallTime(), queues: queues(), application, details }
     return documentOf(overview, recorder, moment)
   }
 }

@@ -42,10 +42,12 @@ interface Moment {
   readonly wallTime: number
   readonly queues?: readonly StatusPageQueue[]
   readonly application?: ApplicationStatus | undefined
+  /** Whether to show the ids and errors of failed jobs. */
+  readonly details?: boolean
 }
 
 export function documentOf(overview: Overview, recorder: Recorder, moment: Moment): string {
-  const { now, wallTime, queues = [], application } = moment
+  const { now, wallTime, queues = [], application, details = false } = moment
   const isCurrent = overview.self.quorumOk
   const { id, clusterId } = overview.self
   const { tone, title } = verdictOf(overview)
@@ -61,7 +63,7 @@ export function documentOf(overview: Overview, recorder: Recorder, moment: Momen
 ${figures(overview, recorder, now)}
 ${membersTable(overview)}
 ${snapshotsTable(overview)}${holdersTables(overview, application)}
-${queuesTable(queues, application, isCurrent)}${failuresTable(application)}${budgetsTable(application)}
+${queuesTable(queues, application, isCurrent)}${failuresTable(application, details)}${budgetsTable(application)}
 ${logsTable(overview)}${statesTable(overview)}${versionsTable(overview)}
 ${events(recorder, { id, now: wallTime, isHealthy: tone === 'good' })}
 ${metadataTable(overview)}</main>

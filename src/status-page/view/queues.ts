@@ -19,6 +19,7 @@ export interface StatusPageQueue {
 const STATES = { Waiting: 'waiting', Delayed: 'delayed', Running: 'running', Done: 'done', Failed: 'failed' } as const
 
 const MAX_ERROR_CHARACTERS = 300
+const HIDDEN_ERROR = 'hidden without the option details'
 
 /**
  * Renders the table of the cluster's own queues and its BullMQ queues; null if there are none.
@@ -48,13 +49,16 @@ export function queuesTable(
   return rows.length === 0 ? null : table('queues', title, ['Queue', 'Workers', ...Object.keys(STATES)], rows)
 }
 
-/** Renders the most recently failed jobs; null if there are none. */
-export function failuresTable(application: ApplicationStatus | undefined): Markup | null {
+/**
+ * Renders the most recently failed jobs; null if there are none.
+ * @param details - whether to show their ids and errors
+ */
+export function failuresTable(application: ApplicationStatus | undefined, details: boolean): Markup | null {
   const rows = (application?.failures ?? []).map(({ queue, id, isBullmq, agoMs, message }) =>
     tableRow('failure', headingOf(queue, isBullmq), [
-      ['Job', html`<span class="name">${cut(id, 80)}</span>`],
+      ['Job', details ? html`<span class="name">${cut(id, 80)}</span>` : 'hidden'],
       ['Failed', `${duration(agoMs)} ago`],
-      ['Error', html`<span class="name">${cut(message, MAX_ERROR_CHARACTERS)}</span>`],
+      ['Error', details ? html`<span class="name">${cut(message, MAX_ERROR_CHARACTERS)}</span>` : HIDDEN_ERROR],
     ]),
   )
   return rows.length === 0 ? null : table('failures', 'Latest failed jobs', ['Queue', 'Job', 'Failed', 'Error'], rows)

@@ -47,7 +47,7 @@ describe('the status page of a cluster', () => {
     await sim.settled(mails.add('secret'))
     await add('secret')
     await sim.run(190_000)
-    const { words, body } = await pageOf()
+    const { words, body } = await requestPage(statusPage(sim.leader.cluster, { details: true }))
     expect(words).toContain('2 queues have waiting jobs and no worker 2 jobs have failed')
     expect(words).toMatch(
       /own Workers none .*? Waiting 1 oldest 3 min .* mails BullMQ Workers none .*? Waiting 1 oldest 3 min/,

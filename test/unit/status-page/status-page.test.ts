@@ -293,6 +293,9 @@ test("the status page's timer is not captured by a test's fake timers", async ()
 })
 
 test('statusPage rejects invalid arguments', () => {
+  expect(() => statusPage({ status: () => 0, on: () => 0 } as never, { details: 'false' as never })).toThrow(
+    "details is 'false': use true or false",
+  )
   expect(() => statusPage({} as never)).toThrow(/has no method 'status'/)
   expect(() => statusPage({ status: () => 0, on: () => 0 } as never, { other: () => [] } as never)).toThrow(
     /unknown option .*'other'/,
