@@ -1,6 +1,7 @@
 // A shop with twenty bolts, one per customer. It needs only three copies of this program: no Redis, no database.
 // `npm run example:shop` runs them.
 import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
 import { createServer } from 'node:http'
 import express from 'express'
 import { ipKeyGenerator, rateLimit } from 'express-rate-limit'
@@ -29,18 +30,21 @@ const cluster = await openCluster({
 })
 await cluster.node.ready()
 
-// For the balancer, and for people. Put a login in front of /admin before others can reach it.
+// For the balancer.
 app.get('/health', (_, response) => {
   const { ready, text } = cluster.health()
   response.status(ready ? 200 : 503).send(`${text}\n`)
 })
-app.use('/admin/cluster', statusPage(cluster))
-app.get('/admin/queues', (_, response) => response.json(cluster.queues()))
+
+// For operators. It has no login, so it gets a port of its own, which the balancer never forwards to.
+const admin = express()
+admin.use('/admin/cluster', statusPage(cluster))
+admin.get('/admin/queues', (_, response) => response.json(cluster.queues()))
 
 // Settings, in place of GET and SET. The first process that starts chooses the secret of the cookies.
 const settings = cluster.map('settings')
 if (!settings.has('secret')) await settings.set('secret', randomUUID(), { ifVersion: 0 })
-app.put('/admin/closed', express.json({ strict: false }), async (request, response) => {
+admin.put('/admin/closed', express.json({ strict: false }), async (request, response) => {
   if (typeof request.body !== 'boolean') {
     return response.status(400).send('Send true or false with Content-Type: application/json\n')
   }
@@ -127,6 +131,10 @@ app.get('/news', async (_, response) => {
 // A nightly report in one of the processes, in place of a cron job with a lock in Redis.
 cron.setRunCoordinator(runCoordinator(cluster, { tasks: cron.getTasks }))
 cron.schedule('0 3 * * *', () => console.log(`${orders.size} bolts are sold`), { name: 'report', distributed: true })
+
+const adminServer = admin.listen(process.env.ADMIN_PORT ?? 0, '127.0.0.1')
+await once(adminServer, 'listening')
+console.log(`status page at http://127.0.0.1:${adminServer.address().port}/admin/cluster`)
 
 server.listen(process.env.PORT, '127.0.0.1', () => {
   const url = `http://127.0.0.1:${server.address().port}`

@@ -1,5 +1,5 @@
 // Three real web server processes, run with `helios-raft try` as a reader would. Each prints `open at URL` when it is
-// listening.
+// listening, after `status page at URL` if its admin routes have their own port.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
@@ -16,6 +16,7 @@ export async function until(condition: () => Promise<boolean> | boolean, what: s
 
 export class Processes {
   readonly urls = new Map<string, string>()
+  readonly adminUrls = new Map<string, string>()
   /** Processes that were stopped or killed and are not ready again yet. */
   readonly away = new Set<string>()
   readonly lines: string[] = []
@@ -30,6 +31,8 @@ export class Processes {
         this.lines.push(line)
         const [, id, url] = /^(\w) \| open at (http:[\w/.:]+)/.exec(line) ?? []
         if (id !== undefined && url !== undefined) this.urls.set(id, url)
+        const [, adminId, adminUrl] = /^(\w) \| status page at (http:\/\/[\d.:]+)/.exec(line) ?? []
+        if (adminId !== undefined && adminUrl !== undefined) this.adminUrls.set(adminId, adminUrl)
       })
     }
     onTestFinished(async ({ task }) => {
@@ -48,7 +51,8 @@ export class Processes {
   }
 
   async leader(): Promise<string> {
-    const answer = await fetch(`${this.urls.get('a')}/admin/cluster`, { headers: { Accept: 'application/json' } })
+    const url = this.adminUrls.get('a') ?? this.urls.get('a')
+    const answer = await fetch(`${url}/admin/cluster`, { headers: { Accept: 'application/json' } })
     return ((await answer.json()) as { leader: { id: string } }).leader.id
   }
 

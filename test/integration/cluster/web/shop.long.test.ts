@@ -100,7 +100,7 @@ class Sale {
   async figures(title: string) {
     const pages = await Promise.all(USERS.map((user) => this.look(user)))
     const owners = USERS.filter((user) => this.bolts.get(user) !== null)
-    const url = this.processes.urls.get(IDS.find((id) => !this.processes.away.has(id))!)
+    const url = this.processes.adminUrls.get(IDS.find((id) => !this.processes.away.has(id))!)
     const isDone = async (): Promise<boolean> => {
       const { counts } = ((await (await fetch(`${url}/admin/queues`)).json()) as { counts: { done: number } }[])[0]!
       return counts.done >= owners.length
@@ -144,15 +144,16 @@ it('the example shop sells exactly its stock of 20 items to 30 competing buyers 
 
 it('the example shop streams stock updates to browsers on all processes, and an admin request to stop sales takes effect on every process', async () => {
   const sale = await Sale.open()
-  const { urls } = sale.processes
+  const { urls, adminUrls } = sale.processes
   const streams = await Promise.all(IDS.map(async (id) => (await fetch(`${urls.get(id)}/news`)).body!.getReader()))
   await sale.buy('buyer0')
   for (const stream of streams) {
     expect(Buffer.from((await stream.read()).value!).toString()).toBe('data: {"left":19}\n\n')
   }
-  const untyped = await fetch(`${urls.get('a')}/admin/closed`, { method: 'PUT', body: 'true' })
+  for (const path of ['cluster', 'queues']) expect((await fetch(`${urls.get('a')}/admin/${path}`)).status).toBe(404)
+  const untyped = await fetch(`${adminUrls.get('a')}/admin/closed`, { method: 'PUT', body: 'true' })
   expect([untyped.status, await untyped.text()]).toEqual([400, expect.stringContaining('application/json')])
-  await fetch(`${urls.get('a')}/admin/closed`, {
+  await fetch(`${adminUrls.get('a')}/admin/closed`, {
     method: 'PUT',
     headers: { 'Content-Type': 'application/json' },
     body: 'true',
