@@ -67,7 +67,7 @@ const FACILITIES = {
     probe: () => mountsInNamespace(USER_NAMESPACE),
   },
   networkNamespace: {
-    description: 'a network namespace with IPv6, and the ip program (Debian: iproute2)',
+    description: 'a network namespace with IPv6 and veth links, and the ip program (Debian: iproute2)',
     probe: createsNetwork,
   },
   gitHistory: {

@@ -59,6 +59,11 @@ export function mountsInNamespace(flags: readonly string[]): boolean {
 
 /** Returns whether a process can get a network of its own, with IPv6 that it can switch off. */
 export function createsNetwork(): boolean {
-  const script = 'ip link set lo up && ip route get ::1 && echo 1 > /proc/sys/net/ipv6/conf/lo/disable_ipv6'
+  const script = [
+    'ip link set lo up',
+    'ip link add type veth',
+    'ip route get ::1',
+    'echo 1 > /proc/sys/net/ipv6/conf/lo/disable_ipv6',
+  ].join(' && ')
   return succeeds('unshare', ['--user', '--map-root-user', '--net', '--pid', '--kill-child', 'sh', '-c', script])
 }

@@ -17,4 +17,5 @@ EXPOSE 6379 7000 8080
 # Assumes plain HTTP on port 8080. Otherwise, give the container a different health check.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=30s \
   CMD ["node", "-e", "fetch('http://127.0.0.1:8080/healthz').then(({ ok }) => process.exit(ok ? 0 : 1), () => process.exit(1))"]
+# The image has no password, so protected mode refuses clients outside the container. Set ATLAS_REQUIREPASS or ATLAS_REQUIREPASS_FILE.
 CMD ["/app/helios-atlasd", "--data-dir=/data", "--listen=:6379", "--http=:8080"]

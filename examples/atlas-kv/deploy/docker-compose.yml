@@ -20,6 +20,8 @@ x-node: &node
     ATLAS_RAFT_LISTEN: ":7000"
     ATLAS_RAFT_PEERS: node-1:helios-node1:7000,node-2:helios-node2:7000,node-3:helios-node3:7000
     ATLAS_RAFT_SECRET_FILE: /secret/raft
+    # To a container, this machine is not a loopback client. This is safe only while the ports are published on 127.0.0.1.
+    ATLAS_PROTECTED_MODE: "false"
   # Where the traces go, if anywhere.
   env_file: "monitoring/nodes.${COMPOSE_PROFILES:-alone}.env"
 
@@ -38,8 +40,8 @@ services:
     volumes:
       - secret:/secret
 
-  # --announce is where clients on this machine find the node. For clients on other machines, set a password first, then put this machine's
-  # name there and open the ports below to them.
+  # --announce is where clients on this machine find the node. For clients on other machines, first replace ATLAS_PROTECTED_MODE with a
+  # password, then put this machine's name there and open the ports below to them.
   helios-node1:
     <<: *node
     command: /app/helios-atlasd --raft-node-id=node-1 --raft-addr=helios-node1:7000 --announce=127.0.0.1:6379

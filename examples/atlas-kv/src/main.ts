@@ -26,7 +26,7 @@ async function main(): Promise<void> {
   const raftLogger = raftLogAdapter(textLogger({ ...form, source: 'raft' }))
   // Warn before any file is opened, because a warning may explain why that fails.
   for (const warning of options.warnings) logger.warn({}, warning)
-  const access = await Access.open({ sources: options.passwords, logger })
+  const access = await Access.open({ sources: options.passwords, hasProtectedMode: options.hasProtectedMode, logger })
   const tracing = await openTracing(process.env, { ...options, version: VERSION, logger })
   await leaveUnusedCluster(options, logger)
   const storage = await serverStorage(options)

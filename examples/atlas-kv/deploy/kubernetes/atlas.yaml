@@ -1,8 +1,9 @@
-# Three Atlas KV nodes. First create the secret that encrypts the traffic between them, then apply this file:
+# Three Atlas KV nodes. First create the secret that encrypts the traffic between them, and the clients' password. Then apply this file:
 #   kubectl create secret generic atlas-raft --from-literal=raft="$(openssl rand -base64 32)"
+#   kubectl create secret generic atlas-password --from-literal=password="$(openssl rand -hex 32)"
 #   kubectl apply -f atlas.yaml
-# Redis clients of the namespace connect to atlas-clients:6379. The image is made by ../Dockerfile.
-# They need no password and have no TLS until you add both: examples/atlas-kv/docs/secure-a-cluster.md, "Secrets as files".
+# Redis clients of the namespace connect to atlas-clients:6379, with the password in atlas-password. The image is made by ../Dockerfile.
+# They have no TLS until you add it: examples/atlas-kv/docs/secure-a-cluster.md, "Secrets as files".
 
 # The nodes find each other through this service, even before they are ready: they need each other to become ready.
 apiVersion: v1
@@ -58,7 +59,7 @@ spec:
   template:
     metadata:
       labels: { app: atlas }
-      # For Prometheus service discovery. With the Prometheus operator, use a PodMonitor.
+      # For Prometheus service discovery; its job needs a password. With the Prometheus operator, use a PodMonitor.
       annotations: { prometheus.io/scrape: "true", prometheus.io/port: "8080", prometheus.io/path: /metrics }
     spec:
       # Kubernetes would set variables named after the services, which look like settings.
@@ -110,6 +111,7 @@ spec:
                 fieldRef: { fieldPath: metadata.name }
             - { name: ATLAS_RAFT_LISTEN, value: ":7000" }
             - { name: ATLAS_RAFT_SECRET_FILE, value: /secret/raft }
+            - { name: ATLAS_REQUIREPASS_FILE, value: /login/password }
             - { name: ATLAS_LISTEN, value: ":6379" }
             - { name: ATLAS_HTTP, value: ":8080" }
             - { name: ATLAS_DATA_DIR, value: /data }
@@ -144,10 +146,15 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: secret, mountPath: /secret, readOnly: true }
+            - { name: login, mountPath: /login, readOnly: true }
       volumes:
         - name: secret
           secret:
             secretName: atlas-raft
+            defaultMode: 0440
+        - name: login
+          secret:
+            secretName: atlas-password
             defaultMode: 0440
   volumeClaimTemplates:
     - metadata:

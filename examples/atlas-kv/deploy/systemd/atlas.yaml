@@ -1,6 +1,6 @@
 # Settings for helios-atlasd.service: /etc/helios/atlas.yaml, the same file on all three machines. Each finds itself in the list by its host
-# name. The secret must also be the same on all of them:
-#   openssl rand -base64 32 > /etc/helios/raft-secret && chown helios /etc/helios/raft-secret && chmod 600 /etc/helios/raft-secret
+# name. The secret and the clients' password must also be the same on all of them:
+#   cd /etc/helios && umask 077 && openssl rand -base64 32 > raft-secret && openssl rand -hex 32 > passwords && chown helios raft-secret passwords
 cluster:
   nodes:
     - { id: "atlas-1", address: "atlas-1.example.com:7000" }
@@ -18,4 +18,4 @@ gateway:
 
 security:
   raft_secret_file: "/etc/helios/raft-secret"
-  # requirepass_file: "/etc/helios/passwords"   # before anybody else can reach these machines
+  requirepass_file: "/etc/helios/passwords"

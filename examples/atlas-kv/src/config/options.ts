@@ -17,8 +17,8 @@ import {
   variableOf,
 } from './flags.js'
 import { applyNodeTable } from './node-table.js'
-import { checkRaftAddress, exposureWarnings } from './exposure.js'
-import { type PasswordSources, passwordSourcesOf, passwordWarnings } from './password-options.js'
+import { checkRaftAddress, clientPortWarnings, exposureWarnings } from './exposure.js'
+import { hasPassword, type PasswordSources, passwordSourcesOf, passwordWarnings } from './password-options.js'
 import { resolveJoin, resolvePeers } from './peer-options.js'
 import { configText } from './print-config.js'
 import { READ_CONSISTENCIES } from './read-consistency.js'
@@ -97,6 +97,8 @@ export interface AtlasOptions extends DataLimits {
   readonly logLevel: LogLevel
   readonly logFormat: LogFormat
   readonly passwords: PasswordSources
+  /** Whether only loopback clients are served if there is no password. */
+  readonly hasProtectedMode: boolean
   /** Raw values of the explicitly given settings by name, including secrets. */
   readonly given: ReadonlyMap<string, GivenValue>
   /** Warnings to log at startup. */
@@ -194,7 +196,6 @@ function optionsFrom(values: SettingValues, warnings: readonly string[]): AtlasO
     () => ({ password: null, passwordFile: null, usersFile: null }),
   )
   const { tls, raftSecret, insecure, secured } = protectionOf(values, raftPort, raftListen)
-  const isOpen = Object.values(passwords).every((source) => source === null)
   return Object.freeze({
     dataDirectory,
     raftDirectory: values.text('raft-data-dir') ?? raftDirectoryIn(dataDirectory),
@@ -229,10 +230,11 @@ function optionsFrom(values: SettingValues, warnings: readonly string[]): AtlasO
     logLevel: values.read('log-level', oneOf(LOG_LEVELS)),
     logFormat: values.read('log-format', oneOf(LOG_FORMATS)),
     passwords,
+    hasProtectedMode: values.isOn('protected-mode'),
     given: values.all(),
     warnings: [
       ...warnings,
-      ...exposureWarnings(values, { listen: resp, ...overHttp }, { isOpen, secured }),
+      ...clientPortWarnings(values, { listen: resp, ...overHttp }, { isOpen: !hasPassword(passwords), secured }),
       ...exposureWarnings(values, { [raftPort]: raftListen }, { isOpen: true, secured }),
     ],
   })

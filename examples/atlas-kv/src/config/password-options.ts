@@ -6,7 +6,7 @@ import { inSecurity, type Setting, setting } from './setting.js'
 import type { SettingValues } from './setting-values.js'
 import { UsageError } from './usage-error.js'
 
-/** Where passwords come from. If all are null, every client has full access. */
+/** Where passwords come from. If all are null, clients need none. */
 export interface PasswordSources {
   readonly password: string | null
   /** File with one password per line. All are accepted, and the node uses the first for its own requests. */
@@ -50,6 +50,10 @@ export function passwordSourcesOf(values: SettingValues): PasswordSources {
   const problem = password === null ? null : passwordProblem(password)
   if (problem !== null) throw new UsageError(`the password of ${values.where(PASSWORD)} ${problem}`)
   return { password, passwordFile, usersFile: values.text(USERS_FILE) ?? null }
+}
+
+export function hasPassword(sources: PasswordSources): boolean {
+  return Object.values(sources).some((source) => source !== null)
 }
 
 export function passwordWarnings(values: SettingValues): readonly string[] {

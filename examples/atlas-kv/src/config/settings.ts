@@ -75,6 +75,10 @@ export const SETTINGS: readonly Setting[] = [
   setting('follower-writes', 'HOW', 'forward, reject or moved', { default: 'forward' }),
   ...DATA_LIMIT_SETTINGS,
   ...PASSWORD_SETTINGS,
+  setting('protected-mode', null, 'without a password, serve only loopback clients; false: serve anyone', {
+    default: 'true',
+    keys: ['security.protected_mode'],
+  }),
   setting('insecure', null, 'allow Raft beyond loopback without encryption, and plain connections alongside TLS', {
     default: 'false',
     keys: ['security.insecure'],

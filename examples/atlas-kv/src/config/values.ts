@@ -129,9 +129,9 @@ export function memberAddress(address: Address): string {
   return formatAddress(address.host === '' ? { ...address, host: '0.0.0.0' } : address)
 }
 
-/** Whether only this machine can reach an address. */
-export function isLoopback({ host }: Address): boolean {
-  return host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host)
+/** Whether only this machine can reach an address. An IPv6 socket shows 127.0.0.1 as ::ffff:127.0.0.1. */
+export function isLoopback({ host }: Pick<Address, 'host'>): boolean {
+  return host === 'localhost' || host === '::1' || /^(::ffff:)?127\.\d+\.\d+\.\d+$/.test(host)
 }
 
 export function isWildcard({ host }: Address): boolean {

@@ -1,10 +1,14 @@
 // HTTP authentication and authorization: checks the password in `Authorization: Bearer PASSWORD` or
-// `Basic name:password`, and the permission that the route requires. Routes not listed here require `admin`.
+// `Basic name:password`, and the permission that the route requires. Routes not listed here require `admin`, and are
+// closed by protected mode.
+import type { HttpBindings } from '@hono/node-server'
 import { getConnInfo } from '@hono/node-server/conninfo'
 import type { Context } from 'hono'
 import type { Access } from '../access/access.js'
 import { type Identity, may, type Right } from '../access/rights.js'
 import { HttpError } from '../admin/http-error.js'
+import { PROTECTED_MODE, protectedModeRefusal } from '../net/protected-mode.js'
+import type { HttpAppOptions } from './app-options.js'
 import { wantsPage } from './page-route.js'
 import { signerOf } from './signed-requests.js'
 
@@ -17,6 +21,13 @@ const clients = new WeakMap<Context, Identity>()
 /** Returns the identity of the request's client; null before authentication and for public routes. */
 export function clientOf(c: Context): Identity | null {
   return clients.get(c) ?? null
+}
+
+/** Throws an HttpError with status 403 if protected mode refuses the request. Probes and metrics stay open. */
+export function checkProtectedMode(c: Context, { access, faults }: HttpAppOptions): void {
+  if (!access.isLoopbackOnly || PROBES.includes(c.req.path) || c.req.path === '/metrics') return
+  const refusal = protectedModeRefusal((c.env as HttpBindings).incoming.socket, faults)
+  if (refusal !== null) throw new HttpError(403, PROTECTED_MODE, refusal)
 }
 
 /**

@@ -3,10 +3,11 @@
 import type { Context } from 'hono'
 import { Hono } from 'hono'
 import { formatAddress, isLoopback } from '../config/values.js'
+import { PROTECTED_MODE } from '../net/protected-mode.js'
 import { addressesOf } from '../node/addresses.js'
 import { ADMIN_METHODS, addAdminRoutes } from './admin-routes.js'
 import type { HttpAppOptions } from './app-options.js'
-import { authorize } from './authorize.js'
+import { authorize, checkProtectedMode } from './authorize.js'
 import { BackupRoute } from './backup-route.js'
 import type { ErrorStatus, HttpErrorBody } from '../admin/http-error.js'
 import { HttpError, httpErrorOf } from '../admin/http-error.js'
@@ -34,6 +35,7 @@ export function createHttpApp(options: HttpAppOptions): Hono {
   if (tracing !== null) app.use((c, next) => tracing.within(c.req.header(), next))
   app.use(signedRequests(options.access, () => node.status().id))
   app.use(async (c, next) => {
+    checkProtectedMode(c, options)
     checkOrigin(c, options)
     await authorize(c, options.access)
     await next()
@@ -94,7 +96,7 @@ function errorResponse(c: Context, thrown: unknown, options: HttpAppOptions): Re
   const error = httpErrorOf(thrown)
   if (error.code === 'INTERNAL') options.report(thrown)
   // Don't reveal the leader to an unauthenticated client.
-  const leader = error.status === 401 ? null : options.node.leader
+  const leader = error.status === 401 || error.code === PROTECTED_MODE ? null : options.node.leader
   const { http } = addressesOf(leader)
   const body: HttpErrorBody = {
     error: {

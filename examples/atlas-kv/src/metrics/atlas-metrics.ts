@@ -51,6 +51,11 @@ const COUNTERS: readonly Reading[] = [
     'Clients that failed the TLS handshake, or connected without TLS to a TLS-only port',
     ({ faults }) => faults.count('badTls', 'plainToTls'),
   ],
+  [
+    'atlas_protected_mode_refusals_total',
+    'RESP connections and HTTP requests that protected mode refused',
+    ({ faults }) => faults.count('protectedMode'),
+  ],
   ['atlas_wrong_passwords_total', 'Wrong passwords over RESP and HTTP', ({ access }) => access.wrongPasswords],
   ['atlas_expired_keys_total', 'Keys that have expired', ({ machine }) => machine.state.expiredKeys],
 ]

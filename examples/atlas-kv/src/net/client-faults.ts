@@ -1,4 +1,4 @@
-// Counts clients that use the wrong protocol for a port or exceed a limit, and logs how to fix it. Logging is
+// Counts clients that use the wrong protocol for a port, exceed a limit or are refused, and logs how to fix it. Logging is
 // rate-limited, so that a frequent health check or many misconfigured clients cannot flood the log.
 import type { Logger } from 'helios-raft'
 
@@ -17,6 +17,8 @@ const FAULTS = {
   plainToTls:
     'Refused a client that connected without TLS to a TLS-only port: redis-cli needs --tls --cacert FILE, and HTTP https://',
   badTls: 'A client failed the TLS handshake',
+  protectedMode:
+    'Protected mode refused a client or node that did not connect over loopback: give every node --requirepass-file FILE, or --protected-mode=false if anyone who reaches it may read and change everything',
   clientMemory:
     'A client was disconnected, because the buffers of all Redis clients exceeded 512 MiB. Some of its commands may have run: send shorter pipelines, or read replies while sending',
   unreadReplies:

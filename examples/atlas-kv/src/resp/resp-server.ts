@@ -8,6 +8,7 @@ import type { Administration } from '../admin/administration.js'
 import { type Address, formatAddress } from '../config/values.js'
 import type { ClientDescriptors } from '../net/client-descriptors.js'
 import type { ClientFaults } from '../net/client-faults.js'
+import { protectedModeRefusal } from '../net/protected-mode.js'
 import type { TlsTerminator } from '../net/tls-terminator.js'
 import { SignatureVerifier } from '../net/signature-verifier.js'
 import { BACKLOG } from '../node/backlog.js'
@@ -182,7 +183,9 @@ export class RespServer {
   }
 
   #accept(socket: Socket): void {
-    const { maxConnections = MAX_CONNECTIONS, descriptors } = this.#options
+    const { maxConnections = MAX_CONNECTIONS, descriptors, access, faults } = this.#options
+    const refusal = access.isLoopbackOnly ? protectedModeRefusal(socket, faults) : null
+    if (refusal !== null) return rejectConnection(socket, `DENIED ${refusal}`)
     if (this.#held !== null && this.#held.length < maxConnections) {
       this.#held.push(socket.on('error', () => socket.destroy()))
       return
@@ -193,7 +196,7 @@ export class RespServer {
     if (isFull && !this.#freeSlot()) {
       this.#host.counters.connectionsRejected += 1
       descriptors?.countRefusal()
-      rejectConnection(socket)
+      rejectConnection(socket, 'ERR max number of clients reached')
       return
     }
     const session: Session = {
@@ -249,16 +252,13 @@ function hostOf(options: RespServerOptions, connections: ReadonlySet<RespConnect
   }
 }
 
-/**
- * Rejects a client because the server is full. Sends the error, and releases the socket even if the client doesn't
- * close it.
- */
-function rejectConnection(socket: Socket): void {
+/** Sends the error without reading a command, and releases the socket even if the client doesn't close it. */
+function rejectConnection(socket: Socket, error: string): void {
   socket.on('error', () => socket.destroy())
   socket.setTimeout(REJECT_LINGER_MS, () => socket.destroy())
   // Discard incoming data, or the socket never emits `end`.
   socket.resume()
-  socket.end('-ERR max number of clients reached\r\n')
+  socket.end(`-${error}\r\n`)
 }
 
 /** Closes the connection unless it authenticates in time, so that unauthenticated clients can't occupy all slots. */

@@ -10,6 +10,7 @@ import type { Address } from '../config/values.js'
 import { formatAddress } from '../config/values.js'
 import { jsonIn, NodeClient, UnsignedResponseError } from '../net/node-client.js'
 import { isPlainServer, isTlsOnly, type Target, tlsReason, type Trust } from '../net/outbound.js'
+import { PROTECTED_MODE } from '../net/protected-mode.js'
 import { reasonOf } from '../node/start-error.js'
 import { requestOverResp, NODES_REQUEST, type RaftRequest, STATUS_REQUEST } from '../resp/signed-requests.js'
 import { credentialsOf } from './credentials.js'
@@ -47,6 +48,7 @@ export interface MemberRow {
 
 /** Problem text for a node that doesn't respond at all. */
 export const NO_RESPONSE = 'does not answer'
+const LOOPBACK_ONLY = 'is in protected mode (it needs a password, or --protected-mode=false)'
 
 /** The node to contact, and the credentials to use. */
 interface AdminClientOptions {
@@ -117,6 +119,7 @@ export class AdminClient {
       const answer = status === 200 ? jsonIn(text) : null
       if (answer !== null) return { answer }
       if (status === 401) return { problem: 'refuses the password: give all nodes the same ones' }
+      if (status === 403 && text.includes(PROTECTED_MODE)) return { problem: LOOPBACK_ONLY }
       return { problem: isTlsOnly(text) ? 'takes TLS only' : `answers with HTTP ${status}` }
     } catch (error) {
       return { problem: describeFailure(error) }
@@ -150,6 +153,7 @@ export class AdminClient {
   #respProblem(error: unknown): string {
     const refusal = error instanceof Error ? error.message : ''
     if (isTlsOnly(refusal)) return 'takes TLS only'
+    if (refusal.startsWith('DENIED ')) return LOOPBACK_ONLY
     if (/^(NOAUTH|WRONGPASS) /.test(refusal)) return 'refuses the password: give all nodes the same ones'
     return /^[A-Z]+ /.test(refusal) ? `has no HTTP port, and replied over RESP: ${refusal}` : describeFailure(error)
   }

@@ -23,6 +23,13 @@ interface Exit {
   readonly signal: NodeJS.Signals | null
 }
 
+interface ProcessOptions {
+  readonly cwd?: string
+  readonly env?: NodeJS.ProcessEnv
+  /** Command prefix that runs the program in another network namespace. */
+  readonly runner?: readonly string[]
+}
+
 /** One process of a program in `examples/atlas-kv/bin`. */
 export class AtlasProcess {
   readonly child: ChildProcess
@@ -31,10 +38,11 @@ export class AtlasProcess {
   stderr = ''
   #watchers = new Set<() => void>()
 
-  constructor(program: string, args: readonly string[], options: { cwd?: string; env?: NodeJS.ProcessEnv } = {}) {
+  constructor(program: string, args: readonly string[], options: ProcessOptions = {}) {
     if (!existsSync(join(EXAMPLE, 'dist/main.js'))) throw new Error('not built: run `npm run build` first')
     const { HELIOS_RAFT_PEERS: _, ATLAS_STORE: __, ...environment } = process.env
-    this.child = spawn(process.execPath, [join(EXAMPLE, 'bin', program), ...args], {
+    const [command = '', ...words] = [...(options.runner ?? []), process.execPath, join(EXAMPLE, 'bin', program)]
+    this.child = spawn(command, [...words, ...args], {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       cwd: options.cwd ?? tmpdir(),
       env: { ...environment, ...options.env },

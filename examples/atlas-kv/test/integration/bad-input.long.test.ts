@@ -198,12 +198,6 @@ describe('helios-atlasd', () => {
     expect(server.stdout).toContain('Shutting down...')
     expect(await answer).toBeInstanceOf(Error)
   })
-
-  it('helios-atlasd warns when it listens on all interfaces', async () => {
-    const [resp] = await freePorts(1)
-    const server = await single(tempDirectory(), `--listen=:${resp}`)
-    await server.waitForOutput(`[WARN] atlas: --listen :${resp} is open to all interfaces`)
-  })
 })
 
 describe('raft-example', () => {

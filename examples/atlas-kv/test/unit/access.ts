@@ -8,10 +8,10 @@ import type { PasswordSources } from '../../src/config/password-options.js'
 
 const SILENT: Logger = { debug() {}, info() {}, warn() {}, error() {} }
 
-/** Creates an `Access` that rejects wrong passwords without a delay. */
+/** Creates an `Access` that rejects wrong passwords without a delay, and also serves requests that have no socket. */
 export function accessOf(sources: Partial<PasswordSources>, logger: Logger = SILENT): Promise<Access> {
   const all = { password: null, passwordFile: null, usersFile: null, ...sources }
-  return Access.open({ sources: all, logger, delayMs: 0 })
+  return Access.open({ sources: all, hasProtectedMode: false, logger, delayMs: 0 })
 }
 
 /** Creates an `Access` from --users-file lines, plus the admin password `secret`. */

@@ -205,10 +205,18 @@ describe('resolveAtlasOptions', () => {
 
   // Atlas KV promise: loopback by default
   it('listening on a non-loopback address produces a warning', () => {
-    expect(resolve('-listen :6379').warnings).toEqual([
+    expect(resolve('-listen :6379 --protected-mode=false').warnings).toEqual([
       '--listen :6379 is open to all interfaces without password or encryption',
     ])
-    expect(resolve('--http 10.0.0.1:80').warnings[0]).toContain('open to the network')
+    expect(resolve('--http 10.0.0.1:80 --protected-mode=false').warnings[0]).toContain('open to the network')
+  })
+
+  it('in protected mode, only the metrics port is reported as open, and the others as closed to the network', () => {
+    expect(resolve('--listen :6379 --http 10.0.0.1:80 --metrics :9090 --insecure').warnings).toEqual([
+      expect.stringMatching(/^--listen :6379 is in protected mode, .* add --requirepass-file FILE$/),
+      expect.stringMatching(/^--http 10.0.0.1:80 is in protected mode/),
+      '--metrics :9090 is open to all interfaces without password or encryption',
+    ])
   })
 
   // Atlas KV promise: loopback by default

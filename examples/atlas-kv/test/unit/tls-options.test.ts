@@ -26,7 +26,7 @@ describe('TLS flags', () => {
 
   it('the warning about listening on all interfaces mentions missing encryption only for ports that do not use TLS', () => {
     const open = ['--listen=0.0.0.0:6379', '--http=0.0.0.0:8080', ...pair, '--tls-ports=resp']
-    expect(optionsOf(open).warnings).toEqual([
+    expect(optionsOf([...open, '--protected-mode=false']).warnings).toEqual([
       '--listen 0.0.0.0:6379 is open to all interfaces without a password',
       '--http 0.0.0.0:8080 is open to all interfaces without password or encryption',
     ])

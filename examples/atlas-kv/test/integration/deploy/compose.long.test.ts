@@ -14,6 +14,7 @@ interface Service {
   readonly command: string | readonly string[]
   readonly environment?: Readonly<Record<string, string>>
   readonly volumes: readonly string[]
+  readonly ports?: readonly string[]
   readonly depends_on?: Readonly<Record<string, { readonly condition: string }>>
   readonly profiles?: readonly string[]
 }
@@ -48,6 +49,17 @@ beforeAll(async () => {
 afterAll(async () => {
   await stopMachines()
   await cleanUp()
+})
+
+it('docker-compose.yml lifts protected mode for its nodes, and publishes ports only on 127.0.0.1', () => {
+  const nodes = Object.entries(services).filter(([name]) => name.startsWith('helios-node'))
+  expect(nodes.map(([, { environment }]) => environment?.['ATLAS_PROTECTED_MODE'])).toEqual(['false', 'false', 'false'])
+  const published = Object.values(services).flatMap(({ ports = [] }) => ports)
+  expect(published.filter((port) => !port.startsWith('127.0.0.1:'))).toEqual([])
+})
+
+it('the Docker image neither sets a password nor lifts protected mode', () => {
+  expect(readText('Dockerfile').replaceAll(/^#.*/gm, '')).not.toMatch(/requirepass|users.file|protected.mode/i)
 })
 
 it.runIf(has('linux'))(

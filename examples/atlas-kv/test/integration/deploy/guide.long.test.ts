@@ -46,21 +46,24 @@ it.runIf(has('linux') && has('redisTools'))(
     }
 
     await type(commandsWith('openssl'))
-    const first = commandsWith('--raft-peers').replace('raft-secret ', `${join(folder, 'raft-secret')} `)
+    const first = commandsWith('--raft-peers').replaceAll(/(?<=-file )\S+/g, (name) => join(folder, name))
     for (const [at, machine] of machines.entries()) {
       const [own, others] = first.split('--raft-peers')
       const line = `${own?.replaceAll('node-1', `node-${at + 1}`).replaceAll('10.0.0.1', `10.0.0.${at + 1}`)}--raft-peers${others}`
       machine.start(['sh', '-c', `exec ${line}`])
     }
     for (const machine of machines) await machine.ready()
-    const seen = await type(commandsWith('atlasctl status'))
+    expect(String(await machines[0]!.redis('GET', 'mykey'))).toContain('NOAUTH')
+    const check = commandsWith('atlasctl status')
+    const seen = await type(check)
     expect(seen).toMatch(/^raft_state:(Leader|Follower)\r?\nraft_leader:node-\d\r?\n/)
     expect(seen).toContain('OK\nhello\n')
 
     const leader = Number(/^raft_leader:node-(\d)/m.exec(seen)?.[1])
     await machines[leader - 1]!.stop('SIGKILL')
     const other = leader === 2 ? '10.0.0.3' : '10.0.0.2'
-    const after = await type(commandsWith('still-working').replaceAll('10.0.0.2', other))
+    const [exports] = check.split('\n')
+    const after = await type(`${exports}; ${commandsWith('still-working').replaceAll('10.0.0.2', other)}`)
     expect(after).toContain('OK\n')
   },
   270_000,

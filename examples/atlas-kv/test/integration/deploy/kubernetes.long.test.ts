@@ -45,7 +45,12 @@ interface Manifest {
     readonly clusterIP?: string
     readonly publishNotReadyAddresses?: boolean
     readonly ports: readonly { readonly name: string; readonly port: number }[]
-    readonly template: { readonly spec: { readonly containers: readonly [Container] } }
+    readonly template: {
+      readonly spec: {
+        readonly containers: readonly [Container]
+        readonly volumes: readonly { readonly name: string; readonly secret: { readonly secretName: string } }[]
+      }
+    }
     readonly volumeClaimTemplates: readonly { readonly metadata: { readonly name: string } }[]
   }
 }
@@ -55,6 +60,8 @@ const manifests = parseAllDocuments(text).map((document) => document.toJS() as M
 const { spec: set, metadata } = manifests.find(({ kind }) => kind === 'StatefulSet')!
 const [container] = set.template.spec.containers
 const service = manifests.find(({ kind, metadata: { name } }) => kind === 'Service' && name === set.serviceName)!
+
+const PASSWORD = 'a password for tests'
 
 let network: Network
 
@@ -99,12 +106,13 @@ function pod(name: string, spec: Container = container): Machine {
   return new Machine({ network, name, folders, environment: environmentOf(name, spec) })
 }
 
-/** Creates the secret as the first command in the manifest's comments does. */
-function createSecret(): void {
-  const [, literal = ''] = /--from-literal=(\w+)=/.exec(text) ?? []
-  writeFileSync(join(network.directory, 'shared/secret', literal), 'a secret of the nodes, for a test\n', {
-    mode: 0o440,
-  })
+/** Creates the secrets as the commands in the manifest's comments do. */
+function createSecrets(): void {
+  const values: Readonly<Record<string, string>> = { raft: 'a secret of the nodes, for a test', password: PASSWORD }
+  for (const [, secretName, key = ''] of text.matchAll(/create secret generic (\S+) --from-literal=(\w+)=/g)) {
+    const volume = set.template.spec.volumes.find(({ secret }) => secret.secretName === secretName)!
+    writeFileSync(join(network.directory, 'shared', volume.name, key), values[key]!, { mode: 0o440 })
+  }
 }
 
 /** Sends a probe and returns the HTTP status. Like the kubelet, it sends no password and accepts any certificate. */
@@ -162,12 +170,14 @@ it.runIf(has('linux'))(
   async () => {
     const names = Array.from({ length: set.replicas }, (_, at) => `${metadata.name}-${at}`)
     const pods = new Map(names.map((name) => [name, pod(name)]))
-    createSecret()
+    createSecrets()
     for (const machine of pods.values()) machine.start(container.command)
     for (const machine of pods.values()) await machine.waitForOutput(/Serving clients/)
     for (const [name, machine] of pods) publish(name, machine)
     for (const machine of pods.values()) await ready(machine)
     const first = pods.get('atlas-0')!
+    expect(String(await first.redis('GET', 'k'))).toContain('NOAUTH')
+    for (const machine of pods.values()) machine.password = PASSWORD
     expect(await first.redis('SET', 'k', 'v')).toBe('OK')
 
     for (const [name, machine] of pods) {
@@ -180,6 +190,7 @@ it.runIf(has('linux'))(
     }
 
     const more = pod('atlas-3')
+    more.password = PASSWORD
     more.start(container.command)
     publish('atlas-3', more)
     await ready(more)
@@ -191,14 +202,14 @@ it.runIf(has('linux'))(
 )
 
 it.runIf(has('linux'))(
-  "with the security guide's Kubernetes patch for TLS and passwords applied, pods become ready and refuse unauthenticated clients",
+  "with the security guide's Kubernetes patch for TLS applied, pods become ready and refuse unauthenticated clients",
   async () => {
     const guide = readFileSync(join(root, 'examples/atlas-kv/docs/secure-a-cluster.md'), 'utf8')
     const patch: unknown = parse(/```yaml\n(.*?)```/s.exec(guide)?.[1] ?? '')
     const [spec] = (merged(set.template.spec, patch) as typeof set.template.spec).containers
     const names = ['atlas-0', 'atlas-1', 'atlas-2', 'atlas-3']
     const pods = names.map((name) => pod(name, spec))
-    createSecret()
+    createSecrets()
 
     // With a certificate for one more replica, which joins by the other command line.
     const flags = /`npx helios-certs (.+?)`/.exec(guide)?.[1]?.replace('atlas-2', 'atlas-2,atlas-3').split(' ') ?? []
@@ -209,7 +220,6 @@ it.runIf(has('linux'))(
     for (const file of readdirSync(join(made, 'certs')).filter((name) => name !== 'ca.key')) {
       writeFileSync(join(secrets, file), readFileSync(join(made, 'certs', file)), { mode: 0o440 })
     }
-    writeFileSync(join(secrets, 'password'), 'a password for tests\n', { mode: 0o440 })
 
     for (const [at, machine] of pods.entries()) {
       machine.start(lineOf(names[at]!, spec))
@@ -224,10 +234,7 @@ it.runIf(has('linux'))(
       const tls = { ca: readFileSync(join(secrets, 'ca.crt')), servername: 'atlas-clients' }
       const client = await RespClient.over(Promise.resolve(connect({ host: machine.address, port: 6379, ...tls })))
       expect(String(await client.call('GET', 'k'))).toContain('NOAUTH')
-      expect([await client.call('AUTH', 'a password for tests'), await client.call('SET', 'k', 'v')]).toEqual([
-        'OK',
-        'OK',
-      ])
+      expect([await client.call('AUTH', PASSWORD), await client.call('SET', 'k', 'v')]).toEqual(['OK', 'OK'])
       client.close()
     }
     const status = await pods[0]!.run(/`kubectl exec atlas-0 -- (.+?)`/.exec(guide)?.[1]?.split(' ') ?? [])

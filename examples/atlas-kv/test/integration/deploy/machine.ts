@@ -14,6 +14,9 @@ export { Network, stopMachines } from '../../../../../test/integration/support/m
 export const programFolder: string = fileURLToPath(new URL('../../../bin', import.meta.url))
 
 export class Machine extends BareMachine {
+  /** The password that `redis` logs in with. */
+  password: string | null = null
+
   constructor(options: MachineOptions) {
     super({ ...options, programs: [programFolder] })
   }
@@ -21,6 +24,7 @@ export class Machine extends BareMachine {
   async redis(...command: readonly string[]): Promise<Reply> {
     const client = await RespClient.connect(6379, this.address)
     try {
+      if (this.password !== null) await client.call('AUTH', this.password)
       return await client.call(...command)
     } finally {
       client.close()

@@ -10,6 +10,7 @@ import { tempDirectory } from '../../../../../test/support/temp-directory.js'
 import { deployFolder, Machine, Network, programFolder, readText, stopMachines } from './machine.js'
 
 const FOLDER = join(deployFolder, 'systemd')
+const PASSWORD = 'a password for tests'
 const execute = promisify(execFile)
 
 let network: Network
@@ -45,14 +46,14 @@ function commandsOf(unit: string, specifiers: Readonly<Record<string, string>> =
   )
 }
 
-function machine(name: string): Machine {
+function machine(name: string, environment: Readonly<Record<string, string>> = {}): Machine {
   const folders = {
     '/usr/local/bin': programFolder,
     '/etc/helios': join(network.directory, name, 'etc'),
     '/var/lib/helios': join(network.directory, name, 'data'),
     '/var/lib/helios-backups': join(network.directory, name, 'backups'),
   }
-  return new Machine({ network, name, folders, environment: environmentOf('helios-backup.service') })
+  return new Machine({ network, name, folders, environment })
 }
 
 it.runIf(has('systemd'))('the systemd units pass systemd-analyze verify and its security threshold', async () => {
@@ -94,16 +95,21 @@ it.runIf(has('linux'))(
       const etc = join(network.directory, id, 'etc')
       writeFileSync(join(etc, 'atlas.yaml'), here.withLocalPaths(readText('systemd/atlas.yaml')))
       writeFileSync(join(etc, 'raft-secret'), 'a secret of the nodes, for a test\n', { mode: 0o600 })
+      writeFileSync(join(etc, 'passwords'), `${PASSWORD}\n`, { mode: 0o600 })
       here.start(commandsOf('helios-atlasd.service', { l: id })[0]!)
       network.publish(`${id}.example.com`, here.address)
     }
     for (const { here } of machines) await here.ready()
     const [{ here: first }, , { here: third }] = machines as [{ here: Machine }, unknown, { here: Machine }]
+    expect(String(await first.redis('GET', 'k'))).toContain('NOAUTH')
+    for (const { here } of machines) here.password = PASSWORD
     expect(await first.redis('SET', 'k', 'v')).toBe('OK')
     expect(await third.redis('GET', 'k')).toBe('v')
 
+    const backupUnit = machine('atlas-3', environmentOf('helios-backup.service'))
+    backupUnit.address = third.address
     for (const command of commandsOf('helios-backup.service')) {
-      const { code, output } = await third.run(command)
+      const { code, output } = await backupUnit.run(command)
       expect(code, output).toBe(0)
     }
     const [backup = '', ...others] = readdirSync(join(network.directory, 'atlas-3/backups'))
