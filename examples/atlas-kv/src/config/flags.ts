@@ -62,10 +62,7 @@ export function variableOf(name: string): string {
   return `ATLAS_${name.toUpperCase().replaceAll('-', '_')}`
 }
 
-/**
- * Returns a warning for each `ATLAS_` variable that matches no setting. A misspelled password variable would otherwise
- * leave the server open unnoticed.
- */
+/** Returns a warning for each `ATLAS_` variable that matches no setting. Another product may use it. */
 export function unknownVariables(
   specs: readonly FlagSpec[],
   environment: Readonly<Record<string, string | undefined>>,

@@ -18,6 +18,7 @@ import {
 } from './flags.js'
 import { applyNodeTable } from './node-table.js'
 import { checkRaftAddress, clientPortWarnings, exposureWarnings } from './exposure.js'
+import { checkPasswordVariables } from './password-variables.js'
 import { hasPassword, type PasswordSources, passwordSourcesOf, passwordWarnings } from './password-options.js'
 import { resolveJoin, resolvePeers } from './peer-options.js'
 import { configText } from './print-config.js'
@@ -166,6 +167,10 @@ export function resolveAtlasOptions(
       () => {},
     )
   }
+  values.attempt(
+    () => checkPasswordVariables(values, environment),
+    () => {},
+  )
   const options = optionsFrom(values, [
     ...(file?.warnings ?? []),
     ...unfilledWarnings(SETTINGS, values),

@@ -17,7 +17,8 @@ export function nearest(word: string, known: readonly string[]): string | null {
   return best
 }
 
-function editDistance(a: string, b: string): number {
+/** Returns how many characters must be inserted, deleted or replaced to turn one word into the other. */
+export function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, i) => i)
   for (let i = 1; i <= a.length; i++) {
     const next = [i]

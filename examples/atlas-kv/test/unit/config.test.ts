@@ -118,11 +118,10 @@ describe('resolveAtlasOptions', () => {
     expect(resolve('', { ...environment, ATLAS_RAFT: 'false' }).clusterSettings).toEqual([])
   })
 
-  // Atlas KV promise: misspelt variable
   it('unknown ATLAS_ environment variables that look like settings produce warnings', () => {
-    const environment = { ATLAS_REQUIREPAS: 'x', ATLAS_PASSWORD: 'x', ATLAS_PORT_6379_TCP: 'x', ATLAS_HTTP: 'off' }
+    const environment = { ATLAS_LISTN: 'x', ATLAS_PASSWORD: 'x', ATLAS_PORT_6379_TCP: 'x', ATLAS_HTTP: 'off' }
     expect(resolve('', environment).warnings).toEqual([
-      '"ATLAS_REQUIREPAS" in the environment sets nothing: did you mean ATLAS_REQUIREPASS?',
+      '"ATLAS_LISTN" in the environment sets nothing: did you mean ATLAS_LISTEN?',
       expect.stringMatching(/^"ATLAS_PASSWORD" in the environment sets nothing/),
     ])
   })

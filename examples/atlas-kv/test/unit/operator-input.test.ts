@@ -26,12 +26,9 @@ function fileWith(content: string): string {
 }
 
 describe('unfilled settings', () => {
-  it.each(['REQUIREPASS_FILE', 'USERS_FILE', 'RAFT_SECRET_FILE', 'TLS_CERT', 'TLS_KEY', 'TLS_CA'])(
-    'an empty ATLAS_%s gets a warning',
-    async (name) => {
-      expect(await check([], { [`ATLAS_${name}`]: ' ' })).toContain(`warning: ATLAS_${name} is set but empty`)
-    },
-  )
+  it.each(['RAFT_SECRET_FILE', 'TLS_CERT', 'TLS_KEY', 'TLS_CA'])('an empty ATLAS_%s gets a warning', async (name) => {
+    expect(await check([], { [`ATLAS_${name}`]: ' ' })).toContain(`warning: ATLAS_${name} is set but empty`)
+  })
 
   it.each(['ATLAS_REQUIREPASS', 'ATLAS_RAFT_SECRET'])(
     'of %s and its _FILE, one may be empty without a warning if the other has a value',
