@@ -68,6 +68,8 @@ function orInfinity(bytes: number): number {
 }
 
 export class DataCapacity {
+  /** While a new node without peers refuses every write: the cause and the ways out. Otherwise null. */
+  noPeersRefusal: string | null = null
   #own: DataLimits
   readonly #state: () => Pick<KvState, 'bytes' | 'heapBytes'>
   /** The lowest limits among all members. */

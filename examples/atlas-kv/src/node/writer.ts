@@ -68,6 +68,7 @@ export class Writer {
    * @throws RaftError; if the outcome is unknown, a prefix of the commands may be applied
    */
   write(commands: readonly KvCommand[], ageMs = 0): Promise<Results> {
+    if (this.room.noPeersRefusal !== null) return refuse(this.room.noPeersRefusal)
     const write = writeOf(commands)
     if (this.#canUseFastPath(commands) && this.#admission.enter(write)) return this.#writeFast(write)
     return this.#admit(write, () => this.#write(write, this.#deadline()), ageMs)
@@ -76,9 +77,11 @@ export class Writer {
   /**
    * Waits until the commands are admitted, then runs `call`, which proposes them.
    * @param ageMs - how long the oldest command has already waited
-   * @throws RaftError RAFT_OVERLOADED, `rejected`, if the wait takes too long
+   * @throws RaftError RAFT_OVERLOADED, `rejected`, if the wait takes too long; RAFT_INVALID_CONFIGURATION while the
+   * node lacks its peers
    */
   admit<T>(commands: readonly KvCommand[], call: () => Promise<T>, ageMs = 0): Promise<T> {
+    if (this.room.noPeersRefusal !== null) return refuse(this.room.noPeersRefusal)
     return this.#admit(writeOf(commands), call, ageMs)
   }
 
@@ -165,6 +168,10 @@ export class Writer {
     const text = 'this node stopped leading before the write was proposed'
     return Promise.reject(new RaftError('RAFT_NOT_LEADER', text, { outcome: 'rejected' }))
   }
+}
+
+function refuse(text: string): Promise<never> {
+  return Promise.reject(new RaftError('RAFT_INVALID_CONFIGURATION', text))
 }
 
 function writeOf(commands: readonly KvCommand[]): Write {

@@ -180,6 +180,8 @@ export class AtlasServer {
     if (isFound && store !== DEFAULT_STORE && this.#options.store === null) {
       this.#logger.info({ store }, 'The existing log stays in its store')
     }
+    await this.#atlas.checkPeers()
+    if (this.#isStopping) return
     // A new node has no log to load and starts quickly, so its first clients wait instead of getting an error.
     if (!isFound) this.#resp.holdClients()
     await this.#resp.listen(resp).catch((error: unknown) => {
@@ -211,14 +213,14 @@ export class AtlasServer {
     this.#logger.info({ node: nodeId, ...addresses }, 'Serving clients')
     const login: LoginMode = this.#access.guest === null ? 'password' : 'none'
     this.#atlas.announce(addresses, { login })
-    if (this.#atlas.isAlone) this.#logStandalone(addresses)
+    if (this.#atlas.isAlone) this.#logStandalone()
     else this.#join(addresses)
   }
 
-  #logStandalone({ resp, http }: NodeAddresses): void {
-    const warning = singleNodeWarning(this.#options, http === '' ? resp : http)
-    for (const line of warning) this.#logger.warn({}, line)
-    if (warning.length === 0) this.#logger.info({}, SINGLE_NODE_MESSAGE)
+  #logStandalone(): void {
+    const warning = this.#atlas.writer.room.noPeersRefusal ?? singleNodeWarning(this.#options)
+    if (warning === null) this.#logger.info({}, SINGLE_NODE_MESSAGE)
+    else this.#logger.warn({}, warning)
   }
 
   /** Starts the join loop if --raft-join is set. */

@@ -1,7 +1,15 @@
 // The replicated store of Atlas KV, without client ports: the Raft node, its state machine, storage and transport, and
 // the handling of expiry, limits and versions. Applications embed it with `create`, and the server is built on it. It
 // never exits the process.
-import { type DueTicker, type Instrumentation, LogClock, type Logger, RaftError, RaftNode } from 'helios-raft'
+import {
+  type DueTicker,
+  type Instrumentation,
+  LogClock,
+  type Logger,
+  RaftError,
+  type RaftErrorCode,
+  RaftNode,
+} from 'helios-raft'
 import { VALUE_LIMIT_MAX_BYTES } from '../config/data-limits.js'
 import type { AtlasOptions } from '../config/options.js'
 import { formatAddress } from '../config/values.js'
@@ -26,6 +34,7 @@ import { evenVoters } from './even-voters.js'
 import { expiryTicker } from './expiry-ticker.js'
 import { ObservedTransport, type TransportObserver } from './observed-transport.js'
 import { logRefusals } from './refusal-reports.js'
+import { SingleNodeGuard } from './single-node-guard.js'
 import { leaveUnusedCluster } from './unused-cluster.js'
 
 /** Time allowed at shutdown for transferring leadership and finishing pending calls. */
@@ -83,6 +92,7 @@ export class RaftAtlas {
   readonly #entry: ClusterEntry
   readonly #logger: Logger
   readonly #capacity: DataCapacity
+  readonly #guard: SingleNodeGuard
   readonly #transport: ObservedTransport
   readonly #discovery: Discovery
   readonly #ticker: DueTicker
@@ -101,6 +111,7 @@ export class RaftAtlas {
     await leaveUnusedCluster(options, logger)
     const atlas = new RaftAtlas({ options, storage: await serverStorage(options), raftLogger: logger, logger })
     try {
+      await atlas.checkPeers()
       await atlas.open()
       atlas.announce(NO_CLIENTS)
       return atlas
@@ -118,6 +129,7 @@ export class RaftAtlas {
     this.#limitsText = limitsText(limits)
     this.#capacity = new DataCapacity(limits, () => this.machine.state)
     this.#entry = new ClusterEntry(options, isWaiting)
+    this.#guard = new SingleNodeGuard({ options, storage, capacity: this.#capacity, logger })
     const port = { ...raftCredentials(options), onWarning: raftWarnings(raftLogger) }
     this.#transport = new ObservedTransport(
       { listen: formatAddress(options.raftListen), ...port },
@@ -173,7 +185,9 @@ export class RaftAtlas {
    */
   get isUnused(): boolean {
     if (this.#isAboutToRunAlone) return true
-    if (this.machine.isUsed || !this.node.isLeader || !this.isAlone) return false
+    // The state machine takes any snapshot for a sign of writes.
+    const isWritten = this.machine.isUsed && this.#capacity.noPeersRefusal === null
+    if (isWritten || !this.node.isLeader || !this.isAlone) return false
     const { lastApplied, lastIndex } = this.node.status()
     return lastApplied === lastIndex
   }
@@ -181,6 +195,14 @@ export class RaftAtlas {
   /** Whether another node is connected. */
   get hasPeers(): boolean {
     return this.#transport.hasPeers
+  }
+
+  /**
+   * Checks the configured peers against the log. Call it before `open`, and before any client can write. Rejects with a
+   * StartError if the node would ignore them, in which case `close` must still be called.
+   */
+  checkPeers(): Promise<void> {
+    return this.#guard.check(this.#entry.initialMembers, this.#entry.isRecorded)
   }
 
   /**
@@ -276,6 +298,7 @@ export class RaftAtlas {
     clearInterval(this.#refusalTimer)
     this.#ticker.stop()
     const searched = this.#discovery.stop()
+    await this.#guard.stop()
     await this.node.stop({ transferMs: TRANSFER_MS })
     await this.#transport.stop()
     await searched
@@ -291,13 +314,19 @@ export class RaftAtlas {
 
   async #write(command: KvCommand): Promise<KvResult> {
     const { maxValueBytes } = this.#options
-    const refuse = (code: 'RAFT_TOO_LARGE' | 'RAFT_OVERLOADED', text: string): RaftError =>
-      new RaftError(code, text, { outcome: 'rejected' })
+    const refuse = (code: RaftErrorCode, text: string): RaftError => new RaftError(code, text, { outcome: 'rejected' })
     if (commandSize(command) > maxValueBytes) {
       throw refuse('RAFT_TOO_LARGE', `key and value are larger than maxValue, ${maxValueBytes} bytes`)
     }
     if (command.type === 'set' && this.#capacity.isFull) {
       throw refuse('RAFT_OVERLOADED', 'the data has reached the memory limit of a member (maxMemory): delete keys')
+    }
+    const { noPeersRefusal } = this.#capacity
+    if (noPeersRefusal !== null) {
+      throw refuse(
+        'RAFT_INVALID_CONFIGURATION',
+        `${noPeersRefusal} In a program, pass \`peers\` or \`enabled: false\`.`,
+      )
     }
     const [written] = await this.writer.write([command])
     return written?.result ?? null
@@ -320,9 +349,11 @@ export class RaftAtlas {
   #watch(): void {
     this.node.on('applied', () => this.clock.observe())
     this.node.on('role', () => this.#enterVersion())
+    this.node.on('snapshot', ({ lastIncludedIndex }) => this.#guard.onSnapshot(lastIncludedIndex))
     const observeVoters = evenVoters(this.#logger)
     this.node.on('configuration', (configuration) => {
       observeVoters(configuration)
+      this.#guard.onConfiguration(configuration)
       this.#capacity.observe(configuration)
       this.#enterVersion()
     })

@@ -1,37 +1,34 @@
-// The startup warning for a node without peers. A user who intended a cluster must notice it, because the node accepts
-// writes that are not replicated.
+// The warnings and errors of a node that is alone although its settings imply other nodes, each with the ways out.
 import { relative } from 'node:path'
 import type { AtlasOptions } from '../config/options.js'
 import { formatAddress, isLoopback, isWildcard } from '../config/values.js'
 
 type ClusterSettings = Pick<
   AtlasOptions,
-  'clusterSettings' | 'peers' | 'join' | 'dataDirectory' | 'raftDirectory' | 'nodeId' | 'raft'
+  'clusterSettings' | 'peers' | 'join' | 'dataDirectory' | 'raftDirectory' | 'nodeId' | 'raft' | 'resp' | 'given'
 >
 
 export const SINGLE_NODE_MESSAGE = 'no peers configured: running as a single-node cluster'
 const NOT_REPLICATED = 'What is written here is on no other node.'
+const SINGLE_SERVER = 'For a single server, pass --raft=false, and drop any --raft=true.'
 
-/**
- * Returns the warning lines; empty if no setting implies other nodes.
- * @param address - the address through which other nodes can join this one; empty if unknown
- */
-export function singleNodeWarning(options: ClusterSettings, address: string): readonly string[] {
+/** Returns the startup warning of a single node that accepts writes; null if no setting implies other nodes. */
+export function singleNodeWarning(options: ClusterSettings): string | null {
   const { clusterSettings, peers, join } = options
-  const joining = `--raft-join ${address === '' ? 'HOST:PORT' : address}`
-  if (peers.length === 0 && join.length === 0) {
-    if (clusterSettings.length === 0) return []
-    return [
-      `CLUSTER OF ONE: ${SINGLE_NODE_MESSAGE}, though ${clusterSettings.join(', ')} ${clusterSettings.length === 1 ? 'implies' : 'imply'} a cluster. ${NOT_REPLICATED}`,
-      `To make a cluster of several, start each node again with the others as its peers, which here may be: ${suggestedPeers(options)}. A node that has been written to needs a new --data-dir for that. Or keep this node, and start the others with ${joining}. If a single node is intended, pass --raft=false.`,
-    ]
-  }
-  const flag = join.length > 0 ? '--raft-join' : '--raft-peers'
-  const directories = directoriesOf(options)
-  return [
-    `CLUSTER OF ONE: ${flag} changes nothing, because ${directories} already holds a cluster, and this node is its only member. ${NOT_REPLICATED}`,
-    `To ${join.length > 0 ? 'join the other cluster' : 'create a cluster with the peers'}, stop this node, move ${directories} away with all that was written to it, and start it again. Or keep this node, and start the others with a new --data-dir and ${joining}.`,
-  ]
+  if (peers.length > 0 || join.length > 0) return `CLUSTER OF ONE: ${ignoredPeers(options)} ${waysOutOf(options)}`
+  if (clusterSettings.length === 0) return null
+  const implied = `${clusterSettings.join(', ')} ${clusterSettings.length === 1 ? 'implies' : 'imply'} a cluster`
+  return `CLUSTER OF ONE: ${SINGLE_NODE_MESSAGE}, though ${implied}. ${NOT_REPLICATED} To add nodes, start them with ${joinFlag(options)}. ${SINGLE_SERVER}`
+}
+
+/** Returns why a node that has always been alone doesn't start with --raft-peers or --raft-join. */
+export function ignoredPeersError(options: ClusterSettings): string {
+  return `cannot start: ${ignoredPeers(options)} ${waysOutOf(options)}`
+}
+
+/** Returns why a new node without peers refuses writes. */
+export function noPeersRefusal(options: ClusterSettings): string {
+  return `This node has an id and a Raft address but no peers, so it refuses writes until another node joins. Start each node again with the others as its peers, which here may be: ${suggestedPeers(options)}. Or keep this node running, and start the others with ${joinFlag(options)}. ${SINGLE_SERVER}`
 }
 
 /**
@@ -40,6 +37,27 @@ export function singleNodeWarning(options: ClusterSettings, address: string): re
  */
 export function waitingToJoinAdvice(options: ClusterSettings): string {
   return `Waiting to be added to the cluster. If the others report that they are waiting for this node, start it again on the same --data-dir with them as its peers, which here may be: ${suggestedPeers(options)}`
+}
+
+function ignoredPeers(options: ClusterSettings): string {
+  return `${peerSetting(options)} names other nodes, but ${directoriesOf(options)} already holds a cluster whose only member is this node. ${NOT_REPLICATED}`
+}
+
+function waysOutOf(options: ClusterSettings): string {
+  const goal = options.join.length > 0 ? 'join the other cluster' : 'create a cluster with the peers'
+  return `To keep its data, start it without ${peerSetting(options)}, and start other nodes on empty directories with ${joinFlag(options)}. To ${goal} instead, move ${directoriesOf(options)} away with all that was written to it, and start this node again.`
+}
+
+/** Returns the flag, variable or key of a file that names the other nodes. */
+function peerSetting({ given, join }: ClusterSettings): string {
+  const name = join.length > 0 ? 'raft-join' : 'raft-peers'
+  return given.get(name)?.where ?? `--${name}`
+}
+
+/** Returns the flag with which other nodes join this one. */
+function joinFlag({ resp, raft }: ClusterSettings): string {
+  const address = isWildcard(resp) ? { ...resp, host: raft.host } : resp
+  return `--raft-join ${isWildcard(address) || address.port === 0 ? 'HOST:PORT' : formatAddress(address)}`
 }
 
 /** Suggests a --raft-peers flag, assuming three sequentially numbered nodes. Falls back to placeholders. */

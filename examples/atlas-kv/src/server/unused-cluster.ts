@@ -4,18 +4,15 @@
 // none.
 import { lstat, readdir, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join as pathOf, resolve } from 'node:path'
-import type { Logger, LogEntry, RaftStorage } from 'helios-raft'
-import { decodeConfiguration } from 'helios-raft/core'
+import type { Logger } from 'helios-raft'
 import { logKindIn } from 'helios-raft/files'
 import type { AtlasOptions } from '../config/options.js'
 import { isLoopback } from '../config/values.js'
 import { errorText } from '../log/error-text.js'
-import { existingStorage } from '../node/storage.js'
-import { kvCommandCodec } from '../state-machine/command-codec.js'
 import { retryWhileInUse, syncDirectory } from '../node/files.js'
 import { BOOTSTRAP_FILE, readBootstrapRecord } from './bootstrap-record.js'
+import { readHistory } from './log-history.js'
 
-const PAGE_BYTES = 1024 * 1024
 /** The only entries that a node creates in its log directory. */
 const OWN_NAMES: readonly string[] = ['log', 'wal', 'snapshots', BOOTSTRAP_FILE]
 
@@ -70,22 +67,20 @@ export function authenticatesLeaders({ raftListen, tls, raftSecret, insecure }: 
 async function moveAside(given: string, nodeId: string, logger: Logger): Promise<boolean> {
   // Strip any trailing slash, which would put the new path inside the directory.
   const directory = pathOf(dirname(given), basename(given))
-  const use = await useOf(directory, nodeId)
+  const history = await readHistory(directory, nodeId)
   // Leave an empty store in place, because a peer that is creating a cluster with this node may already have recorded
   // this store's id.
-  if (use !== 'unused') return use === 'empty'
+  if (history !== 'unused') return history === 'empty'
   if ((await lstat(directory)).isSymbolicLink()) {
     // Renaming would move only the symlink, and the new log would be created on the wrong disk.
-    const text =
-      "The unused log can't be moved aside, so the node stays alone: --raft-data-dir is a link, give its target"
+    const text = "The unused log can't be moved aside: --raft-data-dir is a link, give its target"
     logger.warn({ directory }, text)
     return false
   }
   const other = (await readdir(directory)).find((name) => !OWN_NAMES.includes(name))
   if (other !== undefined) {
     // Unrelated files, such as certificates or passwords, would be moved with the log and go missing.
-    const text =
-      "The unused log can't be moved aside, so the node stays alone: there are other files in --raft-data-dir"
+    const text = "The unused log can't be moved aside: there are other files in --raft-data-dir"
     logger.warn({ directory, other }, text)
     return false
   }
@@ -93,54 +88,15 @@ async function moveAside(given: string, nodeId: string, logger: Logger): Promise
   try {
     await retryWhileInUse(() => rename(directory, aside))
   } catch (error) {
-    logger.warn({ directory, reason: errorText(error) }, "The unused log can't be moved aside, so the node stays alone")
+    logger.warn({ directory, reason: errorText(error) }, "The unused log can't be moved aside")
     return false
   }
   // Check again, because another process may have used the log since it was read.
-  if ((await useOf(aside, nodeId)) !== 'unused') {
+  if ((await readHistory(aside, nodeId)) !== 'unused') {
     await retryWhileInUse(() => rename(aside, directory))
     return false
   }
   await syncDirectory(dirname(directory))
   logger.warn({ kept: aside }, 'Leaving an unused single-node cluster to form a cluster with other nodes')
   return true
-}
-
-/**
- * Returns `empty` if the log has no cluster yet, and `unused` if the node has always been the only member and the log has
- * no client writes. Returns `used` when in doubt.
- */
-async function useOf(directory: string, nodeId: string): Promise<'empty' | 'unused' | 'used'> {
-  let storage: RaftStorage | null = null
-  try {
-    storage = await existingStorage(directory, '--raft-data-dir')
-    const { logStore, snapshotStore } = storage
-    const { firstIndex, lastIndex, configurations, identity } = await logStore.open()
-    // Entries compacted into a snapshot can't be inspected.
-    if (firstIndex !== 1 || (await snapshotStore.latest()) !== null || identity?.nodeId !== nodeId) return 'used'
-    if (configurations.length === 0) return lastIndex === 0 ? 'empty' : 'used'
-    for (let next = 1; next <= lastIndex;) {
-      const page = await logStore.read(next, lastIndex, PAGE_BYTES)
-      if (page[0]?.index !== next || !page.every((entry) => isOwn(entry, nodeId))) return 'used'
-      next += page.length
-    }
-    return 'unused'
-  } catch {
-    // The log is locked or corrupt. Startup will report that.
-    return 'used'
-  } finally {
-    await storage?.logStore.close().catch(() => {})
-    await storage?.snapshotStore.close().catch(() => {})
-  }
-}
-
-/** Returns whether the entry is one that a standalone node writes on its own, without any client or peer. */
-function isOwn({ type, data }: LogEntry, nodeId: string): boolean {
-  if (type === 'noop') return true
-  if (type === 'command') return kvCommandCodec.decode(data).type === 'tick'
-  if (type !== 'configuration') return false
-  const configuration = decodeConfiguration(data)
-  if (configuration === null) return false
-  const { members, votersOutgoing } = configuration
-  return [...members, ...votersOutgoing].every(({ id }) => id === nodeId)
 }

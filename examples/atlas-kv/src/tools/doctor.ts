@@ -19,11 +19,11 @@ const REFUSAL_WARNING_MS = 60_000
 const SEVERITIES: readonly Finding['severity'][] = ['error', 'warning', 'advice']
 
 /**
- * A finding, with two extra kinds. `unanswered`: the cluster can reach the node but atlasctl can't. `crowded`: the node
- * is at a limit, and has refused clients or writes.
+ * A finding, with three extra kinds. `unanswered`: the cluster can reach the node but atlasctl can't. `crowded`: the node
+ * is at a limit, and has refused clients or writes. `noPeers`: a new node refuses writes until it has peers.
  */
 export type DoctorFinding = Pick<Required<Finding>, 'severity' | 'cause' | 'fix' | 'members'> & {
-  readonly kind: Finding['kind'] | 'unanswered' | 'crowded'
+  readonly kind: Finding['kind'] | 'unanswered' | 'crowded' | 'noPeers'
 }
 
 interface Examination {
@@ -135,7 +135,7 @@ function refusalFindings(status: RaftStatus): readonly DoctorFinding[] {
 function writeFindings(statuses: readonly RaftStatus[]): readonly DoctorFinding[] {
   return describeRefusals(statuses.flatMap(reportedRefusals)).map(({ reason, ...finding }) => {
     const members = statuses.filter((status) => reportedRefusals(status).includes(reason)).map(({ id }) => id)
-    return { kind: 'crowded', ...finding, members }
+    return { kind: reason === 'noPeers' ? reason : 'crowded', ...finding, members }
   })
 }
 

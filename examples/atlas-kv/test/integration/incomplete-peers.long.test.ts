@@ -36,7 +36,7 @@ async function serversWith(lists: Lists): Promise<readonly [Server, Server, Serv
   const serverOf = (number: number): Server => {
     const directory = tempDirectory()
     const resp = ports[number + 2] ?? 0
-    const line = [`-data-dir=${directory}`, `-listen=127.0.0.1:${resp}`, '-raft=true', `-raft-node-id=node-${number}`]
+    const line = [`-data-dir=${directory}`, `-listen=127.0.0.1:${resp}`, `-raft-node-id=node-${number}`]
     line.push(`-raft-addr=127.0.0.1:${ports[number - 1]}`, `-raft-data-dir=${directory}/raft`)
     const peers = lists[number - 1]?.map((peer) => `node-${peer}:127.0.0.1:${ports[peer - 1]}`).join() ?? ''
     let process: AtlasProcess
@@ -189,8 +189,10 @@ describe('a node without peers', { timeout: 180_000 }, () => {
 
   it('a standalone node that was written to before its peers started keeps its data, and the peers create no cluster', async () => {
     const [first, ...others] = await serversWith(NONE_ON_FIRST)
-    await first.start()
+    await first.start('--raft=false')
     expect(await first.ask('SET', 'k', 'kept')).toBe('OK')
+    await first.process.kill()
+    await first.start()
     for (const server of others) await server.start()
     await Promise.all(others.map(expectNoWrite))
     expect(await first.ask('GET', 'k')).toBe('kept')
@@ -254,7 +256,7 @@ describe('a new server without peers', () => {
   it('the first clients of a new single node wait while it checks for an existing cluster, and are then served', async () => {
     const [server] = await serversWith([[], [], []])
     const [http] = await freePorts(1)
-    const started = server.start(`--http=127.0.0.1:${http}`)
+    const started = server.start('--raft=false', `--http=127.0.0.1:${http}`)
     const url = `http://127.0.0.1:${http}`
     await poll(() => fetch(`${url}/version`).then(Boolean, () => false))
     const put = fetch(`${url}/kv/other`, { method: 'PUT', body: '{"value":"v"}' })

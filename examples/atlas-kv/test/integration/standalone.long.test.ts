@@ -17,12 +17,21 @@ async function startStandalone(id: string, ...flags: readonly string[]) {
       `--listen=127.0.0.1:${resp}`,
       `--raft-addr=127.0.0.1:${raft}`,
       `--data-dir=${directory}`,
-      ...flags,
       ...more,
     ])
-  const server = start()
+  const server = start(...flags)
   await server.waitForOutput(/is the LEADER/)
   return { directory, resp, raft, start, server }
+}
+
+/** Starts a standalone server whose directory already holds the key `k`. */
+async function startWritten(id: string, ...flags: readonly string[]) {
+  const single = await startStandalone(id, '--raft=false', ...flags)
+  expect(await ask(single.resp, 'SET', 'k', 'v')).toBe('OK')
+  await single.server.kill()
+  const server = single.start(...flags)
+  await server.waitForOutput(/is the LEADER/)
+  return { ...single, server }
 }
 
 async function ask(port: number, ...words: readonly string[]): Promise<unknown> {
@@ -33,8 +42,7 @@ async function ask(port: number, ...words: readonly string[]): Promise<unknown> 
 it('a standalone server that was never written to can join another cluster with --raft-join', {
   timeout: 180_000,
 }, async () => {
-  const first = await startStandalone('node-1')
-  expect(await ask(first.resp, 'SET', 'k', 'v')).toBe('OK')
+  const first = await startWritten('node-1')
   const second = await startStandalone('node-2')
   await second.server.kill()
   const joined = second.start(`--raft-join=127.0.0.1:${first.resp}`)
@@ -99,20 +107,6 @@ describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, (
     expect([(await status.exited).code, status.stdout]).toEqual([0, expect.stringContaining('healthy: all 3 members')])
   })
 
-  it('a standalone server with data keeps the data when restarted with --raft-peers, and the listed peers wait instead of forming a cluster', async () => {
-    const [first, ...others] = await threeNodes()
-    const before = first.alone()
-    await before.waitForOutput(/is the LEADER/)
-    expect(await ask(first.resp, 'SET', 'k', 'v')).toBe('OK')
-    await before.kill()
-    const kept = first.withPeers()
-    const waiting = others.map((node) => node.withPeers())
-    await kept.waitForOutput('CLUSTER OF ONE: --raft-peers changes nothing')
-    await kept.waitForOutput('Peer refused node=node-1 code=RAFT_IDENTITY')
-    for (const server of waiting) await server.waitForOutput('Waiting for node-1 to create the cluster (2 of 3')
-    expect([await ask(first.resp, 'GET', 'k'), first.setAside()]).toEqual(['v', 0])
-  })
-
   it('if two of three nodes were started without --raft-peers, the logs advise adding the flag, and the cluster forms once the first node restarts with the flag', async () => {
     const nodes = await threeNodes()
     const [first, second, third] = nodes
@@ -132,10 +126,9 @@ describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, (
 
 // Atlas KV promise: separate starts
 it('RAFT ADD adds a running standalone server only if it was never written to', { timeout: 180_000 }, async () => {
-  const first = await startStandalone('node-1', '--election-timeout=2s')
-  expect(await ask(first.resp, 'SET', 'k', 'v')).toBe('OK')
+  const first = await startWritten('node-1', '--election-timeout=2s')
   const unused = await startStandalone('node-2')
-  const used = await startStandalone('node-3')
+  const used = await startWritten('node-3')
   const client = await RespClient.connect(used.resp)
   expect(await client.call('SET', 'mine', '1')).toBe('OK')
   expect(await ask(first.resp, 'RAFT', 'ADD', 'node-2', `127.0.0.1:${unused.raft}`)).toBe('OK')

@@ -56,10 +56,10 @@ it('a server that left standalone mode to join a cluster becomes standalone agai
     await again
     await other.stop({ transferMs: 0 })
     await added
-    // The port reopens shortly.
-    for (let answer: unknown = null; answer !== 'OK';) {
+    // The port reopens shortly. Only a member of a cluster answers a read.
+    for (let answer: unknown = null; answer !== 0;) {
       const client = await RespClient.connect(resp).catch(() => null)
-      answer = await client?.call('SET', 'k', 'v').catch(() => null)
+      answer = await client?.call('EXISTS', 'k').catch(() => null)
       client?.close()
     }
     expect(lines.filter((line) => line.startsWith('Leaving'))).toHaveLength(1)

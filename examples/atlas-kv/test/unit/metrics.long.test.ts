@@ -28,7 +28,10 @@ beforeAll(async () => {
   respPort = resp
   const ports = { listen: resp, 'raft-addr': raft, http, metrics }
   const flags = Object.entries(ports).map(([name, port]) => `--${name}=127.0.0.1:${port}`)
-  const options = resolveAtlasOptions([...flags, `--data-dir=${directory}`, '--raft-node-id=n1'], {}) as AtlasOptions
+  const options = resolveAtlasOptions(
+    [...flags, `--data-dir=${directory}`, '--raft-node-id=n1', '--raft=false'],
+    {},
+  ) as AtlasOptions
   const storage = await serverStorage(options)
   const loggers = { logger: quiet, raftLogger: quiet }
   service = new AtlasService({ options, access: await accessOf({}), storage, ...loggers, onFatal: () => {} })

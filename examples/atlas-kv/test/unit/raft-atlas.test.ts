@@ -75,6 +75,18 @@ describe('RaftAtlas', () => {
     expect(new Set(nodes.map((node) => node.stats().raft_leader)).size).toBe(1)
   })
 
+  it('a new RaftAtlas node with an id and an address but no peers refuses writes, and names the options', {
+    tags: 'slow',
+  }, async () => {
+    const [port = 0] = await freePorts(1)
+    const dataDir = tempDirectory('raft-atlas-')
+    const atlas = await create({ dataDir }, { nodeId: 'n1', bindAddr: `127.0.0.1:${port}` })
+    await expect(atlas.set('k', 'v')).rejects.toMatchObject({
+      outcome: 'rejected',
+      message: expect.stringContaining('`peers` or `enabled: false`'),
+    })
+  })
+
   it('RaftAtlas expires a key after its ttlMs', { tags: 'slow' }, async () => {
     const atlas = await createStandalone()
     await atlas.set('k', 'v', { ttlMs: 1 })

@@ -157,7 +157,13 @@ describe('leaveUnusedCluster', () => {
         await node.propose({ type: 'flush' })
       },
     ],
-    ['a snapshot', (node) => node.takeSnapshot()],
+    [
+      'a value and a snapshot',
+      async (node) => {
+        await node.propose(set)
+        await node.takeSnapshot()
+      },
+    ],
     ['a session', (node) => node.openSession()],
     [
       'another member, even one that never responded',
