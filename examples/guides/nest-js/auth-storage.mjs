@@ -4,7 +4,7 @@ import { rateLimitStore } from 'helios-raft/cluster'
 
 export function authStorage(cluster) {
   const map = cluster.map('auth')
-  const counters = rateLimitStore(cluster, 'auth', { failOpen: false })
+  const counters = rateLimitStore(cluster, 'auth')
   const entryOf = async (key) => {
     await cluster.sync()
     const entry = map.entryOf(key)

@@ -13,6 +13,6 @@ export async function inFastify(app, cluster) {
 
 /** Without a framework. */
 export function loginGuard(cluster) {
-  const attempts = rateLimitStore(cluster, 'logins', { failOpen: false })
+  const attempts = rateLimitStore(cluster, 'logins')
   return async (user) => (await attempts.take(user, { limit: 5, windowMs: 900_000 })).allowed
 }

@@ -28,7 +28,7 @@ export interface SessionStoreOptions<Base> extends OutageOptions {
 export interface SessionStore {
   /**
    * Loads a session. Passes null to `done` if the session doesn't exist or has expired. Passes an error if this process
-   * has no copy of the session and can't reach the cluster to check.
+   * can't reach the cluster, unless it has `failOpen` and a copy of the session.
    */
   get<Session>(id: string, done: (error: Error | null, session?: Session | null) => void): void
   /** Saves a session as JSON. It expires at its `cookie.expires`. Does nothing if it was destroyed: see `logoutMs`. */

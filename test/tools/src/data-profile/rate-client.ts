@@ -17,8 +17,7 @@ export class RateClient {
 
   constructor(process: DataProcess) {
     this.#process = process
-    // Turn `failOpen` off, because it admits requests beyond the limit during an outage, which the checker would flag.
-    const options = { failOpen: false, waitMs: process.engine.aliveMs }
+    const options = { waitMs: process.engine.aliveMs }
     this.#limiters = LIMITERS.map((each) => ({ ...each, store: rateLimitStore(process.cluster, each.name, options) }))
   }
 

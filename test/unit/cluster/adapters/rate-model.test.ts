@@ -72,7 +72,7 @@ class Flood {
 
   async #start(id: string): Promise<void> {
     const process = await this.#sim.start(id, this.#draw(90, 110) / 100)
-    const store = rateLimitStore(process.cluster, 'api', { failOpen: false })
+    const store = rateLimitStore(process.cluster, 'api')
     const take = async (key: keyof typeof WINDOWS): Promise<void> => {
       this.requests += 1
       const taken = await store.take(key, { limit: LIMIT, windowMs: WINDOWS[key] }).catch(() => null)

@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { type Process, EngineCluster } from '../engine-cluster.js'
 
 const HOUR = 3_600_000
+const FAIL_OPEN = { failOpen: true }
 let sim: EngineCluster
 let all: Process[]
 let warnings: string[]
@@ -94,7 +95,7 @@ describe('rateLimitStore', () => {
   })
 
   it('a rate limiter that is cut off from the cluster stops using the quota that it had reserved once the time window has expired', async () => {
-    const [store] = await storesOf([all[0]!], { failOpen: false })
+    const [store] = await storesOf([all[0]!])
     await passed([store!], 5, 10_000, 2_000)
     sim.cutOff(all[0]!)
     expect(await passed([store!], 1, 10_000, 2_000)).toBe(1)
@@ -110,8 +111,8 @@ describe('rateLimitStore', () => {
     expect(warnings).toEqual([])
   })
 
-  it('a rate limiter that is cut off from the cluster enforces its share of the quota locally, and counts cluster-wide again after reconnecting', async () => {
-    const [a, b] = await storesOf(sim.followers)
+  it('a rate limiter with failOpen that is cut off from the cluster enforces its share of the quota locally, and counts cluster-wide again after reconnecting', async () => {
+    const [a, b] = await storesOf(sim.followers, FAIL_OPEN)
     const [lost] = sim.followers
     for (let count = 0; count < 3; count++) await passed([b!], 1, 12)
     await sim.run(100)
@@ -127,7 +128,7 @@ describe('rateLimitStore', () => {
     expect((await sim.settled(b!.take('bob', { limit: 1, windowMs: HOUR }))).allowed).toBe(false)
   })
 
-  it('a rate limiter counts requests per process until every member supports the state machine version that cluster-wide limits require', async () => {
+  it('a rate limiter with failOpen counts requests per process until every member supports the state machine version that cluster-wide limits require', async () => {
     const versions = (): number[] => all.map(({ state }) => state.versionInForce)
     await sim.stop()
     await start(2)
@@ -135,7 +136,10 @@ describe('rateLimitStore', () => {
     for (const { node } of all) if (node !== old!.node) node.reconfigure({ maxVersion: Number.POSITIVE_INFINITY })
     await sim.run(3_000)
     expect(versions()).toEqual([2, 2, 2])
-    const stores = await storesOf(all.filter((process) => process !== old))
+    const stores = await storesOf(
+      all.filter((process) => process !== old),
+      FAIL_OPEN,
+    )
     expect(await passed(stores, 100, 30)).toBe(20)
     expect(warnings[0]).toContain('rate limits can be used once every member')
     old!.node.reconfigure({ maxVersion: 3 })
@@ -144,10 +148,10 @@ describe('rateLimitStore', () => {
     expect(await passed(stores, 100, 30)).toBe(30)
   })
 
-  it('a rule with blockMs waits for state version 4 only once, and is shared as soon as that is active', async () => {
+  it('a rule with blockMs and failOpen waits for state version 4 only once, and is shared as soon as that is active', async () => {
     await sim.stop()
     await start(3)
-    const [a, b] = await storesOf(all)
+    const [a, b] = await storesOf(all, FAIL_OPEN)
     const rule = { limit: 1, windowMs: 1_000, blockMs: HOUR }
     await sim.settled(a!.take('ada', rule))
     expect(warnings[0]).toContain('blocks can be used once every member')
@@ -176,8 +180,8 @@ describe('rateLimitStore', () => {
     await expect(passed([store!], 1, 5)).rejects.toThrow('give a limiter a fixed name')
   })
 
-  it('a partitioned rate limiter keeps up to 100,000 blocked keys locally, and allows requests for further keys', async () => {
-    const [store] = await storesOf([all[0]!])
+  it('a partitioned rate limiter with failOpen keeps up to 100,000 blocked keys locally, and allows requests for further keys', async () => {
+    const [store] = await storesOf([all[0]!], FAIL_OPEN)
     sim.cutOff(all[0]!)
     const allows = async (key: number) => (await store!.take(`${key}`, { limit: 1, windowMs: HOUR })).allowed
     await sim.settled(allows(1))
@@ -186,22 +190,22 @@ describe('rateLimitStore', () => {
     expect(await Promise.all(keys.map(allows))).toEqual([false, true, true, false, false])
   })
 
-  it('a rate limit is still enforced during an outage, and no event listeners leak, if the application creates a new store for every request', async () => {
+  it('a rate limit with failOpen is still enforced during an outage, and no event listeners leak, if the application creates a new store for every request', async () => {
     const [lost] = sim.followers
     await storesOf([lost!])
     const listeners = lost!.state.events.listenerCount('raised')
     sim.cutOff(lost!)
     let count = 0
-    for (let at = 0; at < 6; at++) count += await passed([rateLimitStore(lost!.cluster, 'api')], 1, 6)
+    for (let at = 0; at < 6; at++) count += await passed([rateLimitStore(lost!.cluster, 'api', FAIL_OPEN)], 1, 6)
     expect(count).toBe(2)
-    await expect(passed([rateLimitStore(lost!.cluster, 'api', { failOpen: false })], 1, 6)).rejects.toThrow('failed')
+    await expect(passed([rateLimitStore(lost!.cluster, 'api')], 1, 6)).rejects.toThrow('failed')
     expect(() => rateLimitStore(lost!.cluster, 'api', { waitMs: '3000' as never })).toThrow('waitMs is')
     rateLimitStore(lost!.cluster, 'another')
     expect(lost!.state.events.listenerCount('raised')).toBe(listeners)
   })
 
-  it('a rate limiter warns once a minute, not per request, while the cluster rejects its calls', async () => {
-    const [store] = await storesOf([all[0]!])
+  it('a rate limiter with failOpen warns once a minute, not per request, while the cluster rejects its calls', async () => {
+    const [store] = await storesOf([all[0]!], FAIL_OPEN)
     vi.spyOn(all[0]!.engine, 'propose').mockRejectedValue(new RaftError('RAFT_OVERLOADED', 'too many calls wait'))
     expect(await passed([store!], 20, 6)).toBe(2)
     expect(warnings).toHaveLength(1)
@@ -211,7 +215,7 @@ describe('rateLimitStore', () => {
   })
 
   it('rate limiter errors and warnings never include the key', async () => {
-    const stores = [...(await storesOf([all[0]!], { failOpen: false })), ...(await storesOf([all[0]!]))]
+    const stores = [...(await storesOf([all[0]!])), ...(await storesOf([all[0]!], FAIL_OPEN))]
     sim.cutOff(all[0]!)
     const calls = stores.flatMap((store) => [
       store.take('lovelace', { limit: 5, windowMs: HOUR }),
@@ -303,18 +307,16 @@ describe('sessionStore', () => {
     expect(await sim.settled(storeOf(next!).get('id'))).toMatchObject({ basket: 'bolt' })
   })
 
-  it('without a quorum, the HTTP session store still serves reads after an initial timeout, but fails to save a modified session', async () => {
+  it('without a quorum, the HTTP session store with failOpen still serves reads after an initial timeout, but fails to save a modified session', async () => {
     const [a, b, c] = all
-    const store = storeOf(a!)
-    const strict = storeOf(a!, { failOpen: false })
+    const store = storeOf(a!, FAIL_OPEN)
     await sim.settled(store.set('id', withEnd('bolt')))
     for (const process of [b!, c!]) sim.cutOff(process)
     expect(await timed(store.get('id'))).toMatchObject([{ basket: 'bolt' }, 3_000])
     vi.setSystemTime(Date.now() + HOUR / 2)
     const request = Promise.all([store.get('id'), store.touch('id', withEnd('bolt')), store.set('id', withEnd('bolt'))])
     expect((await timed(request))[1]).toBe(0)
-    await expect(sim.settled(store.set('id', withEnd('nut')))).rejects.toThrow("map 'sessions'")
-    await expect(sim.settled(strict.get('id'))).rejects.toMatchObject({ code: 'RAFT_NO_LEADER' })
+    await expect(sim.settled(store.set('id', withEnd('nut')))).rejects.toMatchObject({ code: 'RAFT_NO_LEADER' })
   })
 
   it('after a network outage ends, the very first read from the HTTP session store returns up-to-date data', async () => {
