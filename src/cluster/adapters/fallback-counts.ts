@@ -2,6 +2,7 @@
 // all members had the same traffic. A process thus admits its share of the remaining quota without knowing the limit.
 import { ClusterBudgets } from '../budgets/cluster-budgets.js'
 import type { Engine } from '../engine/engine.js'
+import { type RateWindow, RateWindows } from '../state/rate-windows.js'
 import { maxCountersOf } from '../state/rates.js'
 
 export interface Count {
@@ -10,7 +11,7 @@ export interface Count {
   readonly leftMs: number
 }
 
-interface LocalCounter {
+interface LocalCounter extends RateWindow {
   used: number
   /** Whether the key has reached its rate limit. */
   isBlocked: boolean
@@ -31,10 +32,10 @@ export class FallbackCounts {
   readonly #engine: Engine
   readonly #name: string
   /**
-   * Local counters, by key. They are kept after an outage ends, so that a second outage in the same rate-limit window
+   * The local counters. They are kept after an outage ends, so that a second outage in the same rate-limit window
    * doesn't give this process its share of the quota again.
    */
-  readonly #counts = new Map<string, LocalCounter>()
+  #counts = new RateWindows<LocalCounter>()
   #lastEnd = 0
   #crowdedUntil = Number.NEGATIVE_INFINITY
   #members = { count: 1, until: Number.NEGATIVE_INFINITY }
@@ -46,12 +47,12 @@ export class FallbackCounts {
 
   /** @param known - the cluster's counter as last seen by this process */
   hit(
-    key: string,
+    window: RateWindow,
     { limit, windowMs }: { readonly limit: number; readonly windowMs: number },
     known: Count | null,
   ): Count {
     const now = this.#engine.clock.now()
-    const counter = this.#current(key) ?? this.#add(key, now + (known?.leftMs ?? windowMs))
+    const counter = this.#current(window) ?? this.#add(window, now + (known?.leftMs ?? windowMs))
     const members = this.#memberCount(now)
     const count = (known?.count ?? 0) + counter.used * members + 1
     counter.used += 1
@@ -59,48 +60,48 @@ export class FallbackCounts {
     return { count, leftMs: counter.endsAt - now }
   }
 
-  read(key: string, known: Count | null): Count | null {
+  read(window: RateWindow, known: Count | null): Count | null {
     const now = this.#engine.clock.now()
-    const counter = this.#current(key)
+    const counter = this.#current(window)
     if (counter === undefined) return known
     return { count: (known?.count ?? 0) + counter.used * this.#memberCount(now), leftMs: counter.endsAt - now }
   }
 
   /** Refunds one request. Returns false if there was none to refund. */
-  refund(key: string): boolean {
-    const counter = this.#current(key)
+  refund(window: RateWindow): boolean {
+    const counter = this.#current(window)
     if (counter === undefined || counter.used === 0) return false
     counter.used -= 1
     return true
   }
 
   reset(key: string): void {
-    this.#counts.delete(key)
+    for (const counter of this.#counts.of(key)) this.#counts.delete(counter)
   }
 
   clearIfExpired(): void {
-    if (this.#counts.size > 0 && this.#engine.clock.now() >= this.#lastEnd) this.#counts.clear()
+    if (this.#counts.size > 0 && this.#engine.clock.now() >= this.#lastEnd) this.#counts = new RateWindows()
   }
 
-  #current(key: string): LocalCounter | undefined {
-    const counter = this.#counts.get(key)
-    return counter !== undefined && this.#engine.clock.now() < counter.endsAt ? counter : undefined
+  #current({ key, windowMs }: RateWindow): LocalCounter | undefined {
+    const now = this.#engine.clock.now()
+    for (const counter of this.#counts.of(key)) if (counter.endsAt <= now) this.#counts.delete(counter)
+    return this.#counts.find(key, windowMs)
   }
 
   /**
    * Creates a local counter for a key. If there is no space, the counter isn't stored, so the key's requests aren't
    * limited.
    */
-  #add(key: string, endsAt: number): LocalCounter {
+  #add({ key, windowMs }: RateWindow, endsAt: number): LocalCounter {
     const { limits, monitor } = ClusterBudgets.of(this.#engine)
     const maxCounters = maxCountersOf(limits)
-    const counter = { used: 0, isBlocked: false, endsAt }
-    this.#counts.delete(key)
+    const counter = { key, windowMs: this.#counts.lengthFor(key, windowMs), used: 0, isBlocked: false, endsAt }
     if (this.#counts.size >= maxCounters && !this.#evict(Math.ceil(maxCounters * EVICTED_SHARE))) {
       monitor.record({ budget: 'rateLimits', action: 'refused', count: 1, owner: this.#name })
       return counter
     }
-    this.#counts.set(key, counter)
+    this.#counts.add(counter)
     this.#lastEnd = Math.max(this.#lastEnd, endsAt)
     return counter
   }
@@ -113,15 +114,15 @@ export class FallbackCounts {
     const now = this.#engine.clock.now()
     if (now < this.#crowdedUntil) return false
     const before = this.#counts.size
-    for (const [key, { endsAt }] of this.#counts) if (endsAt <= now) this.#counts.delete(key)
+    for (const counter of this.#counts.all()) if (counter.endsAt <= now) this.#counts.delete(counter)
     const missing = Math.max(0, wanted - (before - this.#counts.size))
-    const open = [...this.#counts].filter(([, { isBlocked }]) => !isBlocked)
+    const open = this.#counts.all().filter(({ isBlocked }) => !isBlocked)
     // If nearly all keys are blocked, evict nothing: each new key would otherwise evict the previous key and reset its
     // count.
     if (open.length < missing) this.#crowdedUntil = now + CROWDED_MS
     else if (missing > 0) {
-      open.sort(([, one], [, other]) => one.used - other.used)
-      for (const [key] of open.slice(0, missing)) this.#counts.delete(key)
+      open.sort((one, other) => one.used - other.used)
+      for (const counter of open.slice(0, missing)) this.#counts.delete(counter)
       const pressure = { budget: 'rateLimits', action: 'evicted', count: missing, owner: this.#name } as const
       ClusterBudgets.of(this.#engine).monitor.record(pressure)
     }

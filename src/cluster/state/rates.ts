@@ -1,5 +1,5 @@
 // The replicated rate-limit counters. Processes reserve one sequence number per request, and each counter records how
-// many were reserved for a key in its current window. No number is issued twice, and none is freed when a process ends.
+// many were reserved for a key in one of its windows. No number is issued twice, and none is freed when a process ends.
 // Windows expire on the replicated clock; expiry requires no action, so the leader appends no log entry for it.
 import { type BudgetUsage, countUsage, type StateLimits } from './budgets.js'
 import { BUDGETS_VERSION, FEATURES } from './versions.js'
@@ -8,6 +8,7 @@ import { Fingerprint } from './fingerprint.js'
 import type { PartContext, StatePart } from './part.js'
 import { SortedBlocks } from './queues/sorted-blocks.js'
 import { RateRanks } from './rate-ranks.js'
+import { type RateWindow, RateWindows } from './rate-windows.js'
 
 /**
  * The capacity limits of the rate limiters. All nodes must enforce them identically, so changing one needs a new state
@@ -37,6 +38,8 @@ const LIMITER_SHARE = 0.9
  * ids stay below the next log index.
  */
 const WINDOW_STEP = 1 / 256
+/** The state version from which a key has a window for each `windowMs`. */
+const SEPARATE_WINDOWS_VERSION = 7
 
 /** Returns how many counters all limiters together may hold, from state version 4. */
 export function maxCountersOf({ rateLimitBytes }: StateLimits): number {
@@ -47,8 +50,10 @@ export function maxCountersOf({ rateLimitBytes }: StateLimits): number {
 interface Draw {
   readonly type: 'draw'
   readonly want: number
-  /** The length of the rate-limit window, in ms. Used only if this command starts a new window. */
+  /** The length of the rate-limit window, in ms. From state version 7, it also selects among the key's windows. */
   readonly windowMs: number
+  /** If true, `windowMs` varies between the requests of one rule, and is used only to start a new window. */
+  readonly isShared?: boolean
   readonly limit?: number
   /**
    * If this command is the first to take the count above `limit`, the rate-limit window ends this many ms later.
@@ -59,8 +64,9 @@ interface Draw {
 
 export type RateCommand = { readonly name: string; readonly key: string } & (
   | Draw
-  /** Subtracts one request from the key's counter, if `window` is still its current rate-limit window. */
+  /** Subtracts one request from the key's counter, if `window` is still one of its rate-limit windows. */
   | { readonly type: 'refund'; readonly window: number }
+  /** Ends all windows of the key. */
   | { readonly type: 'reset' }
 )
 
@@ -83,12 +89,11 @@ interface Drawn {
 }
 
 /**
- * The rate-limit counter of one key. The same object is updated in place for the whole window, unless a snapshot
+ * The counter of one rate-limit window. The same object is updated in place for the whole window, unless a snapshot
  * replaces the state or `blockMs` moves the window's end.
  */
-export interface Counter {
+export interface Counter extends RateWindow {
   readonly name: string
-  readonly key: string
   /** The window's id: the index of the log entry that began it, plus a fraction if that entry began several windows. */
   readonly window: number
   /** When the rate-limit window ends, on the replicated clock. */
@@ -102,12 +107,15 @@ export interface Counter {
 }
 
 interface Limiter {
-  readonly byKey: Map<string, Counter>
+  readonly byKey: RateWindows<Counter>
   readonly byEnd: SortedBlocks<Counter>
   readonly ranks: RateRanks<Counter>
 }
 
-type Saved = readonly [name: string, key: string, window: number, endsAt: number, drawn: number, ...limit: number[]]
+/** The optional fields are `limit` and `windowMs`. If only the second is set, the first is `NO_LIMIT`. */
+type Saved = readonly [name: string, key: string, window: number, endsAt: number, drawn: number, ...optional: number[]]
+
+const NO_LIMIT = -1
 
 export class Rates implements StatePart<RateCommand, RateAnswer> {
   readonly #queueEvent: StateEmitter['queueEvent']
@@ -123,11 +131,15 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
   }
 
   /**
-   * Returns the key's counter. Its window may already be over, because counters expire only when a log entry is
-   * applied.
+   * Returns the key's counter for `windowMs`, or without that its longest. The window may already be over, because
+   * counters expire only when a log entry is applied.
    */
-  get(name: string, key: string): Readonly<Counter> | undefined {
-    return this.#limiters.get(name)?.byKey.get(key)
+  get(name: string, key: string, windowMs?: number): Readonly<Counter> | undefined {
+    return this.#limiters.get(name)?.byKey.find(key, windowMs)
+  }
+
+  countersOf(name: string, key: string): readonly Readonly<Counter>[] {
+    return this.#limiters.get(name)?.byKey.of(key) ?? []
   }
 
   get digest(): string {
@@ -143,11 +155,11 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
   }
 
   apply(command: RateCommand, _: unknown, context: PartContext): RateAnswer {
-    const counter = this.#limiters.get(command.name)?.byKey.get(command.key)
-    if (command.type === 'draw') return this.#blockIfOver(command, this.#draw(command, counter, context), context)
-    if (counter === undefined) return { type: 'noted' }
-    if (command.type === 'reset') this.#remove(counter)
-    else if (command.window === counter.window && counter.drawn > 0) this.#count(counter, -1, counter.limit)
+    if (command.type === 'draw') return this.#blockIfOver(command, this.#draw(command, context), context)
+    for (const counter of this.countersOf(command.name, command.key)) {
+      if (command.type === 'reset') this.#remove(counter)
+      else if (command.window === counter.window && counter.drawn > 0) this.#count(counter, -1, counter.limit)
+    }
     return { type: 'noted' }
   }
 
@@ -170,21 +182,23 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
   }
 
   save(): readonly Saved[] {
-    const counters = [...this.#limiters.values()].flatMap(({ byKey }) => [...byKey.values()])
+    const counters = [...this.#limiters.values()].flatMap(({ byKey }) => byKey.all())
     return counters.map(savedOf)
   }
 
   load(record: object): void {
-    const [name, key, window, endsAt, drawn, limit] = record as Saved
-    this.#add({ name, key, window, endsAt, drawn, limit })
+    const [name, key, window, endsAt, drawn, limit, windowMs] = record as Saved
+    this.#add({ name, key, window, endsAt, drawn, limit: limit === NO_LIMIT ? undefined : limit, windowMs })
   }
 
   #draw(
-    { name, key, want, windowMs, limit: givenLimit }: Extract<RateCommand, { readonly type: 'draw' }>,
-    before: Counter | undefined,
+    { name, key, want, windowMs, isShared, limit: givenLimit }: Extract<RateCommand, { readonly type: 'draw' }>,
     { index, timestamp, version, limits }: PartContext,
   ): RateAnswer {
     const limit = version >= BUDGETS_VERSION ? givenLimit : undefined
+    // A window from before that version has no length, so it counts all of its key's rules until it ends.
+    const length = version >= SEPARATE_WINDOWS_VERSION && isShared !== true ? windowMs : undefined
+    const before = this.get(name, key, length)
     if (before !== undefined && timestamp < before.endsAt) {
       const first = before.drawn + 1
       this.#count(before, want, limit)
@@ -205,7 +219,9 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
     // never taken in the middle of a batch, so it needn't include `#lastWindow`.
     const window = Math.floor(this.#lastWindow) === index ? this.#lastWindow + WINDOW_STEP : index
     this.#lastWindow = window
-    this.#add({ name, key, window, endsAt: timestamp + windowMs, drawn: want, limit })
+    const byKey = this.#limiters.get(name)?.byKey
+    const ownMs = byKey === undefined ? length : byKey.lengthFor(key, length)
+    this.#add({ name, key, window, endsAt: timestamp + windowMs, drawn: want, limit, windowMs: ownMs })
     return { type: 'drawn', window, first: 1, leftMs: windowMs, ...crowded }
   }
 
@@ -214,7 +230,7 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
     if (blockMs === undefined || limit === undefined || version < FEATURES.blocks.version || answer.type !== 'drawn') {
       return answer
     }
-    const counter = this.#limiters.get(name)?.byKey.get(key)
+    const counter = this.countersOf(name, key).find(({ window }) => window === answer.window)
     if (counter === undefined || answer.first > limit + 1 || answer.first + want <= limit + 1) return answer
     // Replace the counter object instead of updating it, so that each process discards its cached end of the window.
     this.#remove(counter)
@@ -282,12 +298,12 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
 
   #add(counter: Counter): void {
     const limiter = this.#limiters.get(counter.name) ?? {
-      byKey: new Map(),
+      byKey: new RateWindows<Counter>(),
       byEnd: new SortedBlocks(compareEnds),
       ranks: new RateRanks<Counter>(compareEnds),
     }
     this.#limiters.set(counter.name, limiter)
-    limiter.byKey.set(counter.key, counter)
+    limiter.byKey.add(counter)
     limiter.byEnd.add(counter)
     limiter.ranks.add(counter)
     this.#size += 1
@@ -297,7 +313,7 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
 
   #remove(counter: Counter): void {
     const limiter = this.#limiters.get(counter.name)
-    limiter?.byKey.delete(counter.key)
+    limiter?.byKey.delete(counter)
     limiter?.byEnd.delete(counter)
     limiter?.ranks.delete(counter)
     if (limiter?.byKey.size === 0) this.#limiters.delete(counter.name)
@@ -316,7 +332,8 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
   }
 }
 
-function savedOf({ name, key, window, endsAt, drawn, limit }: Counter): Saved {
+function savedOf({ name, key, window, endsAt, drawn, limit, windowMs }: Counter): Saved {
+  if (windowMs !== undefined) return [name, key, window, endsAt, drawn, limit ?? NO_LIMIT, windowMs]
   return limit === undefined ? [name, key, window, endsAt, drawn] : [name, key, window, endsAt, drawn, limit]
 }
 
