@@ -41,6 +41,8 @@ function rejectedLine(error: RaftError): string {
       return `OOM the disks are nearly full; not applied: ${utf8ByteString(toAtlasDiskAdvice(error.message))}`
     case 'RAFT_DIVERGED':
       return `CLUSTERDOWN the states of members differ; not applied: ${utf8ByteString(error.message)}`
+    case 'RAFT_INVALID_CONFIGURATION':
+      return `CLUSTERDOWN not applied: ${utf8ByteString(error.message)}`
     case 'RAFT_STOPPED':
       return 'CLUSTERDOWN this node is shutting down; not applied'
     case 'RAFT_TOO_LARGE':

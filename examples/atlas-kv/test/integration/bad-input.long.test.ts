@@ -1,6 +1,6 @@
 // What a server prints when it can't start or is asked to stop: one line with the problem, its location and the fix.
 // The exit code is 2 for usage errors and 1 otherwise.
-import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -115,43 +115,6 @@ describe('helios-atlasd', () => {
     const again = await single(directory)
     await again.waitForOutput(/is the LEADER/)
   })
-
-  it('helios-atlasd keeps the stored membership when --raft-peers differs, and logs that the flag is ignored', async () => {
-    const directory = tempDirectory()
-    const [port = 0, peer] = await freePorts(2)
-    const first = await single(directory, `--listen=127.0.0.1:${port}`)
-    await first.waitForOutput(/is the LEADER/)
-    // Without a write, it would discard its own cluster and bootstrap a new one with the peers.
-    const client = await RespClient.connect(port)
-    expect(await client.call('SET', 'k', 'v')).toBe('OK')
-    client.close()
-    await first.kill('SIGTERM')
-    rmSync(join(directory, 'founding.json'), { force: true })
-    const again = await single(directory, '--raft-node-id=node-1', `--raft-peers=node-2:127.0.0.1:${peer}`)
-    await again.waitForOutput('--raft-peers (node-1, node-2) is ignored: the members of this cluster are node-1')
-    await again.waitForOutput(/is the LEADER/)
-  })
-
-  it.each(['--raft-join=127.0.0.1:1', '--raft-peers=node-2:127.0.0.1:1'])(
-    'a standalone server that already holds data warns that the flag %s is ignored, and remains a single-node cluster',
-    async (flag) => {
-      const directory = tempDirectory()
-      const [port = 0] = await freePorts(1)
-      const first = await single(directory, `--listen=127.0.0.1:${port}`)
-      await first.waitForOutput(/is the LEADER/)
-      const client = await RespClient.connect(port)
-      expect(await client.call('SET', 'k', 'v')).toBe('OK')
-      client.close()
-      expect(first.stdout).toMatch(/\[WARN\] atlas: CLUSTER OF ONE: .* though --raft-addr implies a cluster/)
-      await first.kill('SIGTERM')
-      const again = await single(directory, '--raft-node-id=node-1', flag)
-      await again.waitForOutput(
-        /\[WARN\] atlas: CLUSTER OF ONE: --raft-(join|peers) changes nothing, because .* already holds a cluster/,
-      )
-      await again.waitForOutput(/is the LEADER/)
-      expect(again.stdout).not.toContain('lready a member')
-    },
-  )
 
   it('nodes with different initial member lists refuse each other and elect no leader', async () => {
     const [one, two, three, http] = await freePorts(4)

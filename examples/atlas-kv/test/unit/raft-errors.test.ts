@@ -9,6 +9,7 @@ describe('raftErrorLine', () => {
     ['RAFT_NOT_LEADER', 'CLUSTERDOWN the leader changed; not applied, try again'],
     ['RAFT_NOT_MEMBER', 'CLUSTERDOWN this node is not a member of the cluster (any more, or not yet); not applied'],
     ['RAFT_DIVERGED', 'CLUSTERDOWN the states of members differ; not applied: why'],
+    ['RAFT_INVALID_CONFIGURATION', 'CLUSTERDOWN not applied: why'],
     ['RAFT_NO_SPACE', 'OOM the disks are nearly full; not applied: why'],
     ['RAFT_OVERLOADED', 'BUSY proposal queue is full'],
   ] as const)("the Raft error %s is sent to Redis clients as '%s'", (code, line) => {
