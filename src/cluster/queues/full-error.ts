@@ -6,6 +6,9 @@ import type { QueueLimit } from '../state/queues/commands.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
 import type { QueueTable } from '../state/queues/queue-table.js'
 
+const ID_ADVICE =
+  'An id is kept for a day, so that its job runs once: add jobs without an id or with a deduplicationKey, or free ids with queue.remove(id)'
+
 /**
  * Returns the error for an exceeded queue limit. It isn't retryable, because the call can succeed only after space is
  * freed.
@@ -18,7 +21,7 @@ function describeLimit(limit: QueueLimit, { limits, parts }: ClusterState): stri
   const { queues, schedules, openJobs, openBytes } = QUEUE_LIMITS
   switch (limit) {
     case 'queues':
-      return `there are ${queues} queues already: use one queue, and a group for each customer. To free one of cluster.queues(), stop its workers, unschedule and resume it, and remove its jobs`
+      return `there are ${queues} queues already: use one queue, and a group for each customer. To free one of cluster.queues(), stop its workers, unschedule and resume it, and remove its jobs, including done ones that have their own id`
     case 'schedules':
       return `there are ${schedules} schedules already: unschedule some`
     case 'openJobs':
@@ -29,12 +32,17 @@ function describeLimit(limit: QueueLimit, { limits, parts }: ClusterState): stri
       return `the unfinished and failed jobs of all queues would exceed the limit of ${limits.jobs} jobs${adviceOf(parts.queues.largestHolder(limit))}`
     case 'jobBytes':
       return `the unfinished and failed jobs of all queues would exceed the limit of ${limits.jobBytes} bytes${adviceOf(parts.queues.largestHolder(limit))}`
+    case 'ids':
+      return `the ids of done jobs fill limits.doneJobBytes (${limits.doneJobBytes}), and queue '${parts.queues.largestHolder(limit)?.name}' has the most. ${ID_ADVICE}`
     case 'memory':
       return `too little is left of the ${limits.memoryBytes} bytes of heap that the cluster's data may take${adviceOf(parts.queues.largestHolder(limit))}. To store more, raise limits.memoryBytes on every member, or their heaps (--max-old-space-size) if it isn't set`
   }
 }
 
 function adviceOf(largest: QueueTable | undefined): string {
+  if (largest !== undefined && largest.ids.heapBytes > largest.held.heapBytes) {
+    return `; queue '${largest.name}' holds the most, with the ids of ${largest.ids.jobs} done jobs. ${ID_ADVICE}`
+  }
   if (largest === undefined || largest.held.jobs === 0) return ': store less, or raise the limit'
   const { name, held, counts } = largest
   const holder = `queue '${name}' holds the most, with ${held.jobs - counts.failed} unfinished and ${counts.failed} failed`

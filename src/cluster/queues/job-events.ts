@@ -20,7 +20,8 @@ export const RESULT_NOT_STORED: Uint8Array = Uint8Array.of(0xd4, 0, 0)
 const KEPT_NOT_STORED = keptBytes(RESULT_NOT_STORED)
 
 /** Returns the error of the job's last failed run, or why the result of a done job wasn't stored. */
-function errorOf({ error, result }: Job): Job['error'] {
+function errorOf({ error, result, eviction }: Job): Job['error'] {
+  if (eviction === 'idOnly') return { message: 'it was evicted, because a budget of the cluster is full', stack: '' }
   return error ?? (result === KEPT_NOT_STORED ? { message: "the worker's log has the reason", stack: '' } : null)
 }
 

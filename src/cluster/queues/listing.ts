@@ -57,7 +57,9 @@ export function oldestOf(
   if (wanted === 0) return []
   if (table.jobs.size - count > Math.max(count, CHEAP_SKIPS)) return lowestNumbers(queues.indexOf(table, state), wanted)
   const found: Job[] = []
-  for (const job of table.jobs.values()) if (job.state === state && found.push(job) === wanted) break
+  for (const job of table.jobs.values()) {
+    if (job.state === state && job.eviction !== 'idOnly' && found.push(job) === wanted) break
+  }
   return found
 }
 

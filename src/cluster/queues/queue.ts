@@ -51,7 +51,7 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
 
   get(id: string): Public.JobInfo<Data, Result> | undefined {
     const job = this.#table.jobs.get(id)
-    return job && this.#infoOf(job)
+    return job === undefined || job.eviction === 'idOnly' ? undefined : this.#infoOf(job)
   }
 
   list(state: Public.JobState, options: Public.ListOptions): Public.JobPage<Data, Result>

@@ -7,7 +7,7 @@ import { deduplicationKeyOf } from './deduplication-keys.js'
 import { heapOfJob, heapOfNewJob, heapOfSchedule, QUEUE_HEAP_BYTES } from './heap-size.js'
 import { type Job, occupiesId, sizeOf } from './job.js'
 import type { Jobs } from './jobs.js'
-import { QUEUE_LIMITS } from './limits.js'
+import { keepsIds, QUEUE_LIMITS } from './limits.js'
 import { addTo, type QueueBudget } from './queue-budget.js'
 import { type Amount, noAmount, type QueueTable } from './queue-table.js'
 import type { Schedules } from './schedules.js'
@@ -72,7 +72,7 @@ export class Admission {
       const limit = budget.limitOf(queue, { own, all }, context)
       if (limit !== null) return limit
     }
-    return null
+    return commands.every((command) => this.#hasSpaceForId(command, context)) ? null : 'ids'
   }
 
   /**
@@ -91,7 +91,15 @@ export class Admission {
     const { tables, budget } = this.#contents
     if (context.version < BUDGETS_VERSION || !tables.has(command.queue)) return this.limitOfJobs([command], context)
     const growth = this.#growthOf(command, context)
-    return budget.limitOf(command.queue, { own: growth, all: growth }, context)
+    const limit = budget.limitOf(command.queue, { own: growth, all: growth }, context)
+    return limit ?? (this.#hasSpaceForId(command, context) ? null : 'ids')
+  }
+
+  /** A duplicate needs no space, and neither does a generated id, which is evicted with its job. */
+  #hasSpaceForId({ queue, id, isScheduled }: AddCommand, context: PartContext): boolean {
+    if (id === undefined || isScheduled || !keepsIds(context.version)) return true
+    const { tables, budget } = this.#contents
+    return budget.hasSpaceForId(queue, context) || occupiesId(tables.get(queue)?.jobs.get(id))
   }
 
   #growthOf(command: AddCommand, context: PartContext): Amount {

@@ -18,6 +18,8 @@ export interface AddCommand extends JobTemplate {
   /** The job's deduplication key. Ignored if `id` is set, and before state version 5. */
   readonly key?: string | undefined
   readonly inMs?: number | undefined
+  /** Set on the jobs that a schedule adds, whose ids are generated too. Never part of a log entry. */
+  readonly isScheduled?: true
 }
 
 /**
@@ -110,9 +112,9 @@ export type QueueCommand =
 
 /**
  * A limit that a queue command can exceed. From state version 4, `jobs`, `jobBytes` and `memory` replace `openJobs` and
- * `openBytes`.
+ * `openBytes`. `ids` means that the ids of done jobs fill `doneJobBytes`.
  */
-export type QueueLimit = 'queues' | 'schedules' | 'openJobs' | 'openBytes' | 'jobs' | 'jobBytes' | 'memory'
+export type QueueLimit = 'queues' | 'schedules' | 'openJobs' | 'openBytes' | 'jobs' | 'jobBytes' | 'memory' | 'ids'
 
 export interface Batch {
   readonly type: 'batch'

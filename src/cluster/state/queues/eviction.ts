@@ -1,13 +1,13 @@
 // Removes finished jobs that are past their retention time or exceed a limit. Every removal is reported in a `pressure`
-// event, except the routine expiry of successful jobs.
+// event, except the routine expiry of successful jobs. From state version 7, a queue loses its jobs with generated ids
+// first. Its other jobs then lose everything but their ids, which stay in use until they expire.
 import type { BudgetName } from '../budgets.js'
 import { BUDGETS_VERSION } from '../versions.js'
 import type { StateEmitter } from '../events.js'
 import type { PartContext } from '../part.js'
-import { heapOfJob } from './heap-size.js'
-import type { Job } from './job.js'
+import { type Job, withIdOnly } from './job.js'
 import type { Jobs } from './jobs.js'
-import { QUEUE_LIMITS, RETENTION_MS } from './limits.js'
+import { keepsIds, QUEUE_LIMITS, RETENTION_MS } from './limits.js'
 import type { QueueBudget, QueuePressure } from './queue-budget.js'
 import type { QueueTable } from './queue-table.js'
 
@@ -39,7 +39,8 @@ export class Eviction {
       const over = context.version < BUDGETS_VERSION ? this.#overFixedLimit() : this.#overBudget(context)
       const victim = over ?? this.#expired(Math.floor(context.timestamp))
       if (victim === null) break
-      this.#contents.remove(victim[0])
+      if (over === null) this.#contents.remove(victim[0])
+      else this.#evict(victim[0], context)
       victims.push(victim)
     }
     this.#report(victims)
@@ -49,34 +50,43 @@ export class Eviction {
   makeSpace(addedBytes: number, context: PartContext): void {
     if (context.version < BUDGETS_VERSION || addedBytes <= 0 || context.fitsInMemory(0)) return
     const victims: Victim[] = []
-    for (let left = addedBytes; left > 0 && !context.fitsInMemory(0);) {
+    const { done } = this.#contents.budget
+    const enough = done.heapBytes - addedBytes
+    while (done.heapBytes > enough && !context.fitsInMemory(0)) {
       const victim = this.#overBudget(context)
       if (victim === null) break
-      this.#contents.remove(victim[0])
+      this.#evict(victim[0], context)
       victims.push(victim)
-      left -= heapOfJob(victim[0])
     }
     this.#report(victims)
   }
 
   /**
-   * Empties the oldest queues that have only done jobs, so that all the named queues can exist. Evicts nothing if there
-   * are too few such queues.
+   * Empties the oldest queues that have only evictable jobs, so that all the named queues can exist. Evicts nothing if
+   * there are too few such queues.
    */
-  makeSpaceForQueues(names: ReadonlySet<string>): void {
+  makeSpaceForQueues(names: ReadonlySet<string>, version: number): void {
     const { tables, remove } = this.#contents
     const excess = tables.size + [...names].filter((name) => !tables.has(name)).length - QUEUE_LIMITS.queues
-    const unused = [...tables.values()].filter((table) => table.isEvictable && !names.has(table.name))
+    const unused = [...tables.values()].filter((table) => table.isEvictable(version) && !names.has(table.name))
     if (unused.length < excess) return
     const jobs = unused.slice(0, excess).flatMap((table) => [...table.jobs.values()])
     for (const job of jobs) remove(job)
     this.#report(jobs.map((job) => [job, 'queues']))
   }
 
+  #evict(job: Job, { version }: PartContext): void {
+    const { tables, jobs, remove } = this.#contents
+    if (job.eviction === 'whole' || !keepsIds(version)) remove(job)
+    else jobs.load(tables.get(job.queue) as QueueTable, withIdOnly(job))
+  }
+
   #overBudget(context: PartContext): Victim | null {
     const next = this.#contents.budget.nextEviction(context)
-    const job = next === null ? undefined : this.#contents.jobs.done.firstOf(next.table.name)
-    return next === null || job === undefined ? null : [job, next.budget]
+    if (next === null) return null
+    const preferred = keepsIds(context.version) ? next.table.doneWithoutOwnId.first : undefined
+    const job = preferred ?? this.#contents.jobs.done.firstOf(next.table.name)
+    return job === undefined ? null : [job, next.budget]
   }
 
   /**
@@ -92,7 +102,9 @@ export class Eviction {
 
   #expired(now: number): Victim | null {
     const done = this.#contents.jobs.done.first
+    const evicted = this.#contents.jobs.evicted.first
     const failed = this.#contents.jobs.failed.first
+    if (evicted !== undefined && evicted.at + RETENTION_MS.done <= now) return [evicted, null]
     if (done !== undefined && done.at + RETENTION_MS.done <= now) return [done, null]
     return failed !== undefined && failed.at + RETENTION_MS.failed <= now ? [failed, null] : null
   }

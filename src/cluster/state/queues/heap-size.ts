@@ -44,6 +44,11 @@ export function heapOfNewJob({ id, data, group, key }: Pick<Job, 'id' | 'data' |
   return JOB_BYTES + names + heapOfKept(data) + heapOfIndex(group) + heapOfIndex(key) + RESERVED_ERROR_BYTES
 }
 
+/** Returns the memory of a done job of which only the id remains. */
+export function heapOfId(id: string): number {
+  return JOB_BYTES + heapOfText(id)
+}
+
 export function heapOfSchedule({ name, template }: Pick<Schedule, 'name' | 'template'>): number {
   // Count the schedule's name twice, because it is also part of the id of the schedule's latest job.
   return SCHEDULE_BYTES + 2 * heapOfText(name) + template.data.length + heapOfText(template.group ?? '')

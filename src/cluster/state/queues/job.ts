@@ -2,17 +2,25 @@
 // snapshots and watchers can hold on to them. Data, result and progress are opaque bytes here.
 import { type KeptBytes, keptBytes } from '../stored-value.js'
 import type { Incarnation } from '../part.js'
-import type { JobTemplate, RunEnd } from './commands.js'
+import type { AddCommand, JobTemplate, RunEnd } from './commands.js'
 import {
   DEFAULT_ATTEMPTS,
   DEFAULT_RETRY_MS,
+  keepsIds,
   LONGEST_RETRY_MS,
   QUEUE_LIMITS,
   RETRY_GROWTH,
   SHORT_ERROR_BYTES,
 } from './limits.js'
+import { isIdOfRun } from './scheduled-runs.js'
 
 export type JobStage = 'waiting' | 'delayed' | 'running' | 'done' | 'failed'
+
+/**
+ * What eviction leaves of a done job. `whole`: its id was generated, so nothing remains. `keepsId`: the caller chose
+ * the id, which remains. `idOnly`: the job has been evicted, and this record only keeps its id in use.
+ */
+export type EvictionKind = 'whole' | 'keepsId' | 'idOnly'
 
 export interface Run {
   readonly process: Incarnation
@@ -48,6 +56,7 @@ export interface Job {
   readonly group: string
   /** The deduplication key; empty if the job has none. */
   readonly key: string
+  readonly eviction: EvictionKind
   /** When the job was added, on the replicated clock, in ms since the epoch. */
   readonly addedAt: number
   readonly state: JobStage
@@ -88,8 +97,24 @@ export function idOf(number: number): string {
   return high === 0 ? low : high.toString(36) + low.padStart(LOW_DIGITS, '0')
 }
 
+export function evictionOf(
+  { id, isScheduled }: AddCommand,
+  { number, version }: { readonly number: number; readonly version: number },
+): EvictionKind {
+  if (id === undefined) return 'whole'
+  return keepsIds(version) && !isScheduled ? 'keepsId' : inferredEviction(id, number)
+}
+
+/**
+ * Infers from a job's id whether the caller chose it. Snapshots before state version 7 don't record that, so a member
+ * that replays the entries of those versions must infer it too.
+ */
+export function inferredEviction(id: string, number: number): EvictionKind {
+  return isIdOfRun(id) || id === idOf(number) ? 'whole' : 'keepsId'
+}
+
 export function newJob(
-  { queue, id, key }: Pick<Job, 'queue' | 'id' | 'key'>,
+  { queue, id, key, eviction }: Pick<Job, 'queue' | 'id' | 'key' | 'eviction'>,
   given: JobTemplate & { readonly inMs?: number | undefined },
   { now, number }: Moment,
 ): Job {
@@ -105,6 +130,7 @@ export function newJob(
     priority: given.priority ?? 0,
     group: given.group ?? '',
     key,
+    eviction,
     addedAt: now,
     state: inMs > 0 ? 'delayed' : 'waiting',
     place: number,
@@ -115,6 +141,11 @@ export function newJob(
     result: '',
     error: null,
   }
+}
+
+/** Returns what remains of a done job with its own id after its eviction. */
+export function withIdOnly(job: Job): Job {
+  return Object.assign(copyOf(job), { eviction: 'idOnly', data: '', group: '', result: '', error: null } as const)
 }
 
 /** Returns the job's record after it was assigned to a worker. */
@@ -132,12 +163,12 @@ export function withRun(job: Job, run: Run): Job {
 function copyOf(job: Job): { -readonly [Field in keyof Job]: Job[Field] } {
   // biome-ignore format: one line for the job's options, and one for its current state
   const {
-    queue, id, number, data, attempts, retryMs, timeoutMs, priority, group, key, addedAt,
+    queue, id, number, data, attempts, retryMs, timeoutMs, priority, group, key, eviction, addedAt,
     state, place, at, failures, stalls, run, result, error,
   } = job
   // biome-ignore format: one line for the job's options, and one for its current state
   return {
-    queue, id, number, data, attempts, retryMs, timeoutMs, priority, group, key, addedAt,
+    queue, id, number, data, attempts, retryMs, timeoutMs, priority, group, key, eviction, addedAt,
     state, place, at, failures, stalls, run, result, error,
   }
 }

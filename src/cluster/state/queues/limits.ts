@@ -1,10 +1,11 @@
 // The limits and defaults of queues. All nodes must apply them identically, so changing one requires a new state
 // machine version.
+import { FEATURES } from '../versions.js'
 
 export const QUEUE_LIMITS = {
   /**
    * Maximum number of queues. A queue counts while it has a job, a worker or a schedule, or is paused. From state
-   * version 5, a queue that has only done jobs is evicted for a new one.
+   * version 5, a queue that has only evictable jobs is evicted for a new one.
    */
   queues: 1_000,
   schedules: 10_000,
@@ -52,6 +53,11 @@ export const RETENTION_MS = { done: 86_400_000, failed: 2_592_000_000 } as const
  * Size overhead of a finished job, excluding its strings and bytes, so that the number of empty jobs is bounded too.
  */
 export const ENDED_JOB_BYTES = 400
+
+/** Returns whether eviction spares the ids that callers chose, so that their jobs can't run a second time. */
+export function keepsIds(version: number): boolean {
+  return version >= FEATURES.keptJobIds.version
+}
 
 /**
  * Sequence numbers are at least the current timestamp in µs, so that job ids and fencing tokens keep increasing after a

@@ -2,7 +2,7 @@
 // schedules and jobs.
 import { keptBytes, savedBytes } from '../stored-value.js'
 import type { Incarnation } from '../part.js'
-import type { Job, JobStage, Run } from './job.js'
+import { type EvictionKind, inferredEviction, type Job, type JobStage, type Run } from './job.js'
 import type { QueueTable, Schedule } from './queue-table.js'
 
 interface TableRecord {
@@ -40,6 +40,8 @@ type JobRecord = readonly [
   result: Uint8Array,
   error: Job['error'],
   key?: string,
+  /** Omitted if it can be inferred, which is always the case before state version 7. */
+  eviction?: EvictionKind,
 ]
 
 export type QueueRecord = { readonly lastNumber: number } | TableRecord | WorkerRecord | Schedule | JobRecord
@@ -72,6 +74,9 @@ function recordOf(job: Job): JobRecord {
     id, number, savedBytes(job.data), attempts, retryMs, timeoutMs, priority, group, addedAt,
     state, place, at, failures, stalls, run, savedBytes(job.result), job.error,
   ] as const
+  if (job.eviction !== 'whole' && job.eviction !== inferredEviction(id, number)) {
+    return [...record, job.key, job.eviction]
+  }
   return job.key === '' ? record : [...record, job.key]
 }
 
@@ -79,11 +84,11 @@ export function jobOf(queue: string, record: JobRecord): Job {
   // biome-ignore format: as above
   const [
     id, number, data, attempts, retryMs, timeoutMs, priority, group, addedAt,
-    state, place, at, failures, stalls, run, result, error, key = '',
+    state, place, at, failures, stalls, run, result, error, key = '', eviction = inferredEviction(id, number),
   ] = record
   // biome-ignore format: as above
   return {
-    queue, id, number, data: keptBytes(data), attempts, retryMs, timeoutMs, priority, group, key, addedAt,
+    queue, id, number, data: keptBytes(data), attempts, retryMs, timeoutMs, priority, group, key, eviction, addedAt,
     state, place, at, failures, stalls, run: run && { ...run, progress: keptBytes(run.progress) }, result: keptBytes(result), error,
   }
 }

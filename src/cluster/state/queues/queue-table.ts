@@ -4,7 +4,7 @@ import type { JobTemplate } from './commands.js'
 import { DeduplicationKeys } from './deduplication-keys.js'
 import type { Job, JobStage } from './job.js'
 import { byTime } from './job-index.js'
-import { QUEUE_LIMITS } from './limits.js'
+import { keepsIds, QUEUE_LIMITS } from './limits.js'
 import { ReadyQueue } from './ready-queue.js'
 import { ScheduledRuns } from './scheduled-runs.js'
 import { SortedBlocks } from './sorted-blocks.js'
@@ -75,6 +75,10 @@ export class QueueTable {
   readonly held: Amount = noAmount()
   /** The totals of this queue's done jobs. */
   readonly done: Amount = noAmount()
+  /** The part of `done` that is never evicted from state version 7: the ids that callers chose. */
+  readonly ids: Amount = noAmount()
+  /** The done jobs with generated ids, oldest first. */
+  readonly doneWithoutOwnId: SortedBlocks<Job> = new SortedBlocks(byTime)
   /** Whether the current command has changed the queue, so that it may have jobs to dispatch. */
   isTouched = false
   isPaused = false
@@ -120,8 +124,9 @@ export class QueueTable {
     return isNext && this.isOpen ? this.free.first : undefined
   }
 
-  /** Whether only done jobs keep the table from being dropped, and one log entry can evict them all. */
-  get isEvictable(): boolean {
+  /** Returns whether only done jobs keep the table from being dropped, and one log entry can evict them all. */
+  isEvictable(version: number): boolean {
+    if (this.ids.jobs > 0 && keepsIds(version)) return false
     const isUnused = this.held.jobs + this.workers.size + this.schedules.size === 0 && !this.isPaused
     return isUnused && this.jobs.size <= QUEUE_LIMITS.dueAtOnce
   }

@@ -26,7 +26,7 @@ export class ScheduledRuns {
 
   /** Adds a job that is running or waits for a retry (`by` is 1), or removes it (-1). */
   adjustCount({ id, state }: Job, by: 1 | -1): void {
-    if (!id.includes('@') || !DUE_TIME.test(id)) return
+    if (!isIdOfRun(id)) return
     const name = id.slice(0, id.lastIndexOf('@'))
     const counts = state === 'running' ? this.#running : this.#retrying
     const count = (counts.get(name) ?? 0) + by
@@ -43,6 +43,11 @@ export class ScheduledRuns {
     for (const [other, count] of this.#running) if (schedules.has(other)) left -= count
     return slots > 1 && this.runningCount(name) >= left
   }
+}
+
+/** Returns whether an id has the form that `idOfRun` gives. */
+export function isIdOfRun(id: string): boolean {
+  return id.includes('@') && DUE_TIME.test(id)
 }
 
 /** Returns the id of the job that a schedule adds for a due time. */

@@ -222,6 +222,27 @@ describe("values that can't be stored", () => {
     await sim.runUntil(() => queue.counts.waiting + queue.counts.running + queue.counts.done === 0)
     expect(await sim.settled(outcome)).toBe('sent')
   })
+
+  it('an evicted job with its own id is no longer listed, but runs again only after its removal', async () => {
+    let runs = 0
+    limit({ doneJobBytes: 1_500 })
+    queue.work(() => ++runs)
+    await resultOf('x'.repeat(2_000), { id: 'invoice' })
+    await resultOf('kept', { id: 'other' })
+    expect([queue.get('invoice'), queue.list('done').map(({ id }) => id)]).toEqual([undefined, ['other']])
+    await expect(resultOf(1, { id: 'invoice' })).rejects.toThrow(/is done, .* it was evicted/)
+    await sim.settled(queue.remove('invoice'))
+    expect(await resultOf(1, { id: 'invoice' })).toBe(3)
+  })
+
+  it('a queue that is full of ids refuses a new one with advice, and accepts it once an id is removed', async () => {
+    limit({ doneJobBytes: 1_024 })
+    queue.work(() => 'sent')
+    for (const id of 'abc') await resultOf(1, { id })
+    await expect(resultOf(1, { id: 'd' })).rejects.toThrow(/doneJobBytes \(1024\).*'mails'.*queue\.remove\(id\)/)
+    await sim.settled(queue.remove('a'))
+    expect((await sim.settled(queue.add(1, { id: 'd' }))).id).toBe('d')
+  })
 })
 
 describe('schedules', () => {

@@ -355,7 +355,7 @@ it('queues use state version 2 while a member supports no later one, and switch 
   expect(versions()).toEqual([2, 2, 2])
   older.clear()
   await sim.run(3_000)
-  expect(versions()).toEqual([6, 6, 6])
+  expect(versions()).toEqual([7, 7, 7])
 })
 
 it("adding a cluster's first job fails with an error naming the member that blocks the state version upgrade by never announcing its supported versions", {
