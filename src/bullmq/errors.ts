@@ -6,6 +6,9 @@ import { BULL_LIMITS } from '../cluster/state/bullmq/limits.js'
 import type { Store } from '../cluster/state/bullmq/store.js'
 import { RaftError } from '../base/errors.js'
 
+const ID_ADVICE =
+  "A jobId is kept until its job is removed, so that the job runs once: call queue.clean(0, 0, 'completed'), and set removeOnComplete"
+
 export interface Call {
   /** BullMQ's name for the operation. */
   readonly call: string
@@ -61,6 +64,10 @@ export function errorOf(
       return new Error('Cannot obliterate non-paused queue')
     case 'hasActive':
       return new Error('Cannot obliterate queue with active jobs')
+    case 'evicted':
+      return new Error(`Job ${id} can't be retried, because its data was evicted: remove it, and add it again`)
+    case 'ids':
+      return new RaftError('RAFT_OVERLOADED', idsMessageOf(link), { retryable: false })
     case 'jobs':
     case 'jobBytes':
     case 'memory':
@@ -70,7 +77,17 @@ export function errorOf(
   }
 }
 
-function budgetMessageOf(budget: BullBudget, link: Call['link']): string {
+function idsMessageOf(link: Call['link']): string {
+  const limit = `limits.doneJobBytes${link === undefined ? '' : ` (${link.limits.doneJobBytes})`}`
+  let most = { name: '', size: 0 }
+  for (const { name, ids } of link?.store.tables.values() ?? []) {
+    if (ids.size > most.size) most = { name, size: ids.size }
+  }
+  const holder = most.size === 0 ? '' : `, and '${most.name}' has the most`
+  return `the ids of completed BullMQ jobs fill ${limit}${holder}. ${ID_ADVICE}`
+}
+
+function budgetMessageOf(budget: Exclude<BullBudget, 'ids'>, link: Call['link']): string {
   const name = budget === 'memory' ? 'memoryBytes' : budget
   const limit = `limits.${name}${link === undefined ? '' : ` (${link.limits[name]})`}`
   const cause =
@@ -82,9 +99,10 @@ function budgetMessageOf(budget: BullBudget, link: Call['link']): string {
     if (stages.failed.size > most.count) most = { name, count: stages.failed.size }
   }
   const failed = most.count === 0 ? '' : `; '${most.name}' has ${most.count}`
+  const ids = budget === 'memory' && link !== undefined && link.store.ids.size > 0 ? `. ${ID_ADVICE}` : ''
   return (
     `${cause}: try later, or start more workers. Failed jobs are never evicted${failed}. ` +
-    "Delete them with queue.clean(0, 0, 'failed'), run them again with queue.retryJobs(), or set removeOnFail"
+    `Delete them with queue.clean(0, 0, 'failed'), run them again with queue.retryJobs(), or set removeOnFail${ids}`
   )
 }
 

@@ -10,7 +10,7 @@ import { RaftError } from '../base/errors.js'
 import { ignore } from '../node/platform/promises.js'
 import { microtask } from '../base/timers.js'
 import { Connection } from './connection.js'
-import { jsonOf } from './job-json.js'
+import { failedReasonOf, jsonOf, logOf } from './job-json.js'
 
 /** How long a lookup waits for the leader when the job isn't in the local state, in ms. */
 const MISSING_JOB_SYNC = { timeoutMs: 1_000 }
@@ -55,6 +55,7 @@ export class Getters extends Connection {
       const job = jobs.get(String(id))
       let answer: [number, string] = [0, '']
       if (job === undefined) answer = [-1, `Missing key for job ${this.toKey(id)}. isFinished`]
+      else if (job.result === RESULT_NOT_STORED) answer = [-1, failedReasonOf(job)]
       else if (job.stage === 'completed') answer = [1, job.result]
       else if (job.stage === 'failed') answer = [2, job.failedReason]
       return withValue ? answer : answer[0]
@@ -63,7 +64,8 @@ export class Getters extends Connection {
 
   getJobLogs(id: string, start: number, end: number, asc: boolean): Promise<{ logs: string[]; count: number }> {
     return this.#read(({ jobs }) => {
-      const logs = jobs.get(String(id))?.logs ?? []
+      const job = jobs.get(String(id))
+      const logs = job === undefined ? [] : logOf(job)
       return { logs: pageOf(listOf(logs), { start, end, asc }), count: logs.length }
     })
   }

@@ -16,6 +16,7 @@ function newJob(random: SeededRandom, { now }: Replica): NewJob {
   const rule = { extends: random.flag, replaces: random.flag, reschedules: random.flag, keepsLast: random.flag }
   return jobOf({
     ...random.of<Partial<NewJob>>(name(), name(), { queue: name().queue }),
+    opts: random.of('{}', '{"jobId":"a"}'),
     timestamp: now,
     delay: random.of(0, 0, 40),
     priority: random.of(0, 0, 1, 2),
@@ -131,11 +132,11 @@ describe('BullMQ queue state', () => {
       const steady = new Replica()
       const restarted = new Replica()
       for (let step = 0; step < STEPS; step++) {
-        // Most seeds upgrade to state version 4 partway through, with storage limits that the existing data may already
+        // Most seeds upgrade to state version 4 or 7 partway through, with storage limits that the existing data may already
         // exceed.
         if (step === (seed % 4) * 150) {
           for (const each of [steady, restarted]) {
-            each.version = 4
+            each.version = seed % 2 === 0 ? 4 : 7
             each.limits = LIMITS[seed % 3]!
           }
         }

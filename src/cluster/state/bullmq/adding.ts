@@ -1,7 +1,7 @@
 // Adds jobs: a single job, a batch, or a flow across several queues. A job whose id already exists isn't added again,
 // but may gain a parent.
 import type { Steps } from '../steps.js'
-import { admit, type Growth, limitOfResult } from './capacity.js'
+import { admit, type Growth, hasSpaceForId, limitOfResult } from './capacity.js'
 import type { AddedId, BullLimit, JobName, NewJob, Refused } from './commands.js'
 import { deduplicate } from './deduplication.js'
 import { list, listUnprocessed, wakeIfFree } from './flows.js'
@@ -9,6 +9,7 @@ import { HEAP, heapOfJob } from './heap.js'
 import { type BullJob, keyOf, newJob, parentOf, sizeOf } from './job.js'
 import { RECORD_SIZE } from './limits.js'
 import { enqueue } from './moves.js'
+import { hasOwnId } from './own-ids.js'
 import { makeSpaceForQueues } from './queue-names.js'
 import type { Store } from './store.js'
 
@@ -44,6 +45,7 @@ function isLost(id: string | Refused | undefined): boolean {
 
 function* limitOf(store: Store, jobs: readonly NewJob[]): Steps<BullLimit | null> {
   const growths = new Map<string, Required<Growth>>()
+  const queuesWithNewIds = new Set<string>()
   let hasNewQueue = false
   for (const given of jobs) {
     const { queue } = given
@@ -51,6 +53,9 @@ function* limitOf(store: Store, jobs: readonly NewJob[]): Steps<BullLimit | null
     hasNewQueue ||= isNew
     const before = growths.get(queue) ?? { queue, jobs: 0, size: 0, heap: isNew ? HEAP.queue : 0 }
     const job = newJob(given, given.id ?? LONGEST_ID)
+    if (store.keepsIds && given.id !== undefined && hasOwnId(job) && store.job(job) === undefined) {
+      queuesWithNewIds.add(queue)
+    }
     const link = job.parent === null ? 0 : RECORD_SIZE + 2 * keyOf(job).length
     const key = job.key === null ? 0 : RECORD_SIZE + job.key.length + job.id.length
     const heap =
@@ -58,6 +63,10 @@ function* limitOf(store: Store, jobs: readonly NewJob[]): Steps<BullLimit | null
     const size = sizeOf(job) + link + key
     growths.set(queue, { queue, jobs: before.jobs + 1, size: before.size + size, heap: before.heap + heap })
     yield
+  }
+  if (!queuesWithNewIds.values().every((queue) => hasSpaceForId(store, queue))) {
+    for (const { queue, jobs } of growths.values()) store.losses.add(queue, 'writes', 'ids', jobs)
+    return 'ids'
   }
   if (hasNewQueue && !makeSpaceForQueues(store, [...growths.keys()])) return 'queues'
   return admit(store, ...growths.values())

@@ -1,5 +1,6 @@
 // Decides what the BullMQ queues may still store, and evicts finished jobs. From state version 4, failed jobs count
-// toward the same limits as unfinished jobs, and only completed jobs are evicted.
+// toward the same limits as unfinished jobs, and only completed jobs are evicted. From state version 7, a queue loses
+// its jobs with generated ids first. Its other jobs then lose everything but their ids.
 import { MEMORY_RESERVE, QUEUE_RESERVE } from '../queues/limits.js'
 import { fitsWithReserve } from '../queues/reserve.js'
 import { type BullLimit, RESULT_NOT_STORED } from './commands.js'
@@ -7,6 +8,7 @@ import { eventBudgetOf } from './event-log.js'
 import { heapOfText } from './heap.js'
 import type { BullJob } from './job.js'
 import { BULL_LIMITS } from './limits.js'
+import { hasOwnId } from './own-ids.js'
 import type { Store } from './store.js'
 
 /** The jobs, size and memory that a command would add to one BullMQ queue. */
@@ -36,10 +38,12 @@ export function limitOf(store: Store, ...growths: readonly Growth[]): BullLimit 
   }
   const { limits } = store
   for (const { queue, jobs = 0, size, heap = 2 * size } of growths) {
-    const held = store.tables.get(queue)?.held ?? { jobs: 0, size: 0, heap: 0 }
+    const table = store.tables.get(queue)
+    const held = table?.held ?? { jobs: 0, size: 0, heap: 0 }
     if (jobs > 0 && !fits(store, 'jobs', { own: held.jobs + jobs, more: sum.jobs }, limits.jobs)) return 'jobs'
     if (size > 0 && !fits(store, 'size', { own: held.size + size, more: sum.size }, limits.jobBytes)) return 'jobBytes'
-    if (heap > 0 && !fitsInMemory(store, sum.heap + reservedMemory(store, held.heap))) return 'memory'
+    const kept = held.heap + (store.keepsIds ? (table?.ids.heap ?? 0) : 0)
+    if (heap > 0 && !fitsInMemory(store, sum.heap + reservedMemory(store, kept))) return 'memory'
   }
   return null
 }
@@ -49,6 +53,13 @@ export function admit(store: Store, ...growths: readonly Growth[]): BullLimit | 
   const limit = limitOf(store, ...growths)
   if (limit !== null) for (const { queue, jobs } of growths) store.losses.add(queue, 'writes', limit, jobs || 1)
   return limit
+}
+
+/** Returns whether the ids of completed jobs leave a queue space for another job with its own id. */
+export function hasSpaceForId({ tables, ids, limits }: Store, queue: string): boolean {
+  const own = tables.get(queue)?.ids.size ?? 0
+  const largest = (): number => tables.values().reduce((most, table) => Math.max(most, table.ids.size), 0)
+  return fitsWithReserve({ total: ids.size, more: 0, own, largest }, limits.doneJobBytes)
 }
 
 /**
@@ -99,7 +110,8 @@ export function evictFinished(store: Store, count: number): void {
     const limit = store.hasBudgets ? limitOfCompleted(store) : 'doneJobBytes'
     const job = limit === null ? undefined : nextToEvict(store)
     if (limit === null || job === undefined) return
-    store.remove(job)
+    if (store.keepsIds && hasOwnId(job)) store.reduceToId(job)
+    else store.remove(job)
     if (job.stage === 'failed') store.losses.add(job.queue, 'failedJobs', 'jobBytes')
     else store.losses.add(job.queue, 'completedJobs', limit)
   }
@@ -112,8 +124,13 @@ function limitOfCompleted(store: Store): 'doneJobBytes' | 'memory' | null {
   return store.fitsInMemory(reservedMemory(store, store.held.heap + completed.heap)) ? null : 'memory'
 }
 
-function nextToEvict({ hasBudgets, byCompletedSize, completed, failed }: Store): BullJob | undefined {
-  if (hasBudgets) return byCompletedSize.first?.stages.completed.first
+function nextToEvict(store: Store): BullJob | undefined {
+  const { completed, failed } = store
+  if (store.keepsIds) {
+    const table = store.byEvictableSize.largest
+    return table?.completedWithoutOwnId.first ?? table?.completedWithData.first
+  }
+  if (store.hasBudgets) return store.byCompletedSize.largest?.stages.completed.first
   if (completed.size + failed.size <= BULL_LIMITS.endedSize) return undefined
   // Evict from the completed or the failed jobs, whichever have the larger total size, so that a flood of one kind
   // doesn't push out the other.
@@ -151,9 +168,9 @@ function fitsInHalfOfReserve(store: Store, heap: number): boolean {
 }
 
 /**
- * Returns whether this many additional bytes fit in memory. The memory of completed jobs counts as free, because they
- * can be evicted after the current log entry's commands.
+ * Returns whether this many additional bytes fit in memory. What can be evicted counts as free, because that happens
+ * after the current log entry's commands.
  */
 function fitsInMemory(store: Store, bytes: number): boolean {
-  return store.fitsInMemory(bytes - store.completed.heap)
+  return store.fitsInMemory(bytes - store.completed.heap + (store.keepsIds ? store.ids.heap : 0))
 }

@@ -6,8 +6,9 @@ import { HEAP, heapOfJob } from './heap.js'
 import { type BullJob, changed, hasEnded, sizeOf } from './job.js'
 import { BULL_LIMITS } from './limits.js'
 import { pushWaiting, toDelayed, toWaiting } from './moves.js'
+import { isEvicted } from './own-ids.js'
 import type { Store } from './store.js'
-import type { BullTable } from './table.js'
+import { type BullTable, inOrder } from './table.js'
 
 /** Size overhead of a log row or a queue setting, excluding its text. */
 const ROW_SIZE = 8
@@ -46,6 +47,7 @@ export function changeJob(
     }
     case 'revive': {
       if (job.stage !== command.stage) return { refused: 'otherStage' }
+      if (isEvicted(job)) return { refused: 'evicted' }
       const attemptsMade = command.resetsMade ? 0 : job.attemptsMade
       const attemptsStarted = command.resetsStarted ? 0 : job.attemptsStarted
       return revive(
@@ -60,12 +62,22 @@ export function changeJob(
 /** Moves one batch of jobs back to waiting. Returns 1 if more may remain. */
 export function reviveAll(store: Store, table: BullTable, { stage, until }: Asked<'reviveAll'>): Outcome {
   for (let left: number = BULL_LIMITS.atOnce; left > 0; left--) {
-    const job = table.stages[stage].first
+    const job = stage === 'completed' && store.keepsIds ? oldestWithData(table) : table.stages[stage].first
     if (job === undefined || job.rank > until) return 0
+    // An evicted job can't run again, even if it has since been given a log row or other data.
+    if (isEvicted(job)) {
+      store.reduceToId(job)
+      store.losses.add(job.queue, 'completedJobs', 'doneJobBytes')
+      continue
+    }
     const outcome = revive(store, job, false)
     if (outcome !== 1) return outcome
   }
   return 1
+}
+
+function oldestWithData({ completedWithoutOwnId, completedWithData }: BullTable): BullJob | undefined {
+  return [completedWithoutOwnId.first, completedWithData.first].filter((job) => job !== undefined).sort(inOrder)[0]
 }
 
 /** Updates a queue's settings. Returns the number of fields added or removed. */
@@ -112,11 +124,19 @@ function log(store: Store, job: BullJob, { row, keep }: Asked<'log'>): Outcome {
   if (refused !== null) {
     if (!isRunning(store, job)) return refuse(store, job, refused)
     store.losses.add(job.queue, 'newLogRows', refused)
-    return job.logs.length
+    return rowCountOf(store.keepsIds ? store.put(job, { droppedRows: job.droppedRows + 1 }) : job)
   }
   const dropped = first - Math.max(0, all.length - keep)
   if (dropped > 0) store.losses.add(job.queue, 'oldLogRows', 'jobBytes', dropped)
-  return store.put(job, { logs: all.slice(first), logSize }).logs.length
+  const logs = all.slice(first)
+  // Rows that `keep` would have removed by now are no longer missing.
+  const droppedRows = store.keepsIds ? Math.min(job.droppedRows + dropped, keep - logs.length) : 0
+  return rowCountOf(store.put(job, { logs, logSize, droppedRows }))
+}
+
+/** Returns the length of the log as readers get it, with the row that counts the dropped ones. */
+function rowCountOf({ logs, droppedRows }: BullJob): number {
+  return logs.length + Math.sign(droppedRows)
 }
 
 /**

@@ -199,14 +199,15 @@ export type Refusal =
   | 'notPaused'
   | 'hasActive'
   | 'noClient'
+  | 'evicted'
   | BullLimit
 
 /**
  * A limit that a BullMQ command can exceed. From state version 4, `jobs`, `jobBytes` and `memory` replace `openJobs`
- * and `openSize`.
+ * and `openSize`. `ids` means that the ids of completed jobs fill `doneJobBytes`.
  */
 export type BullLimit = 'queues' | 'clients' | 'schedulers' | 'openJobs' | 'openSize' | 'metaSize' | BullBudget
-export type BullBudget = 'jobs' | 'jobBytes' | 'memory'
+export type BullBudget = 'jobs' | 'jobBytes' | 'memory' | 'ids'
 
 /**
  * Placeholder for a return value that couldn't be stored. It parses as JSON null, but its leading space distinguishes

@@ -30,6 +30,7 @@ const LOSSES: Readonly<Record<Loss, { readonly action: BudgetPressure['action'];
 const BUDGETS: Partial<Record<BullLimit | 'doneJobBytes', BudgetName>> = {
   memory: 'memory',
   doneJobBytes: 'bullmqDoneJobs',
+  ids: 'bullmqDoneJobs',
   queues: 'bullmqQueues',
   schedulers: 'bullmqSchedulers',
 }

@@ -19,7 +19,7 @@ export function makeSpaceForQueues(store: Store, names: readonly string[]): bool
   const named = new Set(names)
   const unused: BullTable[] = []
   for (const table of store.tables.values()) {
-    if (isUnused(table, store.logTime) && !named.has(table.name) && unused.push(table) === excess) break
+    if (isUnused(store, table) && !named.has(table.name) && unused.push(table) === excess) break
   }
   if (unused.length < excess) return false
   for (const table of unused) evict(store, table)
@@ -27,7 +27,8 @@ export function makeSpaceForQueues(store: Store, names: readonly string[]): bool
 }
 
 /** Returns whether a queue holds nothing but its id counter and as many completed jobs as one log entry may evict. */
-function isUnused({ held, clients, jobs, head }: BullTable, logTime: number): boolean {
+function isUnused({ logTime, keepsIds }: Store, { held, ids, clients, jobs, head }: BullTable): boolean {
+  if (keepsIds && ids.size > 0) return false
   // `held.size` also covers schedulers, deduplication keys and the data points of metrics.
   if (held.jobs + held.size + clients.size > 0 || jobs.size > BULL_LIMITS.atOnce) return false
   return head.windowEnd <= logTime && [...head.meta.keys()].every((name) => AUTOMATIC_SETTINGS.includes(name))

@@ -7,7 +7,10 @@ import { type BullJob, keyOf, newJob } from './job.js'
 import type { Store } from './store.js'
 import { type BullTable, type Child, type Head, type Key, type Kind, KINDS, type Scheduler } from './table.js'
 
-/** A job is saved as an array of these fields' values, to save space with up to a million jobs. */
+/**
+ * A job is saved as an array of these fields' values, to save space with up to a million jobs. `droppedRows` follows,
+ * unless it is 0.
+ */
 // biome-ignore format: grouped as in job.ts
 const JOB_FIELDS = [
   'id', 'name', 'data', 'opts', 'timestamp', 'delay', 'priority', 'isLifo', 'parent', 'key', 'scheduler',
@@ -76,16 +79,18 @@ export function loadRecord(store: Store, table: BullTable, record: BullRecord): 
 /** Returns the values of `JOB_FIELDS`. Reading them by a variable name would take as long as encoding them. */
 function valuesOf(job: BullJob): readonly unknown[] {
   // biome-ignore format: grouped as in job.ts
-  return [
+  const values = [
     job.id, job.name, job.data, job.opts, job.timestamp, job.delay, job.priority, job.isLifo, job.parent, job.key, job.scheduler,
     job.stage, job.rank, job.place, job.revision, job.run, job.attemptsMade, job.attemptsStarted, job.stalls, job.isOrphan,
     job.processedOn, job.processedBy, job.progress, job.result, job.failedReason, job.stacktrace, job.doom, job.logs, job.logSize, job.familySize,
   ]
+  return job.droppedRows === 0 ? values : [...values, job.droppedRows]
 }
 
 function jobOf(queue: string, values: readonly unknown[]): BullJob {
   // Start from the usual object literal, so that a restored job takes no more memory than a newly added one.
   const job: Record<keyof BullJob, unknown> = newJob({ queue, name: '', data: '', opts: '', timestamp: 0 }, '')
   for (const [at, field] of JOB_FIELDS.entries()) job[field] = values[at]
+  job.droppedRows = values[JOB_FIELDS.length] ?? 0
   return job as BullJob
 }

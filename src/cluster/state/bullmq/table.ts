@@ -86,9 +86,11 @@ export interface Held {
   heap: number
 }
 
+export type Ids = Omit<Held, 'jobs'>
+
 export const NEW_HEAD: Head = { lastId: 0, meta: new Map(), begun: 0, windowEnd: 0, completed: null, failed: null }
 
-const inOrder = (one: BullJob, other: BullJob): number => one.rank - other.rank || one.place - other.place
+export const inOrder = (one: BullJob, other: BullJob): number => one.rank - other.rank || one.place - other.place
 const byDate = (one: Scheduler, other: Scheduler): number =>
   one.dueAt - other.dueAt || Number(one.id > other.id) - Number(one.id < other.id)
 
@@ -110,7 +112,15 @@ export class BullTable {
   readonly schedulersByDate: SortedBlocks<Scheduler> = new SortedBlocks(byDate)
   readonly keys: Map<string, Key> = new Map()
   readonly held: Held = { jobs: 0, size: 0, heap: 0 }
+  /** The completed jobs with generated ids. */
+  readonly completedWithoutOwnId: SortedBlocks<BullJob> = new SortedBlocks(inOrder)
+  /** The completed jobs with their own ids that have more than those to lose. */
+  readonly completedWithData: SortedBlocks<BullJob> = new SortedBlocks(inOrder)
+  /** The part of the completed jobs that is never evicted from state version 7: the ids that callers chose. */
+  readonly ids: Ids = { size: 0, heap: 0 }
   completedSize = 0
+  /** `completedSize` without `ids`. */
+  evictableSize = 0
   failedHeap = 0
   /** Whether the table is in `Store.touched`. */
   isTouched = false
