@@ -1,5 +1,6 @@
 // Accounts for every job that BullMQ's queues have accepted. It compares the jobs before and after each entry: a job
 // that is gone must have been removed on request, or be a finished job whose eviction is allowed and was reported.
+// From state version 7, no eviction may free an id that the caller chose.
 import {
   type AddedId,
   type Asked,
@@ -9,6 +10,7 @@ import {
   type JobName,
 } from '../../../../dist/cluster/state/bullmq/commands.js'
 import { type BullJob, hasEnded, keyOf } from '../../../../dist/cluster/state/bullmq/job.js'
+import { isEvicted as hasIdOnly } from '../../../../dist/cluster/state/bullmq/own-ids.js'
 import { BUDGETS_VERSION, FEATURES } from '../../../../dist/cluster/state/versions.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
 import { type CheckerWorld, evictedOf, evictionReportsOf } from './checker-world.js'
@@ -51,10 +53,19 @@ export class BullLedger {
     }
     const isReported = evictionReportsOf(entry, 'bullmqDoneJobs')
     for (const [key, job] of before) {
-      if (after.has(key)) continue
+      const now = after.get(key)
+      const isReduced = now !== undefined && hasIdOnly(now) && !hasIdOnly(job)
+      if (isReduced && isCompleted(job, asked) && isReported(job.queue)) {
+        this.#world.coverage.count('data.bullmq.idOnly')
+      } else if (isReduced) this.#fail(entry, `the BullMQ job ${key} was in '${job.stage}', and lost its data`)
+      if (now !== undefined) continue
+      const keepsId =
+        state.versionInForce >= FEATURES.keptJobIds.version && (hasIdOnly(job) || job.opts.includes('jobId'))
       const request = asked === null ? null : requestThatRemoved(job, { asked, before, after, children, entry })
       const isEvicted = (): boolean =>
-        state.versionInForce < BUDGETS_VERSION ? hasEnded(job) : isCompleted(job, asked) && isReported(job.queue)
+        state.versionInForce < BUDGETS_VERSION
+          ? hasEnded(job)
+          : !keepsId && isCompleted(job, asked) && isReported(job.queue)
       if (request !== null || isEvicted()) this.#world.coverage.count(`data.bullmq.gone.${request ?? 'evicted'}`)
       else this.#fail(entry, `the BullMQ job ${key} was in '${job.stage}', and is gone`)
     }

@@ -51,7 +51,10 @@ export class BullProducer {
     if (random.chance(0.4)) return this.#addFlow(queue, backend)
     const entries = Array.from({ length: random.integer(1, 3) }, () => {
       const options = random.chance(0.15) ? { deduplication: { id: 'key', replace: random.chance(0.5) } } : {}
-      return { job: this.#newJob(options), jobId: random.chance(0.2) ? random.pick(IDS) : '' }
+      const job = this.#newJob(options)
+      const jobId = random.chance(0.2) ? random.pick(IDS) : ''
+      if (jobId !== '') job.opts.jobId = jobId
+      return { job, jobId }
     })
     for (const id of await backend.addJobs(entries)) this.#acknowledged(queue, id)
   }

@@ -1,6 +1,7 @@
 // The `cluster.queue` workload of one process. Many jobs fail on purpose, so that failed jobs fill the storage budget.
 import { JobError } from '../../../../dist/cluster/queues/job-error.js'
 import type { Queue } from '../../../../dist/cluster/queues/types.js'
+import { OWN_IDS } from './queue-ledger.js'
 import { type DataProcess, repeat, work } from './tasks.js'
 
 interface Data {
@@ -9,7 +10,6 @@ interface Data {
 }
 
 const QUEUES = ['mails', 'payments']
-const IDS = ['j1', 'j2', 'j3']
 
 export class QueueClient {
   readonly #process: DataProcess
@@ -37,7 +37,10 @@ export class QueueClient {
   }
 
   async release(): Promise<void> {
-    for (const queue of this.#queues) await queue.deleteFailed()
+    for (const queue of this.#queues) {
+      await queue.deleteFailed()
+      await Promise.all(OWN_IDS.map((id) => queue.remove(id)))
+    }
   }
 
   async #add(): Promise<void> {
@@ -46,7 +49,7 @@ export class QueueClient {
     const add = async (): Promise<void> => {
       const naming = engine.versions.has('deduplicationKeys') ? random.pick(['id', 'deduplicationKey']) : 'id'
       const { id } = await queue.add(this.#newData(), {
-        [naming]: random.chance(0.3) ? random.pick(IDS) : undefined,
+        [naming]: random.chance(0.3) ? random.pick(OWN_IDS) : undefined,
         delayMs: random.pick([0, 0, engine.aliveMs / 2]),
         attempts: random.pick([1, 1, 2]),
         retryMs: engine.aliveMs / 10,

@@ -1,12 +1,15 @@
 // Accounts for every job that `cluster.queue` has accepted. It compares the jobs before and after each entry: a job that
 // is gone must have been removed on request, have outlived its retention, or be a finished job whose eviction is allowed
-// and was reported.
-import { BUDGETS_VERSION } from '../../../../dist/cluster/state/versions.js'
+// and was reported. From state version 7, no eviction may free an id that the caller chose.
+import { BUDGETS_VERSION, FEATURES } from '../../../../dist/cluster/state/versions.js'
 import type { QueueCommand } from '../../../../dist/cluster/state/queues/commands.js'
 import type { Job } from '../../../../dist/cluster/state/queues/job.js'
 import { RETENTION_MS } from '../../../../dist/cluster/state/queues/limits.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
 import { type CheckerWorld, evictionReportsOf } from './checker-world.js'
+
+/** The ids that the workload chooses. */
+export const OWN_IDS: readonly string[] = ['j1', 'j2', 'j3']
 
 export class QueueLedger {
   readonly #world: CheckerWorld
@@ -42,10 +45,16 @@ export class QueueLedger {
     const commands = commandsOf(entry)
     const isReported = evictionReportsOf(entry, 'doneJobs')
     for (const [number, job] of before) {
+      const isReduced = job.eviction !== 'idOnly' && after.get(number)?.eviction === 'idOnly'
+      if (isReduced && isDone(job, commands) && isReported(job.queue)) coverage.count('data.queue.idOnly')
+      else if (isReduced) invariants.fail('job-accounted-for', `at entry ${index} the job ${job.id} lost its data`)
       if (after.has(number)) continue
+      const keepsId = state.versionInForce >= FEATURES.keptJobIds.version && OWN_IDS.includes(job.id)
       const cause = causeOf(job, commands, state.logTime)
       const isEvicted = (): boolean =>
-        state.versionInForce < BUDGETS_VERSION ? hasEnded(job) : isDone(job, commands) && isReported(job.queue)
+        state.versionInForce < BUDGETS_VERSION
+          ? hasEnded(job)
+          : !keepsId && isDone(job, commands) && isReported(job.queue)
       if (cause !== null || isEvicted()) coverage.count(`data.queue.gone.${cause ?? 'evicted'}`)
       else invariants.fail('job-accounted-for', `at entry ${index} the job ${job.id} was ${job.state}, and is gone`)
     }
