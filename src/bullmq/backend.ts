@@ -50,8 +50,8 @@ const links = buildWide('bullmq-links', () => new WeakMap<object, Link>())
  *
  * The first use activates a newer version of the cluster's state, after which no release that lacks it can be a
  * member. Besides BullMQ's own errors, calls reject with a RaftError: RAFT_OVERLOADED when the queues are full,
- * RAFT_TOO_LARGE for a job that doesn't fit one command or a flow of over 25,000 jobs, RAFT_TIMEOUT after ten seconds without a majority,
- * and RAFT_VERSION while a member is too old or if BullMQ is too new.
+ * RAFT_TOO_LARGE for a job that doesn't fit one command or a flow of over 25,000 jobs, RAFT_TIMEOUT or
+ * RAFT_NO_LEADER without a majority, and RAFT_VERSION while a member is too old or if BullMQ is too new.
  * @throws RaftError RAFT_INVALID_OPTION: `cluster` isn't the result of `openCluster`, or options are passed
  * @example
  * import { Queue, QueueEvents, setDefaultBackendFactory, Worker } from 'bullmq'

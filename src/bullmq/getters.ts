@@ -1,19 +1,17 @@
-// The backend's read operations. They are served from the local node's state, so a dashboard puts no load on the
-// cluster.
+// The backend's read operations. Each catches up with the leader, and then reads the local node's state, so it sees
+// every write that was acknowledged before it.
 import type { DependenciesOpts, IQueueBackend, JobJson, JobState, JobType } from 'bullmq'
 import { ReadBudget } from '../cluster/budgets/read-budget.js'
 import { type EndStage, RESULT_NOT_STORED, type Stage, STAGES } from '../cluster/state/bullmq/commands.js'
 import { keyIn } from '../cluster/state/bullmq/deduplication.js'
+import { hasEnded } from '../cluster/state/bullmq/job.js'
 import type { SortedBlocks } from '../cluster/state/queues/sorted-blocks.js'
 import { type BullTable, type Child, type Kind, KINDS, type Scheduler } from '../cluster/state/bullmq/table.js'
 import { RaftError } from '../base/errors.js'
-import { ignore } from '../node/platform/promises.js'
 import { microtask } from '../base/timers.js'
 import { Connection } from './connection.js'
 import { failedReasonOf, jsonOf, logOf } from './job-json.js'
 
-/** How long a lookup waits for the leader when the job isn't in the local state, in ms. */
-const MISSING_JOB_SYNC = { timeoutMs: 1_000 }
 const CHILDREN_PER_PAGE = 20
 /** Roughly the memory of BullMQ's `Job` and of the promises that load it, without its data, in bytes. */
 const JOB_BYTES = 1_500
@@ -29,7 +27,6 @@ export class Getters extends Connection {
     if (this.#budget === null) microtask(() => (this.#budget = null))
     const budget = (this.#budget ??= new ReadBudget(this.link.engine.state, 'pass a smaller range to getJobs'))
     budget.take(JOB_BYTES)
-    await this.#catchUpFor(id)
     return this.#read(({ jobs }) => {
       const job = jobs.get(String(id))
       if (job === undefined) return undefined
@@ -39,7 +36,6 @@ export class Getters extends Connection {
   }
 
   async getState(id: string): Promise<JobState | 'unknown'> {
-    await this.#catchUpFor(id)
     const stage = await this.#read(({ jobs }) => jobs.get(String(id))?.stage)
     return stage === 'wait' ? 'waiting' : (stage ?? 'unknown')
   }
@@ -50,7 +46,10 @@ export class Getters extends Connection {
   }
 
   async isFinished(id: string, withValue = false): Promise<number | [number, string]> {
-    await this.#catchUpFor(id)
+    // A job that is unfinished here will end with an event. A round trip could fail `waitUntilFinished` in an outage
+    // that it would otherwise outlast.
+    const local = await this.#readLocal(({ jobs }) => jobs.get(String(id)))
+    if (local !== undefined && !hasEnded(local)) return withValue ? [0, ''] : 0
     return this.#read(({ jobs }) => {
       const job = jobs.get(String(id))
       let answer: [number, string] = [0, '']
@@ -165,8 +164,9 @@ export class Getters extends Connection {
     })
   }
 
+  /** Reads locally: only a worker asks, about a job that it was just assigned, and an error would end the scheduler. */
   isJobScheduler(id: string): Promise<boolean> {
-    return this.#read(({ schedulers }) => schedulers.has(String(id)))
+    return this.#readLocal(({ schedulers }) => schedulers.has(String(id)))
   }
 
   getJobSchedulerData(id: string): Promise<Record<string, string>> {
@@ -250,22 +250,20 @@ export class Getters extends Connection {
     })
   }
 
+  /** @throws RaftError RAFT_TIMEOUT, RAFT_NO_LEADER, RAFT_STOPPED */
   async #read<T>(read: (table: BullTable) => T): Promise<T> {
+    // An error would fail a running job, so its reads wait as long as its writes do.
+    await (this.isWorker ? this.link.sync() : this.link.syncOrFailFast())
+    return this.#readLocal(read)
+  }
+
+  async #readLocal<T>(read: (table: BullTable) => T): Promise<T> {
     if (!this.link.isReady) await this.link.ready()
     await this.link.nextTurn()
     // A large flow is applied over several turns, and must not be seen in part.
     const { state } = this.link.engine
     while (state.applying !== null) await state.applying
     return read(this.table)
-  }
-
-  /**
-   * Syncs with the leader if the job is unknown locally: another process may have just added it and passed its id to
-   * this one.
-   */
-  async #catchUpFor(id: string): Promise<void> {
-    const isHere = this.link.store.job({ queue: this.qualifiedName, id: String(id) }) !== undefined
-    if (!isHere && this.link.isReady) await this.link.sync(MISSING_JOB_SYNC).catch(ignore)
   }
 }
 
