@@ -45,7 +45,8 @@ export interface ClusterLimits {
    */
   readonly jobBytes?: number | undefined
   /**
-   * Maximum total size of the jobs that succeeded. Beyond it, the oldest are evicted. It can't be set above 64 MiB.
+   * Maximum total size of the jobs that succeeded. Beyond it, they are evicted, except for the ids that callers chose.
+   * It can't be set above 64 MiB.
    * @defaultValue 64 MiB, or 10% of `memoryBytes` if that is less
    */
   readonly doneJobBytes?: number | undefined

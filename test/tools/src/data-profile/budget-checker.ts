@@ -3,7 +3,7 @@
 // must return to its limit as soon as possible.
 import type { BudgetName, BudgetUsage } from '../../../../dist/cluster/state/budgets.js'
 import { hasReserve } from '../../../../dist/cluster/state/reserved.js'
-import { BUDGETS_VERSION, RECLAIM_VERSION } from '../../../../dist/cluster/state/versions.js'
+import { BUDGETS_VERSION, FEATURES, RECLAIM_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
 import { type CheckerWorld, evictedOf, heldJobsOf } from './checker-world.js'
 
@@ -45,7 +45,13 @@ export class BudgetChecker {
       if (before === undefined || maxBytes === null) continue
       const wasWithin = before.bytes <= maxBytes
       if (!wasWithin) this.#world.coverage.count(`data.above.${name}`)
-      if (isFirstOfEntry && EVICTING.includes(name) && !wasWithin && bytes > maxBytes && evictedOf(entry, name) === 0) {
+      if (
+        isFirstOfEntry &&
+        EVICTING.includes(name) &&
+        !wasWithin &&
+        bytes > Math.max(maxBytes, idBytesOf(entry, name)) &&
+        evictedOf(entry, name) === 0
+      ) {
         this.#fail(entry, `${name} holds ${bytes} of ${maxBytes} bytes, and evicts nothing`)
       }
       if (!written.includes(name) || bytes <= before.bytes) continue
@@ -74,6 +80,13 @@ export class BudgetChecker {
   #fail({ index }: AppliedEntry, problem: string): void {
     this.#world.invariants.fail('budget-held', `at entry ${index} ${problem}`)
   }
+}
+
+/** Returns how much of a budget the ids of done jobs take, if the state version never evicts them. */
+function idBytesOf({ state }: AppliedEntry, name: BudgetName): number {
+  if (state.versionInForce < FEATURES.keptJobIds.version) return 0
+  if (name === 'bullmqDoneJobs') return state.parts.bullmq.store.ids.size
+  return name === 'doneJobs' ? [...state.parts.queues.tables()].reduce((sum, { ids }) => sum + ids.bytes, 0) : 0
 }
 
 function ceilingOf(name: BudgetName, limit: number): number {
