@@ -17,7 +17,7 @@ const NATIVE_BYTES = 128 * MIB
 const RESERVED_BYTES = 64 * MIB
 /**
  * The fraction of the usable memory that the application's data may take. Together with sessions, caches and rate
- * limits, the state takes at most half, because a process that receives a snapshot briefly holds the state twice.
+ * limits, the state takes about half, because a process that receives a snapshot briefly holds the state twice.
  */
 const DATA_SHARE = 0.4
 const MIN_MEMORY_BYTES = 8 * MIB

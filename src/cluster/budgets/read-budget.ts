@@ -8,7 +8,7 @@ import { MAX_DECODED_BYTES } from '../state/stored-value.js'
 import { usableBytesOf } from './own-limits.js'
 
 /** The budgets that together make up the memory of the state. */
-const IN_MEMORY: readonly BudgetName[] = ['memory', 'sessions', 'cache', 'legacy', 'rateLimits']
+const IN_MEMORY: readonly BudgetName[] = ['memory', 'sessions', 'cache', 'keyv', 'legacy', 'rateLimits']
 /** The fraction of the remaining memory that one call may take. The rest allows for errors of the estimates. */
 const SHARE = 0.8
 

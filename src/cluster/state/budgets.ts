@@ -10,7 +10,7 @@ export interface StateLimits {
   readonly mapBytes: number
   /** Maximum memory for the sessions of `sessionStore`: their keys and values, plus an overhead per session. */
   readonly sessionBytes: number
-  /** Maximum memory for the entries of `keyvStore`. */
+  /** Maximum memory for the entries of `keyvStore`. It applies to the budgets `cache` and `keyv` separately. */
   readonly cacheBytes: number
   /** Maximum memory for the rate-limit counters. */
   readonly rateLimitBytes: number
@@ -50,6 +50,7 @@ export type BudgetName =
   | 'maps'
   | 'sessions'
   | 'cache'
+  | 'keyv'
   | 'legacy'
   | 'rateLimits'
   | 'jobs'

@@ -23,6 +23,11 @@ export interface SetCommand {
    * The budget that the entry counts toward, if it belongs to a session store or cache. Ignored before state version 4.
    */
   readonly budget?: StoreBudget
+  /**
+   * The entry counts toward the budget `keyv`, which never evicts. Ignored before state version 7, where the entry is
+   * the application's own. It isn't a value of `budget`, because older releases would take that for a session.
+   */
+  readonly isKeyv?: true
   /** Maximum number of session or cache entries in this map; further writes evict. Ignored before state version 4. */
   readonly maxKeys?: number
 }
@@ -55,4 +60,4 @@ export type MapAnswer =
  * A limit that a map write can exceed. `sessions` and `cache` mean that the written entry alone is larger than the
  * whole budget for sessions or for caches.
  */
-export type MapLimit = 'maps' | 'keys' | 'bytes' | 'keysOfProcess' | 'memory' | StoreBudget
+export type MapLimit = 'maps' | 'keys' | 'bytes' | 'keysOfProcess' | 'memory' | 'keyv' | StoreBudget

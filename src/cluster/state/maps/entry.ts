@@ -16,10 +16,10 @@ export interface MapName {
 /**
  * Who owns a map entry: the application (`own`), a cache, or a session store. A `newSession` hasn't been used since the
  * request that created it. A `legacy` entry was written for a session store or cache before state version 4 added
- * eviction, and counts toward no budget. Snapshots store a kind as its position in this list, so the order must not
- * change.
+ * eviction, and counts toward no budget. A `keyv` entry belongs to a Keyv store that never evicts, from state version 7.
+ * Snapshots store a kind as its position in this list, so the order must not change.
  */
-export const ENTRY_KINDS = ['own', 'cache', 'newSession', 'session', 'legacy'] as const
+export const ENTRY_KINDS = ['own', 'cache', 'newSession', 'session', 'legacy', 'keyv'] as const
 export type EntryKind = (typeof ENTRY_KINDS)[number]
 
 /** Measured memory of a map entry with an expiry, including its index items but not its key and value, in bytes. */

@@ -131,6 +131,62 @@ describe('stores', () => {
   })
 })
 
+describe('the budget keyv', () => {
+  const KEYV = { isKeyv: true }
+  const FULL = { type: 'full', limit: 'keyv' }
+  const itemsOf = (each: BudgetReplica): number[] =>
+    (['keyv', 'cache', 'maps'] as const).map((name) => each.usage(name).items)
+  beforeEach(() => void (replica = new BudgetReplica(7)))
+
+  it.each([
+    [-1, FULL],
+    [0, { type: 'changed' }],
+    [1, { type: 'changed' }],
+  ])(
+    'a write that leaves %i bytes of the budget keyv is answered with %o, also after a restore',
+    async (left, answer) => {
+      replica.limit({ cacheBytes: 2 * ENTRY + left })
+      replica.set('k', 'one', KEYV)
+      const twin = await replica.twin()
+      expect([replica.set('k', 'two', KEYV), twin.set('k', 'two', KEYV)]).toMatchObject([answer, answer])
+      expect([twin.state.digest(), twin.keys('k')[0]]).toEqual([replica.state.digest(), 'one'])
+    },
+  )
+
+  it('above a lowered limit, the budget keyv evicts nothing, and accepts only writes that add nothing', () => {
+    for (const key of keysOf('k', 5)) replica.set('k', key, KEYV)
+    replica.limit({ cacheBytes: ENTRY })
+    expect(replica.set('k', 'k00', KEYV).type).toBe('changed')
+    expect(replica.set('k', 'k00', { ...KEYV, value: new Uint8Array(75) })).toEqual(FULL)
+    expect([replica.keys('k').length, replica.state.nextDue()]).toEqual([5, null])
+  })
+
+  it('a snapshot stores the kind keyv as the number 5, which later releases must keep reading', () => {
+    replica.set('k', 'one', KEYV)
+    expect([...replica.state.parts.maps.save()].at(-1)).toEqual(['one', new Uint8Array(74), 1, 0, 0, 5])
+  })
+
+  it('a mark command moves cache entries to the budget keyv, but never back', () => {
+    replica.set('k', 'old', CACHE)
+    replica.set('k', 'own')
+    replica.mark('k', 'keyv', 'old', 'own')
+    replica.mark('k', 'cache', 'old')
+    expect(itemsOf(replica)).toEqual([1, 0, 1])
+  })
+
+  it('under state version 6, the field isKeyv and the kind keyv change nothing, as in a release without them', () => {
+    const plain = new BudgetReplica(6)
+    replica = new BudgetReplica(6)
+    for (const each of [plain, replica]) {
+      each.limit({ cacheBytes: ENTRY })
+      each.set('k', 'old', CACHE)
+      for (const key of keysOf('k', 3)) each.set('k', key, each === plain ? {} : KEYV)
+    }
+    replica.mark('k', 'keyv', 'old')
+    expect([replica.state.digest(), itemsOf(replica)]).toEqual([plain.state.digest(), [0, 1, 3]])
+  })
+})
+
 describe('memory', () => {
   const ask = (ticket: number): unknown => replica.apply(['locks', 1, { type: 'ask', lock: 'l', ticket, waits: true }])
   const claim = (ticket: number): unknown =>
