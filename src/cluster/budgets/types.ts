@@ -24,7 +24,8 @@ export interface ClusterLimits {
    */
   readonly sessionBytes?: number | undefined
   /**
-   * Maximum memory for all Keyv entries. Beyond it, the oldest are evicted.
+   * Maximum memory for the entries of all default Keyv stores, beyond which writes are refused. Those with
+   * `evict: true` get as much again, beyond which the oldest entries are evicted.
    * @defaultValue 64 MiB, or 6% of `memoryBytes` if that is less
    */
   readonly cacheBytes?: number | undefined

@@ -104,6 +104,7 @@ function budgetsWrittenBy({ command, answer, state }: AppliedEntry): readonly Bu
   if (answer.type === 'added') return answer.isNew ? ['jobs', 'memory'] : []
   if (answer.type === 'drawn') return ['rateLimits']
   if (command[0] === 'maps' && command[2].type === 'set' && answer.type === 'changed') {
+    if (command[2].isKeyv) return ['maps', 'memory', 'keyv']
     return command[2].budget === undefined ? ['maps', 'memory'] : ['maps', command[2].budget]
   }
   const isAdd = command[0] === 'bullmq' && command[2].type === 'add'

@@ -16,7 +16,7 @@ const ATTEMPTS = 5
 const WITHIN_MS = 120_000
 /** The budgets that must be empty. Done jobs aren't listed, because they are evicted whenever space is needed. */
 // biome-ignore format: a list
-const EMPTIED: readonly BudgetName[] = ['sessions', 'cache', 'legacy', 'mapNames', 'rateLimits', 'rateLimiters', 'jobs', 'bullmqJobs']
+const EMPTIED: readonly BudgetName[] = ['sessions', 'cache', 'keyv', 'legacy', 'mapNames', 'rateLimits', 'rateLimiters', 'jobs', 'bullmqJobs']
 /** The share of `mapBytes` that is filled again. The rest is for the keys. */
 const FILLED_RATIO = 0.8
 /** More memory than the new maps and `once` keys take, in bytes. */

@@ -2,7 +2,7 @@
 // sessions, caches and rate limits must not cause such a refusal, and one full queue must not block another.
 import type { ClusterState } from '../../../../dist/cluster/state/cluster-state.js'
 import { QUEUE_RESERVE } from '../../../../dist/cluster/state/queues/limits.js'
-import { BUDGETS_VERSION } from '../../../../dist/cluster/state/versions.js'
+import { BUDGETS_VERSION, FEATURES } from '../../../../dist/cluster/state/versions.js'
 import { isRefused } from '../../../../dist/cluster/state/bullmq/commands.js'
 import type { MapCommand } from '../../../../dist/cluster/state/maps/commands.js'
 import { ownBytesOf } from '../../../../dist/cluster/state/maps/entry.js'
@@ -10,16 +10,20 @@ import { MAP_LIMITS } from '../../../../dist/cluster/state/maps/limits.js'
 import type { AppliedEntry } from '../cluster-profile/layer-machine.js'
 import { type CheckerWorld, heldJobsOf } from './checker-world.js'
 
-/** The maps of the session store and the cache. */
-const VISITORS_MAPS: readonly string[] = ['sessions', 'cache']
+/** The maps of the session store and the Keyv stores, each with the state version that gives it a separate budget. */
+const VISITORS_MAPS: ReadonlyMap<string, number> = new Map([
+  ['sessions', BUDGETS_VERSION],
+  ['cache', BUDGETS_VERSION],
+  ['tokens', FEATURES.keyvBudget.version],
+])
 
 export class StarvationChecker {
   readonly #world: CheckerWorld
   /** The maps that have been written to. */
   readonly #maps = new Set<string>()
   /**
-   * For the session map and the cache map, the map's version counter just before the upgrade to state version 4.
-   * Entries written up to then may be counted as the application's own data.
+   * For each of `VISITORS_MAPS`, the map's version counter just before it got its budget. Entries written up to then may
+   * be counted as the application's own data.
    */
   readonly #oldVersions = new Map<string, number>()
 
@@ -37,10 +41,12 @@ export class StarvationChecker {
           ? [command[2]]
           : []
     for (const { map } of changes) this.#maps.add(map)
-    if (state.versionInForce < BUDGETS_VERSION) {
-      for (const map of VISITORS_MAPS) this.#oldVersions.set(map, state.parts.maps.table(map)?.version ?? 0)
-    } else if (answer.type === 'mapsFull' || (command[0] === 'maps' && answer.type === 'full')) {
-      if ('limit' in answer && !VISITORS_MAPS.includes(changes[0]?.map ?? '')) {
+    for (const [map, version] of VISITORS_MAPS) {
+      if (state.versionInForce < version) this.#oldVersions.set(map, state.parts.maps.table(map)?.version ?? 0)
+    }
+    if (state.versionInForce < BUDGETS_VERSION) return
+    if (answer.type === 'mapsFull' || (command[0] === 'maps' && answer.type === 'full')) {
+      if ('limit' in answer && !VISITORS_MAPS.has(changes[0]?.map ?? '')) {
         this.#expectOwnFault(entry, changes, answer.limit)
       }
     } else if (command[0] === 'queues' && command[2].type === 'add') {
@@ -72,7 +78,7 @@ export class StarvationChecker {
 
   #ownEntries({ parts }: ClusterState): { readonly key: string; readonly valueBytes: number }[] {
     return [...this.#maps].flatMap((map) => {
-      const lastOwn = VISITORS_MAPS.includes(map) ? (this.#oldVersions.get(map) ?? 0) : Number.POSITIVE_INFINITY
+      const lastOwn = VISITORS_MAPS.has(map) ? (this.#oldVersions.get(map) ?? 0) : Number.POSITIVE_INFINITY
       return [...(parts.maps.table(map)?.entries.values() ?? [])].filter(({ version }) => version <= lastOwn)
     })
   }

@@ -1,5 +1,5 @@
-// The map workload of one process incarnation: visitors who fill the session store and the cache, and the application's
-// own writes beside them.
+// The map workload of one process incarnation: visitors who fill the session store and the Keyv stores, and the
+// application's own writes beside them.
 import { type KeyvStore, keyvStore } from '../../../../dist/cluster/adapters/keyv.js'
 import { sessionStore } from '../../../../dist/cluster/adapters/session-store.js'
 import type { SessionStore } from '../../../../dist/cluster/adapters/session-types.js'
@@ -11,13 +11,15 @@ export class Visitors {
   readonly #process: DataProcess
   readonly #sessions: SessionStore
   readonly #cache: KeyvStore
+  readonly #tokens: KeyvStore
   /** The ids of the sessions that this process has saved. */
   readonly #ids: string[] = []
 
   constructor(process: DataProcess) {
     this.#process = process
     this.#sessions = sessionStore(process.cluster, { map: 'sessions', maxSessions: process.random.pick([8, 1_000]) })
-    this.#cache = keyvStore(process.cluster.map('cache'))
+    this.#cache = keyvStore(process.cluster.map('cache'), { evict: true })
+    this.#tokens = keyvStore(process.cluster.map('tokens'))
   }
 
   begin(): void {
@@ -50,7 +52,8 @@ export class Visitors {
 
   #render(): Promise<unknown> {
     const { random, engine } = this.#process
-    return this.#cache.set(`page ${random.integer(1, 30)}`, this.#text(), random.pick([undefined, 3 * engine.aliveMs]))
+    const store = random.chance(0.3) ? this.#tokens : this.#cache
+    return store.set(`page ${random.integer(1, 30)}`, this.#text(), random.pick([undefined, 3 * engine.aliveMs]))
   }
 
   #write(): Promise<unknown> {

@@ -1,4 +1,5 @@
 // Tests session logouts, session reads on a partitioned process, and Keyv without a key prefix, in virtual time.
+import { Readable } from 'node:stream'
 import { promisify } from 'node:util'
 import { keyvStore, sessionStore } from 'helios-raft/cluster'
 import { Keyv } from 'keyv'
@@ -148,22 +149,20 @@ describe('Keyv with useKeyPrefix: false', () => {
     const users = keyvOf('users')
     const orders = keyvOf('orders')
     await sim.settled(Promise.all([users.set('7', 'Ada'), orders.set('7', 'a book')]))
-    const listed = []
-    for await (const entry of users.iterator!('users')) listed.push(entry)
-    expect(listed).toEqual([['7', 'Ada']])
+    expect(await sim.settled(Readable.from(users.iterator!('users')).toArray())).toEqual([['7', 'Ada']])
     await sim.settled(keyvOf('users').clear())
-    expect([await users.get('7'), await orders.get('7')]).toEqual([undefined, 'a book'])
+    expect([await sim.settled(users.get('7')), await sim.settled(orders.get('7'))]).toEqual([undefined, 'a book'])
   })
 
   it('a Keyv with useKeyPrefix: false reads, replaces, deletes and clears the unprefixed keys that an older release stored', async () => {
     for (const key of ['read', 'replaced', 'deleted']) await storeBare(key, 'old')
     const cache = keyvOf('cache')
     await sim.settled(Promise.all([cache.set('replaced', 'new'), cache.delete('deleted')]))
-    expect(await cache.get(['read', 'replaced', 'deleted'])).toEqual(['old', 'new', undefined])
+    expect(await sim.settled(cache.get(['read', 'replaced', 'deleted']))).toEqual(['old', 'new', undefined])
     await storeBare('replaced', 'by an older member')
-    expect(await cache.get('replaced')).toBe('by an older member')
+    expect(await sim.settled(cache.get('replaced'))).toBe('by an older member')
     await sim.settled(keyvOf('cache').clear())
-    expect(await cache.get(['read', 'replaced'])).toEqual([undefined, undefined])
+    expect(await sim.settled(cache.get(['read', 'replaced']))).toEqual([undefined, undefined])
   })
 })
 
@@ -179,10 +178,12 @@ describe('Keyv namespaces', () => {
     await sim.settled(Promise.all([users.set('7', 'Ada'), archive.set('7', 'Bob')]))
     await sim.settled(users.clear())
     await sim.run(200)
-    expect([await users.get('7'), await archive.get(['6', '7'])]).toEqual([undefined, ['old', 'Bob']])
-    const listed = []
-    for await (const [, value] of archive.iterator!('users:archive')) listed.push(value)
-    expect(listed).toEqual(['old', 'Bob'])
+    expect([await sim.settled(users.get('7')), await sim.settled(archive.get(['6', '7']))]).toEqual([
+      undefined,
+      ['old', 'Bob'],
+    ])
+    const listed = await sim.settled(Readable.from(archive.iterator!('users:archive')).toArray())
+    expect(listed.map(([, value]) => value)).toEqual(['old', 'Bob'])
   })
 
   it.each([
@@ -195,7 +196,7 @@ describe('Keyv namespaces', () => {
       const archive = keyvOf('users:archive')
       await storeOld('users:archive:7', 'old')
       await sim.settled(keyvOf(first).clear())
-      expect([await users.get('archive:7'), await archive.get('7')]).toEqual(left)
+      expect([await sim.settled(users.get('archive:7')), await sim.settled(archive.get('7'))]).toEqual(left)
       await sim.settled((first === 'users' ? archive : users).clear())
       expect(mapIn().has('users:archive:7')).toBe(false)
     },
@@ -212,7 +213,7 @@ describe('Keyv namespaces', () => {
     const [users, orders] = ['users', 'orders'].map((namespace) => new Keyv({ store, namespace, throwOnErrors: true }))
     await sim.settled(Promise.all([users!.set('7', 'Ada'), orders!.set('7', 'a book')]))
     await expect(sim.settled(users!.clear())).rejects.toThrow('give each its own keyvStore')
-    expect([await users!.get('7'), await orders!.get('7')]).toEqual(['Ada', 'a book'])
+    expect([await sim.settled(users!.get('7')), await sim.settled(orders!.get('7'))]).toEqual(['Ada', 'a book'])
   })
 })
 
@@ -224,7 +225,7 @@ it("Keyv's clear() deletes its entries if the program has subscribed to the stor
     cache.namespace = namespace
     await sim.settled(cache.set('price', 10))
     await sim.settled(cache.clear())
-    expect(await cache.get('price')).toBeUndefined()
+    expect(await sim.settled(cache.get('price'))).toBeUndefined()
   }
 })
 
@@ -237,7 +238,7 @@ it("keyvStore logs a clear() that is refused or that fails without a majority, s
 
   const map = sim.leader.cluster.map('codes')
   vi.spyOn(map as typeof map & { sync(): Promise<void> }, 'sync').mockRejectedValue(new Error('no majority'))
-  await new Keyv({ store: keyvStore(map, { fresh: true }) }).clear()
+  await new Keyv({ store: keyvStore(map) }).clear()
   expect(warnings.at(-1)).toMatch(/^Keyv's clear failed.*no majority$/)
 })
 

@@ -126,8 +126,8 @@ describe('the budgets of stores and jobs', () => {
   )
 
   it('a full Keyv cache evicts old entries without blocking logins, while a full store with evict: false refuses writes', async () => {
-    const cache = keyvStore(cluster.map('cache'))
-    const tokens = keyvStore(cluster.map('tokens'), { evict: false })
+    const cache = keyvStore(cluster.map('cache'), { evict: true, fresh: false })
+    const tokens = keyvStore(cluster.map('tokens'), { evict: false, fresh: false })
     await inTurn(namesOf('page', 100), (key) => cache.set(key, TEXT))
     await all.settled(sessionsOf(cluster).save('login'))
     await inTurn(namesOf('token', 3), (key) => tokens.set(key, TEXT))
@@ -179,7 +179,7 @@ describe('entries of an older release', () => {
       const keys = ['own', ...namesOf('keyv:old', 30)]
       await inTurn(keys, (key) => old.map('cache').set(key, TEXT))
       const cluster = await restart('a', { cacheBytes: 10_000 })
-      const cache = Object.assign(keyvStore(cluster.map('cache')), { namespace })
+      const cache = Object.assign(keyvStore(cluster.map('cache'), { evict: true, fresh: false }), { namespace })
       await all.run(3 * ALIVE_MS)
       await inTurn(namesOf('keyv:new', 30), (key) => cache.set(key, TEXT))
       expect([held(cluster, 'cache', keys), await cache.has('keyv:new0')]).toEqual([31, false])
@@ -246,14 +246,18 @@ it("a warning names the stopped member whose lower limit keeps the cluster's lim
   expect(logged('b: Another member lowers')).toHaveLength(1)
 })
 
-it('a Keyv store that is reopened with evict: false keeps the entries that it wrote as a cache', async () => {
+it.each([
+  ['a cache', { evict: true }],
+  ['a default store', {}],
+])('a Keyv store that is reopened with evict: false takes over the entries that it wrote as %s', async (_, options) => {
   const first = await open('a', { cacheBytes: 10_000 })
   await all.run(3 * ALIVE_MS)
-  await all.settled(keyvStore(first.map('tokens')).set('token', TEXT))
+  await all.settled(keyvStore(first.map('tokens'), options).set('token', TEXT))
   const cluster = await restart('a')
   keyvStore(cluster.map('tokens'), { evict: false })
   await all.run(ALIVE_MS)
-  expect([cluster.usage().maps.items, cluster.usage().cache.items]).toEqual([1, 0])
+  const { maps, cache, keyv } = cluster.usage()
+  expect([maps.items, cache.items, keyv.items]).toEqual([1, 0, 0])
 })
 
 describe('a flood of rate-limit keys', () => {

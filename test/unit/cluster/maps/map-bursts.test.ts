@@ -23,7 +23,7 @@ it.each(['map', 'cache'])(
   async (kind) => {
     const map = own.cluster.map('data')
     const sessions = sessionStore(own.cluster)
-    const target = kind === 'map' ? map : keyvStore(map)
+    const target = kind === 'map' ? map : keyvStore(map, { evict: true })
     sim.delay(own, 250)
     const beganAt = sim.clock.now()
     const count = 3 * COUNT
@@ -41,7 +41,7 @@ it("an update, a job and a newly opened cache don't overtake an earlier burst of
   const queue = own.cluster.queue('mails')
   await sim.settled(queue.add(null))
   const sets = Array.from({ length: 20 }, (_, at) => map.set(`${at}`, LARGE))
-  const others = [map.update('19', (value) => value !== undefined), keyvStore(map).set('18', 'newer')]
+  const others = [map.update('19', (value) => value !== undefined), keyvStore(map, { evict: true }).set('18', 'newer')]
   await sim.settled(queue.add(null))
   expect(map.size).toBe(20)
   await sim.settled(Promise.all([...sets, ...others]))
@@ -64,7 +64,7 @@ it('during a long burst of map writes, once runs at its time and tryAcquire wait
 
 it("cluster.write on a cache's map follows an earlier burst of the cache", { tags: 'slow' }, async () => {
   const map = own.cluster.map('data')
-  const cache = keyvStore(map)
+  const cache = keyvStore(map, { evict: true })
   await sim.settled(own.cluster.queue('mails').add(null))
   const sets = Array.from({ length: 20 }, (_, at) => cache.set(`${at}`, LARGE))
   await sim.settled(Promise.all([...sets, own.cluster.write((writes) => writes.map('data').delete('19'))]))
@@ -74,7 +74,7 @@ it("cluster.write on a cache's map follows an earlier burst of the cache", { tag
 it("a cache's set doesn't overtake a cluster.write of its key that waits for a burst", { tags: 'slow' }, async () => {
   const map = own.cluster.map('data')
   const other = own.cluster.map('other')
-  const cache = keyvStore(map)
+  const cache = keyvStore(map, { evict: true })
   const sets = Array.from({ length: 20 }, (_, at) => other.set(`${at}`, LARGE))
   const write = own.cluster.write((writes) => writes.map('data').set('key', 'older'))
   await sim.settled(Promise.all([...sets, write, cache.set('key', 'newer')]))
@@ -90,7 +90,7 @@ it.each(['cache', 'session store'])(
     const ids = Array.from({ length: 40 }, (_, at) => `${at}`)
     const calls: Promise<unknown>[] = []
     if (kind === 'cache') {
-      const cache = keyvStore(map)
+      const cache = keyvStore(map, { evict: true })
       calls.push(...ids.map((id) => cache.set(id, text)), cache.clear())
     } else {
       const sessions = sessionStore(own.cluster, { map: 'data' })
@@ -107,7 +107,7 @@ it.each(['data', 'cache'])(
   { tags: 'slow' },
   async (name) => {
     const map = own.cluster.map('cache')
-    const cache = keyvStore(map)
+    const cache = keyvStore(map, { evict: true })
     await sim.settled(own.cluster.write((writes) => writes.map('cache').set('warm', 0)))
     const burst = Array.from({ length: 20 }, (_, at) => own.cluster.map(name).set(`${at}`, LARGE))
     const calls = [

@@ -33,7 +33,7 @@ it('a map and its Keyv store omit an expired key without a majority, and while t
   expect(readsOf(own)).toMatchObject({ got: 1, size: 3 })
   await sim.run(300)
   expect(readsOf(own)).toEqual(WITHOUT_CODE)
-  const store = keyvStore(own.cluster.map('codes'), { evict: false })
+  const store = keyvStore(own.cluster.map('codes'), { fresh: false })
   expect([await store.get('code'), await store.has('code')]).toEqual([undefined, false])
   for (const process of sim.processes.values()) sim.heal(process)
   await sim.runUntil(() => {
