@@ -10,7 +10,7 @@ export const FLOOD_LIMIT = 100
 const SAVE_EVERY = 10
 const nextText = randomTexts(200)
 
-export type WebLoad = 'session' | 'unchanged' | 'within' | 'flood' | 'broadcast'
+export type WebLoad = 'session' | 'unchanged' | 'within' | 'flood' | 'broadcast' | 'keyv'
 
 type Step = (position: { readonly caller: number; readonly turn: number }) => Promise<void>
 type Ask = (turn: number, options: RequestOptions) => Promise<Answer>
@@ -47,6 +47,7 @@ export function webLoads(ports: readonly number[]): Readonly<Record<WebLoad, Ste
       broadcast ??= createBroadcaster(ports)
       return (await broadcast)(position)
     },
+    keyv: createReader(ask),
   }
 }
 
@@ -87,6 +88,19 @@ function createVisitor(ask: Ask): (visit: { caller: number; turn: number; saves:
     if (method === 'POST') user.pieces += 1
     if (body !== `${user.pieces}`) throw new Error(`a basket of ${user.pieces} was answered with ${body.slice(0, 200)}`)
     user.headers.cookie ??= headers['set-cookie']?.[0]?.split(';')[0]
+  }
+}
+
+/** Returns a function that reads a client's Keyv entry. A client's first request writes it, on another process. */
+function createReader(ask: Ask): Step {
+  const values: string[] = []
+  return async ({ caller, turn }) => {
+    const path = `/entries/${caller}`
+    if (values[caller] === undefined) values[caller] = (await ask(caller + turn + 1, { method: 'PUT', path })).body
+    const { status, body } = await ask(caller + turn, { path })
+    if (status !== 200 || body !== values[caller]) {
+      throw new Error(`a Keyv read was answered with ${status}: ${body.slice(0, 200)}`)
+    }
   }
 }
 

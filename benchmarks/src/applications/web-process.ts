@@ -1,11 +1,12 @@
-// One of the three processes of the web benchmark: Express with a session and two rate limits, and Socket.IO. Only the
-// stores and the adapter differ between the systems.
+// One of the three processes of the web benchmark: Express with a session, two rate limits and Keyv, and Socket.IO. Only
+// the stores and the adapter differ between the systems.
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import express from 'express'
 import { type Store as LimitStore, rateLimit } from 'express-rate-limit'
 import session from 'express-session'
 import type { Cluster } from 'helios-raft/cluster'
+import { Keyv } from 'keyv-6'
 import { Server, type ServerOptions } from 'socket.io'
 import { ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
 import { importFrom } from '../cluster/checkouts.js'
@@ -25,6 +26,7 @@ interface Stores {
   readonly sessions: session.Store
   readonly limits: (name: string) => LimitStore
   readonly adapter: ServerOptions['adapter']
+  readonly keyv: Keyv
 }
 
 /** The rate-limit window. It is longer than a run, so that no counter is reset during a measurement. */
@@ -35,20 +37,23 @@ let cluster: Cluster | undefined
 async function storesOf({ checkout, packages, store }: Connection): Promise<Stores> {
   if ('redis' in store) return redisStores(store.redis, packages)
   if (!('cluster' in store)) throw new Error('the web application runs on this library or on Redis')
-  const { rateLimitStore, sessionStore, socketIoAdapter } = await importFrom(checkout, './cluster')
+  const { keyvStore, rateLimitStore, sessionStore, socketIoAdapter } = await importFrom(checkout, './cluster')
   const member = await openMember(checkout, store.cluster)
   cluster = member
   return {
     sessions: sessionStore(member, { Store: session.Store }),
     limits: (name) => rateLimitStore(member, name),
     adapter: socketIoAdapter(member, ClusterAdapterWithHeartbeat),
+    // `fresh` is explicit, so that a checkout with another default does the same work.
+    keyv: new Keyv({ store: keyvStore(member.map('entries'), { fresh: true }) }),
   }
 }
 
 /** Creates the Redis-backed stores. Their packages are installed only for a run, so they have no types here. */
 async function redisStores(socket: object, packages: string | undefined): Promise<Stores> {
-  const names = ['redis', 'connect-redis', 'rate-limit-redis', '@socket.io/redis-adapter']
-  const [redis, ofSessions, ofLimits, ofSockets] = await Promise.all(names.map((name) => importPackage(packages, name)))
+  const names = ['redis', 'connect-redis', 'rate-limit-redis', '@socket.io/redis-adapter', '@keyv/redis']
+  const modules = await Promise.all(names.map((name) => importPackage(packages, name)))
+  const [redis, ofSessions, ofLimits, ofSockets, ofKeyv] = modules
   // Without Redis, the requests fail. They must not wait for a new connection, whose pause would be measured.
   const settings = { socket: { ...socket, reconnectStrategy: false } }
   const logError = (error: unknown) => console.error('the connection to Redis failed:', error)
@@ -59,11 +64,12 @@ async function redisStores(socket: object, packages: string | undefined): Promis
     sessions: new ofSessions.RedisStore({ client }),
     limits: (name) => new ofLimits.RedisStore({ prefix: `${name}:`, sendCommand }),
     adapter: ofSockets.createAdapter(publisher, subscriber),
+    keyv: new Keyv({ store: new ofKeyv.default(client) }),
   }
 }
 
 async function listen(connection: Connection): Promise<number> {
-  const { sessions, limits, adapter } = await storesOf(connection)
+  const { sessions, limits, adapter, keyv } = await storesOf(connection)
   const nextProfile = randomTexts(200)
   const app = express()
   const settings = { secret: 'a benchmark', resave: false, saveUninitialized: false, cookie: { maxAge: 86_400_000 } }
@@ -80,6 +86,12 @@ async function listen(connection: Connection): Promise<number> {
     const limiter = rateLimit({ windowMs: WINDOW_MS, limit, keyGenerator, store: limits(name) })
     app.get(`/${name}`, limiter, (_, response) => void response.end('ok'))
   }
+  app.get('/entries/:key', async (request, response) => void response.end(await keyv.get(request.params.key)))
+  app.put('/entries/:key', async (request, response) => {
+    const value = nextProfile()
+    await keyv.set(request.params.key, value)
+    response.end(value)
+  })
   const http = app.listen(0, '127.0.0.1')
   // The clients reuse connections after pauses of any length, and would race with a timer that closes idle ones.
   http.keepAliveTimeout = 0

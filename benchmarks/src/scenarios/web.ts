@@ -1,5 +1,5 @@
-// Compares sessions, rate limits and Socket.IO on this library with the usual packages on Redis. Every system runs the
-// same application in three processes, and gets the same numbers of requests in the same order.
+// Compares sessions, rate limits, Socket.IO and Keyv on this library with the usual packages on Redis. Every system runs
+// the same application in three processes, and gets the same numbers of requests in the same order.
 import { connectionsTo, ratiosOf, type System, selectSystems } from '../applications/systems.js'
 import type { ClientCalls } from '../applications/web-clients-process.js'
 import type { WebLoad } from '../applications/web-loads.js'
@@ -13,7 +13,13 @@ import type { OptionsOf } from './options.js'
 
 const APPLICATION = new URL('../applications/web-process.js', import.meta.url)
 const CLIENTS = new URL('../applications/web-clients-process.js', import.meta.url)
-const PACKAGES = ['redis@6.4.0', 'connect-redis@11.0.0', 'rate-limit-redis@6.0.1', '@socket.io/redis-adapter@8.3.0']
+const PACKAGES = [
+  'redis@6.4.0',
+  'connect-redis@11.0.0',
+  'rate-limit-redis@6.0.1',
+  '@socket.io/redis-adapter@8.3.0',
+  '@keyv/redis@6.3.0',
+]
 const MANY = 48
 /**
  * The numbers of requests measured before the warm-up (cold) and after it (warm), as fractions of the number in the
@@ -46,6 +52,10 @@ const GROUPS: Readonly<Record<Options['webRows'][number], readonly [Row, ...Row[
   broadcasts: [
     { label: 'broadcast', load: 'broadcast', callers: MANY },
     { label: 'broadcast, 1 client', load: 'broadcast', callers: 1 },
+  ],
+  keyv: [
+    { label: 'fresh Keyv read, 64 clients', load: 'keyv', callers: 64 },
+    { label: 'fresh Keyv read, 1 client', load: 'keyv', callers: 1 },
   ],
 }
 

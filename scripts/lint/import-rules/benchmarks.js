@@ -6,6 +6,7 @@ const WEB_PACKAGES = [
   'express',
   'express-rate-limit',
   'express-session',
+  'keyv-6',
   'socket.io',
   'socket.io-adapter',
   'socket.io-client',
