@@ -38,8 +38,6 @@ const LIMITER_SHARE = 0.9
  * ids stay below the next log index.
  */
 const WINDOW_STEP = 1 / 256
-/** The state version from which a key has a window for each `windowMs`. */
-const SEPARATE_WINDOWS_VERSION = 7
 
 /** Returns how many counters all limiters together may hold, from state version 4. */
 export function maxCountersOf({ rateLimitBytes }: StateLimits): number {
@@ -196,8 +194,8 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
     { index, timestamp, version, limits }: PartContext,
   ): RateAnswer {
     const limit = version >= BUDGETS_VERSION ? givenLimit : undefined
-    // A window from before that version has no length, so it counts all of its key's rules until it ends.
-    const length = version >= SEPARATE_WINDOWS_VERSION && isShared !== true ? windowMs : undefined
+    // A window from an earlier version has no length, so it counts all of its key's rules until it ends.
+    const length = version >= FEATURES.separateWindows.version && isShared !== true ? windowMs : undefined
     const before = this.get(name, key, length)
     if (before !== undefined && timestamp < before.endsAt) {
       const first = before.drawn + 1

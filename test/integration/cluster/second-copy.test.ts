@@ -174,21 +174,22 @@ describe('a second copy of the same build', () => {
 })
 
 describe('a second copy of another build', () => {
-  it.each([
-    ['sessionStore', (cluster: Cluster) => otherBuild.sessionStore(cluster)],
-    ['keyvStore', (cluster: Cluster) => otherBuild.keyvStore(cluster.map('cache'))],
-  ])('%s of another build accepts the cluster, and warns once of the second copy', async (name, create) => {
-    const warnings = recordWarnings()
-    const cluster = await openCluster()
-    create(cluster)
-    create(cluster)
-    expect(warnings).toEqual([expect.stringMatching(SECOND_COPY)])
-    expect(warnings[0]).toContain(name)
-  })
+  it.each([['keyvStore', (cluster: Cluster) => otherBuild.keyvStore(cluster.map('cache'))]])(
+    '%s of another build accepts the cluster, and warns once of the second copy',
+    async (name, create) => {
+      const warnings = recordWarnings()
+      const cluster = await openCluster()
+      create(cluster)
+      create(cluster)
+      expect(warnings).toEqual([expect.stringMatching(SECOND_COPY)])
+      expect(warnings[0]).toContain(name)
+    },
+  )
 
   it.each([
     ['runCoordinator', (cluster: Cluster) => otherBuild.runCoordinator(cluster, { tasks: () => new Map() })],
     ['socketIoAdapter', (cluster: Cluster) => otherBuild.socketIoAdapter(cluster, ClusterAdapterWithHeartbeat)],
+    ['sessionStore', (cluster: Cluster) => otherBuild.sessionStore(cluster)],
     ['rateLimitStore', (cluster: Cluster) => otherBuild.rateLimitStore(cluster, 'logins')],
     ['bullmqBackend', (cluster: Cluster) => otherBuild.bullmqBackend(cluster)],
     ['keyvStore with fresh', (cluster: Cluster) => otherBuild.keyvStore(cluster.map('cache'), { fresh: true })],

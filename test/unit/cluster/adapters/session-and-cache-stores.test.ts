@@ -110,11 +110,11 @@ describe('sessions', () => {
     expect(sim.leader.cluster.map('sessions').has('id')).toBe(true)
   })
 
-  it('a partitioned process serves the sessions that it has, and returns an error for an unknown session id instead of reporting no session', {
+  it('a partitioned process with failOpen serves the sessions that it has, and returns an error for an unknown session id instead of reporting no session', {
     tags: 'slow',
   }, async () => {
     const isolated = sim.followers[0]!
-    const here = storeIn(isolated)
+    const here = storeIn(isolated, { failOpen: true })
     const there = storeIn(sim.leader)
     for (const id of ['known', 'ended']) await here('set', id, { id })
     await here('destroy', 'ended')

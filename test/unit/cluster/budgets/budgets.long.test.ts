@@ -269,7 +269,7 @@ describe('a flood of rate-limit keys', () => {
     ['in the cluster, when all its keys are blocked', 3, false],
     ['during an outage', 3, true],
   ])('a flood of new rate-limit keys does not unblock a blocked key %s', async (_, hits, isCutOff) => {
-    const store = rateLimitStore(all.of('a'), 'logins')
+    const store = rateLimitStore(all.of('a'), 'logins', { failOpen: true })
     await all.run(3 * ALIVE_MS)
     if (isCutOff) all.cutOff('a')
     const flood = namesOf('k', 60).flatMap((key) => Array<string>(hits).fill(key))
@@ -279,8 +279,8 @@ describe('a flood of rate-limit keys', () => {
     expect(logged('a: A budget of the cluster is full')).not.toEqual([])
   })
 
-  it('a rate limiter with failOpen: false throws for a new key when it is full of blocked keys', async () => {
-    const store = rateLimitStore(all.of('a'), 'logins', { failOpen: false })
+  it('a rate limiter throws for a new key when it is full of blocked keys', async () => {
+    const store = rateLimitStore(all.of('a'), 'logins')
     const flood = inTurn(namesOf('k', 19), (key) => store.take(key, { ...RULE, limit: 1 }))
     await expect(flood).rejects.toThrow('nearly all of its keys are blocked')
   })

@@ -114,6 +114,7 @@ function rateCommand(draw: Draw): CommandOf<'rates'> {
   const key = draw.name(...'abcdefgh')
   const rule = {
     windowMs: draw.of(1, 60, 5_000),
+    ...(draw.chance(0.1) && { isShared: true }),
     ...draw.of({}, { limit: 2 }, { limit: 20 }, { limit: 2, blockMs: draw.of(1, 900) }),
   }
   if (draw.chance(0.8)) return { type: 'draw', name, key, want: draw.of(0, 1, 1, 3, 9), ...rule }
