@@ -7,7 +7,7 @@ import type { Store } from '../cluster/state/bullmq/store.js'
 import { RaftError } from '../base/errors.js'
 
 const ID_ADVICE =
-  "A jobId is kept until its job is removed, so that the job runs once: call queue.clean(0, 0, 'completed'), and set removeOnComplete"
+  "A jobId is kept until its job is removed, so that the job runs once: call queue.clean(0, 0, 'completed'), and set removeOnComplete. Or raise the limit on every process"
 
 export interface Call {
   /** BullMQ's name for the operation. */

@@ -33,7 +33,7 @@ const SHARES: Partial<StateLimits> = { sessionBytes: 0.15, cacheBytes: 0.06, rat
  * The limits that may be set above their default. For the others, the default is a fixed maximum of the replicated
  * state.
  */
-const RAISABLE: readonly string[] = ['memoryBytes', 'sessionBytes', 'cacheBytes']
+const RAISABLE: readonly string[] = ['memoryBytes', 'sessionBytes', 'cacheBytes', 'doneJobBytes']
 /** The smallest accepted byte limit. A smaller number was probably meant as MiB, and would evict every session. */
 const MIN_BYTES = 1_024
 /** Measured heap of a waiting lock call, in the process that made it. */

@@ -47,7 +47,6 @@ export interface ClusterLimits {
   readonly jobBytes?: number | undefined
   /**
    * Maximum total size of the jobs that succeeded. Beyond it, they are evicted, except for the ids that callers chose.
-   * It can't be set above 64 MiB.
    * @defaultValue 64 MiB, or 10% of `memoryBytes` if that is less
    */
   readonly doneJobBytes?: number | undefined

@@ -7,7 +7,7 @@ import { QUEUE_LIMITS } from '../state/queues/limits.js'
 import type { QueueTable } from '../state/queues/queue-table.js'
 
 const ID_ADVICE =
-  'An id is kept for a day, so that its job runs once: add jobs without an id or with a deduplicationKey, or free ids with queue.remove(id)'
+  'An id is kept for a day, so that its job runs once: add jobs without an id or with a deduplicationKey, or free ids with queue.remove(id). Or raise the limit on every process'
 
 /**
  * Returns the error for an exceeded queue limit. It isn't retryable, because the call can succeed only after space is

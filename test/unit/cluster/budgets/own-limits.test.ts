@@ -56,6 +56,10 @@ it('setting memoryBytes scales down the other default limits, but not a limit th
   expect(limits).toMatchObject({ sessionBytes: 150_000, cacheBytes: 200 * MIB, rateLimitBytes: 40_000 })
 })
 
+it('doneJobBytes can be raised, so that more ids of done jobs are kept', () => {
+  expect(resolveLimits({ doneJobBytes: 512 * MIB }).limits.doneJobBytes).toBe(512 * MIB)
+})
+
 it.each([
   [5, 'limits is 5'],
   [{ sessions: 5 }, "unknown limit of openCluster 'sessions'"],
