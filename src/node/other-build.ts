@@ -7,9 +7,6 @@ import { layerAccess } from './layer-access.js'
 export const OTHER_BUILD_ADVICE =
   'It seems to come from a second copy of helios-raft, of another build: install only one version, rebuild each bundle that contains it, and restart the process. If it is your own wrapper or proxy, pass the original instead'
 
-/** The warnings so far. Their texts are constants, which bounds the set. */
-const warnings = new Set<string>()
-
 /**
  * @param name - what the error calls the node, or the cluster that it belongs to
  * @throws RaftError RAFT_INVALID_OPTION if `node` is from another build
@@ -29,11 +26,4 @@ export function isForeignNode(node: unknown): boolean {
  */
 export function hasClassWith(value: unknown, method: string): boolean {
   return method in Object(Object(value).constructor?.prototype)
-}
-
-/** Emits a process warning, because the other build's logger is out of reach. Adapters may be created per request. */
-export function warnOfOtherBuild(problem: string): void {
-  // eslint-disable-next-line no-restricted-globals -- only the layers above the node call this, and they need Node.js
-  if (!warnings.has(problem)) process.emitWarning(`${problem}. ${OTHER_BUILD_ADVICE}`, 'HeliosRaftWarning')
-  warnings.add(problem)
 }
