@@ -20,7 +20,7 @@ export function sharedSync(map: ClusterMap<unknown>, store: StoreMap): () => Pro
   const sync = async (): Promise<void> => {
     next = null
     try {
-      await breaker.require(() => map.sync())
+      await breaker.require(() => map.sync({ timeoutMs: breaker.waitMs }))
     } catch (error) {
       // Keyv 5's `get` swallows the error without emitting it.
       store.warn(FAILED_READ, { reason: textOf(error) })

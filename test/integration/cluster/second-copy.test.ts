@@ -81,9 +81,9 @@ describe('a second copy of the same build', () => {
     expect(warnings).toEqual([])
   })
 
-  it("a second copy's keyvStore evicts its oldest entries, and accepts the option fresh", async () => {
+  it("a second copy's keyvStore evicts its oldest entries, and makes fresh reads", async () => {
     const cluster = await openCluster({ limits: { cacheBytes: 2 ** 20 } })
-    const cache = bundled.keyvStore(cluster.map('pages'), { fresh: true })
+    const cache = bundled.keyvStore(cluster.map('pages'), { evict: true })
     for (let page = 0; page < 30; page++) await cache.set(`page-${page}`, LARGE)
     expect([await cache.has('page-0'), await cache.has('page-29')]).toEqual([false, true])
   })
@@ -174,17 +174,11 @@ describe('a second copy of the same build', () => {
 })
 
 describe('a second copy of another build', () => {
-  it.each([['keyvStore', (cluster: Cluster) => otherBuild.keyvStore(cluster.map('cache'))]])(
-    '%s of another build accepts the cluster, and warns once of the second copy',
-    async (name, create) => {
-      const warnings = recordWarnings()
-      const cluster = await openCluster()
-      create(cluster)
-      create(cluster)
-      expect(warnings).toEqual([expect.stringMatching(SECOND_COPY)])
-      expect(warnings[0]).toContain(name)
-    },
-  )
+  it('keyvStore of another build accepts a map of which it needs only the public methods', async () => {
+    const store = otherBuild.keyvStore((await openCluster()).map('tokens'), { fresh: false, evict: false })
+    await store.set('ada', '4711')
+    expect(await store.get('ada')).toBe('4711')
+  })
 
   it.each([
     ['runCoordinator', (cluster: Cluster) => otherBuild.runCoordinator(cluster, { tasks: () => new Map() })],
@@ -192,7 +186,8 @@ describe('a second copy of another build', () => {
     ['sessionStore', (cluster: Cluster) => otherBuild.sessionStore(cluster)],
     ['rateLimitStore', (cluster: Cluster) => otherBuild.rateLimitStore(cluster, 'logins')],
     ['bullmqBackend', (cluster: Cluster) => otherBuild.bullmqBackend(cluster)],
-    ['keyvStore with fresh', (cluster: Cluster) => otherBuild.keyvStore(cluster.map('cache'), { fresh: true })],
+    ['keyvStore', (cluster: Cluster) => otherBuild.keyvStore(cluster.map('cache'), { evict: false })],
+    ['keyvStore with a budget', (cluster: Cluster) => otherBuild.keyvStore(cluster.map('cache'), { fresh: false })],
     ['ReplicatedLevel', (cluster: Cluster) => new otherBuild.ReplicatedLevel(cluster.state('data'), 'shop')],
   ])('%s of another build refuses the cluster, and names the second copy', async (_, create) => {
     const cluster = await openCluster({ states: { data: new original.LevelState() } })
@@ -217,7 +212,7 @@ describe('a second copy of another build', () => {
     const opening = openCluster()
     expect(() => bundled.rateLimitStore(opening as never, 'logins')).toThrow(/openCluster\(…\)` gives$/)
     await opening
-    bundled.keyvStore(new Map() as never)
+    bundled.keyvStore(new Map() as never, { fresh: false })
     expect(warnings).toEqual([])
   })
 

@@ -83,7 +83,7 @@ it('without a majority, Keyv reads fail and are logged: the first within seconds
   await sim.settled(store.set('ada', 4711))
   sim.cutOff(late)
   const failure = () => expect(store.get('ada')).rejects.toMatchObject({ code: 'RAFT_NO_LEADER' })
-  expect(await durationOf(failure())).toBeLessThan(5_100)
+  expect(await durationOf(failure())).toBeLessThan(3_100)
   expect(await durationOf(failure())).toBeLessThan(50)
   expect(warnings.filter((text) => text.startsWith("Keyv's reads fail"))).toHaveLength(1)
   sim.heal(late)

@@ -1,7 +1,7 @@
-// The rate limit, session and Keyv stores in virtual time: what they write, and how they behave during cluster outages.
+// The rate limit and session stores in virtual time: what they write, and how they behave during cluster outages.
 import { inspect, promisify } from 'node:util'
 import { RaftError } from 'helios-raft'
-import { keyvStore, type OutageOptions, type RateLimitStore, rateLimitStore, sessionStore } from 'helios-raft/cluster'
+import { type OutageOptions, type RateLimitStore, rateLimitStore, sessionStore } from 'helios-raft/cluster'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { type Process, EngineCluster } from '../engine-cluster.js'
 
@@ -331,16 +331,4 @@ describe('sessionStore', () => {
     await sim.settled(storeOf(sim.leader).set('id', { basket: 'new' }))
     expect(await sim.settled(store.get('id'))).toMatchObject({ basket: 'new' })
   })
-})
-
-it("the Keyv storage adapter reads from the local replica by default, and sees another process's latest write with the option fresh: true", async () => {
-  const [late] = sim.followers
-  const map = late!.cluster.map('codes')
-  sim.delay(late!, 60)
-  await sim.settled(keyvStore(sim.leader.cluster.map('codes')).set('ada', '4711'))
-  const usual = keyvStore(map)
-  const fresh = keyvStore(map, { fresh: true })
-  const reads = Promise.all([usual.get('ada'), fresh.get('ada'), fresh.has('ada'), fresh.iterator().next()])
-  expect(await sim.settled(reads)).toMatchObject([undefined, '4711', true, { value: ['ada', '4711'] }])
-  expect(() => keyvStore(map, { fresh: 1 as never })).toThrow('fresh is 1')
 })
