@@ -108,7 +108,7 @@ const stores = async () => {
 async function restore(): Promise<void> {
   const chunks: Uint8Array[] = []
   await run(SINGLE, write, compact, async (node) => {
-    for await (const chunk of await node.backup()) chunks.push(Uint8Array.from(chunk))
+    for await (const chunk of node.backup()) chunks.push(Uint8Array.from(chunk))
   })
   // The bootstrap record of the earlier cluster stays.
   rmSync(join(directory, 'raft'), { recursive: true })

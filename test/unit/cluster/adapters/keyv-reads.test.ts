@@ -74,7 +74,7 @@ it("a Keyv read that begins after an acknowledged write doesn't share an earlier
   const earlier = store.get('ada')
   await sim.run(20)
   await sim.settled(storeIn(sim.leader).set('ada', 4711))
-  expect(await Promise.race([earlier, 'in flight'])).toBe('in flight')
+  expect(await Promise.race([earlier, Promise.resolve('in flight')])).toBe('in flight')
   expect(await sim.settled(Promise.all([earlier, store.get('ada')]))).toEqual([undefined, 4711])
 })
 
