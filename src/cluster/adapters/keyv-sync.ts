@@ -15,12 +15,13 @@ const FAILED_READ = "Keyv's reads fail, and it may report them as missing entrie
  * burst share a `sync`. A call never joins one that has begun, which could precede an acknowledged write.
  */
 export function sharedSync(map: ClusterMap<unknown>, store: StoreMap): () => Promise<void> {
-  const breaker = new CircuitBreaker({}, { clock: store.clock, probe: () => map.sync(), onTrip: ignore })
+  const { clock, node } = store
+  const breaker = new CircuitBreaker({}, { clock, node, probe: () => map.sync(), onTrip: ignore })
   let next: Promise<void> | null = null
   const sync = async (): Promise<void> => {
     next = null
     try {
-      await breaker.require(() => map.sync({ timeoutMs: breaker.waitMs }))
+      await breaker.require(() => breaker.timeRead((options) => map.sync(options)))
     } catch (error) {
       // Keyv 5's `get` swallows the error without emitting it.
       store.warn(FAILED_READ, { reason: textOf(error) })

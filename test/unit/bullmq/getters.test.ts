@@ -82,3 +82,14 @@ it("waitUntilFinished outlasts an outage that fails a dashboard's getter", { tag
   sim.heal(follower)
   expect(await sim.settled(result)).toBe('sent')
 })
+
+it('a BullMQ getter outlasts a pause of its process', async () => {
+  await add(1)
+  sim.cutOff(follower)
+  const count = reader.getWaitingCount()
+  await sim.run(10)
+  sim.pause(follower)
+  await sim.run(4_000)
+  sim.resume(follower)
+  expect(await sim.settled(count)).toBe(1)
+})
