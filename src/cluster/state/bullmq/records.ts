@@ -18,12 +18,17 @@ const JOB_FIELDS = [
   'processedOn', 'processedBy', 'progress', 'result', 'failedReason', 'stacktrace', 'doom', 'logs', 'logSize', 'familySize',
 ] as const satisfies readonly (keyof BullJob)[]
 
+/** A held-back job has no log, so it is saved without `droppedRows`, as before that field existed. */
+interface SavedKey extends Omit<Key, 'next'> {
+  readonly next: Omit<BullJob, 'droppedRows'> | null
+}
+
 export type BullRecord =
   | { readonly lastNumber: number; readonly eventHeap?: number; readonly lastEvictedId?: number }
   | { readonly table: string; readonly head: Omit<Head, 'meta'> & { readonly meta: Fields } }
   | { readonly client: ClientRecord }
   | { readonly scheduler: Scheduler }
-  | { readonly key: Key }
+  | { readonly key: SavedKey }
   | { readonly parent: string; readonly kind: Kind; readonly child: Child }
   | readonly unknown[]
 
@@ -45,7 +50,7 @@ export function recordsOf({ lastNumber, eventHeap, lastEvictedId, tables }: Stor
     yield { lastNumber, ...(eventHeap !== 0 && { eventHeap }), ...(lastEvictedId > 0 && { lastEvictedId }) }
     for (const { first, keys, jobs, lists } of captured) {
       yield* first
-      for (const key of keys) yield { key }
+      for (const key of keys) yield { key: savedKeyOf(key) }
       for (const job of jobs) yield valuesOf(job)
       for (const { parent, kind, children } of lists) for (const child of children) yield { parent, kind, child }
     }
@@ -71,9 +76,19 @@ export function loadRecord(store: Store, table: BullTable, record: BullRecord): 
     store.lastEvictedId = record.lastEvictedId ?? 0
   } else if ('client' in record) store.clients.add(table, record.client)
   else if ('scheduler' in record) store.setScheduler(table, record.scheduler.id, record.scheduler)
-  else if ('key' in record) store.setKey(table, record.key.key, record.key)
+  else if ('key' in record) store.setKey(table, record.key.key, restoredKeyOf(record.key))
   else ensureFamily(table, record.parent)[record.kind].set(keyOf(record.child), record.child)
   return table
+}
+
+function savedKeyOf(key: Key): SavedKey {
+  if (key.next === null) return key
+  const { droppedRows, ...next } = key.next
+  return { ...key, next }
+}
+
+function restoredKeyOf(key: SavedKey): Key {
+  return { ...key, next: key.next && { ...key.next, droppedRows: 0 } }
 }
 
 /** Returns the values of `JOB_FIELDS`. Reading them by a variable name would take as long as encoding them. */

@@ -87,6 +87,18 @@ describe('dropped log rows', () => {
     expect([log('6', 3), log(undefined, 0)]).toEqual([3, 0])
   })
 
+  it('a job that keepLastIfActive holds back in a snapshot of 0.1 has dropped no log rows', () => {
+    const deduplication = { id: 'k', ttlMs: 0, extends: false, replaces: false, reschedules: false, keepsLast: true }
+    q.begin('first', { deduplication })
+    q.put('a', { deduplication })
+    const key = q.table.keys.get('k')!
+    const { droppedRows, ...next } = key.next!
+    q.state.parts.bullmq.load({ table: q.table.name, head: { ...q.table.head, meta: [] } })
+    q.state.parts.bullmq.load({ key: { ...key, next } })
+    q.complete('first')
+    expect([q.job('a')?.droppedRows, log('1')]).toEqual([0, 1])
+  })
+
   it.each([
     [6, 0],
     [7, 1],
