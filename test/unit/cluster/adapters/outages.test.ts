@@ -105,6 +105,20 @@ describe('a process that is cut off', { tags: 'slow' }, () => {
     },
   )
 
+  it('a rate limit recovers from an outage although the state version is too low for one of its rules', async () => {
+    await sim.stop()
+    sim = new EngineCluster()
+    sim.maxVersion = 3
+    await sim.startAll()
+    const { lost, calls } = await cutOffAfterUse()
+    const block = () => rateLimitStore(lost.cluster, 'api').take('bob', { ...RULE, blockMs: 1_000 })
+    await sim.settled(Promise.allSettled([block(), calls.takeNew()]))
+    sim.heal(lost)
+    await sim.run(3_000)
+    expect((await sim.settled(outcomeOf(calls.takeNew))).code).toBe('ok')
+    expect((await sim.settled(outcomeOf(block))).code).toBe('RAFT_VERSION')
+  })
+
   it('resetKey rejects in a cut-off process even with failOpen, before and after the breaker opens', async () => {
     const { calls } = await cutOffAfterUse({ failOpen: true })
     expect((await sim.settled(outcomeOf(calls.resetKey))).code).toMatch(/^RAFT_(NO_LEADER|TIMEOUT)$/)
