@@ -161,6 +161,12 @@ describe('the budget keyv', () => {
     expect([replica.keys('k').length, replica.state.nextDue()]).toEqual([5, null])
   })
 
+  it('a value that grows beyond 256 bytes needs space in the budget keyv for its larger overhead too', () => {
+    replica.set('k', 'one', { ...KEYV, value: new Uint8Array(256) })
+    replica.limit({ cacheBytes: replica.usage('keyv').bytes + 100 })
+    expect(replica.set('k', 'one', { ...KEYV, value: new Uint8Array(257) })).toEqual(FULL)
+  })
+
   it('a snapshot stores the kind keyv as the number 5, which later releases must keep reading', () => {
     replica.set('k', 'one', KEYV)
     expect([...replica.state.parts.maps.save()].at(-1)).toEqual(['one', new Uint8Array(74), 1, 0, 0, 5])
