@@ -25,6 +25,8 @@ export class BudgetChecker {
   readonly #world: CheckerWorld
   #usage: readonly BudgetUsage[] = []
   #lastIndex = 0
+  /** The budgets that held only ids after the last command, and so had nothing to evict. */
+  #onlyIds: readonly BudgetName[] = []
 
   constructor(world: CheckerWorld) {
     this.#world = world
@@ -34,7 +36,9 @@ export class BudgetChecker {
   applied(entry: AppliedEntry): void {
     const { state, command } = entry
     const earlier = this.#usage
+    const hadOnlyIds = this.#onlyIds
     this.#usage = state.usage()
+    this.#onlyIds = this.#usage.filter(({ name, bytes }) => bytes === idBytesOf(entry, name)).map(({ name }) => name)
     // Eviction runs once for each entry, before its first command.
     const isFirstOfEntry = entry.index !== this.#lastIndex
     this.#lastIndex = entry.index
@@ -49,6 +53,7 @@ export class BudgetChecker {
         isFirstOfEntry &&
         EVICTING.includes(name) &&
         !wasWithin &&
+        !hadOnlyIds.includes(name) &&
         bytes > Math.max(maxBytes, idBytesOf(entry, name)) &&
         evictedOf(entry, name) === 0
       ) {

@@ -58,12 +58,15 @@ function add(draw: Draw, target: Target): BullRequest {
 function newJob(draw: Draw, { queue, now }: Target): NewJob {
   const name = () => ({ queue: draw.of(queue, queue, 'p', 'q'), id: draw.name(...'abcdef') })
   const rule = { extends: draw.flag(), replaces: draw.flag(), reschedules: draw.flag(), keepsLast: draw.flag() }
+  const own = name()
+  const id = draw.maybe(own.id)
   return {
-    ...name(),
-    ...(draw.flag() && { id: undefined }),
+    queue: own.queue,
+    id,
     name: 'n',
     data: draw.text(),
-    opts: '{}',
+    // A flow's jobs have ids that the caller didn't choose.
+    opts: JSON.stringify({ jobId: draw.maybe(id) }),
     timestamp: now,
     delay: draw.of(0, 0, 40),
     priority: draw.of(0, 0, 1, -1),

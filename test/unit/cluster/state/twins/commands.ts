@@ -39,11 +39,13 @@ const writes: Maker = (draw, process) => {
 const locks: Maker = (draw, process, ticket) => {
   const part = draw.of('locks', 'roles')
   const key = draw.name('l', 'm')
+  // The test's reserve has space for only two keys.
+  const isReserved = (key === 'l' || key === 'm') && draw.flag()
   const earlier = Math.max(0, ticket - draw.of(1, 5, 20))
   return draw.of<ClusterCommand>(
     [part, process, { type: 'ask', lock: key, ticket, waits: draw.flag() }],
     [part, process, { type: 'leave', ticket: earlier }],
-    ['orders', process, { type: 'claim', key, ticket, by: 'a', forMs: 50, ...(draw.flag() && { isReserved: true }) }],
+    ['orders', process, { type: 'claim', key, ticket, by: 'a', forMs: 50, ...(isReserved && { isReserved }) }],
     ['orders', process, { type: 'delete', prefix: draw.of('', key), olderThanMs: draw.of(0, 20) }],
     ['orders', process, { type: 'finish', key, ticket: draw.state.parts.orders.get(key)?.ticket ?? 0, isDone: true }],
   )
@@ -104,6 +106,9 @@ function visitorCommand(draw: Draw): CommandOf<'maps'> {
     const kind =
       map === 'shared' ? draw.of(...ENTRY_KINDS) : budget === 'cache' ? budget : draw.of('session', 'newSession')
     return { type: 'mark', map, keys: draw.list(4, key), kind }
+  }
+  if (draw.chance(0.2)) {
+    return { type: 'set', map: draw.of('tokens', 'shared'), key: key(), value: draw.bytes(), isKeyv: true }
   }
   const options = draw.of({}, { ttlMs: 900 }, { maxKeys: draw.of(1, 4) }, { ifExists: true })
   return { type: 'set', map, key: key(), value: draw.bytes(), budget, ...options }

@@ -24,7 +24,7 @@ const ENTRIES = bySize({ quick: 600, full: 1_500 })
  * element.
  */
 // biome-ignore format: a table
-const VERSIONS = [[3, 4], [4, 5], [1, 2, 3, 3, 4, 5], [2, 4, 4], [3], [1, 5, 5, 5], [5], [4]]
+const VERSIONS = [[3, 4], [4, 5], [1, 2, 3, 3, 4, 5], [2, 4, 4], [3], [1, 5, 5, 5], [5], [4], [6, 7], [7], [3, 5, 6, 7, 7]]
 
 // biome-ignore format: a table
 const SMALL_BOUNDS: readonly (readonly [bounds: object, small: object])[] = [
