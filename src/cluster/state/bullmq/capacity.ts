@@ -2,7 +2,7 @@
 // toward the same limits as unfinished jobs, and only completed jobs are evicted. From state version 7, a queue loses
 // its jobs with generated ids first. Its other jobs then lose everything but their ids.
 import { MEMORY_RESERVE, QUEUE_RESERVE } from '../queues/limits.js'
-import { fitsWithReserve } from '../queues/reserve.js'
+import { fitsWithReserve, staysInReserve } from '../queues/reserve.js'
 import { type BullLimit, RESULT_NOT_STORED } from './commands.js'
 import { eventBudgetOf } from './event-log.js'
 import { heapOfText } from './heap.js'
@@ -120,8 +120,13 @@ export function evictFinished(store: Store, count: number): void {
 function limitOfCompleted(store: Store): 'doneJobBytes' | 'memory' | null {
   const { completed, limits } = store
   if (completed.jobs.size === 0) return null
-  if (completed.size > limits.doneJobBytes) return 'doneJobBytes'
+  if (completed.size > limits.doneJobBytes && !isInReserve(store)) return 'doneJobBytes'
   return store.fitsInMemory(reservedMemory(store, store.held.heap + completed.heap)) ? null : 'memory'
+}
+
+function isInReserve({ keepsIds, completed, ids, byEvictableSize, limits }: Store): boolean {
+  const own = (): number => byEvictableSize.largest?.completedSize ?? 0
+  return keepsIds && staysInReserve({ evictable: completed.size - ids.size, own }, limits.doneJobBytes)
 }
 
 function nextToEvict(store: Store): BullJob | undefined {

@@ -7,7 +7,7 @@ import type { PartContext } from '../part.js'
 import type { QueueLimit } from './commands.js'
 import { keepsIds, MEMORY_RESERVE } from './limits.js'
 import { type Amount, noAmount, type QueueTable } from './queue-table.js'
-import { fitsWithReserve } from './reserve.js'
+import { fitsWithReserve, staysInReserve } from './reserve.js'
 
 /** The event that reports jobs which a queue evicted or refused. */
 export interface QueuePressure extends BudgetPressure {
@@ -86,7 +86,7 @@ export class QueueBudget {
   nextEviction(budgets: Budgets): { readonly table: QueueTable; readonly budget: 'doneJobs' | 'memory' } | null {
     const { limits, version } = budgets
     if (evictableOf(this, 'bytes', version) === 0) return null
-    const isOverLimit = this.done.bytes > limits.doneJobBytes
+    const isOverLimit = this.done.bytes > limits.doneJobBytes && !this.#staysInReserve(budgets)
     if (!isOverLimit && budgets.fitsInMemory(reservedMemory(this.done.heapBytes, limits))) return null
     const unit = isOverLimit ? 'bytes' : 'heapBytes'
     const table = this.#largest((each) => evictableOf(each, unit, version))
@@ -98,6 +98,12 @@ export class QueueBudget {
   /** Returns the queue that uses the most of a limit. */
   largestHolder(limit: SharedLimit): QueueTable | undefined {
     return this.#largest(USAGE[limit])
+  }
+
+  #staysInReserve({ limits, version }: Budgets): boolean {
+    if (!keepsIds(version)) return false
+    const own = (): number => this.#largest((each) => evictableOf(each, 'bytes', version))?.done.bytes ?? 0
+    return staysInReserve({ evictable: evictableOf(this, 'bytes', version), own }, limits.doneJobBytes)
   }
 
   #fits(unit: 'jobs' | 'bytes', { own, more }: { own: number; more: number }, limit: number): boolean {

@@ -23,3 +23,19 @@ export function fitsWithReserve({ total, more, own, largest }: Demand, limit: nu
   const excess = Math.max(0, largest() - limit)
   return Math.max(own, more) <= limit + reserve - (total - excess)
 }
+
+interface DoneJobs {
+  /** The bytes that eviction could free across all queues. */
+  readonly evictable: number
+  /** Returns the bytes of the done jobs of the queue that would lose one, including their ids. */
+  readonly own: () => number
+}
+
+/**
+ * Returns whether done jobs may stay although their budget is exceeded. Ids are never evicted, so without the reserve,
+ * one queue's ids would cost every other queue each result as soon as it is stored.
+ */
+export function staysInReserve({ evictable, own }: DoneJobs, limit: number): boolean {
+  const reserve = Math.ceil(limit * QUEUE_RESERVE)
+  return evictable <= reserve && own() <= reserve
+}

@@ -25,8 +25,8 @@ export class BudgetChecker {
   readonly #world: CheckerWorld
   #usage: readonly BudgetUsage[] = []
   #lastIndex = 0
-  /** The budgets that held only ids after the last command, and so had nothing to evict. */
-  #onlyIds: readonly BudgetName[] = []
+  /** The budgets that had to evict after the last command. */
+  #exceeded: readonly BudgetName[] = []
 
   constructor(world: CheckerWorld) {
     this.#world = world
@@ -36,9 +36,9 @@ export class BudgetChecker {
   applied(entry: AppliedEntry): void {
     const { state, command } = entry
     const earlier = this.#usage
-    const hadOnlyIds = this.#onlyIds
+    const exceededBefore = this.#exceeded
     this.#usage = state.usage()
-    this.#onlyIds = this.#usage.filter(({ name, bytes }) => bytes === idBytesOf(entry, name)).map(({ name }) => name)
+    this.#exceeded = this.#usage.filter((usage) => mustEvict(entry, usage)).map(({ name }) => name)
     // Eviction runs once for each entry, before its first command.
     const isFirstOfEntry = entry.index !== this.#lastIndex
     this.#lastIndex = entry.index
@@ -49,14 +49,8 @@ export class BudgetChecker {
       if (before === undefined || maxBytes === null) continue
       const wasWithin = before.bytes <= maxBytes
       if (!wasWithin) this.#world.coverage.count(`data.above.${name}`)
-      if (
-        isFirstOfEntry &&
-        EVICTING.includes(name) &&
-        !wasWithin &&
-        !hadOnlyIds.includes(name) &&
-        bytes > Math.max(maxBytes, idBytesOf(entry, name)) &&
-        evictedOf(entry, name) === 0
-      ) {
+      const staysExceeded = !wasWithin && exceededBefore.includes(name) && this.#exceeded.includes(name)
+      if (isFirstOfEntry && staysExceeded && evictedOf(entry, name) === 0) {
         this.#fail(entry, `${name} holds ${bytes} of ${maxBytes} bytes, and evicts nothing`)
       }
       if (!written.includes(name) || bytes <= before.bytes) continue
@@ -85,6 +79,12 @@ export class BudgetChecker {
   #fail({ index }: AppliedEntry, problem: string): void {
     this.#world.invariants.fail('budget-held', `at entry ${index} ${problem}`)
   }
+}
+
+/** Returns whether a budget is above its limit, and holds more than ids and the reserve that small queues have beside them. */
+function mustEvict(entry: AppliedEntry, { name, bytes, maxBytes }: BudgetUsage): boolean {
+  if (!EVICTING.includes(name) || maxBytes === null) return false
+  return bytes > Math.max(maxBytes, idBytesOf(entry, name) + Math.ceil(maxBytes * QUEUE_RESERVE))
 }
 
 /** Returns how much of a budget the ids of done jobs take, if the state version never evicts them. */

@@ -55,6 +55,21 @@ it('a queue whose ids fill the budget refuses only new ids, and other queues sti
   expect([run('a'), run(undefined), q.put('d', { queue: 'r' })].map(({ isNew }) => isNew)).toEqual([false, true, true])
 })
 
+it("a small queue keeps its results within the reserve while another queue's ids fill the budget", () => {
+  q.limits = { doneJobBytes: 4_000 }
+  for (const id of 'abcdefghij') run(id)
+  q.room(0)
+  q.do('room', { queue: 'r', worker: 2, room: 1 })
+  const small = q.state.parts.queues.table('r')!
+  const doneCounts = [...'xyz'].map(() => {
+    const { id } = q.put(undefined, { queue: 'r' })
+    q.do('finish', { queue: 'r', id, token: small.jobs.get(id)!.run!.token, how: 'done' })
+    q.advance(1)
+    return small.counts.done
+  })
+  expect(doneCounts).toEqual([1, 2, 2])
+})
+
 it("a schedule's runs are neither refused nor kept for their ids, unlike a caller's id of the same form", () => {
   q.limits = { doneJobBytes: 100 }
   run('s@1')

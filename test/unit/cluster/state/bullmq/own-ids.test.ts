@@ -17,6 +17,21 @@ function run(id: string, more: object = own(id)): void {
 }
 
 describe('own ids', () => {
+  it("a small BullMQ queue keeps its results within the reserve while another queue's ids fill the budget", () => {
+    const small = () => q.state.parts.bullmq.store.tables.get('r')!
+    q.limits = { doneJobBytes: 4_000 }
+    for (const id of 'abcdefghij') run(id)
+    q.do('open', { queue: 'r', client: 9, name: 'w', workerName: '', maxStalls: 1, max: 0, durationMs: 0 })
+    const completedCounts = [...'xyz'].map((id) => {
+      q.put(id, { queue: 'r' })
+      q.do('take', { queue: 'r', client: 9, room: 1 })
+      q.complete(id, { queue: 'r', run: small().jobs.get(id)!.run!.number })
+      q.advance(1)
+      return small().stages.completed.size
+    })
+    expect(completedCounts).toEqual([1, 2, 2])
+  })
+
   it('a full budget evicts the BullMQ jobs with generated ids first, and then all but the ids of the oldest other jobs', () => {
     q.limits = { doneJobBytes: 3_500 }
     run('a')
