@@ -15,8 +15,7 @@ const FAILED_READ = "Keyv's reads fail, and it may report them as missing entrie
  * burst share a `sync`. A call never joins one that has begun, which could precede an acknowledged write.
  */
 export function sharedSync(map: ClusterMap<unknown>, store: StoreMap): () => Promise<void> {
-  const { clock, node } = store
-  const breaker = new CircuitBreaker({}, { clock, node, probe: () => map.sync(), onTrip: ignore })
+  const breaker = new CircuitBreaker({}, { node: store.node, probe: () => map.sync(), onTrip: ignore })
   let next: Promise<void> | null = null
   const sync = async (): Promise<void> => {
     next = null

@@ -1,6 +1,6 @@
 // The stores when their process is paused in a healthy cluster, as by a blocked event loop, in virtual time.
 import { promisify } from 'node:util'
-import { keyvStore, sessionStore } from 'helios-raft/cluster'
+import { keyvStore, rateLimitStore, sessionStore } from 'helios-raft/cluster'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { EngineCluster, type Process } from '../engine-cluster.js'
 
@@ -37,4 +37,11 @@ it('the read of a login session outlasts a pause of its process', async () => {
   const store = sessionStore(paused.cluster)
   await sim.settled(promisify<string, object, void>(store.set)('id', { user: 'ada' }))
   expect(await acrossPause(() => promisify(store.get)('id'))).toMatchObject({ user: 'ada' })
+})
+
+it("a rate limit's call that times out across a pause doesn't fail the next call", async () => {
+  const limiter = rateLimitStore(paused.cluster, 'api')
+  const take = (key: string) => limiter.take(key, { limit: 5, windowMs: 60_000 })
+  await sim.settled(take('ada'))
+  expect(await acrossPause(() => take('bob').catch(() => take('eve')))).toMatchObject({ allowed: true, hits: 1 })
 })
