@@ -12,7 +12,8 @@ import {
   RETRY_GROWTH,
   SHORT_ERROR_BYTES,
 } from './limits.js'
-import { isIdOfRun } from './scheduled-runs.js'
+
+const DUE_TIME = /@\d+$/
 
 export type JobStage = 'waiting' | 'delayed' | 'running' | 'done' | 'failed'
 
@@ -95,6 +96,11 @@ export function idOf(number: number): string {
   const high = Math.floor(number / LOW_HALF)
   const low = (number - high * LOW_HALF).toString(36)
   return high === 0 ? low : high.toString(36) + low.padStart(LOW_DIGITS, '0')
+}
+
+/** Returns whether an id has the form that a schedule gives to its jobs. */
+export function isIdOfRun(id: string): boolean {
+  return id.includes('@') && DUE_TIME.test(id)
 }
 
 export function evictionOf(

@@ -1,8 +1,6 @@
 // Counts the jobs of each schedule of one queue, so that hung runs can't take every worker, nor failing ones pile up.
 // A scheduled job is recognized by its id, which also covers the jobs that were added under earlier state versions.
-import type { Job } from './job.js'
-
-const DUE_TIME = /@\d+$/
+import { isIdOfRun, type Job } from './job.js'
 
 /** What `ScheduledRuns` reads of its queue. */
 interface Queue {
@@ -43,11 +41,6 @@ export class ScheduledRuns {
     for (const [other, count] of this.#running) if (schedules.has(other)) left -= count
     return slots > 1 && this.runningCount(name) >= left
   }
-}
-
-/** Returns whether an id has the form that `idOfRun` gives. */
-export function isIdOfRun(id: string): boolean {
-  return id.includes('@') && DUE_TIME.test(id)
 }
 
 /** Returns the id of the job that a schedule adds for a due time. */
