@@ -9,7 +9,7 @@ import { has } from '../../support/facilities.js'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { withoutFileThreads } from '../../support/without-file-threads.js'
-import { buildRelease, PREVIOUS_RELEASE } from './release.mjs'
+import { buildRelease, PREVIOUS_RELEASE, PREVIOUS_VERSION } from './release.mjs'
 
 type Build = typeof THIS_BUILD
 
@@ -32,7 +32,12 @@ function deployment() {
       directory,
       transport: new build.MemoryNetwork().transport('a'),
       signals: false,
-      node: { snapshot: { trailingEntries: 0 }, logger: { ...build.consoleLogger('silent'), warn } },
+      node: {
+        // As UPGRADING.md advises, this keeps a rollback possible after the upgrade.
+        maxVersion: PREVIOUS_VERSION,
+        snapshot: { trailingEntries: 0 },
+        logger: { ...build.consoleLogger('silent'), warn },
+      },
     })
     try {
       await cluster.sync()
