@@ -7,9 +7,10 @@ const PAGE = 'docs/how-to/find-what-is-wrong.md'
 const kinds = unionOf('node/diagnosis/finding.ts', 'readonly kind:')
 
 it('the troubleshooting guides list exactly the kinds of problem that the diagnostic tools report, each with its symptoms and a fix', () => {
-  // Only atlasctl reports 'unanswered' and 'crowded', so they are listed in Atlas KV's guide.
+  // Only atlasctl reports these kinds, so they are listed in Atlas KV's guide.
+  const ofAtlas = ['unanswered', 'crowded', 'noPeers']
   const rows = [...tableWith(PAGE, 'down'), ...tableWith('examples/atlas-kv/docs/find-what-is-wrong.md', 'crowded')]
-  expect(rows.flatMap(([kind]) => namesIn(kind)).sort()).toEqual([...kinds, 'unanswered', 'crowded'].sort())
+  expect(rows.flatMap(([kind]) => namesIn(kind)).sort()).toEqual([...kinds, ...ofAtlas].sort())
   expect(rows.filter((row) => row.includes(''))).toEqual([])
 })
 
