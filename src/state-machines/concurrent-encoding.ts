@@ -1,114 +1,154 @@
-// Encodes a state as it was at one moment, while commands continue to change it (H52). Everything outside the large
-// Maps is saved at that moment, and a record in a large Map when it is first handed out. So whatever `apply` can reach
-// is either saved or a guarded Map. Where that can't be kept up, the encoding finishes first.
+// Encodes a state as it was at one moment, while commands continue to change it (H52). Everything outside the Maps is
+// saved at that moment, and a record in a Map when it is first handed out, each time up to the next Maps. So whatever
+// `apply` can reach is either saved or inside a guarded Map.
 import type { Steps } from '../node/application/steps.js'
-import { isBytes } from '../base/values.js'
+import { isBytes, isObject } from '../base/values.js'
 import { guardMap } from './map-guard.js'
-import { encodeTable, type PathOptions, type Row, rowOf } from './state-table.js'
+import { SavedRows } from './saved-rows.js'
+import { encodeTable, isBinary, type PathOptions, type Row, rowOf, segmentOfField } from './state-table.js'
 
-/** A Map with fewer entries is saved with all its records, so that a loop over it doesn't end the steps. */
-export const LARGE_MAP_SIZE = 256
 /**
- * The most that is saved in one go; more would block about as long as encoding it. A key, a field's value or an array's
- * element costs 1. The entries of a Map or a Set are free, because they are copied far faster.
+ * Saving more than this in one step is reported. A key, a field's value or an array's element costs 1. The entries of a
+ * Map or a Set are free, because they are copied far faster.
  */
 export const MAX_SAVE_COST = 250_000
 export const OBJECT_COST = 5
+const BYTE_COST = 1 / 256
+/** How many Maps lose their guard in one step. */
+const UNGUARDS_PER_STEP = 256
 
 interface EncodingOptions extends PathOptions {
-  /** 0 lets the test harness find a violation of the rule in a tiny state. @defaultValue `LARGE_MAP_SIZE` */
-  readonly minGuardedSize?: number
+  /**
+   * Called if an iterator that a guarded Map has returned is used after the encoding. With it, every Map is guarded, even
+   * one that holds only primitives. Only for the test harness, because an asynchronous query may do that.
+   */
+  readonly onLateUse?: () => void
 }
 
+type Outcome = { readonly pieces: readonly Uint8Array[] } | { readonly error: unknown }
+
 export class ConcurrentEncoding {
-  /** Null while steps remain. */
-  #outcome: { readonly pieces: readonly Uint8Array[] } | { readonly error: unknown } | null = null
-  readonly #saved = new Map<object, Row>()
+  /** Null while rows remain to be encoded. */
+  #outcome: Outcome | null = null
+  #saved = new SavedRows()
   readonly #unguards: (() => void)[] = []
   readonly #steps: Steps<readonly Uint8Array[]>
   readonly #onOneStep: (reason: string) => void
-  readonly #minGuardedSize: number
+  readonly #options: EncodingOptions
 
   constructor(state: object, onOneStep: (reason: string) => void, options: EncodingOptions = {}) {
     this.#onOneStep = onOneStep
-    this.#minGuardedSize = options.minGuardedSize ?? LARGE_MAP_SIZE
-    this.#steps = encodeTable(state, options, this.#saved)
-    this.#save([state], 'the state')
+    this.#options = options
+    this.#steps = encodeTable(state, options, (value) => this.#saved.get(value))
+    this.#saveFields(state)
   }
 
-  /** Encodes one step, and returns whether the encoding has ended. Never throws, because it also runs within `apply`. */
+  /** Runs one step, and returns whether the encoding has ended. Never throws. */
   step(): boolean {
-    if (this.#outcome !== null) return true
-    try {
-      const { done, value } = this.#steps.next()
-      if (done === true) this.#end({ pieces: value })
-    } catch (error) {
-      this.abandon(error)
-    }
-    return this.#outcome !== null
+    if (this.#outcome === null) this.#encodeStep()
+    if (this.#outcome === null) return false
+    for (const unguard of this.#unguards.splice(-UNGUARDS_PER_STEP)) unguard()
+    return this.#unguards.length === 0
   }
 
   /** Encodes whatever remains, and returns the table. @throws what `encodeTable` throws, or the reason to abandon it */
   finish(): readonly Uint8Array[] {
     while (!this.step());
-    const outcome = this.#outcome as { readonly pieces?: readonly Uint8Array[]; readonly error?: unknown }
-    if (outcome.pieces === undefined) throw outcome.error
+    const outcome = this.#outcome as Outcome
+    if ('error' in outcome) throw outcome.error
     return outcome.pieces
   }
 
-  /** Removes the guards, unless the encoding has ended already. */
-  readonly abandon = (error?: unknown): void => this.#end({ error })
-
-  #end(outcome: { readonly pieces: readonly Uint8Array[] } | { readonly error: unknown }): void {
-    this.#outcome ??= outcome
-    for (const unguard of this.#unguards.splice(0)) unguard()
-    this.#saved.clear()
+  /** Ends the encoding, unless it has ended already, and removes the guards. */
+  readonly abandon = (error?: unknown): void => {
+    this.#end({ error })
+    while (!this.step());
   }
 
-  /** Saves what `pending` leads to without entering a guarded Map. @param subject - what a warning calls it */
-  #save(pending: unknown[], subject: string): void {
-    let cost = 0
-    while (pending.length > 0) {
-      const value = pending.pop()
-      if (typeof value !== 'object' || value === null || this.#saved.has(value)) continue
-      const row = tryRowOf(value)
-      if (row === null) return this.#finishNow(`${subject} holds a value that isn't plain data`)
-      const { kind, contents } = row
-      cost += OBJECT_COST + (kind === 'Map' || kind === 'Set' ? 0 : contents.length)
-      if (cost > MAX_SAVE_COST) return this.#finishNow(`${subject} has too much data outside large Maps`)
-      this.#saved.set(value, isBytes(value) ? { kind, contents: [new Uint8Array(value)] } : row)
-      if (kind === 'Map' && contents.length >= 2 * this.#minGuardedSize && canBeGuarded(value)) {
-        this.#guard(value, contents)
-      } else {
-        for (const each of contents) if (typeof each === 'object') pending.push(each)
-      }
+  #encodeStep(): void {
+    try {
+      const { done, value } = this.#steps.next()
+      if (done === true) this.#end({ pieces: value })
+    } catch (error) {
+      this.#end({ error })
     }
   }
 
-  #guard(map: object, contents: readonly unknown[]): void {
-    const unguard = guardMap(map, (method, key) => {
-      if (method === 'get') this.#save([Map.prototype.get.call(map, key)], 'a record')
-      // Only the harness guards a small Map. If that ended the steps, it would hide a violation in another Map.
-      else if (contents.length < 2 * LARGE_MAP_SIZE) this.#save([...contents], 'a Map')
-      else this.#finishNow(`${String(method)} was called on a large Map`)
-    })
-    this.#unguards.push(unguard)
+  #end(outcome: Outcome): void {
+    this.#outcome ??= outcome
+    this.#saved = new SavedRows()
   }
 
-  #finishNow(reason: string): void {
-    while (!this.step());
-    this.#onOneStep(reason)
+  /** Saves the state field by field, so that a report can name the largest. */
+  #saveFields(state: object): void {
+    const contents = this.#saveRow(state)?.contents ?? []
+    let totalCost = 0
+    let largest = { field: '', cost: 0 }
+    for (let at = 0; at < contents.length; at += 2) {
+      const field = contents[at] as string
+      const cost = 2 + this.#save(contents[at + 1], field)
+      totalCost += cost
+      if (cost > largest.cost) largest = { field, cost }
+    }
+    this.#checkCost(totalCost, largest.field)
+  }
+
+  /** Saves what a value leads to without entering a guarded Map, and returns the cost. */
+  #save(root: unknown, field: string): number {
+    const pending = [root]
+    let cost = 0
+    while (pending.length > 0) {
+      const value = pending.pop()
+      const row = isObject(value) ? this.#saveRow(value) : null
+      if (row === null) continue
+      cost += costOf(row)
+      if (row.kind === 'Map' && this.#tryGuard(value as object, row, field)) continue
+      if (!isBytes(value)) for (const each of row.contents) if (isObject(each)) pending.push(each)
+    }
+    return cost
+  }
+
+  /**
+   * Returns null if the object was saved before, or isn't plain data. Such an object either fails the snapshot, or was
+   * stored after it began, and then leads only to what has been handed out.
+   */
+  #saveRow(value: object): Row | null {
+    if (this.#saved.has(value)) return null
+    try {
+      const row = rowOf(value, this.#options.showsKeys)
+      const isPlain = typeof row !== 'string'
+      this.#saved.add(value, isPlain && isBytes(value) ? { kind: row.kind, contents: [new Uint8Array(value)] } : row)
+      return isPlain ? row : null
+    } catch {
+      // It can't be read, like a revoked proxy, and an error in `apply` would stop the node.
+      return null
+    }
+  }
+
+  #tryGuard(map: object, { contents }: Row, field: string): boolean {
+    const { onLateUse } = this.#options
+    const isNeeded = onLateUse !== undefined || contents.some(isObject)
+    if (!isNeeded || !canBeGuarded(map)) return false
+    const unguard = guardMap(map, (value) => {
+      if (this.#outcome !== null) onLateUse?.()
+      else if (isObject(value)) this.#checkCost(this.#save(value, field), field)
+    })
+    this.#unguards.push(unguard)
+    return true
+  }
+
+  #checkCost(cost: number, field: string): void {
+    if (cost <= MAX_SAVE_COST) return
+    this.#onOneStep(
+      `state${segmentOfField(field, this.#options)} has too much data outside Maps, which is copied in one step: ` +
+        'keep its records in a Map that is neither frozen nor behind a proxy',
+    )
   }
 }
 
-/** Returns null for anything but plain data, even a revoked proxy, because an error in `apply` would stop the node. */
-function tryRowOf(value: object): Row | null {
-  try {
-    const row = rowOf(value)
-    return typeof row === 'string' ? null : row
-  } catch {
-    return null
-  }
+function costOf({ kind, contents }: Row): number {
+  if (kind === 'Map' || kind === 'Set') return OBJECT_COST
+  return OBJECT_COST + (isBinary(kind) ? (contents[0] as Uint8Array).length * BYTE_COST : contents.length)
 }
 
 /** A proxy can't, because it may hand out records without calling the methods that are defined on it. */

@@ -58,23 +58,25 @@ export interface PathOptions {
   readonly showsKeys?: boolean
 }
 
+/** Returns the earlier result of `rowOf` for an object that may change between steps. */
+type SavedRowOf = (value: object) => Row | string | undefined
+
 /**
  * Encodes a state's table as MessagePack, without building the table. Returns the bytes in pieces, which share nothing
  * with the state.
- * @param saved - the earlier rows of the objects that may change between steps
  * @throws RaftError RAFT_INVALID_OPTION with the path of a value that a snapshot would lose
  */
 export function* encodeTable(
   state: object,
   pathOptions: PathOptions = {},
-  saved?: ReadonlyMap<object, Row>,
+  savedRowOf?: SavedRowOf,
 ): Steps<readonly Uint8Array[]> {
   try {
-    return yield* encodeRows(state, pathOptions, saved)
+    return yield* encodeRows(state, pathOptions, savedRowOf)
   } catch (error) {
     if (!isRaftError(error)) throw error
     // Recording positions is slow, so it waits until there is a problem. The second traversal throws with the path.
-    return yield* encodeRows(state, pathOptions, saved, [undefined])
+    return yield* encodeRows(state, pathOptions, savedRowOf, [undefined])
   }
 }
 
@@ -82,7 +84,7 @@ export function* encodeTable(
 function* encodeRows(
   state: object,
   { name = 'state', fields = [], showsKeys = false }: PathOptions,
-  saved: ReadonlyMap<object, Row> | undefined,
+  savedRowOf: SavedRowOf | undefined,
   positions?: (Position | undefined)[],
 ): Steps<readonly Uint8Array[]> {
   const rows = new MsgpackWriter()
@@ -118,7 +120,7 @@ function* encodeRows(
   for (let rowNumber = 0; rowNumber < rowNumbers.objects.length; rowNumber++) {
     const value = rowNumbers.objects[rowNumber] as object
     const outer = positions?.[rowNumber]
-    const row = saved?.get(value) ?? rowOf(value, showsKeys)
+    const row = savedRowOf?.(value) ?? rowOf(value, showsKeys)
     if (typeof row === 'string') return fail(outer, row)
     rows.array(1 + row.contents.length)
     rows.int(KINDS.indexOf(row.kind))
@@ -213,6 +215,11 @@ function segmentOf({ kind, contents }: Row, at: number, isShown: (key: string) =
   if (kind === 'Array') return `[${at}]`
   const key = contents[at - (at % 2)] as string
   return hasFields(kind) && isShown(key) ? `.${key}` : '[…]'
+}
+
+/** Returns how a path names a top-level field. */
+export function segmentOfField(field: string, { fields = [], showsKeys = false }: PathOptions): string {
+  return showsKeys || fields.includes(field) ? `.${field}` : '[…]'
 }
 
 /** Returns a value's path in the state, for an error message. */

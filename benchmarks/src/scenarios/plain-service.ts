@@ -126,7 +126,7 @@ function rowsOf(observed: readonly Observed[]): Rows {
     'duration, s': Math.max(...valuesOf('ms')) / 1_000,
     'snapshots taken': sumOf(valuesOf('takenSnapshots')),
     'snapshots installed': installedCount,
-    'members with a snapshot in one step': sumOf(valuesOf('hasFinishedInOneStep')),
+    'members with a long step in a snapshot': sumOf(valuesOf('hasLongStep')),
     'longest block, ms': Math.max(...valuesOf('blockMs')),
     'longest block, CPU ms': Math.max(...valuesOf('blockCpuMs')),
     'peak RSS, MiB': Math.max(...valuesOf('peakRssMebibytes')),

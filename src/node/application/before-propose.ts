@@ -1,7 +1,7 @@
 // Calls the `beforePropose` of a state machine or of a part, and refuses a return value that can't be meant to replace
 // the command in the log.
 import { RaftError } from '../../base/errors.js'
-import { isPromise } from '../../base/values.js'
+import { isObject, isPromise } from '../../base/values.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import { memoized } from './hook-memo.js'
 import { callBeforePropose } from './reserved-names.js'
@@ -55,8 +55,4 @@ export function prepareCommand(
 /** Unwraps a part's command. `combine` logs that of an adopted part bare, and it may well be a boolean. */
 function innerCommandOf(command: unknown): unknown {
   return isObject(command) && 'part' in command && 'command' in command ? command.command : command
-}
-
-function isObject(value: unknown): value is object {
-  return typeof value === 'object' && value !== null
 }

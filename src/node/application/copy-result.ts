@@ -1,6 +1,6 @@
 // Copies the plain data in the result of `apply`, so that later commands can't change what a caller gets, and a caller
 // can't change a replica.
-import { unguardedMethodsOf } from '../../base/values.js'
+import { isObject, unguardedMethodsOf } from '../../base/values.js'
 import { hasHiddenKey, kindOfObject, setField } from './plain-data.js'
 
 /** Completes a shallow copy, given the function that returns the copy of a nested value. */
@@ -95,7 +95,7 @@ function copyArray(array: readonly unknown[], links: Link[]): unknown[] {
 function copyMap(map: Map<unknown, unknown>, links: Link[]): Map<unknown, unknown> {
   const copy = new Map<unknown, unknown>()
   const entries: (readonly [unknown, unknown])[] = []
-  // A loop over a guarded Map would finish a concurrent snapshot in one step.
+  // A loop over a guarded Map would make a concurrent snapshot save records that are only read.
   unguardedMethodsOf(map).forEach.call(map, (item, key) => entries.push([key, item]))
   links.push((copyOf) => {
     for (const [key, item] of entries) copy.set(copyOf(key), copyOf(item))
@@ -146,8 +146,4 @@ function copyField({ source, target, key }: Field, links: Link[]): void {
 function linkField({ source, target, key }: Field, links: Link[]): void {
   const isGetter = Object.getOwnPropertyDescriptor(source, key)?.get !== undefined
   links.push((copyOf) => Reflect.set(target, key, copyOf(Reflect.get(target, key), isGetter)))
-}
-
-function isObject(value: unknown): value is object {
-  return typeof value === 'object' && value !== null
 }

@@ -14,10 +14,12 @@ export interface StepHost {
   readonly pause: () => Promise<void>
   /** @throws RaftError RAFT_STOPPED if the node has stopped */
   readonly check: () => void
-  /** Reports that the rest of a snapshot is encoded in one step. */
+  /** Reports that a snapshot has copied too much of the state in one step. */
   readonly onOneStep: (reason: string) => void
-  /** Receives the state whose snapshot begins. */
+  /** Receives the state with `concurrentSnapshots` whose snapshot begins. */
   readonly onSnapshot?: (state: object) => void
+  /** Called when a snapshot of a state with `migrations` begins. */
+  readonly onMigrations?: () => void
   /** Whether an error may name the keys of the state, because it is not going to a log or a status. */
   readonly showsKeys?: boolean
 }

@@ -6,8 +6,12 @@ import { nextTurnOfEitherClock } from '../platform/system-clock.js'
 
 export class NodeStepHost implements StepHost {
   isStopped = false
-  /** Logs a warning. Null before the start, and after the only warning. */
+  /** Whether a snapshot has included a state with `concurrentSnapshots`, even behind a wrapper. */
+  hasConcurrentState = false
+  /** Logs a warning. Null before the start. */
   warn: ((message: string) => void) | null = null
+  /** The reasons that have been logged. Only the fields of `initialState` have names, which bounds the set. */
+  readonly #reasons = new Set<string>()
   readonly #clock: Clock
 
   constructor(clock: Clock) {
@@ -25,7 +29,12 @@ export class NodeStepHost implements StepHost {
   }
 
   readonly onOneStep = (reason: string): void => {
-    this.warn?.(`Snapshot finished in one step despite concurrentSnapshots, because ${reason}`)
-    this.warn = null
+    if (this.#reasons.has(reason)) return
+    this.#reasons.add(reason)
+    this.warn?.(`Long step in a concurrent snapshot, because ${reason}`)
+  }
+
+  readonly onSnapshot = (): void => {
+    this.hasConcurrentState = true
   }
 }

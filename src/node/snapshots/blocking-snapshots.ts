@@ -15,6 +15,8 @@ const BLOCKING_TIMEOUTS = 0.75
 const MAX_BLOCKED_MS = 16_000
 
 const BLOCKED_ADVICE = 'Give createStateMachine the option concurrentSnapshots, or have snapshot() yield small chunks'
+const CONCURRENT_ADVICE =
+  'Look for long work beside the snapshot, such as a loop over many records, and for a part that is encoded in one go'
 
 /** How long voters allow for another's blocking snapshot: the default call timeout, or five election timeouts. */
 export function blockAllowanceMs({ electionTimeoutMs }: NodeRuntime['settings']): number {
@@ -96,8 +98,9 @@ export class BlockingSnapshots {
     this.#turnAt = null
     const hasBlocked = this.#longestGapMs >= BLOCKING_TIMEOUTS * this.#runtime.settings.electionTimeoutMs
     if (hasBlocked && (this.blockedMs ?? 0) === 0) {
-      const { id: node, logger } = this.#runtime.options
-      const fields = { node, blockedMs: Math.round(this.#longestGapMs), advice: BLOCKED_ADVICE }
+      const { id: node, logger, stateMachine } = this.#runtime.options
+      const advice = stateMachine.stepHost.hasConcurrentState ? CONCURRENT_ADVICE : BLOCKED_ADVICE
+      const fields = { node, blockedMs: Math.round(this.#longestGapMs), advice }
       reportProblem(logger, 'warn', fields, 'Event loop blocked during a snapshot')
     }
     if (hasBlocked || isComplete) this.blockedMs = hasBlocked ? Math.min(this.#longestGapMs, MAX_BLOCKED_MS) : 0

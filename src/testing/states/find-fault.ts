@@ -268,7 +268,7 @@ class Trial {
   /** @throws ContractViolation if the state machine breaks the rule of `concurrentSnapshots` */
   async #expectConcurrentSnapshots(): Promise<void> {
     const replicas = [await this.#create(), await this.#create()] as const
-    await expectIntactSnapshots(replicas, this.#tried.log)
+    for (const warning of await expectIntactSnapshots(replicas, this.#tried.log)) this.warnings.add(warning)
     await this.#release(...replicas)
   }
 
@@ -314,6 +314,8 @@ class Trial {
 
   async #contentThatDiffers([one, other]: readonly [Replica, Replica], contrast: Contrast): Promise<string | null> {
     const { digest, questions = new Map() } = this.#tried
+    // Behind a wrapper, a snapshot runs the migrations that are due, so it may have run them on only one of the two.
+    if (one.hasMigrations || other.hasMigrations) for (const replica of [one, other]) await replica.snapshot()
     if (digest !== null) {
       return digestDifferenceOf([await digest(one.stateMachine), await digest(other.stateMachine)], contrast)
     }

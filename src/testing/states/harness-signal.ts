@@ -2,9 +2,11 @@
 import { type StepHost, stepHosts } from '../../node/application/steps.js'
 import { ignore } from '../../node/platform/promises.js'
 
+type Listeners = Partial<Pick<StepHost, 'onSnapshot' | 'onOneStep' | 'onMigrations'>>
+
 /** Creates the signal for the context of such a snapshot. */
-export function harnessSignal(onSnapshot: StepHost['onSnapshot'] = ignore): AbortSignal {
+export function harnessSignal(listeners: Listeners = {}): AbortSignal {
   const { signal } = new AbortController()
-  stepHosts.set(signal, { pause: async () => {}, check: ignore, onOneStep: ignore, onSnapshot, showsKeys: true })
+  stepHosts.set(signal, { pause: async () => {}, check: ignore, onOneStep: ignore, showsKeys: true, ...listeners })
   return signal
 }

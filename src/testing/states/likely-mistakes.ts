@@ -1,7 +1,7 @@
 // Finds signs of two mistakes that change data although no comparison of replicas fails. Correct code can show the
 // same signs, so they only cause warnings. The texts omit values, so that each is emitted once.
 import { isDeepStrictEqual } from 'node:util'
-import { isMap, isPlainObject, isSet } from '../../base/values.js'
+import { isMap, isObject, isPlainObject, isSet } from '../../base/values.js'
 import type { TriedMachine } from './find-fault.js'
 import { ownStateOf, textOfState } from './own-state.js'
 import { partsByPath } from './parts.js'
@@ -84,8 +84,4 @@ function objectsIn(values: readonly unknown[]): ReadonlySet<object> {
 function childrenOf(object: object): unknown[] {
   const collection = isMap(object) || isSet(object) || Array.isArray(object) ? object : ownStateOf(object)
   return Array.from<unknown>(collection.values())
-}
-
-function isObject(value: unknown): value is object {
-  return typeof value === 'object' && value !== null
 }

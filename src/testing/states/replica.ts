@@ -27,6 +27,10 @@ export class Replica {
   readonly stateMachine: AnyStateMachine
   /** The states with `concurrentSnapshots` that its snapshots have included, even behind a wrapper. */
   readonly concurrentStates: Set<object> = new Set()
+  /** Why its snapshots have copied too much in one step. */
+  readonly longSteps: Set<string> = new Set()
+  /** Whether its snapshots have included a state with `migrations`, even behind a wrapper. */
+  hasMigrations = false
   readonly #atFirst: ReadonlyMap<string, string | null>
   #last: ApplyContext = { index: 0, term: 0, timestamp: 0, version: 1 }
 
@@ -83,7 +87,11 @@ export class Replica {
   /** Takes a snapshot and returns its bytes. Throws if `snapshot` fails or yields anything other than bytes. */
   async snapshot(): Promise<Uint8Array> {
     const { index, term, version = 1 } = this.#last
-    const signal = harnessSignal((state) => void this.concurrentStates.add(state))
+    const signal = harnessSignal({
+      onSnapshot: (state) => void this.concurrentStates.add(state),
+      onOneStep: (reason) => void this.longSteps.add(reason),
+      onMigrations: () => void (this.hasMigrations = true),
+    })
     const chunks: Uint8Array[] = []
     try {
       const given = (await this.stateMachine.snapshot({ index, term, version, signal })) as SnapshotData

@@ -8,7 +8,7 @@ import { combine, createStateMachine, type SnapshotMeta, type StateMachine } fro
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { chunksOf, readAll } from '../../../src/node/application/snapshot-chunks.js'
 import { finish, stepHosts } from '../../../src/node/application/steps.js'
-import { LARGE_MAP_SIZE, MAX_SAVE_COST, OBJECT_COST } from '../../../src/state-machines/concurrent-encoding.js'
+import { MAX_SAVE_COST, OBJECT_COST } from '../../../src/state-machines/concurrent-encoding.js'
 import { decodeTable } from '../../../src/state-machines/decode-table.js'
 import { MsgpackReader } from '../../../src/state-machines/msgpack-reader.js'
 import { RowNumbers } from '../../../src/state-machines/row-numbers.js'
@@ -36,7 +36,7 @@ const META: SnapshotMeta = {
 }
 const CONTEXT = { index: 1, term: 1, timestamp: 0 }
 
-/** Begins a snapshot, and collects the reasons for which it finishes in one step. */
+/** Begins a snapshot, and collects the reasons for its long steps. */
 function begin(machine: Pick<Machine, 'snapshot'>) {
   const controller = new AbortController()
   const reasons: string[] = []
@@ -63,7 +63,7 @@ function holding<Value>(value: Value, concurrentSnapshots = true) {
 }
 
 const inOneStep = (value: unknown): Promise<string> => outcomeOf(() => begin(holding(value, false)).chunks)
-const mapOf = (size = LARGE_MAP_SIZE) => new Map(Array.from({ length: size }, (_, at) => [at, { count: at }]))
+const mapOf = (size = 300) => new Map(Array.from({ length: size }, (_, at) => [at, { count: at }]))
 
 const SHAPES: Record<string, (concurrentSnapshots: boolean) => { machine: Machine; users: () => object }> = {
   alone(concurrentSnapshots) {
@@ -177,31 +177,117 @@ it.each<[string, () => object]>([
   const { chunks, reasons } = begin(holding(map))
   map.set(7, create()).get(7)
   expect(await outcomeOf(() => chunks)).toBe(expected)
-  expect(reasons).toEqual(["a record holds a value that isn't plain data"])
+  expect(reasons).toEqual([])
 })
 
-it.each<[string, (map: ReturnType<typeof mapOf>) => { count: number }]>([
-  ['values', (map) => [...map.values()][9]!],
-  ['entries', (map) => [...map.entries()][9]![1]],
-  ['Symbol(Symbol.iterator)', (map) => new Map(map).get(9)!],
+type Records = Map<number, { count: number }>
+const call = (map: Records, method: string, ...args: unknown[]) => Reflect.get(map, method).apply(map, args)
+
+/** A Map whose records count how often a snapshot has read them. */
+function watchedMap() {
+  const readKeys = new Set<number>()
+  const watch = (key: number, record: { count: number }) =>
+    new Proxy(record, { ownKeys: (target) => (readKeys.add(key), Reflect.ownKeys(target)) })
+  return { readKeys, map: new Map([...mapOf()].map(([key, record]) => [key, watch(key, record)])) }
+}
+
+it.each<[string, number, (map: Records) => { count: number }]>([
+  ['get', 1, (map) => map.get(9)!],
+  ['getOrInsert', 1, (map) => call(map, 'getOrInsert', 9, { count: 0 })],
+  ['getOrInsertComputed', 1, (map) => call(map, 'getOrInsertComputed', 9, () => ({ count: 0 }))],
+  ['keys and one get', 1, (map) => map.get([...map.keys()][9]!)!],
+  ['values', 10, (map) => map.values().drop(9).next().value!],
+  ['entries', 10, (map) => map.entries().find(([key]) => key === 9)![1]],
+  [
+    'for…of',
+    10,
+    (map) => {
+      for (const [key, record] of map) if (key === 9) return record
+      throw new Error('the Map has no such key')
+    },
+  ],
+  ['a copy of the Map', 300, (map) => new Map(map).get(9)!],
   [
     'forEach',
+    300,
     (map) => {
       const records: { count: number }[] = []
-      map.forEach((record) => records.push(record))
+      map.forEach(function (this: typeof records, record, key, same) {
+        this.push(same === map && key === record.count ? record : { count: 0 })
+      }, records)
       return records[9]!
     },
   ],
-  ['futureMethod', (map) => Reflect.get(map, 'futureMethod').call(map, 9)],
-])('%s on a large Map first finishes the snapshot, and is given as the reason', async (method, reach) => {
-  Object.defineProperty(Map.prototype, 'futureMethod', { value: Map.prototype.get, configurable: true })
-  onTestFinished(() => void Reflect.deleteProperty(Map.prototype, 'futureMethod'))
+  ['a method of a later runtime', 300, (map) => call(map, 'futureMethod', 9)],
+])(
+  '%s saves only the %i records that it may hand out, and the snapshot continues in steps',
+  async (_, count, reach) => {
+    const futureMethod = function (this: Records, key: number) {
+      return Map.prototype.get.call(this, key)
+    }
+    Object.defineProperty(Map.prototype, 'futureMethod', { value: futureMethod, configurable: true })
+    onTestFinished(() => void Reflect.deleteProperty(Map.prototype, 'futureMethod'))
+    const { map, readKeys } = watchedMap()
+    const { chunks, reasons } = begin(holding(map))
+    reach(map).count = -1
+    expect([readKeys.size, reasons, Map.prototype.get.call(map, 9).count]).toEqual([count, [], -1])
+    expect(await outcomeOf(() => chunks)).toBe(await inOneStep(mapOf()))
+  },
+)
+
+it('an iterator of a guarded Map sees additions and deletions, and continues after a loop has left it', async () => {
+  const visit = (map: Records) => {
+    const keys: number[] = []
+    const iterator = map.entries()
+    for (const [key] of iterator) if (key === 1) break
+    for (const [key, record] of iterator) {
+      keys.push(key)
+      record.count = -1
+      map.delete(key + 1)
+      if (key < 10) map.set(1_000 + key, { count: 0 })
+    }
+    return keys
+  }
   const map = mapOf()
-  const { chunks, reasons } = begin(holding(map))
-  reach(map).count = -1
-  expect(Reflect.ownKeys(map)).toEqual([])
-  expect(reasons).toEqual([`${method} was called on a large Map`])
+  const { chunks } = begin(holding(map))
+  expect(visit(map)).toEqual(visit(mapOf()))
   expect(await outcomeOf(() => chunks)).toBe(await inOneStep(mapOf()))
+})
+
+it.each<[string, (records: Records) => object, (value: any) => Records]>([
+  ['inside an object', (records) => ({ inner: { records } }), (value) => value.inner.records],
+  [
+    'as one of two tenants',
+    (records) => new Map<string, object>([['a', records]]).set('b', {}),
+    (value) => value.get('a'),
+  ],
+  ['inside an array in a Map', (records) => new Map([['a', [{ records }]]]), (value) => value.get('a')[0].records],
+])('a Map %s saves no record until it hands one out', async (_, create, find) => {
+  const { map, readKeys } = watchedMap()
+  const value = create(map)
+  const { chunks } = begin(holding(value))
+  find(value).get(9)!.count = -1
+  expect([...readKeys]).toEqual([9])
+  expect(await outcomeOf(() => chunks)).toBe(await inOneStep(create(mapOf())))
+})
+
+it('an array in a Map is saved when it is first handed out, and the other arrays are not', async () => {
+  const { map, readKeys } = watchedMap()
+  const split = (records: Records) => Map.groupBy(records.values(), ({ count }) => count % 3)
+  const tenants = split(map)
+  const { chunks } = begin(holding(tenants))
+  expect(readKeys.size).toBe(0)
+  tenants.get(1)!.pop()!.count = -1
+  expect(readKeys.size).toBe(100)
+  expect(await outcomeOf(() => chunks)).toBe(await inOneStep(split(mapOf())))
+})
+
+it('the guards of many Maps are removed in several steps', async () => {
+  const maps = Array.from({ length: 1_000 }, () => mapOf(1))
+  const { chunks } = begin(holding(maps))
+  const guardedCounts = new Set<number>()
+  for await (const _ of chunks) guardedCounts.add(maps.filter((map) => Object.hasOwn(map, 'get')).length)
+  expect([...guardedCounts]).toEqual([1_000, 744, 488, 232, 0])
 })
 
 it('a key that is an object stays as it was when `keys` hands it out during a snapshot', async () => {
@@ -212,7 +298,7 @@ it('a key that is an object stays as it was when `keys` hands it out during a sn
   expect(await outcomeOf(() => chunks)).toBe(await inOneStep(create()))
 })
 
-it('get, has, set, delete, clear and size on a large Map of another realm let a snapshot continue in steps', async () => {
+it('get, has, set, delete, clear and size on a Map of another realm let a snapshot continue in steps', async () => {
   const map = runInNewContext('new Map(entries)', { entries: mapOf() }) as ReturnType<typeof mapOf>
   const { chunks, reasons } = begin(holding(map))
   map.get(1)!.count = map.size
@@ -222,34 +308,32 @@ it('get, has, set, delete, clear and size on a large Map of another realm let a 
   expect(reasons).toEqual([])
 })
 
-it.each([
-  [LARGE_MAP_SIZE - 1, 0],
-  [LARGE_MAP_SIZE, 1],
-  [LARGE_MAP_SIZE + 1, 1],
-])('a loop over a Map of %i records finishes %i snapshots in one step, and tears none', async (size, count) => {
-  const map = mapOf(size)
-  const { chunks, reasons } = begin(holding(map))
-  for (const record of map.values()) record.count = -1
-  expect(await outcomeOf(() => chunks)).toBe(await inOneStep(mapOf(size)))
-  expect(reasons).toHaveLength(count)
-})
+const TOO_MUCH = expect.stringMatching(/^state\.value has too much data outside Maps/)
 
 it.each([
   [-1, []],
   [0, []],
-  [1, ['the state has too much data outside large Maps']],
-])(
-  'a state %i past the limit outside large Maps gives the reasons %j, and an intact snapshot',
-  async (excess, expected) => {
-    // The state and the array are objects, and the state has a key and a value.
-    const array = new Array<number>(MAX_SAVE_COST - 2 * OBJECT_COST - 2 + excess).fill(0)
-    const before = await inOneStep(array)
-    const { chunks, reasons } = begin(holding(array))
-    array.fill(1)
-    expect(await outcomeOf(() => chunks)).toBe(before)
-    expect(reasons).toEqual(expected)
-  },
-)
+  [1, [TOO_MUCH]],
+])('a state %i past the limit outside Maps gives the reasons %j, and an intact snapshot', async (excess, expected) => {
+  // The array is an object, and the state has a key and a value.
+  const array = new Array<number>(MAX_SAVE_COST - OBJECT_COST - 2 + excess).fill(0)
+  const before = await inOneStep(array)
+  const { chunks, reasons } = begin(holding(array))
+  array.fill(1)
+  expect(await outcomeOf(() => chunks)).toBe(before)
+  expect(reasons).toEqual(expected)
+})
+
+it('a record that is past the limit is named by its field when it is handed out, and the other records stay unsaved', async () => {
+  const withArray = (records: Records) => new Map<number, unknown>(records).set(0, Array(MAX_SAVE_COST).fill(0))
+  const { map, readKeys } = watchedMap()
+  const value = withArray(map)
+  const { chunks, reasons } = begin(holding(value))
+  expect(reasons).toEqual([])
+  void (value.get(0) as number[]).fill(1)
+  expect([reasons, readKeys.size]).toEqual([[TOO_MUCH], 0])
+  expect(await outcomeOf(() => chunks)).toBe(await inOneStep(withArray(mapOf())))
+})
 
 it('a guarded Map equals an unguarded one for isDeepStrictEqual and structuredClone', () => {
   const map = mapOf()

@@ -1,7 +1,7 @@
 import { runInNewContext } from 'node:vm'
 import { describe, expect, test, vi } from 'vitest'
 import { copyResult } from '../../../../src/node/application/copy-result.js'
-import { ConcurrentEncoding, LARGE_MAP_SIZE } from '../../../../src/state-machines/concurrent-encoding.js'
+import { ConcurrentEncoding } from '../../../../src/state-machines/concurrent-encoding.js'
 
 class Account {
   cents = 0
@@ -133,14 +133,12 @@ describe('copyResult', () => {
     expect(copyResult(result)).toStrictEqual({ list: [new Map([[1, new Set([new Date(5)])]]), Uint8Array.of(1)] })
   })
 
-  test("copies the current records of a guarded Map, and doesn't finish its snapshot", () => {
-    const accounts = new Map(Array.from({ length: LARGE_MAP_SIZE }, (_, id) => [id, { cents: 0 }]))
-    const onOneStep = vi.fn()
-    const encoding = new ConcurrentEncoding({ accounts }, onOneStep)
+  test('copies the current records of a guarded Map, without its guard', () => {
+    const accounts = new Map(Array.from({ length: 3 }, (_, id) => [id, { cents: 0 }]))
+    const encoding = new ConcurrentEncoding({ accounts }, vi.fn())
     accounts.get(1)!.cents = 10
     const copy = copyResult(accounts)
     encoding.abandon()
-    expect(onOneStep).not.toHaveBeenCalled()
     expect(Reflect.ownKeys(copy)).toEqual([])
     expect(copy.get(1)).toEqual({ cents: 10 })
     expect(copy.get(1)).not.toBe(accounts.get(1))

@@ -1,6 +1,7 @@
 // A state with `concurrentSnapshots` on a node: the event loop runs during its snapshots and restores, a stop abandons a
 // restore, and the logger learns of a snapshot that blocks after all.
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
 import {
   combine,
   consoleLogger,
@@ -14,6 +15,7 @@ import { ManualClock } from 'helios-raft/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { StateHashes } from '../../../../src/node/digests/state-hashes.js'
 import { chunksOf, readAll } from '../../../../src/node/application/snapshot-chunks.js'
+import { MAX_SAVE_COST } from '../../../../src/state-machines/concurrent-encoding.js'
 import { ComparedCluster, IDS, PLACEMENTS } from '../../../support/compared-cluster.js'
 import { FILL, RECORD_COUNT, type RecordMachine, recordMachine } from '../../../support/record-state.js'
 import { TestClock } from '../../../support/test-cluster.js'
@@ -286,17 +288,41 @@ it('the steps of a snapshot count as progress, so that a slow one is not abandon
   expect(lines).toEqual([])
 })
 
-it('a node warns once, with the reason, of snapshots that finish in one step', async () => {
+it('a node warns once for each field that its snapshots copy in one long step, and names only declared fields', async () => {
   const { settled, startFilled, lines } = setUp()
   const machine = recordMachine()
   const node = await startFilled(wrapped(machine))
   await settled(Promise.all([node.takeSnapshot(), node.propose(['scan', 0, 0])]))
-  await settled(node.propose(['visit', 1, 0]))
-  const queried = node.propose(['visit', 1, 0]).then(() => [...machine.state.tables.users.keys()])
-  await settled(Promise.all([node.takeSnapshot(), queried]))
+  expect(lines).toEqual([])
+  const large = () => new Uint8Array(256 * MAX_SAVE_COST + 1)
+  for (const fields of [{ recent: large() }, {}, { recent: [], 'ann@example.com': large() }]) {
+    Object.assign(machine.state, fields)
+    await settled(node.propose(['visit', 1, 0]).then(() => node.takeSnapshot()))
+  }
   expect(lines).toEqual([
-    'Snapshot finished in one step despite concurrentSnapshots, because values was called on a large Map',
+    expect.stringMatching(/^Long step in a concurrent snapshot, because state\.recent has too much data outside Maps/),
+    expect.stringContaining('because state[…] has'),
   ])
+})
+
+it("a snapshot that begins during an asynchronous query's loop is intact, and the loop sees every record", async () => {
+  const { settled, startFilled } = setUp()
+  const machine = recordMachine()
+  const node = await startFilled(machine)
+  const expected = structuredClone(machine.state)
+  let snapshot: AsyncIterable<Uint8Array> | undefined
+  const counted = node.read(async () => {
+    let count = 0
+    for (const _ of machine.state.tables.users.values()) {
+      if (++count === 10) snapshot = await machine.snapshot({ ...CONTEXT, signal: new AbortController().signal })
+    }
+    return count
+  })
+  expect((await settled(counted)).value).toBe(RECORD_COUNT)
+  await settled(node.propose(['scan', 0, 0]))
+  const restored = recordMachine()
+  await restored.restore(snapshot!, undefined as never)
+  expect(isDeepStrictEqual(restored.state, expected)).toBe(true)
 })
 
 it('the default comparison hashes a guarded Map as any other, without ending the steps', () => {
@@ -308,21 +334,25 @@ it('the default comparison hashes a guarded Map as any other, without ending the
   expect(Reflect.ownKeys(machine.state.teams)).toContain('get')
 })
 
-it('a node without a logger prints once that a snapshot blocked the event loop, and names concurrentSnapshots', async () => {
-  const { clock, settled, startFilled } = setUp()
-  const printed: unknown[] = []
-  const spy = vi.spyOn(console, 'error').mockImplementation((line) => void printed.push(line))
-  onTestFinished(() => spy.mockRestore())
-  const inner = recordMachine({})
-  let blockMs = 0
-  const blocking: Machine = {
-    ...inner,
-    snapshot(context) {
-      clock.jump(blockMs)
-      return inner.snapshot(context)
-    },
-  }
-  const node = await startFilled(blocking, { logger: undefined })
-  for (blockMs of [1_000, 0, 1_000]) await settled(node.propose(['visit', 1, 0]).then(() => node.takeSnapshot()))
-  expect(printed).toEqual([expect.stringMatching(/Event loop blocked during a snapshot.*concurrentSnapshots/)])
-})
+it.each([false, true])(
+  'a node without a logger prints once that a snapshot blocked, and advises concurrentSnapshots unless it is set: %s',
+  async (concurrentSnapshots) => {
+    const { clock, settled, startFilled } = setUp()
+    const printed: unknown[] = []
+    const spy = vi.spyOn(console, 'error').mockImplementation((line) => void printed.push(line))
+    onTestFinished(() => spy.mockRestore())
+    const inner = recordMachine({ concurrentSnapshots })
+    let blockMs = 0
+    const blocking: Machine = {
+      ...inner,
+      snapshot(context) {
+        clock.jump(blockMs)
+        return inner.snapshot(context)
+      },
+    }
+    const node = await startFilled(blocking, { logger: undefined })
+    for (blockMs of [1_000, 0, 1_000]) await settled(node.propose(['visit', 1, 0]).then(() => node.takeSnapshot()))
+    expect(printed).toEqual([expect.stringMatching(/Event loop blocked during a snapshot/)])
+    expect(String(printed[0]).includes('concurrentSnapshots')).toBe(!concurrentSnapshots)
+  },
+)

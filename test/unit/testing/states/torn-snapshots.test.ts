@@ -4,6 +4,8 @@ import { combine, createStateMachine, type StateMachine } from 'helios-raft'
 import { LevelState } from 'helios-raft/abstract-level'
 import { simulate, testStateMachine } from 'helios-raft/testing'
 import { expect, it } from 'vitest'
+import { MAX_SAVE_COST } from '../../../../src/state-machines/concurrent-encoding.js'
+import { findFault } from '../../../../src/testing/states/find-fault.js'
 import { FILL, recordMachine } from '../../../support/record-state.js'
 import { SEED } from '../../../support/seed.js'
 
@@ -42,6 +44,19 @@ function withStaleIndex(): Machine {
   return visits((users, name) => index.get(name) ?? index.set(name, users.get(name)!).get(name))
 }
 
+/** Forgets the oldest name, and continues its loop in the next command. It changes no record. */
+function withIterator(): Machine {
+  const iterators = new WeakMap<object, Iterator<string>>()
+  return createStateMachine({
+    initialState: { times: new Map([...'abcdefghijklmnopqrstuvwxyz'].map((name) => [name, 0])) },
+    apply({ times }) {
+      if (!iterators.has(times)) iterators.set(times, times.keys())
+      times.delete(iterators.get(times)!.next().value)
+    },
+    concurrentSnapshots: true,
+  })
+}
+
 function wrapped(inner: Machine): Machine {
   return {
     apply: inner.apply,
@@ -72,6 +87,7 @@ function runSimulation(stateMachine: () => Machine, commandOf: (name: string) =>
 const BROKEN: [string, () => Machine, (name: string) => unknown][] = [
   ['keeps an outside index', withIndex, String],
   ['keeps an outside index that a restore leaves stale', withStaleIndex, String],
+  ['keeps an iterator across commands', withIterator, String],
   ['calls Map.prototype.get', () => visits((users, name) => Map.prototype.get.call(users, name)), String],
   ['keeps an outside index behind a wrapper', () => wrapped(withIndex()), String],
   ['keeps an outside index in combine', () => combine({ users: withIndex() }), asPart],
@@ -102,6 +118,20 @@ it.each<[string, () => Machine]>([
 ])('testStateMachine and simulate pass a state machine that %s', async (_, create) => {
   await runSuite(create)
   await runSimulation(create)
+})
+
+it('the check of testStateMachine and simulate warns of a field that a snapshot copies in one long step', async () => {
+  const create = (): Machine =>
+    createStateMachine({
+      initialState: { events: [] as number[] },
+      apply(state) {
+        state.events = Array<number>(MAX_SAVE_COST).fill(0)
+      },
+      concurrentSnapshots: true,
+    })
+  const context = { index: 1, term: 1, timestamp: 0 }
+  const found = await findFault({ create, log: [{ decode: () => 0, context }], digest: () => 0 })
+  expect(found.warnings).toEqual([expect.stringContaining('state.events has too much data outside Maps')])
 })
 
 it('a simulation whose nodes snapshot and restore in steps repeats exactly', { timeout: 120_000 }, async () => {
