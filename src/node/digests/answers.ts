@@ -2,14 +2,14 @@
 // those of its fields. Their keys say what they cover, so that only like is compared with like.
 import type { DigestResponse } from '../../core/digest-messages.js'
 import type { Answer } from './divergence-rules.js'
-import { DIGEST_SCOPE, type Hashes, WINDOW } from './state-hashes.js'
+import { DIGEST_SCOPE, type Hashes, LAST_RESERVED_KEY, WINDOW, WINDOW_VALUES } from './state-hashes.js'
 import { hashOfText, mix } from './structural-hash.js'
 
 export interface KeyedAnswer extends Answer {
   /** The key of the digest in `hashes`; null if the member has none, or abstains. */
   readonly digestKey: number | null
-  /** The key of the window in `hashes`; null if the member has hashed none. */
-  readonly windowKey: number | null
+  /** The keys in `hashes` of the window's records, and of its container's size. */
+  readonly windowKeys: readonly number[]
 }
 
 /** A member of helios-raft 0.1 reports no standing, and counts as established. */
@@ -19,16 +19,21 @@ export function answerOf({
   standing = 'established',
 }: Pick<DigestResponse, 'digest' | 'hashes' | 'standing'>): KeyedAnswer {
   const all: Hashes = new Map(reported)
-  const hashes: Hashes = new Map(reported.filter(([key]) => key > WINDOW.records))
+  const hashes: Hashes = new Map(reported.filter(([key]) => key > LAST_RESERVED_KEY))
 
   const scope = all.get(DIGEST_SCOPE)
   const digestKey = scope === undefined || digest === '' ? null : mix(DIGEST_SCOPE, scope) >>> 0
   if (digestKey !== null) hashes.set(digestKey, hashOfText(digest) >>> 0)
 
-  // Members with other keys in the window may just hold them in another order, so they get different keys here.
-  const records = all.get(WINDOW.records)
-  const windowKey = records === undefined ? null : mix(all.get(WINDOW.id) ?? 0, all.get(WINDOW.keys) ?? 0) >>> 0
-  if (windowKey !== null) hashes.set(windowKey, records ?? 0)
+  const windowKeys: number[] = []
+  for (const { scope: scopeKey, value: valueKey } of WINDOW_VALUES) {
+    const keysHash = all.get(scopeKey)
+    const value = all.get(valueKey)
+    if (keysHash === undefined || value === undefined) continue
+    const key = mix(mix(all.get(WINDOW.id) ?? 0, valueKey), keysHash) >>> 0
+    hashes.set(key, value)
+    windowKeys.push(key)
+  }
 
-  return { hashes, standing, digestKey, windowKey }
+  return { hashes, standing, digestKey, windowKeys }
 }

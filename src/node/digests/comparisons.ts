@@ -204,10 +204,12 @@ export class Comparisons {
       return
     }
     const window = this.#windowToRepeat(this.dispute) ?? this.windows.next
-    const request = { type: 'digestRequest', term, index, wantsHashes: true, ...(window && { window }) } as const
+    const request = { type: 'digestRequest', term, index, wantsHashes: true, outvotedAt: 0 } as const
+    const withWindow = { ...request, ...(window && { window }) }
     for (const peer of state.progress.keys()) {
-      const isOutvoted = this.#outvotedByDigest.includes(peer) && !peers.supportsVerdicts(peer)
-      this.#runtime.send(peer, { ...request, outvotedAt: isOutvoted ? (this.#comparison?.index ?? 0) : 0 })
+      const outvotedAt = this.#outvotedByDigest.includes(peer) ? (this.#comparison?.index ?? 0) : 0
+      // A member of 0.1 can't read a window with a path, and so abstains.
+      this.#runtime.send(peer, peers.supportsVerdicts(peer) ? withWindow : { ...request, outvotedAt })
     }
     this.#requests.clear()
     this.#outvotedByDigest = []
@@ -222,7 +224,7 @@ export class Comparisons {
       earlier: this.dispute,
       isOpen: true,
     }
-    this.#own.receive({ ...request, outvotedAt: 0 })
+    this.#own.receive(withWindow)
   }
 
   #isOver({ endsAt, answers }: Comparison): boolean {
@@ -233,7 +235,8 @@ export class Comparisons {
 
   #close(comparison: Comparison): void {
     comparison.isOpen = false
-    this.windows.evaluate({ ...comparison, members: this.#members, names: this.#own.summaries.names })
+    const { names, containerKeys } = this.#own.summaries
+    this.windows.evaluate({ ...comparison, members: this.#members, names, containerKeys })
     this.#evaluate(comparison)
   }
 
@@ -287,7 +290,7 @@ export class Comparisons {
     }
     const all = [...answers.values()]
     const digestKeys = differingKeys.filter((key) => all.some(({ digestKey }) => digestKey === key))
-    const isOfWindow = (key: number): boolean => all.some(({ windowKey }) => windowKey === key)
+    const isOfWindow = (key: number): boolean => all.some(({ windowKeys }) => windowKeys.includes(key))
     const { groups, keys } = groupByKeys(answers, digestKeys.length > 0 ? digestKeys : differingKeys)
     const dispute = { index, agreedIndex: this.#agreedIndex, groups, suspects, objectors, isSplit }
     if (digestKeys.length > 0) return dispute

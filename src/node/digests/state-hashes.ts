@@ -1,14 +1,11 @@
 // Hashes each top-level field of the states from `createStateMachine` that have no `digest`, and limits the work of one
 // comparison. A hash is sent under a key that is derived from its field's name, so members compare only the fields that
-// both have hashed. Of a `Map`, `Set` or array that is too large, the leader asks for one window at a time.
+// both have hashed. Of a field that is too large, the leader asks for one window at a time.
 import { LIBRARY_PART } from '../../base/library-part.js'
-import { isMap, isSet } from '../../base/values.js'
 import { ORIGIN, type Subtree } from '../application/machine-tree.js'
-import { fieldOf, hashOfText, isInstance, StructuralHash } from './structural-hash.js'
-import { type CollectionField, type HashWindow, idOfWindow, isCollection, WindowHasher } from './window-hash.js'
+import { fieldOf, hashOfText, isInstance, MAX_COST, StructuralHash } from './structural-hash.js'
+import { type HashWindow, idOfWindow, isCollection, sizeOf, WindowHasher } from './window-hash.js'
 
-/** The most work for all fields together, in the units of `StructuralHash`. */
-export const MAX_COST = 625_000
 /** Below this election timeout, the limit shrinks in proportion, or the pause would cause elections. */
 const SHORT_TIMEOUT_MS = 150
 /** The share of the limit that the other fields may take from a window. With more, a pass would take too long. */
@@ -20,8 +17,18 @@ const INSTANCE_REASON = 'it holds a value that is not plain data, such as a clas
 
 /** The key of the hash that identifies the parts which a member's digest covers. A member that abstains omits it. */
 export const DIGEST_SCOPE = 0
-/** The keys of the answer to a window: its id, and the parts of its `WindowHash`. A member that abstains omits the last two. */
-export const WINDOW = { id: 1, capacity: 2, keys: 3, records: 4 } as const
+/** The keys of the answer to a window: its id, and the parts of its `WindowHash`. One that is null or false is omitted. */
+export const WINDOW = { id: 1, capacity: 2, keys: 3, records: 4, size: 5, pathHash: 6, canDescend: 7 } as const
+/**
+ * What is compared of a window: its records, and its container's size. Each counts only among members with the same
+ * `scope`, because the others may just hold the keys in another order.
+ */
+export const WINDOW_VALUES: readonly { readonly scope: number; readonly value: number }[] = [
+  { scope: WINDOW.pathHash, value: WINDOW.size },
+  { scope: WINDOW.keys, value: WINDOW.records },
+]
+/** Any higher key stands for a field. */
+export const LAST_RESERVED_KEY: number = WINDOW.canDescend
 
 /** Returns the key of a field's size. */
 export function sizeKeyOf(key: number): number {
@@ -49,6 +56,8 @@ interface Field {
 export class StateHashes {
   /** The field that each key of the latest hashes belongs to. */
   readonly names: Map<number, string> = new Map()
+  /** The keys of the fields that have records for windows, as of the latest hashes. */
+  readonly containerKeys: Set<number> = new Set()
   /** Why a field, or some of it, isn't compared, by the field's name. */
   readonly uncompared: Map<string, string> = new Map()
   /** Whether the latest hashes lack a field or their window only because another field has used up the limit. */
@@ -71,7 +80,9 @@ export class StateHashes {
     const maxCost = MAX_COST * Math.min(1, electionTimeoutMs / SHORT_TIMEOUT_MS)
     const hashes: Hashes = new Map()
     const fields = this.#listFields(this.#tree, '', [])
+    const { containerKeys } = this
     const collectionKeys = new Set<number>()
+    containerKeys.clear()
     this.names.clear()
     this.isPartial = false
     let totalCost = 0
@@ -85,6 +96,7 @@ export class StateHashes {
       this.isPartial ||= isWanted && totalCost > maxCost
       try {
         if (isCollection(value)) collectionKeys.add(key)
+        if (collectionKeys.has(key) ? sizeOf(value) > 0 : this.#windowHasher.isContainer(value)) containerKeys.add(key)
         // An instance has no size to compare with the collection by which a later program may replace it.
         if (!isInstance(value)) hashes.set(sizeKeyOf(key), sizeOf(value) >>> 0)
         if (isWanted && totalCost <= maxCost) this.#addField(hashes, field, hasher)
@@ -97,12 +109,11 @@ export class StateHashes {
     }
     // Skipping the largest field, rather than the last, keeps most fields compared.
     if (totalCost > maxCost) this.#skippedKeys.add(largest.key)
+    const hasWindows = (key: number): boolean => collectionKeys.has(key) || containerKeys.has(key)
     for (const { key, name } of fields) {
-      if (this.#skippedKeys.has(key) && !collectionKeys.has(key)) {
-        this.#report(name, 'it is too large or too deeply nested')
-      }
+      if (this.#skippedKeys.has(key) && !hasWindows(key)) this.#report(name, 'it is too large or too deeply nested')
     }
-    const field = fields.find(({ key }) => key === window?.key && collectionKeys.has(key))
+    const field = fields.find(({ key }) => key === window?.key && hasWindows(key))
     this.isPartial ||= field !== undefined && totalCost > maxCost
     if (window !== undefined && field !== undefined && totalCost < maxCost) {
       this.#addWindow(hashes, field, window, maxCost - totalCost)
@@ -125,12 +136,20 @@ export class StateHashes {
   }
 
   #addWindow(all: Hashes, field: Field, window: HashWindow, maxCost: number): void {
-    const { hashes, capacity, hasInstance } = this.#windowHasher.hash(field as CollectionField, window, maxCost)
-    all.set(WINDOW.id, idOfWindow(window)).set(WINDOW.capacity, capacity)
+    const { size, pathHash, hashes, capacity, canDescend, hasInstance } = this.#windowHasher.hash(
+      field,
+      window,
+      maxCost,
+    )
+    // Only listing its keys may have shown that. The next hashes report it.
+    if (!this.#windowHasher.isContainer(field.value)) return
+    all.set(WINDOW.id, idOfWindow(window)).set(WINDOW.capacity, capacity).set(WINDOW.size, size)
+    if (pathHash !== null) all.set(WINDOW.pathHash, pathHash)
     if (hashes !== null) all.set(WINDOW.keys, hashes.keys)
     if (hasInstance === true) this.#report(field.name, INSTANCE_REASON)
     else if (hashes !== null) all.set(WINDOW.records, hashes.records)
-    if (capacity === 0) this.#report(field.name, 'a record in it was too large or too deeply nested')
+    if (canDescend === true) all.set(WINDOW.canDescend, 1)
+    else if (capacity === 0) this.#report(field.name, 'a record in it was too large or too deeply nested')
   }
 
   #report(name: string, reason: string): void {
@@ -162,11 +181,6 @@ export class StateHashes {
 /** Leaves out the parts that are newly added, as the digest of a combined state machine does. */
 function usedPartsOf(machine: Subtree['given']): (readonly [string, Subtree])[] {
   return [...(machine[ORIGIN]?.parts ?? [])].filter(([, part]) => !part.isNew)
-}
-
-function sizeOf(value: unknown): number {
-  if (isMap(value) || isSet(value)) return value.size
-  return Array.isArray(value) ? value.length : 0
 }
 
 /**

@@ -39,6 +39,11 @@ export class StateSummaries {
     return this.#hashes.names
   }
 
+  /** The keys of the fields that have records for windows, as of the latest summary. */
+  get containerKeys(): ReadonlySet<number> {
+    return this.#hashes.containerKeys
+  }
+
   /** The fields that this node doesn't hash completely. */
   get uncomparedFields(): readonly UncomparedField[] {
     return [...this.#hashes.uncompared].map(([field, reason]) => ({ field, reason }))

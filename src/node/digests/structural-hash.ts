@@ -16,6 +16,8 @@ const ANCESTOR_COST = 1 / 64
 /** V8 stores an object with more keys as a dictionary, whose keys it has to sort whenever they are listed. */
 const MAX_FAST_KEYS = 128
 const DICTIONARY_KEY_COST = 8
+/** The most work for all fields together, in these units. */
+export const MAX_COST = 625_000
 /** Maximum nesting of objects, which keeps the recursion well within the stack. */
 const MAX_DEPTH = 1_000
 /** An object that costs less is hashed again for each reference, which is faster than caching every small record. */
@@ -24,30 +26,52 @@ const MIN_CACHED_COST = 64
 /** The seed for each type of value. */
 const SEEDS = { string: 1, number: 2, bigint: 3, other: 4, array: 5, bytes: 6, date: 7, map: 8, set: 9, object: 10 }
 
+/** Objects whose keys alone have been past the limit. Listing them takes long before it can be charged. */
+const hugeObjects = new WeakSet<object>()
+
 const float = new DataView(new ArrayBuffer(8))
 
 /** Hashes one top-level field of a state. */
 export class StructuralHash {
   /** The work done so far. */
   cost = 0
-  /** Whether a value has led to a cycle, whose hash depends on the order in which its objects were reached. */
-  hasCycle = false
+  /** Whether an object on a cycle was reached twice, so that the hash depends on the path that came first. */
+  dependsOnOrder = false
+  /** A hash of the keys in the order in which they were reached. */
+  order = 0
+  /** Whether a value was past `MAX_DEPTH`. */
+  isTooDeep = false
   /** Whether a value was no plain data. A snapshot refuses it, so the next release may store it in any other form. */
   hasInstance = false
   readonly #maxCost: number
   /** The objects that are being hashed, outermost first. */
   readonly #ancestors: object[] = []
   readonly #cache = new Map<object, number>()
+  readonly #excluded = new Set<object>()
+  /** The cached objects that lead to a cycle. */
+  readonly #cyclic = new Set<object>()
   /** How often an ancestor or a cached object was reached. */
   #revisitCount = 0
+  /** How often an ancestor was reached. */
+  #cycleCount = 0
 
-  /**
-   * @param state - a reference to it isn't followed, because its other fields may differ during a deployment
-   * @param collection - nor is one to the field of which only some records are hashed
-   */
-  constructor(state: object, maxCost: number, collection: object = state) {
+  /** @param state - a reference to it isn't followed, because its other fields may differ during a deployment */
+  constructor(state: object, maxCost: number) {
     this.#maxCost = maxCost
-    this.#cache.set(state, 0).set(collection, 0)
+    this.exclude(state)
+  }
+
+  /** Follows no reference to an object from now on. Returns false if it was excluded already. */
+  exclude(object: object): boolean {
+    if (this.#excluded.has(object)) return false
+    this.#excluded.add(object)
+    this.#cache.set(object, 0)
+    return true
+  }
+
+  /** Charges for having listed an object's keys. @throws RangeError past `maxCost` */
+  chargeKeys({ length }: readonly string[]): void {
+    if (length > MAX_FAST_KEYS) this.#charge(length * DICTIONARY_KEY_COST)
   }
 
   /** @throws RangeError past `maxCost` or `MAX_DEPTH` */
@@ -71,19 +95,24 @@ export class StructuralHash {
     const knownHash = position < 0 ? this.#cache.get(value) : position - ancestors.length
     if (knownHash !== undefined) {
       this.#revisitCount += 1
-      this.hasCycle ||= position >= 0
+      if (position >= 0) this.#cycleCount += 1
+      else this.dependsOnOrder ||= this.#cyclic.has(value)
+      this.order = mix(this.order, position)
       return knownHash
     }
     const costBefore = this.cost
     const revisitsBefore = this.#revisitCount
+    const cyclesBefore = this.#cycleCount
     ancestors.push(value)
+    this.isTooDeep = ancestors.length > MAX_DEPTH
     // A value that is nested too deeply uses up the whole budget, so that it throws, and callers treat it as too large.
-    this.#charge(ancestors.length > MAX_DEPTH ? this.#maxCost : OBJECT_COST)
+    this.#charge(this.isTooDeep ? this.#maxCost : OBJECT_COST)
     const hash = this.#ofContents(value)
     ancestors.pop()
     // The hash of an object on a cycle depends on the path to it. So it is cached whatever it has cost, because costs
     // may differ between replicas.
     if (this.#revisitCount > revisitsBefore || this.cost - costBefore > MIN_CACHED_COST) this.#cache.set(value, hash)
+    if (this.#cycleCount > cyclesBefore) this.#cyclic.add(value)
     return hash
   }
 
@@ -103,12 +132,12 @@ export class StructuralHash {
   }
 
   #ofFields(value: object): number {
-    const keys = Object.keys(value)
+    const keys = keysOf(value) ?? this.#giveUp()
+    this.chargeKeys(keys)
     // A dictionary isn't searched for hidden keys, which would take three times as long as hashing it.
-    if (keys.length > MAX_FAST_KEYS) this.#charge(keys.length * DICTIONARY_KEY_COST)
-    else this.hasInstance ||= hasHiddenKey(value, keys)
+    if (keys.length <= MAX_FAST_KEYS) this.hasInstance ||= hasHiddenKey(value, keys)
     let hash = 0
-    for (const key of keys) hash = (hash + mix(this.of(key), this.of(fieldOf(value, key)))) | 0
+    for (const key of keys) hash = (hash + mix(this.#ofKey(key), this.of(fieldOf(value, key)))) | 0
     return mix(SEEDS.object, hash)
   }
 
@@ -116,12 +145,12 @@ export class StructuralHash {
     let hash = 0
     if (isMap(value)) {
       unguardedMethodsOf(value).forEach.call(value, (item, key) => {
-        hash = (hash + mix(this.of(key), this.of(item))) | 0
+        hash = (hash + mix(this.#ofKey(key), this.of(item))) | 0
       })
       return mix(SEEDS.map, hash)
     }
     if (isSet(value)) {
-      for (const item of value) hash = (hash + mix(SEEDS.set, this.of(item))) | 0
+      for (const item of value) hash = (hash + mix(SEEDS.set, this.#ofKey(item))) | 0
       return mix(SEEDS.set, hash)
     }
     if (isBytes(value)) {
@@ -132,10 +161,29 @@ export class StructuralHash {
     return mix(SEEDS.date, hashOfNumber((value as Date).getTime()))
   }
 
+  #ofKey(key: unknown): number {
+    const hash = this.of(key)
+    this.order = mix(this.order, hash)
+    return hash
+  }
+
   #charge(cost: number): void {
     this.cost += cost
-    if (this.cost > this.#maxCost) throw new RangeError('the value is too large to hash')
+    if (this.cost > this.#maxCost) this.#giveUp()
   }
+
+  #giveUp(): never {
+    throw new RangeError('the value is too large to hash')
+  }
+}
+
+/** Lists an object's keys; null if they have ever been too many to hash. */
+export function keysOf(object: object): string[] | null {
+  if (hugeObjects.has(object)) return null
+  const keys = Object.keys(object)
+  if (keys.length * DICTIONARY_KEY_COST <= MAX_COST) return keys
+  hugeObjects.add(object)
+  return null
 }
 
 /**

@@ -1,17 +1,18 @@
 // Compares the fields that are too large to hash whole, one window in each comparison, and the fields in turns. The leader
 // chooses the window, because the cost of equal records differs between replicas. Followers track its requests, so that a
-// new leader continues where the last one was.
+// new leader continues where the last one was. A record that is too large by itself gets windows of its own, after
+// which the pass continues with the next record.
 //
 // A difference is reported until the next pass has reached its window again. Comparing that window again immediately would
 // hold up the pass, and would miss a wrong record that deletions have moved forward.
 import type { LogIndex, NodeId } from '../../core/types.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import { type Divergence, groupsOf, type UncomparedField } from './divergence.js'
-import { type Hashes, MAX_FIELDS, sizeKeyOf, WINDOW } from './state-hashes.js'
+import { type Hashes, MAX_FIELDS, sizeKeyOf, WINDOW, WINDOW_VALUES } from './state-hashes.js'
 import { hashOfText } from './structural-hash.js'
 import { type HashWindow, idOfWindow } from './window-hash.js'
 
-/** The count of a field's first window. The members' answers correct it. */
+/** The count of a container's first window. The members' answers correct it. */
 const FIRST_COUNT = 10_000
 
 /** The answers to one comparison. */
@@ -23,15 +24,20 @@ interface Round {
   readonly hashes: ReadonlyMap<NodeId, Hashes>
   /** The field of each key. */
   readonly names: ReadonlyMap<number, string>
+  /** The keys of the leader's fields that have records for windows. */
+  readonly containerKeys: ReadonlySet<number>
 }
 
 type Answer = readonly [NodeId, Hashes]
+type Groups = Divergence['groups']
+/** A record's position in each container from the field down. Empty for the end of the field. */
+type Position = readonly number[]
 
 /** The latest window of a field in which members have differed. */
 interface Difference {
   readonly divergence: Divergence
   /** The position after that window. */
-  readonly end: number
+  readonly end: Position
 }
 
 export class WindowComparison {
@@ -89,8 +95,10 @@ export class WindowComparison {
     this.#updateFields(round)
   }
 
-  #compare({ key, start, count }: HashWindow, answers: readonly Answer[], { index, members, names }: Round): void {
-    const groupBy = (hashKey: number, ids = members): Divergence['groups'] =>
+  #compare(window: HashWindow, answers: readonly Answer[], { index, members, names }: Round): void {
+    const { key, path, start, count } = window
+    const end = positionOf(path, start + count, answers)
+    const groupBy = (hashKey: number, ids = members): Groups =>
       groupsOf(
         new Map(
           answers
@@ -99,53 +107,59 @@ export class WindowComparison {
         ),
       )
     /** Records the groups of this window. Returns their divergence, if there are several and they are new. */
-    const record = (differences: Map<number, Difference>, groups: Divergence['groups']): Divergence | null => {
+    const record = (differences: Map<number, Difference>, groups: Groups): Divergence | null => {
       const earlier = differences.get(key)
       if (groups.length > 1) {
         const divergence = { index, agreedIndex: 0, groups, fields: [names.get(key) ?? ''] }
-        differences.set(key, { divergence, end: start + count })
+        differences.set(key, { divergence, end })
         return earlier?.divergence.groups.join('|') === groups.join('|') ? null : divergence
       }
       if (earlier === undefined) return null
-      const end = Math.min(earlier.end, largestSize(key, answers))
+      const isCovered = isBefore([...path, start], earlier.end) && !isBefore(end, earlier.end)
       const involved = earlier.divergence.groups.flat().filter((id) => members.includes(id))
-      if (start < end && end <= start + count && involved.every((id) => groups[0]?.includes(id))) {
-        differences.delete(key)
-      }
+      if (isCovered && involved.every((id) => groups[0]?.includes(id))) differences.delete(key)
       return null
     }
 
-    const byKeys = groupBy(WINDOW.keys)
-    // Values can be compared only among members with the same keys.
-    const byValues = byKeys.map((ids) => groupBy(WINDOW.records, ids))
-    const otherValues = record(this.#valueDifferences, byValues.find(({ length }) => length > 1) ?? byValues[0] ?? [])
+    const byValues = WINDOW_VALUES.map(({ scope, value }) => groupBy(scope).map((ids) => groupBy(value, ids)))
+    const differing = byValues.flat().find(({ length }) => length > 1)
+    const otherValues = record(this.#valueDifferences, differing ?? byValues.at(-1)?.[0] ?? [])
     if (otherValues !== null) this.#onDiverged(otherValues)
     // Different sizes are reported as a divergence anyway.
-    const otherKeys = groupBy(sizeKeyOf(key)).length > 1 ? null : record(this.#keyDifferences, byKeys)
+    const hasOtherSize = groupBy(sizeKeyOf(key)).length > 1 || byValues[0]?.some(({ length }) => length > 1) === true
+    const otherKeys = hasOtherSize ? null : record(this.#keyDifferences, groupBy(WINDOW.keys))
     if (otherKeys !== null) this.#onOtherKeys(describeOtherKeys(otherKeys))
   }
 
   /** Sets the field's next window, which every member that has answered can hash. */
-  #advance({ key, start, count }: HashWindow, answers: readonly Answer[]): void {
+  #advance(window: HashWindow, answers: readonly Answer[]): void {
+    const { key, path, start, count } = window
     const capacity = Math.min(...answers.map(([, each]) => each.get(WINDOW.capacity) ?? count))
+    const blocked = answers.filter(([, each]) => each.get(WINDOW.capacity) === 0)
+    if (blocked.length > 0 && blocked.every(([, each]) => each.has(WINDOW.canDescend))) {
+      this.#nextWindows.set(key, { key, path: [...path, start], start: 0, count: FIRST_COUNT })
+      return
+    }
     // After an abstention, a smaller window has the same start, unless its first record is past the limit by itself.
-    const end = start + (answers.every(hasHashed) ? count : Number(capacity === 0))
-    this.#nextWindows.set(key, { key, start: end < largestSize(key, answers) ? end : 0, count: Math.max(1, capacity) })
+    const next = start + (answers.every(hasHashed) ? count : Number(capacity === 0))
+    const position = positionOf(path, next, answers)
+    const nextStart = position.at(-1) ?? 0
+    this.#nextWindows.set(key, { key, path: position.slice(0, -1), start: nextStart, count: Math.max(1, capacity) })
   }
 
   /** Keeps a next window for exactly those fields with records that some member hasn't hashed whole. */
-  #updateFields({ index, members: [leader = ''], hashes, names }: Round): void {
+  #updateFields({ index, members: [leader = ''], hashes, names, containerKeys }: Round): void {
     const own = hashes.get(leader)
     if (own === undefined) return
     for (const key of new Set([...names.keys(), ...this.#nextWindows.keys()])) {
-      const size = own.get(sizeKeyOf(key)) ?? 0
-      const isSkipped = size > 0 && [...hashes.values()].some((each) => each.has(sizeKeyOf(key)) && !each.has(key))
+      const isSkipped =
+        containerKeys.has(key) && [...hashes.values()].some((each) => each.has(sizeKeyOf(key)) && !each.has(key))
       if (!isSkipped) {
         for (const byField of [this.#nextWindows, this.#valueDifferences, this.#keyDifferences]) byField.delete(key)
       } else if (!this.#nextWindows.has(key)) {
         // A cluster that often restarts as a whole would never get far from a fixed start.
-        const start = (hashOfText(String(index)) >>> 0) % size
-        this.#nextWindows.set(key, { key, start, count: FIRST_COUNT })
+        const start = (hashOfText(String(index)) >>> 0) % Math.max(1, own.get(sizeKeyOf(key)) ?? 0)
+        this.#nextWindows.set(key, { key, path: [], start, count: FIRST_COUNT })
       }
     }
   }
@@ -155,8 +169,17 @@ function hasHashed([, hashes]: Answer): boolean {
   return hashes.has(WINDOW.keys)
 }
 
-function largestSize(key: number, answers: readonly Answer[]): number {
-  return Math.max(...answers.map(([, hashes]) => hashes.get(sizeKeyOf(key)) ?? 0))
+/** Returns the position of a record in the container at `path`; past its last record, the position after the container. */
+function positionOf(path: Position, at: number, answers: readonly Answer[]): Position {
+  if (answers.some(([, hashes]) => at < (hashes.get(WINDOW.size) ?? 0))) return [...path, at]
+  const last = path.at(-1)
+  return last === undefined ? [] : [...path.slice(0, -1), last + 1]
+}
+
+function isBefore(one: Position, other: Position): boolean {
+  if (one.length === 0 || other.length === 0) return one.length > 0
+  const level = one.findIndex((position, at) => position !== other[at])
+  return level < 0 ? one.length < other.length : (one[level] as number) < (other[level] ?? -1)
 }
 
 function describeOtherKeys({ groups, fields }: Divergence): UncomparedField {

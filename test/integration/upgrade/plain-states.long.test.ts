@@ -4,9 +4,9 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { describe, expect, test } from 'vitest'
-import { ComparedCluster, THIS_BUILD } from '../../support/compared-cluster.js'
+import { ComparedCluster, IDS, THIS_BUILD } from '../../support/compared-cluster.js'
 import { has } from '../../support/facilities.js'
-import { createShop, PASS_ROUNDS, RECORD_COUNT } from '../../support/large-fields.js'
+import { createShapedShop, createShop, PASS_ROUNDS, RECORD_COUNT, SHAPES } from '../../support/large-fields.js'
 import { FILL, recordMachine } from '../../support/record-state.js'
 import { buildRelease, PREVIOUS_RELEASE } from './release.mjs'
 
@@ -16,7 +16,7 @@ function loadPrevious(): typeof THIS_BUILD {
 }
 
 describe.runIf(has('gitHistory'))('a plain state in the previous release and this one', { timeout: 180_000 }, () => {
-  test('a leader of either release finds equal hashes and windows, and notices a real difference', async () => {
+  test('a leader of either release finds equal hashes, and notices a real difference', async () => {
     const previous = loadPrevious()
     const cluster = await new ComparedCluster('openCluster').start(() => ({ main: createShop(previous) }), previous)
     await cluster.propose(RECORD_COUNT)
@@ -29,11 +29,33 @@ describe.runIf(has('gitHistory'))('a plain state in the previous release and thi
     }
     expect([cluster.lines, cluster.alarms]).toEqual([[], []])
 
-    // Only a window can show this, because the Map is too large to be hashed whole and keeps its size.
-    upgraded.state.orders.get(RECORD_COUNT / 2)!.cents += 1
-    await cluster.rounds(2 * PASS_ROUNDS)
+    upgraded.state.nextId += 1
+    await cluster.rounds(2)
     expect(cluster.lines[0]).toMatchObject({ groups: [['a', 'b'], ['c']] })
   })
+
+  test.each(Object.keys(SHAPES))(
+    'windows raise no alarm in an upgrade and a rollback, under writes (%s)',
+    async (shape) => {
+      const previous = loadPrevious()
+      const create = (build: typeof THIS_BUILD) => ({ main: createShapedShop(shape, build) })
+      const cluster = await new ComparedCluster('alone').start(() => create(previous), previous)
+      await cluster.propose(RECORD_COUNT)
+      for (const build of [THIS_BUILD, previous]) {
+        for (const id of IDS) {
+          await cluster.restart(id, create(build), build)
+          for (const leader of ['c', 'a']) {
+            await cluster.lead(leader)
+            await cluster.propose(10)
+            await cluster.rounds(PASS_ROUNDS)
+          }
+        }
+      }
+      // The previous release logs that it can't compare a nested Map.
+      const lines = cluster.lines.filter(({ reason }) => !String(reason).includes('too large'))
+      expect([lines, cluster.alarms]).toEqual([[], []])
+    },
+  )
 
   test('each release restores a snapshot that the other took while it applied commands', async () => {
     const previous = loadPrevious()

@@ -77,13 +77,18 @@ describe('hashes in digest messages', () => {
     expect(bytes.length).toBe(encodedSize(message))
   })
 
-  it.each([{}, { wantsHashes: true }])('a digest request with a window and %j round-trips', (fields) => {
-    const window = { key: 2 ** 32 - 1, start: 1, count: 2 }
-    const message: Message = { type: 'digestRequest', term: 1, index: 2, outvotedAt: 0, ...fields, window }
+  const flatWindow = { key: 2 ** 32 - 1, start: 1, count: 2 }
+
+  it.each([
+    { flatWindow },
+    { window: { ...flatWindow, path: [] } },
+    { window: { ...flatWindow, path: [0, 2 ** 32 - 1] }, wantsHashes: true },
+  ])('a digest request with %j round-trips', (fields) => {
+    const message: Message = { type: 'digestRequest', term: 1, index: 2, outvotedAt: 0, ...fields }
     const bytes = encodeMessage(message)
     expect(decodeMessage(bytes)).toEqual(message)
     expect(bytes.length).toBe(encodedSize(message))
-    expect(() => decodeMessage(bytes.with(2, 4))).toThrow(/its flags are 4/)
+    expect(() => decodeMessage(bytes.with(2, 8))).toThrow(/its flags are 8/)
   })
 
   it('a digest response with more than 1,024 hashes is neither encoded nor decoded', () => {

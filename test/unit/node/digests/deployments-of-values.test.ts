@@ -15,7 +15,7 @@ function machineOf(data: unknown, concurrentSnapshots = false) {
 
 /** Hashes a state whole, and the first window of its field `data`. */
 function hashesOf(given: object) {
-  const window = { key: keyOf('data'), start: 0, count: 400 }
+  const window = { key: keyOf('data'), path: [], start: 0, count: 400 }
   const hashes = new StateHashes({ given, diskStates: new Map() }, () => {}).compute(500, window)
   // It depends on the cost, and isn't compared.
   hashes.delete(WINDOW.capacity)

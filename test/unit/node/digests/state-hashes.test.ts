@@ -4,8 +4,8 @@ import * as fc from 'fast-check'
 import { combine, createStateMachine, encodeMessage } from 'helios-raft'
 import { expect, it, vi } from 'vitest'
 import { groupByKeys } from '../../../../src/node/digests/divergence.js'
-import { digestScopeOf, MAX_COST, StateHashes, WINDOW } from '../../../../src/node/digests/state-hashes.js'
-import { hashOfText, StructuralHash } from '../../../../src/node/digests/structural-hash.js'
+import { digestScopeOf, StateHashes, WINDOW } from '../../../../src/node/digests/state-hashes.js'
+import { hashOfText, MAX_COST, StructuralHash } from '../../../../src/node/digests/structural-hash.js'
 import { WindowHasher } from '../../../../src/node/digests/window-hash.js'
 import { behindProxy } from '../../../support/map-proxy.js'
 
@@ -283,7 +283,7 @@ it("a top-level field that isn't in initialState is hashed, but its name is neve
 })
 
 it('a window is hashed only with the work that the other fields leave', () => {
-  const window = { key: hashOfText('list') >>> 0, start: 0, count: 100 }
+  const window = { key: hashOfText('list') >>> 0, path: [], start: 0, count: 100 }
   const hasWindow = (otherCost: number) => {
     const list = Array<string>(1_000).fill(textCosting(1_000))
     const given = machineOf({ other: textCosting(otherCost), list })
@@ -295,24 +295,20 @@ it('a window is hashed only with the work that the other fields leave', () => {
   expect([0, 1].map((excess) => hasWindow(MAX_COST - 100_100 + excess))).toEqual([true, false])
 })
 
-it('the hashes of a window of a sample Map are those of protocol version 10', () => {
+it('the hashes of a window of a sample Map are those of protocol version 11', () => {
   const value = runInNewContext(`new Map([['a', 1], ['b', ${SAMPLE}], [3, null], ['d', 4]])`)
   expect(
-    new WindowHasher().hash({ state: {}, value }, { key: 0, start: 1, count: 2 }, MAX_COST).hashes,
-  ).toMatchInlineSnapshot(`
-    {
-      "keys": 2108070057,
-      "records": 1448495280,
-    }
-  `)
+    new WindowHasher().hash({ state: {}, value }, { key: 0, path: [], start: 1, count: 2 }, MAX_COST).hashes,
+  ).toEqual({ keys: 3352713955, records: 3721244706 })
 })
 
 it('the keys of a record that is past the limit by itself are listed only once', () => {
   const ownKeys = vi.fn(Reflect.ownKeys)
-  const record = new Proxy(Object.fromEntries(Array.from({ length: 200 }, (_, at) => [at, 0])), { ownKeys })
+  const record = new Proxy(Object.fromEntries(Array.from({ length: 80_000 }, (_, at) => [at, 0])), { ownKeys })
   const hasher = new WindowHasher()
-  const hash = () => hasher.hash({ state: {}, value: [1, record] }, { key: 0, start: 0, count: 2 }, 1_000)
-  expect([hash(), hash()]).toEqual([0, 1].map(() => ({ hashes: null, capacity: 1 })))
+  const hash = (start: number) =>
+    hasher.hash({ state: {}, value: [1, record] }, { key: 0, path: [], start, count: 2 }, 1_000)
+  expect([hash(0), hash(1), hash(1)]).toMatchObject([1, 0, 0].map((capacity) => ({ capacity, canDescend: false })))
   expect(ownKeys).toHaveBeenCalledOnce()
 })
 
@@ -325,7 +321,7 @@ it.each([
     const skipped: string[] = []
     const given = machineOf({ other, list: Array<string>(1_000).fill(textCosting(1_000)) })
     const hashes = new StateHashes({ given, diskStates: new Map() }, (field) => skipped.push(field))
-    const compute = () => hashes.compute(500, { key: hashOfText('list') >>> 0, start: 0, count: 10 })
+    const compute = () => hashes.compute(500, { key: hashOfText('list') >>> 0, path: [], start: 0, count: 10 })
     compute()
     compute()
     expect([compute().get(WINDOW.capacity), skipped]).toEqual([capacity, expected])
@@ -338,7 +334,9 @@ it.each([false, true])('the order of the keys in a window matters only if its re
   if (isCycle) ann['friend'] = bob
   const entries = Object.entries({ ann, bob })
   const [one, other] = [entries, entries.toReversed()].map(
-    (each) => new WindowHasher().hash({ state: {}, value: new Map(each) }, { key: 0, start: 0, count: 2 }, 100).hashes,
+    (each) =>
+      new WindowHasher().hash({ state: {}, value: new Map(each) }, { key: 0, path: [], start: 0, count: 2 }, 100)
+        .hashes,
   )
   expect([one?.keys === other?.keys, one?.records === other?.records]).toEqual([!isCycle, !isCycle])
 })
@@ -347,7 +345,7 @@ it('a Map behind a proxy has the hashes of the Map itself, whole and in a window
   const map = new Map([['a', { count: 1 }]])
   const [proxied, plain] = [behindProxy(map), map].map((value) => [
     hashOf(value),
-    new WindowHasher().hash({ state: {}, value }, { key: 0, start: 0, count: 1 }, 100),
+    new WindowHasher().hash({ state: {}, value }, { key: 0, path: [], start: 0, count: 1 }, 100),
   ])
   expect(proxied).toEqual(plain)
 })

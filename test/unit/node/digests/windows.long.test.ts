@@ -1,27 +1,10 @@
 // The default comparison of a `Map`, `Set` or array that is too large to hash whole.
-import { createStateMachine, diagnose, type Message } from 'helios-raft'
+import { diagnose, type Message } from 'helios-raft'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { WINDOW } from '../../../../src/node/digests/state-hashes.js'
+import { MAX_OBJECT_KEYS } from '../../../../src/node/digests/window-hash.js'
 import { ComparedCluster, IDS, PLACEMENTS } from '../../../support/compared-cluster.js'
-import { createShop, ordersOf, PASS_ROUNDS, RECORD_COUNT } from '../../../support/large-fields.js'
-
-/**
- * Starts an idle cluster whose members hold what `fieldsOf` returns, and waits until each has met the limit. Unless the
- * options say otherwise, a member that differs keeps running, so that later windows can be watched.
- */
-async function holding<Fields extends object>(fieldsOf: (id: string) => Fields, options = {}) {
-  const states: Record<string, Fields> = {}
-  const cluster = await new ComparedCluster('alone', { onDivergence: 'report', ...options }).start((id) => {
-    const fields = fieldsOf(id)
-    const initialState = Object.fromEntries<unknown>(Object.keys(fields).map((name) => [name, null]))
-    const main = createStateMachine({ initialState, apply() {} })
-    states[id] = Object.assign(main.state, fields)
-    return { main }
-  })
-  await cluster.rounds(2)
-  const divergence = () => cluster.statuses.find(({ role }) => role === 'leader')!.divergence
-  return { cluster, stateOf: (id: string) => states[id]!, divergence }
-}
+import { createShop, holding, ordersOf, PASS_ROUNDS, RECORD_COUNT } from '../../../support/large-fields.js'
 
 /** Returns the positions of `orders` that each member hashes from now on. */
 function watchHashed(cluster: ComparedCluster): Map<string, Set<number>> {
@@ -270,7 +253,11 @@ it('without a logger, each member prints once which fields are not compared, and
   onTestFinished(() => print.mockRestore())
   const { exitCode } = process
   const { cluster } = await holding(
-    () => ({ text: 'x'.repeat(6_000_000), byId: Object.fromEntries(ordersOf()), orders: new Map(ordersOf()) }),
+    () => ({
+      text: 'x'.repeat(6_000_000),
+      byId: Object.fromEntries(ordersOf(MAX_OBJECT_KEYS + 1)),
+      orders: new Map(ordersOf()),
+    }),
     { logger: undefined },
   )
   await cluster.rounds(PASS_ROUNDS)
