@@ -8,6 +8,7 @@
 // The adopted part's commands need no envelope, because one that was encoded before the version rose may enter the log
 // afterwards.
 import { RaftError } from '../base/errors.js'
+import { stateVersionOf } from '../core/state-version.js'
 import type { ApplyContext, SnapshotContext, SnapshotMeta } from '../interfaces/state-machine.js'
 import { isThenable } from '../node/platform/promises.js'
 import { refuse, show } from '../base/option-checks.js'
@@ -60,6 +61,12 @@ export class Adoption {
     return version <= this.version
   }
 
+  /** Migrates the adopted part where the lone state machine does: at the entry that activates `version`. */
+  migrate(version: number): boolean {
+    this.follow({ version })
+    return this.part.migrate()
+  }
+
   /** Returns the form of a command in the log. @throws RaftError RAFT_VERSION */
   encode({ part, ...rest }: PartCommand, version: number): unknown {
     const isAlone = version <= this.version
@@ -96,7 +103,7 @@ export class Adoption {
   async restoreAlone(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
     for (const other of this.#others) if (!other.isNew) throw other.missingError()
     await this.part.restore(chunks, meta)
-    this.part.restored(this.part.version)
+    this.part.restored(stateVersionOf(meta.configuration))
   }
 }
 

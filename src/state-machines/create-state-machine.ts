@@ -4,14 +4,15 @@ import { msgpackCodec } from '../codec/msgpack.js'
 import { RaftError } from '../base/errors.js'
 import type { ApplyContext, SnapshotContext, StateMachine } from '../interfaces/state-machine.js'
 import { chunksOf } from '../node/application/snapshot-chunks.js'
-import { ORIGIN, type Origin } from '../node/application/machine-tree.js'
+import { ORIGIN, type Origin, type Reset } from '../node/application/machine-tree.js'
 import { finish, finishInTurns, stepHosts, type Steps } from '../node/application/steps.js'
 import { checkBoolean, checkFunction, checkKeys, isOptions, refuse, show } from '../base/option-checks.js'
 import { isPlainObject, joined } from '../base/values.js'
 import { concurrentSnapshot } from './concurrent-snapshot.js'
 import { decodeTable } from './decode-table.js'
+import { Migrations } from './migrations.js'
 import { MsgpackReader } from './msgpack-reader.js'
-import { stateOfRestore } from './restore-parts.js'
+import { keeperOfRestore } from './restore-parts.js'
 import { captureState } from './state-reset.js'
 import { encodeTable, type PathOptions, replaceFields } from './state-table.js'
 
@@ -37,18 +38,26 @@ export interface PlainStateMachineOptions<State extends object, Command, Result>
   /** The state machine's version, as in `StateMachine.version`. @defaultValue 1 */
   readonly version?: number | undefined
   /**
+   * Converts the state for a new version, by that version's number: `{ 2(state) { … } }`. Each function changes `state` in
+   * place, once, at the same index on every member, before the first command of its version. A new cluster runs them all,
+   * in order. The rules of `apply` hold, and a migration must be synchronous. Never add, change or remove the migration
+   * of a version that is active.
+   * @defaultValue none
+   */
+  readonly migrations?: { readonly [version: number]: (state: State) => void } | undefined
+  /**
    * Returns a hash of the state for comparing replicas, as `StateMachine.digest` does.
    * @defaultValue none: the node hashes each top-level field
    */
   readonly digest?: ((state: State, context: { readonly version: number }) => string | Promise<string>) | undefined
   /**
    * Encodes a snapshot in short steps while commands are applied, and restores one in short steps, so that a large
-   * state doesn't block the event loop. Keep the records in `Map`s, and use their `get`, `set`, `has` and `delete`:
-   * anything else on a large `Map`, such as a loop, first finishes the snapshot in one step.
+   * state doesn't block the event loop. Keep the records in `Map`s, at any depth: a snapshot copies a record when a
+   * `Map` first hands it out, and everything else when it begins.
    *
-   * `apply` MUST reach records only through the state's own methods. A change through a reference that is kept outside
-   * the state, or through `Map.prototype.get.call`, silently corrupts the snapshot. `testStateMachine` and `simulate`
-   * check that.
+   * `apply` MUST reach records only through the state's own methods. A change through a reference or an iterator that is
+   * kept from an earlier command, or through `Map.prototype.get.call`, silently corrupts the snapshot.
+   * `testStateMachine` and `simulate` check that.
    * @defaultValue false
    */
   readonly concurrentSnapshots?: boolean | undefined
@@ -102,13 +111,20 @@ export function createStateMachine<State extends object, Command, Result>(
   const state = (Object.getPrototypeOf(initialState) === null ? Object.create(null) : {}) as State
   const initialValues = (): DecodedState['values'] => finish(decode([initial], state)).values
   replaceFields(state, initialValues())
+  const migrations = options.migrations === undefined ? null : new Migrations(state, options.migrations, version)
 
   const machine: PlainStateMachine<State, Command, Result> = {
     state,
-    apply: (command, context) => apply(state, command, context),
+    apply(command, context) {
+      migrations?.catchUp(context)
+      return apply(state, command, context)
+    },
     snapshot(context?: SnapshotContext) {
+      migrations?.catchUp(context)
       const signal = context?.signal
-      const pathOptions = { fields, showsKeys: signal !== undefined && stepHosts.get(signal)?.showsKeys === true }
+      const host = signal && stepHosts.get(signal)
+      if (migrations !== null) host?.onMigrations?.()
+      const pathOptions = { fields, showsKeys: host?.showsKeys === true }
       return isConcurrent
         ? concurrentSnapshot(state, startOf(fields), pathOptions, signal)
         : chunksOf(encode(state, startOf(fields), pathOptions))
@@ -123,18 +139,51 @@ export function createStateMachine<State extends object, Command, Result>(
       }
       const stored = host ? await finishInTurns(decode(pieces, state), host) : finish(decode(pieces, state))
       host?.check()
+      migrations?.restored(meta)
       const isCurrent = stored.fields.length === fields.length && fields.every((key, at) => key === stored.fields[at])
       replaceFields(state, isCurrent ? stored.values : upgrade(stored, initialValues()))
     },
     ...(beforePropose !== undefined && { beforePropose }),
     ...(addsData !== undefined && { addsData }),
     ...(version !== undefined && { version }),
-    ...(digest !== undefined && { digest: (context) => digest(state, context) }),
+    ...(digest !== undefined && {
+      digest(context) {
+        migrations?.catchUp(context)
+        return digest(state, context)
+      },
+    }),
   }
-  // Not `initial`, because the application may have filled the state before the start.
-  const origin: Origin = { machine, state, initialFields: fields, capture: () => captureState(state) }
-  if (isConcurrent) stateOfRestore.set(machine.restore, state)
+  if (isConcurrent) keeperOfRestore.set(machine.restore, () => keepFields(state, migrations))
+  const origin: Origin = {
+    machine,
+    state,
+    initialFields: fields,
+    // Not `initial`, because the application may have filled the state before the start.
+    capture: () => capture(state, migrations),
+    migrate: (activeVersion) => migrations?.run(activeVersion) ?? false,
+  }
   return Object.assign(machine, { [ORIGIN]: origin })
+}
+
+/** Returns the rollback of a restore, which replaces only the top-level fields and the migrated version. */
+function keepFields(state: object, migrations: Migrations | null): () => void {
+  const fields = new Map(Object.entries(state))
+  const resetMigrations = migrations?.capture()
+  return () => {
+    replaceFields(state, fields)
+    resetMigrations?.()
+  }
+}
+
+function capture(state: object, migrations: Migrations | null): Reset | null {
+  const resetState = captureState(state)
+  const resetMigrations = migrations?.capture()
+  if (resetState === null) return null
+  return (onReplaced) => {
+    const isReset = resetState(onReplaced)
+    if (isReset) resetMigrations?.()
+    return isReset
+  }
 }
 
 function checkOptions<State extends object, Command, Result>(
@@ -142,7 +191,7 @@ function checkOptions<State extends object, Command, Result>(
 ): void {
   checkKeys(
     options,
-    ['initialState', 'apply', 'beforePropose', 'addsData', 'version', 'digest', 'concurrentSnapshots'],
+    ['initialState', 'apply', 'beforePropose', 'addsData', 'version', 'migrations', 'digest', 'concurrentSnapshots'],
     'option of createStateMachine',
   )
   const { initialState, apply, beforePropose, addsData, digest, concurrentSnapshots } = options

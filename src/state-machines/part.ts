@@ -9,6 +9,7 @@ import { findDisks, type NamedDiskStates } from '../node/states-on-disk/find-dis
 import { isThenable } from '../node/platform/promises.js'
 import { beforeProposeOf } from '../node/application/before-propose.js'
 import { declaredVersionOf } from '../node/application/declared-version.js'
+import { ORIGIN, type Subtree } from '../node/application/machine-tree.js'
 
 /** The version of a state machine that declares none. */
 const FIRST_VERSION = 1
@@ -81,12 +82,25 @@ export class Part {
   }
 
   /**
-   * Activates `version`, unless a newer one is already active.
-   * @throws RaftError RAFT_VERSION if this program doesn't support it
+   * Activates `version`, unless a newer one is already active, and migrates the part's state.
+   * @throws RaftError RAFT_VERSION if this program doesn't support it; any error from a migration
    */
   raise(version: number, index: LogIndex): void {
     if (version > this.newestVersion) throw this.tooOldError(version, `entry ${index}`)
     this.#version = Math.max(this.#version, version)
+    this.migrate()
+  }
+
+  /**
+   * Runs the migrations up to the active version, and returns whether there were any.
+   * @throws any error from a migration, prefixed with the part's name
+   */
+  migrate(): boolean {
+    try {
+      return (this.given as Subtree['given'])[ORIGIN]?.migrate?.(this.versionInForce) === true
+    } catch (error) {
+      throw this.failed(error)
+    }
   }
 
   /** Sets the version before a replay, or of an adopted part, which follows the cluster's for as long as it ran alone. */

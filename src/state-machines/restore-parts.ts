@@ -9,7 +9,6 @@ import { restoreCompletely } from '../node/application/complete-restore.js'
 import { type StepHost, stepHosts } from '../node/application/steps.js'
 import type { Part } from './part.js'
 import { readTable, type Section, SectionReader } from './sections.js'
-import { replaceFields } from './state-table.js'
 import { beginSnapshot, releaseSnapshots } from './take-snapshot.js'
 
 /**
@@ -21,10 +20,10 @@ import { beginSnapshot, releaseSnapshots } from './take-snapshot.js'
 const MAX_KEPT_BYTES: number = 64 * 1024 * 1024
 
 /**
- * The state behind each `restore` of a state machine with `concurrentSnapshots`. That function only replaces the
- * top-level fields, so keeping those is enough for a rollback. A wrapper's own `restore` may change more.
+ * For each `restore` of a state machine with `concurrentSnapshots`, a function that keeps what it replaces, and returns
+ * the rollback. That takes no snapshot. A wrapper's own `restore` may change more.
  */
-export const stateOfRestore: WeakMap<object, object> = new WeakMap()
+export const keeperOfRestore: WeakMap<object, () => () => void> = new WeakMap()
 
 interface Restore {
   readonly parts: ReadonlyMap<string, Part>
@@ -122,11 +121,8 @@ function keptBytesOf(replaced: readonly Replaced[]): number {
 
 /** Captures a sub-state machine's current state for rollback; null if it is larger than `maxBytes`. */
 async function keep(part: Part, { before: meta, host }: Restore, maxBytes: number): Promise<Kept> {
-  const state = stateOfRestore.get(part.machine.restore)
-  if (state !== undefined) {
-    const fields = new Map(Object.entries(state))
-    return () => replaceFields(state, fields)
-  }
+  const keeper = keeperOfRestore.get(part.machine.restore)
+  if (keeper !== undefined) return keeper()
   const controller = new AbortController()
   if (host) stepHosts.set(controller.signal, host)
   const context = { index: meta.lastIncludedIndex, term: meta.lastIncludedTerm, signal: controller.signal }

@@ -15,6 +15,11 @@ export interface Origin {
   readonly initialFields?: readonly string[]
   /** Captures the current state, without that of the parts. Null if the state can't be copied. */
   capture(): Reset | null
+  /**
+   * Runs the migrations that are due now that `version` is active, and returns whether there were any.
+   * @throws what a migration throws
+   */
+  migrate?(version: number): boolean
 }
 
 /**

@@ -6,6 +6,7 @@ import { oneLine } from '../../base/values.js'
 import { type Arbitrary, type FastCheck, runProperty } from '../base/fast-check.js'
 import { type Contrast, digestDifferenceOf, type Pair, printPair } from '../states/difference.js'
 import { DIGEST_ADVICE, type TriedMachine } from '../states/find-fault.js'
+import { harnessSignal } from '../states/harness-signal.js'
 import { withPatchedSources } from '../states/impurity-detector.js'
 import { LevelStateWatch } from '../states/level-state-watch.js'
 import { ContractViolation, type LoggedCommand } from '../states/replica.js'
@@ -117,6 +118,8 @@ interface CreateOptions {
   readonly baseIndex?: number
   /** The state machine version of the replica's whole log, in place of the run's upgrades. */
   readonly version?: number
+  /** With `version`: an older version, at which the log begins. */
+  readonly upgrade?: Upgrade
   /** The replica commits its states on disk after each index that is a multiple of this number. */
   readonly commitEvery?: number
   /** Whether the replica runs the previous release. */
@@ -133,6 +136,8 @@ export class StateMachineFixture {
   readonly #replicas = new Set<Replica>()
   #traits: Promise<Traits> | null = null
   #previousTraits: Promise<Traits> | null = null
+  /** Whether this release has migrations. Found only where it matters, because that takes a snapshot. */
+  #hasMigrations: Promise<boolean> | null = null
   /** The logs of the current run. */
   #history: History
   #watch = new LevelStateWatch()
@@ -156,6 +161,20 @@ export class StateMachineFixture {
     if (previous === null) return null
     this.#previousTraits ??= findTraits({ ...this.#options, create: previous })
     return await this.#previousTraits
+  }
+
+  /** Whether a release has a state with `migrations`. Its snapshot shows that, even behind a wrapper. */
+  async hasMigrations({ isPrevious = false }: Pick<CreateOptions, 'isPrevious'> = {}): Promise<boolean> {
+    const replica = await this.#construct({ isPrevious }, false)
+    let hasMigrations = false
+    try {
+      await replica.open()
+      await replica.snapshot(harnessSignal({ onMigrations: () => void (hasMigrations = true) }))
+    } catch {
+      // The cases report a state machine that can't be opened, or take a snapshot.
+    }
+    await this.release(replica)
+    return hasMigrations
   }
 
   /** Returns an arbitrary for logs of up to `maxLength` commands. */
@@ -184,6 +203,7 @@ export class StateMachineFixture {
     }
     await this.release(proposer)
     const replicas = new Map<Machine, Replica>()
+    const { digest } = this.#options
     return {
       log,
       method: (await this.traits()).method,
@@ -196,7 +216,7 @@ export class StateMachineFixture {
         return machine
       },
       release: (machine) => this.release(replicas.get(machine) as Replica),
-      digest: this.#options.digest === null ? null : (machine) => replicas.get(machine)?.state(),
+      digest: digest === null ? null : (machine) => digest((replicas.get(machine) as Replica).instance.stateMachine),
     }
   }
 
@@ -209,21 +229,28 @@ export class StateMachineFixture {
 
   /** Returns a new replica whose on-disk states aren't open yet. It is released at the end of the run. */
   async createClosed(options: CreateOptions = {}): Promise<Replica> {
+    const mayNeedMigrations = this.#options.digest !== null && (await this.traits()).olderVersions.length > 0
+    return await this.#construct(options, mayNeedMigrations && (await (this.#hasMigrations ??= this.hasMigrations())))
+  }
+
+  async #construct(options: CreateOptions, hasMigrations: boolean): Promise<Replica> {
     const traits = await this.traits()
     const { hasDisk } = traits
     const previous = options.isPrevious === true ? this.#options.previous : null
     const { readsFolder, method } = (previous === null ? null : await this.previousTraits()) ?? traits
     const instanceOptions = { ...this.#options, create: previous ?? this.#options.create }
-    const { isLagging = false, commitEvery = COMMIT_EVERY, version } = options
+    const { isLagging = false, commitEvery = COMMIT_EVERY, version, upgrade } = options
     const { baseIndex = hasDisk && !isLagging ? DISK_BASE_INDEX : 0 } = options
     const replica = new Replica(new Instance(instanceOptions, readsFolder, this.#watch), {
       history: this.#history,
       baseIndex,
       isLagging,
       version,
+      upgrade,
       commitEvery,
       method,
       digest: this.#options.digest,
+      hasMigrations,
     })
     this.#replicas.add(replica)
     await replica.instance.construct()

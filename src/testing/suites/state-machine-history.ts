@@ -48,6 +48,8 @@ export interface Start {
   readonly isLagging: boolean
   /** The version of the whole log, in place of the run's upgrades. */
   readonly version?: number | undefined
+  /** With `version`: an older version, at which the log begins. */
+  readonly upgrade?: Upgrade | undefined
 }
 
 export class History {
@@ -76,10 +78,11 @@ export class History {
   }
 
   /** Returns the position of a new state machine. */
-  start(machine: Machine, { baseIndex, isLagging, version }: Start): Position {
-    const key = `${baseIndex} ${isLagging} ${version}`
+  start(machine: Machine, { baseIndex, isLagging, version, upgrade }: Start): Position {
+    const key = `${baseIndex} ${isLagging} ${version} ${upgrade?.from} ${upgrade?.afterCount}`
     const from = version ?? (isLagging ? supportedVersion(this.#upgrades, 0) : null)
-    const upgrades = from === null ? this.#upgrades : [{ from, afterCount: Number.POSITIVE_INFINITY }]
+    const earlier = upgrade === undefined ? [] : [upgrade]
+    const upgrades = from === null ? this.#upgrades : [...earlier, { from, afterCount: Number.POSITIVE_INFINITY }]
     const start =
       this.#starts.get(key) ?? positionOf(machine, { index: baseIndex, version: 1, commandCount: 0, upgrades })
     this.#starts.set(key, start)

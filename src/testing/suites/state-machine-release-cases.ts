@@ -3,9 +3,10 @@
 import { textOf } from '../../base/errors.js'
 import { refuse } from '../../base/option-checks.js'
 import { isBytes } from '../../base/values.js'
-import { type Contrast, print } from '../states/difference.js'
+import { type Contrast, type Pair, print } from '../states/difference.js'
 import { hasSameBytes } from '../states/snapshot-difference.js'
 import { warnOnce } from '../states/warn-once.js'
+import type { Proposal } from './state-machine-proposals.js'
 import { type Replica, streamOf } from './state-machine-replica.js'
 import { type Fixture, MANUAL, type StateMachineCase } from './state-machine-rule.js'
 
@@ -23,6 +24,10 @@ const KEEP_RULE =
   '(if nodes have stopped at a command, follow docs/how-to/recover-when-apply-throws.md instead)'
 const WRITE_OLD = '`snapshot({ version })` must write the old format until the version rises'
 const READ_OLD = '`restore` must read the old format too'
+const KEEP_MIGRATIONS =
+  'never add, change or remove the migration of an active version, because a member that replays the log runs it, and one that restores a snapshot does not: raise `version`, and add a migration for that'
+/** An entry without a command, such as the one that activates a version. */
+const ACTIVATION: Proposal = { decode: null }
 const BY_THIS_AND_PREVIOUS: Contrast = (one, other) =>
   `is ${one} if this release applies the log, and ${other} if the previous one does`
 
@@ -61,7 +66,64 @@ export const RELEASE_CASES: readonly StateMachineCase[] = [
       await fixture.release(target)
     }
   }),
+  { name: 'previous, if given: both releases migrate a state of an older version alike', body: compareMigrations },
 ]
+
+async function compareMigrations(fixture: Fixture): Promise<void> {
+  const previous = await fixture.previousTraits()
+  if (previous === null || previous.olderVersions.length === 0) return
+  if (!(await fixture.hasMigrations()) && !(await fixture.hasMigrations({ isPrevious: true }))) return
+  const { fc } = fixture
+  const version = previous.newestVersion
+  const from = fc.constantFrom(...previous.olderVersions)
+  const input = fc.record({ from, log: fixture.longLog(), next: fixture.log(4, 1) })
+  const contract = 'each migration has the same effect on every member, whichever release runs it'
+  await fixture.check({ contract, hasUpgrades: false }, input, (each) => expectSameMigration(fixture, each, version))
+}
+
+/**
+ * Lets both releases cross the activation of `version`, from one state of an older version. Only the previous release
+ * applies that version's commands, because this one may have dropped its rules.
+ */
+async function expectSameMigration(fixture: Fixture, input: Input & { from: number }, version: number): Promise<void> {
+  const { from } = input
+  // Only this release refuses its newer commands. Another base index gives this replica a log of its own.
+  const filter = await fixture.create({ version: from, baseIndex: 1 })
+  const accepted = (commands: Log): Log => commands.filter((each) => filter.propose(each).decode !== null)
+  const log = accepted(input.log)
+  const next = accepted(input.next)
+  const upgrade = { from, afterCount: log.length + 1 }
+  const previous = await fixture.create({ ...MANUAL, version, upgrade, isPrevious: true })
+  // The other cases report a command at which the previous release throws.
+  if (await rejects(previous.applyAll(log))) return
+  const current = await restoredFrom(fixture, previous)
+  await previous.applyProposal(ACTIVATION)
+  if (await rejects(previous.applyAll(next))) return
+  await current.applyProposal(ACTIVATION)
+  await current.applyAll(next)
+  const difference = await differenceOf(fixture, [current, await restoredFrom(fixture, previous)])
+  if (difference !== null) throw new Error(`after an upgrade from version ${from}, ${difference}: ${KEEP_MIGRATIONS}`)
+}
+
+async function rejects(promise: Promise<unknown>): Promise<boolean> {
+  const [outcome] = await Promise.allSettled([promise])
+  return outcome.status === 'rejected'
+}
+
+/** Returns a replica of this release that has restored a snapshot of `source`. */
+async function restoredFrom(fixture: Fixture, source: Replica): Promise<Replica> {
+  const replica = await fixture.create({ ...MANUAL, version: 1, isLagging: true })
+  await replica.restore(streamOf(await source.snapshot()), source.position)
+  return replica
+}
+
+/** Describes how the state that this release has built (first) differs from that of the previous one; null if it doesn't. */
+async function differenceOf(fixture: Fixture, [one, other]: Pair<Replica>): Promise<string | null> {
+  const states = [await one.state(), await other.state()] as const
+  // The order of the data may depend on the release that wrote it.
+  if (isBytes(states[0]) && isBytes(states[1]) && hasSameBytes(states[0], states[1])) return null
+  return await fixture.stateDifference(states, BY_THIS_AND_PREVIOUS)
+}
 
 /**
  * Compares a replica that restored the previous release's snapshot with one that replays the log. This finds a new
@@ -73,10 +135,7 @@ async function expectSameAsReplay(
   [log, version]: readonly [Log, number],
 ): Promise<void> {
   const replayed = await fixture.applied(log, { ...MANUAL, version })
-  const states = [await replayed.state(), await restored.state()] as const
-  // The order of the data may depend on the release that wrote it.
-  if (isBytes(states[0]) && isBytes(states[1]) && hasSameBytes(states[0], states[1])) return
-  const difference = await fixture.stateDifference(states, BY_THIS_AND_PREVIOUS)
+  const difference = await differenceOf(fixture, [replayed, restored])
   if (difference !== null) throw new Error(`at version ${version}, ${difference}: ${KEEP_RULE}; ${READ_OLD}`)
 }
 
@@ -101,8 +160,7 @@ async function findFixedCommand(fixture: Fixture, log: Log, version: number): Pr
   try {
     for (const [at, command] of log.entries()) {
       await current.apply(command)
-      const [outcome] = await Promise.allSettled([previous.apply(command)])
-      if (outcome.status === 'rejected') return at
+      if (await rejects(previous.apply(command))) return at
     }
     return null
   } finally {

@@ -30,6 +30,8 @@ export interface ReplicaOptions extends Start {
   readonly commitEvery: number
   readonly method: 'apply' | 'execute'
   readonly digest: ((stateMachine: Machine) => unknown) | null
+  /** Whether a state has migrations that `state` must run before it calls `digest`. */
+  readonly hasMigrations: boolean
 }
 
 /** Everything that must be equal on replicas at the same position. */
@@ -242,8 +244,11 @@ export class Replica {
 
   /** Returns what the option `digest` returns, or else the bytes of a snapshot. */
   async state(): Promise<unknown> {
-    const { digest } = this.#options
-    return digest === null ? concat(await this.snapshot()) : await digest(this.instance.stateMachine)
+    const { digest, hasMigrations } = this.#options
+    if (digest === null) return concat(await this.snapshot())
+    // Right after an activation, only a replica that has taken a snapshot is migrated.
+    if (hasMigrations) await this.snapshot()
+    return await digest(this.instance.stateMachine)
   }
 
   /** Returns the state machine's own digest, or undefined if it has none. */

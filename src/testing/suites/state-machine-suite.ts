@@ -37,7 +37,7 @@ export interface StateMachineTest<SM extends AnyStateMachine> {
   codec?: Codec<CommandOf<NoInfer<SM>>> | undefined
   /**
    * Creates the state machine of the release that is deployed now. At that release's `version`, both must give the same
-   * results and digests, and restore each other's snapshots.
+   * results and digests, and restore each other's snapshots. Their `migrations` up to that version must have the same effect.
    */
   previous?: ((context: { readonly folder: string }) => AnyStateMachine | Promise<AnyStateMachine>) | undefined
   /** Seed for reproducing a failure. @defaultValue random; each failure prints it */
