@@ -1,12 +1,16 @@
-// The process of the benchmark `plain-pauses`: a single voter with `levelStorage`, whose state is a Map of records.
+// The process of the benchmark `plain-pauses`: a single voter with `levelStorage`, whose state holds many records.
 import { type Blocks, threadCpuMs, watchBlocks } from '../measure/blocks.js'
 import { loadLibrary } from './library.js'
-import { createRecordMachine, fillCommands, randomPut } from './records.js'
+import { type Shape, ShapedRecords } from './record-shapes.js'
+import { fillCommands, randomPut } from './records.js'
 import { serveCalls } from './serve-calls.js'
 
 export interface PausesSetup {
   readonly checkout: string
   readonly isConcurrent: boolean
+  readonly shape: Shape
+  /** Whether a query lists a page of records with each write. */
+  readonly hasQueries: boolean
   readonly recordCount: number
   readonly directory: string
 }
@@ -29,13 +33,14 @@ export interface PausesCalls {
 const PATIENT = { timeoutMs: 600_000 }
 const WRITE_EVERY_MS = 20
 
-const { checkout, isConcurrent, recordCount, directory } = JSON.parse(process.argv[2] ?? '') as PausesSetup
+const setup = JSON.parse(process.argv[2] ?? '') as PausesSetup
+const { checkout, isConcurrent, shape, hasQueries, recordCount, directory } = setup
 const library = await loadLibrary(checkout)
-const stateMachine = createRecordMachine(library, isConcurrent)
+const records = new ShapedRecords(library, shape, isConcurrent)
 const node = new library.RaftNode({
   id: 'a',
   bootstrap: [{ id: 'a', address: 'a' }],
-  stateMachine,
+  stateMachine: records.machine,
   transport: new library.MemoryNetwork().transport('a'),
   logger: library.consoleLogger('error'),
   ...library.storages.level(directory),
@@ -54,12 +59,15 @@ async function snapshot(): Promise<Snapshotted> {
   }
   const endPeriod = watchBlocks()
   // The first write is in flight when the snapshot begins.
-  const writes = [write()]
-  const timer = setInterval(() => writes.push(write()), WRITE_EVERY_MS)
+  const calls: Promise<unknown>[] = [write()]
+  const timer = setInterval(() => {
+    calls.push(write())
+    if (hasQueries) calls.push(node.read(() => records.listPage(), PATIENT))
+  }, WRITE_EVERY_MS)
   await node.takeSnapshot(PATIENT)
   clearInterval(timer)
   const blocks = endPeriod()
-  await Promise.all(writes)
+  await Promise.all(calls)
   return { ...blocks, worstWriteMs, worstWriteCpuMs }
 }
 
@@ -74,7 +82,7 @@ serveCalls<keyof PausesCalls>({
   },
   snapshot,
   inspect: async () => ({
-    recordCount: stateMachine.state.users.size,
+    recordCount: records.recordCount,
     peakRssMebibytes: process.resourceUsage().maxRSS / 1_024,
   }),
 })

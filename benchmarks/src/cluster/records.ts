@@ -3,7 +3,13 @@
 import type { PlainStateMachine } from 'helios-raft'
 import type { Library } from './library.js'
 
-type User = ReturnType<typeof userOf>
+export interface User {
+  readonly name: string
+  readonly email: string
+  readonly visits: number
+  readonly active: boolean
+  readonly tags: readonly string[]
+}
 
 export type RecordCommand =
   | { readonly type: 'fill'; readonly first: number; readonly count: number }
@@ -13,7 +19,7 @@ export type RecordMachine = PlainStateMachine<{ users: Map<string, User> }, Reco
 
 const FILLED_PER_COMMAND = 2_000
 
-export function createRecordMachine(library: Library, isConcurrent: boolean): RecordMachine {
+export function createRecordMachine(library: Library): RecordMachine {
   return library.createStateMachine({
     initialState: { users: new Map<string, User>() },
     apply({ users }, command: RecordCommand) {
@@ -21,14 +27,17 @@ export function createRecordMachine(library: Library, isConcurrent: boolean): Re
         Object.assign(users.get(command.key) as User, command.user)
         return
       }
-      const numbers = Array.from({ length: command.count }, (_, at) => command.first + at)
-      // The detour through JSON gives flat strings, as decoded commands have.
-      const text = JSON.stringify(numbers.map((number) => [keyOf(number), userOf(number, 0)]))
-      for (const [key, user] of JSON.parse(text) as [string, User][]) users.set(key, user)
+      for (const [key, user] of filledRecords(command)) users.set(key, user)
     },
-    // An older checkout refuses even the option's name.
-    ...(isConcurrent && { concurrentSnapshots: true }),
+    concurrentSnapshots: true,
   })
+}
+
+/** Returns the records that a command adds, with their keys. */
+export function filledRecords({ first, count }: Extract<RecordCommand, { type: 'fill' }>): [string, User][] {
+  const numbers = Array.from({ length: count }, (_, at) => first + at)
+  // The detour through JSON gives flat strings, as decoded commands have.
+  return JSON.parse(JSON.stringify(numbers.map((number) => [keyOf(number), userOf(number, 0)]))) as [string, User][]
 }
 
 /** Returns the few commands that stand in for a long history. */
@@ -45,11 +54,15 @@ export function randomPut(recordCount: number): RecordCommand {
   return { type: 'put', key: keyOf(number), user: userOf(number, Math.floor(Math.random() * 100)) }
 }
 
+export function numberOf(key: string): number {
+  return Number(key.slice('user:'.length))
+}
+
 function keyOf(number: number): string {
   return `user:${number}`
 }
 
-function userOf(number: number, visits: number) {
+function userOf(number: number, visits: number): User {
   const tags = ['member', `t${number % 50}`]
   return { name: `Person ${number}`, email: `p${number}@example.org`, visits, active: number % 3 > 0, tags }
 }

@@ -25,8 +25,8 @@ export interface Observed extends Blocks {
   readonly newTerms: number
   readonly takenSnapshots: number
   readonly installedSnapshots: number
-  /** Whether the node has ever warned of a snapshot that finished in one step. */
-  readonly hasFinishedInOneStep: boolean
+  /** Whether the node has ever warned of a long step in a snapshot. */
+  readonly hasLongStep: boolean
   readonly peakRssMebibytes: number
 }
 
@@ -54,11 +54,11 @@ const TRAILING_ENTRIES = 10_000
 
 const { id, addresses, initialIds, layer, recordCount, directory } = JSON.parse(process.argv[2] ?? '') as ServiceSetup
 const library = await loadLibrary(THIS_CHECKOUT)
-const stateMachine = createRecordMachine(library, true)
-let hasFinishedInOneStep = false
+const stateMachine = createRecordMachine(library)
+let hasLongStep = false
 const logger: Logger = {
   ...library.consoleLogger('error'),
-  warn: (_, message) => void (hasFinishedInOneStep ||= message.startsWith('Snapshot finished in one step')),
+  warn: (_, message) => void (hasLongStep ||= message.startsWith('Long step in a concurrent snapshot')),
 }
 const options = { logger, snapshot: { trailingEntries: TRAILING_ENTRIES } }
 let node: RaftNode<unknown>
@@ -111,7 +111,7 @@ function watch({ writesPerSecond, busyPercent }: ServiceCalls['watch'][0]): void
     while (seen.latenciesMs.length < sentCount) await wait(TICK_MS)
     const newTerms = node.status().currentTerm - term
     const peakRssMebibytes = process.resourceUsage().maxRSS / 1_024
-    return { ...endPeriod(), ...seen, newTerms, hasFinishedInOneStep, peakRssMebibytes }
+    return { ...endPeriod(), ...seen, newTerms, hasLongStep, peakRssMebibytes }
   }
 }
 

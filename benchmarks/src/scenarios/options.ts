@@ -22,7 +22,7 @@ const WEB_SYSTEMS = ['helios', 'everysec', 'redis'] as const
 const WEB_ROWS = ['sessions', 'limits', 'broadcasts', 'keyv'] as const
 const LAYERS = ['alone', 'map', 'node'] as const
 const INSTRUMENTS = ['metrics', 'traces', 'recorder'] as const
-const SNAPSHOT_MODES = ['concurrent', 'one-step'] as const
+const SNAPSHOT_MODES = ['concurrent', 'one-step', 'shapes'] as const
 const SERVICE_ROWS = ['idle', 'busy', 'install'] as const
 const CLUSTER_ROWS = ['writes', 'restarts', 'failover'] as const
 const TUNINGS = ['failovers', 'batches', 'starts'] as const
@@ -221,7 +221,7 @@ export const BENCHMARKS = {
     defaults: { ...COMMON, ...CHECKOUTS, rounds: 7, records: [100_000] },
   },
   'plain-pauses': {
-    description: 'pauses and memory of createStateMachine by size, with and without concurrentSnapshots',
+    description: 'pauses and memory of createStateMachine by size and shape, with and without concurrentSnapshots',
     defaults: {
       ...COMMON,
       ...CHECKOUTS,
@@ -342,7 +342,11 @@ const FLAGS: { readonly [field: string]: Flag } = {
     range: { least: 0.1, most: 1_000, isWhole: false },
   },
   writesPerSecond: { flag: 'rate', help: 'writes per second, over all members', range: count(1, 1e6) },
-  snapshotModes: { flag: 'rows', help: 'this checkout with the option, or without it', words: SNAPSHOT_MODES },
+  snapshotModes: {
+    flag: 'rows',
+    help: 'with the option, without it, or in four shapes beside queries',
+    words: SNAPSHOT_MODES,
+  },
   clusterRows: { flag: 'rows', help: 'rows to measure', words: CLUSTER_ROWS },
   serviceRows: { flag: 'rows', help: 'beside an idle or a busy application, or only an install', words: SERVICE_ROWS },
   queueSystems: { flag: 'systems', help: 'job backends', words: QUEUE_SYSTEMS },

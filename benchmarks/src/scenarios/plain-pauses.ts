@@ -1,10 +1,11 @@
 // Measures the pauses and the memory of a snapshot and a restore of `createStateMachine` by size, with and without
-// `concurrentSnapshots`. Other checkouts run without the option. Each measurement has a new process.
+// `concurrentSnapshots`, and those of a snapshot by the state's shape. Each measurement has a new process.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { buildsOf, THIS_CHECKOUT } from '../cluster/checkouts.js'
 import { Child } from '../cluster/child.js'
 import type { PausesCalls, PausesSetup } from '../cluster/pauses-process.js'
+import { SHAPES } from '../cluster/record-shapes.js'
 import type { Progress, Result } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
 import { inTurns, type Rows, type Turns } from '../measure/turns.js'
@@ -15,22 +16,30 @@ const PROGRAM = new URL('../cluster/pauses-process.js', import.meta.url)
 const CONCURRENT = 'concurrent'
 const TARGET_RECORDS = 1_000_000
 const SNAPSHOT_BLOCK = 'longest block of a snapshot, ms'
+const SNAPSHOT_CPU_BLOCK = 'longest block of a snapshot, CPU ms'
+const SNAPSHOT_CPU = 'snapshot, CPU ms'
+const SNAPSHOT_RSS = 'peak RSS of a snapshot, MiB'
+const FLAT = { shape: 'flat', hasQueries: false } as const
 
-export async function plainPausesBenchmark(
-  { checkouts, records, rounds, directory, snapshotModes }: OptionsOf<'plain-pauses'>,
-  progress: Progress,
-): Promise<Result> {
-  const systems = [{ name: CONCURRENT, checkout: THIS_CHECKOUT }, ...buildsOf('one-step', checkouts)].filter(
-    ({ name, checkout }) => checkout !== THIS_CHECKOUT || snapshotModes.some((mode) => mode === name),
-  )
+type Options = OptionsOf<'plain-pauses'>
+type Phase = (child: Child<PausesCalls>) => Promise<Rows>
+
+export async function plainPausesBenchmark(options: Options, progress: Progress): Promise<Result> {
+  const { checkouts, records, rounds, directory, snapshotModes } = options
+  const systems = snapshotModes
+    .filter((mode) => mode !== 'shapes')
+    .flatMap((mode) => buildsOf(mode, checkouts).map((build) => ({ ...build, isConcurrent: mode === CONCURRENT })))
   const tables: Table[] = []
   let stallMs = Number.NaN
   for (const recordCount of records) {
-    const turns = await inTurns(systems, { rounds, progress }, ({ name, checkout }) =>
-      measure({ checkout, isConcurrent: name === CONCURRENT, recordCount, directory }),
-    )
-    tables.push(tableOf(`${recordCount} records`, turns))
-    if (recordCount === TARGET_RECORDS) stallMs = figureOf(turns, CONCURRENT, SNAPSHOT_BLOCK)
+    if (systems.length > 0) {
+      const turns = await inTurns(systems, { rounds, progress }, (system) =>
+        measure({ ...system, ...FLAT, recordCount, directory }, [measureSnapshots, measureRestore]),
+      )
+      tables.push(tableOf(`${recordCount} records`, turns))
+      if (recordCount === TARGET_RECORDS) stallMs = figureOf(turns, CONCURRENT, SNAPSHOT_BLOCK)
+    }
+    if (snapshotModes.includes('shapes')) tables.push(await compareShapes(options, recordCount, progress))
   }
   return {
     notes: [
@@ -41,17 +50,42 @@ export async function plainPausesBenchmark(
   }
 }
 
-async function measure(given: PausesSetup): Promise<Rows> {
+/** Compares each shape, beside queries, with each checkout's flat shape without them. */
+async function compareShapes(options: Options, recordCount: number, progress: Progress): Promise<Table> {
+  const { checkouts, rounds, directory } = options
+  const baselines = buildsOf('flat, no queries', checkouts).map((build) => ({ ...build, ...FLAT }))
+  const shapes = SHAPES.map((shape) => ({ name: shape, checkout: THIS_CHECKOUT, shape, hasQueries: true }))
+  const turns = await inTurns([...baselines, ...shapes], { rounds, progress }, (system) =>
+    measure({ ...system, isConcurrent: true, recordCount, directory }, [measureSnapshots]),
+  )
+  const baseline = baselines.at(-1)?.name ?? ''
+  const blocks = [SNAPSHOT_BLOCK, SNAPSHOT_CPU_BLOCK]
+  const labels = [...blocks, SNAPSHOT_CPU, SNAPSHOT_RSS]
+  return {
+    title: `${recordCount} records with concurrentSnapshots, and a query for 100 records every 20 ms`,
+    columns: ['', ...labels, `block / ${baseline}`, 'the same in CPU time'],
+    rows: [...turns.keys()].map((name) => [
+      name,
+      ...labels.map((label) => figureOf(turns, name, label)),
+      ...blocks.map((label) => figureOf(turns, name, label) / figureOf(turns, baseline, label)),
+    ]),
+  }
+}
+
+/** Runs each phase in a new process, on one directory. */
+async function measure(given: PausesSetup, phases: readonly Phase[]): Promise<Rows> {
   mkdirSync(given.directory, { recursive: true })
   const setup = { ...given, directory: mkdtempSync(join(given.directory, 'plain-pauses-')) }
+  const rows: Rows = {}
   try {
-    return { ...(await inProcess(setup, measureSnapshots)), ...(await inProcess(setup, measureRestore)) }
+    for (const phase of phases) Object.assign(rows, await inProcess(setup, phase))
+    return rows
   } finally {
     rmSync(setup.directory, { recursive: true, force: true })
   }
 }
 
-async function inProcess(setup: PausesSetup, run: (child: Child<PausesCalls>) => Promise<Rows>): Promise<Rows> {
+async function inProcess(setup: PausesSetup, run: Phase): Promise<Rows> {
   const child = new Child<PausesCalls>(setup, PROGRAM)
   try {
     const rows = await run(child)
@@ -75,12 +109,12 @@ async function measureSnapshots(child: Child<PausesCalls>): Promise<Rows> {
   return {
     'peak RSS before a snapshot, MiB': filled.peakRssMebibytes,
     [SNAPSHOT_BLOCK]: Math.max(first.blockMs, second.blockMs),
-    'longest block of a snapshot, CPU ms': Math.max(first.blockCpuMs, second.blockCpuMs),
+    [SNAPSHOT_CPU_BLOCK]: Math.max(first.blockCpuMs, second.blockCpuMs),
     'worst write during a snapshot, ms': Math.max(first.worstWriteMs, second.worstWriteMs),
     'worst write during a snapshot, CPU ms': Math.max(first.worstWriteCpuMs, second.worstWriteCpuMs),
     'snapshot, ms': (first.ms + second.ms) / 2,
-    'snapshot, CPU ms': (first.cpuMs + second.cpuMs) / 2,
-    'peak RSS of a snapshot, MiB': (await child.request('inspect', null)).peakRssMebibytes,
+    [SNAPSHOT_CPU]: (first.cpuMs + second.cpuMs) / 2,
+    [SNAPSHOT_RSS]: (await child.request('inspect', null)).peakRssMebibytes,
   }
 }
 
