@@ -24,6 +24,7 @@ const TESTS = [
     'guides',
     'learn-raft-chapters',
     'level-guide',
+    'migration',
     'nest-guide',
     'new-version',
     'programs',

@@ -23,6 +23,7 @@ export class NodeProcess {
   /** Starts the node in the child process. */
   run(settings: object): Promise<void>
   ask(type: string, args?: object): Promise<unknown>
+  kill(): Promise<void>
   stop(): Promise<void>
   /** Kills the process, whatever its state. */
   end(): void
