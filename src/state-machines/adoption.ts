@@ -8,7 +8,6 @@
 // The adopted part's commands need no envelope, because one that was encoded before the version rose may enter the log
 // afterwards.
 import { RaftError } from '../base/errors.js'
-import { stateVersionOf } from '../core/state-version.js'
 import type { ApplyContext, SnapshotContext, SnapshotMeta } from '../interfaces/state-machine.js'
 import { isThenable } from '../node/platform/promises.js'
 import { refuse, show } from '../base/option-checks.js'
@@ -103,7 +102,7 @@ export class Adoption {
   async restoreAlone(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
     for (const other of this.#others) if (!other.isNew) throw other.missingError()
     await this.part.restore(chunks, meta)
-    this.part.restored(stateVersionOf(meta.configuration))
+    this.part.restored(meta.configuration.stateVersion ?? 1)
   }
 }
 

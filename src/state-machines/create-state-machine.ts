@@ -5,7 +5,7 @@ import { RaftError } from '../base/errors.js'
 import type { ApplyContext, SnapshotContext, StateMachine } from '../interfaces/state-machine.js'
 import { chunksOf } from '../node/application/snapshot-chunks.js'
 import { ORIGIN, type Origin, type Reset } from '../node/application/machine-tree.js'
-import { finish, finishInTurns, stepHosts, type Steps } from '../node/application/steps.js'
+import { finish, finishInTurns, type StepHost, stepHosts, type Steps } from '../node/application/steps.js'
 import { checkBoolean, checkFunction, checkKeys, isOptions, refuse, show } from '../base/option-checks.js'
 import { isPlainObject, joined } from '../base/values.js'
 import { concurrentSnapshot } from './concurrent-snapshot.js'
@@ -131,12 +131,7 @@ export function createStateMachine<State extends object, Command, Result>(
     },
     async restore(chunks, meta) {
       const host = isConcurrent ? (stepHosts.get(meta) ?? stepHosts.get(chunks)) : undefined
-      const pieces: Uint8Array[] = []
-      for await (const chunk of chunks) {
-        host?.check()
-        // The chunk's source may reuse its buffer.
-        pieces.push(new Uint8Array(chunk))
-      }
+      const pieces = await readPieces(chunks, host)
       const stored = host ? await finishInTurns(decode(pieces, state), host) : finish(decode(pieces, state))
       host?.check()
       migrations?.restored(meta)
@@ -163,6 +158,16 @@ export function createStateMachine<State extends object, Command, Result>(
     migrate: (activeVersion) => migrations?.run(activeVersion) ?? false,
   }
   return Object.assign(machine, { [ORIGIN]: origin })
+}
+
+async function readPieces(chunks: AsyncIterable<Uint8Array>, host: StepHost | undefined): Promise<Uint8Array[]> {
+  const pieces: Uint8Array[] = []
+  for await (const chunk of chunks) {
+    host?.check()
+    // The chunk's source may reuse its buffer.
+    pieces.push(new Uint8Array(chunk))
+  }
+  return pieces
 }
 
 /** Returns the rollback of a restore, which replaces only the top-level fields and the migrated version. */

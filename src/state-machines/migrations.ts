@@ -3,9 +3,9 @@
 import { RaftError, textOf } from '../base/errors.js'
 import { checkFunction, isOptions, refuse, show } from '../base/option-checks.js'
 import { isPlainObject, isPromise } from '../base/values.js'
-import { FIRST_STATE_VERSION, stateVersionOf } from '../core/state-version.js'
 import type { SnapshotMeta } from '../interfaces/state-machine.js'
 import { ignore } from '../node/platform/promises.js'
+import { FIRST_VERSION } from './version-order.js'
 
 type Migration = (state: never) => unknown
 
@@ -17,12 +17,12 @@ export class Migrations {
   /** In the order of their versions. */
   readonly #steps: readonly (readonly [version: number, migration: Migration])[]
   /** The version up to which the state is migrated. */
-  #version: number = FIRST_STATE_VERSION
+  #version: number = FIRST_VERSION
   /** The error of a migration, which may have changed a part of the state; null if none has failed. */
   #failure: RaftError | null = null
 
   /** @throws RaftError RAFT_INVALID_OPTION */
-  constructor(state: object, given: unknown, newestVersion: number = FIRST_STATE_VERSION) {
+  constructor(state: object, given: unknown, newestVersion: number = FIRST_VERSION) {
     if (!isOptions(given) || !isPlainObject(given as object)) {
       refuse(`migrations is ${show(given)}: use an object with a function for each version, such as { 2(state) { … } }`)
     }
@@ -57,7 +57,8 @@ export class Migrations {
 
   /** Called just before a snapshot replaces the state. @throws RaftError RAFT_INVALID_OPTION without `meta` */
   restored(meta: Partial<SnapshotMeta> | undefined): void {
-    this.#version = stateVersionOf(meta?.configuration ?? refuse(PASS_CONTEXT))
+    const configuration = meta?.configuration ?? refuse(PASS_CONTEXT)
+    this.#version = configuration.stateVersion ?? FIRST_VERSION
     this.#failure = null
   }
 
@@ -87,7 +88,7 @@ export class Migrations {
 
 function versionOfKey(key: string, newestVersion: number): number {
   const version = Number(key)
-  if (!/^[1-9]\d*$/.test(key) || version === FIRST_STATE_VERSION) {
+  if (!/^[1-9]\d*$/.test(key) || version === FIRST_VERSION) {
     refuse(`migrations has the key ${show(key)}: use the version that the function migrates to, from 2`)
   }
   if (version > newestVersion) {

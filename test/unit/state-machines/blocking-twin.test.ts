@@ -98,8 +98,9 @@ function createMachine(concurrentSnapshots: boolean) {
     version: 3,
     migrations: {
       2({ tenants, lists }) {
-        for (const items of [...tenants.values(), ...lists.values()])
+        for (const items of [...tenants.values(), ...lists.values()]) {
           for (const item of items.values()) item.count *= 100
+        }
       },
       3(state) {
         state.moved = state.flat
