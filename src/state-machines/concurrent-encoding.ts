@@ -1,8 +1,8 @@
-// Encodes a state as it was at one moment, while commands continue to change it (H52). Everything outside the Maps is
-// saved at that moment, and a record in a Map when it is first handed out, each time up to the next Maps. So whatever
+// Encodes a state as it was at one moment, while commands continue to change it (H52). Everything outside the large
+// Maps is saved at that moment, and a record in one when it is first handed out, each time up to the next large Maps. So whatever
 // `apply` can reach is either saved or inside a guarded Map.
 import type { Steps } from '../node/application/steps.js'
-import { isBytes, isObject } from '../base/values.js'
+import { isBytes, isMap, isObject, isSet } from '../base/values.js'
 import { guardMap } from './map-guard.js'
 import { SavedRows } from './saved-rows.js'
 import { encodeTable, isBinary, type PathOptions, type Row, rowOf, segmentOfField } from './state-table.js'
@@ -14,13 +14,20 @@ import { encodeTable, isBinary, type PathOptions, type Row, rowOf, segmentOfFiel
 export const MAX_SAVE_COST = 250_000
 export const OBJECT_COST = 5
 const BYTE_COST = 1 / 256
+/** A guard takes about as long as saving this much. */
+const GUARD_COST = 50
+/**
+ * A Map whose contents cost at most this much is saved with them, and isn't guarded. V8 keeps about 450 bytes for each Map
+ * that was ever guarded, which would double a state of tiny ones.
+ */
+export const MAX_SMALL_COST = 256
 /** How many Maps lose their guard in one step. */
 const UNGUARDS_PER_STEP = 256
 
 interface EncodingOptions extends PathOptions {
   /**
-   * Called if an iterator that a guarded Map has returned is used after the encoding. With it, every Map is guarded, even
-   * one that holds only primitives. Only for the test harness, because an asynchronous query may do that.
+   * Called if an iterator that a guarded Map has returned is used after the encoding. With it, every Map is guarded, however
+   * small. Only for the test harness, because an asynchronous query may do that.
    */
   readonly onLateUse?: () => void
 }
@@ -102,8 +109,8 @@ export class ConcurrentEncoding {
       const row = isObject(value) ? this.#saveRow(value) : null
       if (row === null) continue
       cost += costOf(row)
-      if (row.kind === 'Map' && this.#tryGuard(value as object, row, field)) continue
-      if (!isBytes(value)) for (const each of row.contents) if (isObject(each)) pending.push(each)
+      if (row.kind === 'Map' && this.#tryGuard(value as object, row, field)) cost += GUARD_COST
+      else if (!isBytes(value)) for (const each of row.contents) if (isObject(each)) pending.push(each)
     }
     return cost
   }
@@ -127,7 +134,7 @@ export class ConcurrentEncoding {
 
   #tryGuard(map: object, { contents }: Row, field: string): boolean {
     const { onLateUse } = this.#options
-    const isNeeded = onLateUse !== undefined || contents.some(isObject)
+    const isNeeded = onLateUse !== undefined || (contents.some(isObject) && !this.#isSmall(contents))
     if (!isNeeded || !canBeGuarded(map)) return false
     const unguard = guardMap(map, (value) => {
       if (this.#outcome !== null) onLateUse?.()
@@ -135,6 +142,29 @@ export class ConcurrentEncoding {
     })
     this.#unguards.push(unguard)
     return true
+  }
+
+  /** Whether saving what these values lead to is cheap. It reads no more than that. */
+  #isSmall(values: readonly unknown[]): boolean {
+    let cost = values.length
+    // The list grows during the loop.
+    const lists = [values]
+    try {
+      for (const list of lists) {
+        for (const value of list) {
+          if (cost > MAX_SMALL_COST) return false
+          if (!isObject(value) || this.#saved.has(value)) continue
+          const row = lengthOf(value) > MAX_SMALL_COST ? null : rowOf(value)
+          if (row === null || typeof row === 'string') return false
+          cost += OBJECT_COST + row.contents.length
+          if (!isBytes(value)) lists.push(row.contents)
+        }
+      }
+    } catch {
+      // It can't be read, which the encoding reports.
+      return false
+    }
+    return cost <= MAX_SMALL_COST
   }
 
   #checkCost(cost: number, field: string): void {
@@ -149,6 +179,13 @@ export class ConcurrentEncoding {
 function costOf({ kind, contents }: Row): number {
   if (kind === 'Map' || kind === 'Set') return OBJECT_COST
   return OBJECT_COST + (isBinary(kind) ? (contents[0] as Uint8Array).length * BYTE_COST : contents.length)
+}
+
+/** Returns a collection's size, in the units of a cost, without reading its contents. */
+function lengthOf(value: object): number {
+  if (isMap(value) || isSet(value)) return value.size
+  if (isBytes(value)) return value.length * BYTE_COST
+  return Array.isArray(value) ? value.length : 0
 }
 
 /** A proxy can't, because it may hand out records without calling the methods that are defined on it. */

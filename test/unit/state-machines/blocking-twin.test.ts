@@ -5,11 +5,14 @@ import { createStateMachine } from 'helios-raft'
 import { expect, it } from 'vitest'
 import { readAll } from '../../../src/node/application/snapshot-chunks.js'
 import { joined } from '../../../src/base/values.js'
+import { MAX_SMALL_COST } from '../../../src/state-machines/concurrent-encoding.js'
 import { SEED } from '../../support/seed.js'
 
 interface Item {
   count: number
   readonly text: string
+  /** With it, a Map of one record is saved whole, and a larger one is guarded. */
+  readonly padding: readonly number[]
   readonly links: Item[]
   readonly parts: Map<number | Item, Item>
 }
@@ -24,7 +27,13 @@ type State = {
 
 /** Each record takes a third of a step, so that commands come between the encoding of any two Maps. */
 const TEXT = 'x'.repeat(20_000)
-const itemOf = (count: number): Item => ({ count, text: TEXT, links: [], parts: new Map() })
+const itemOf = (count: number): Item => ({
+  count,
+  text: TEXT,
+  padding: Array(MAX_SMALL_COST / 2).fill(0),
+  links: [],
+  parts: new Map(),
+})
 const itemsOf = (length: number): Items => new Map(Array.from({ length }, (_, at) => [at, itemOf(at)]))
 const isItem = (value: unknown): value is Item => typeof value === 'object'
 

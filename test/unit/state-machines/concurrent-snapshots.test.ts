@@ -8,7 +8,7 @@ import { combine, createStateMachine, type SnapshotMeta, type StateMachine } fro
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { chunksOf, readAll } from '../../../src/node/application/snapshot-chunks.js'
 import { finish, stepHosts } from '../../../src/node/application/steps.js'
-import { MAX_SAVE_COST, OBJECT_COST } from '../../../src/state-machines/concurrent-encoding.js'
+import { MAX_SAVE_COST, MAX_SMALL_COST, OBJECT_COST } from '../../../src/state-machines/concurrent-encoding.js'
 import { decodeTable } from '../../../src/state-machines/decode-table.js'
 import { MsgpackReader } from '../../../src/state-machines/msgpack-reader.js'
 import { RowNumbers } from '../../../src/state-machines/row-numbers.js'
@@ -282,8 +282,22 @@ it('an array in a Map is saved when it is first handed out, and the other arrays
   expect(await outcomeOf(() => chunks)).toBe(await inOneStep(split(mapOf())))
 })
 
+it.each([
+  [-1, false],
+  [0, false],
+  [1, true],
+])('a Map whose contents are %i past the limit of a small one is guarded: %s', async (excess, isGuarded) => {
+  // The Map has a key and a value, which is an object.
+  const create = () => new Map([[0, Array<number>(MAX_SMALL_COST - 2 - OBJECT_COST + excess).fill(0)]])
+  const map = create()
+  const { chunks } = begin(holding(map))
+  expect(Object.hasOwn(map, 'get')).toBe(isGuarded)
+  map.get(0)!.fill(1)
+  expect(await outcomeOf(() => chunks)).toBe(await inOneStep(create()))
+})
+
 it('the guards of many Maps are removed in several steps', async () => {
-  const maps = Array.from({ length: 1_000 }, () => mapOf(1))
+  const maps = Array.from({ length: 1_000 }, () => mapOf(40))
   const { chunks } = begin(holding(maps))
   const guardedCounts = new Set<number>()
   for await (const _ of chunks) guardedCounts.add(maps.filter((map) => Object.hasOwn(map, 'get')).length)

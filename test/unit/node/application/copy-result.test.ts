@@ -134,7 +134,7 @@ describe('copyResult', () => {
   })
 
   test('copies the current records of a guarded Map, without its guard', () => {
-    const accounts = new Map(Array.from({ length: 3 }, (_, id) => [id, { cents: 0 }]))
+    const accounts = new Map(Array.from({ length: 300 }, (_, id) => [id, { cents: 0 }]))
     const encoding = new ConcurrentEncoding({ accounts }, vi.fn())
     accounts.get(1)!.cents = 10
     const copy = copyResult(accounts)
