@@ -95,6 +95,8 @@ export class StateSummaries {
   }
 
   #reportFailure(error: unknown): void {
+    // Behind a wrapper, `digest` runs a migration that is due. One that fails has left the state half converted.
+    if (isRaftError(error, 'RAFT_STATE_MACHINE')) return this.#runtime.fail(error)
     // A damaged state on disk reports itself, and stops the node.
     if (isRaftError(error) || !this.#throttle.allows('digest')) return
     const { id: node, logger } = this.#runtime.options

@@ -6,6 +6,7 @@ import { textOf } from '../../base/errors.js'
 import { isBytes, kindOf } from '../../base/values.js'
 import { restoreCompletely } from '../../node/application/complete-restore.js'
 import { copyResult } from '../../node/application/copy-result.js'
+import { ORIGIN, type Subtree } from '../../node/application/machine-tree.js'
 import { snapshotChunks } from '../../node/application/snapshot-chunks.js'
 import { harnessSignal } from './harness-signal.js'
 import { ownStateOf, textOfState } from './own-state.js'
@@ -47,6 +48,7 @@ export class Replica {
   /** Applies a command and returns the state machine's result as is, whether or not it is a promise. */
   applyIn(context: ApplyContext, command: unknown): unknown {
     this.#last = context
+    activate(this.stateMachine, context.version)
     return this.stateMachine.apply(command, context)
   }
 
@@ -136,6 +138,11 @@ export class Replica {
       throw new UntestableError(`\`restore\` was not tried, because it threw before it read anything: ${reason}`)
     }
   }
+}
+
+/** Migrates a state machine that isn't behind a wrapper, as a node does before it passes on a new version. */
+export function activate(stateMachine: Subtree['given'], version = 1): void {
+  stateMachine[ORIGIN]?.migrate?.(version)
 }
 
 function textsOf(stateMachine: object): ReadonlyMap<string, string | null> {

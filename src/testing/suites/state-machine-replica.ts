@@ -10,6 +10,7 @@ import { isBytes, kindOf } from '../../base/values.js'
 import { print } from '../states/difference.js'
 import { harnessSignal } from '../states/harness-signal.js'
 import { detectImpurity, type Reads } from '../states/impurity-detector.js'
+import { activate } from '../states/replica.js'
 import { snapshotChunks } from '../../node/application/snapshot-chunks.js'
 import { type History, type Position, type Start, wantedVersionOf } from './state-machine-history.js'
 import type { Instance, Machine } from './state-machine-instances.js'
@@ -143,6 +144,7 @@ export class Replica {
   async beginSnapshot(signal: AbortSignal = harnessSignal()): Promise<RunningSnapshot> {
     if (this.instance.hasDisk) await this.commit()
     const { index, version } = this.position
+    activate(this.instance.stateMachine, version)
     const had = this.instance.machine.snapshot({ index, term: 1, version, signal })
     const inner = snapshotChunks('then' in had ? await had : had)[Symbol.asyncIterator]()
     if (!this.instance.usesFolder) return { iterator: inner, first: inner.next() }
@@ -253,6 +255,7 @@ export class Replica {
 
   /** Returns the state machine's own digest, or undefined if it has none. */
   async digest(): Promise<unknown> {
+    activate(this.instance.stateMachine, this.position.version)
     try {
       return await this.instance.machine.digest?.({ version: this.position.version })
     } catch (error) {
@@ -311,6 +314,7 @@ export class Replica {
 
   #applyIn(context: ApplyContext, command: unknown): unknown {
     const { machine, disks, hasDisk } = this.instance
+    activate(this.instance.stateMachine, context.version)
     const applied = machine.apply(command, context)
     if (!hasDisk) return applied
     return Promise.resolve(applied).then((result) => {

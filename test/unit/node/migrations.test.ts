@@ -133,6 +133,18 @@ describe('a migration at the entry that activates its version', () => {
     expect(amountsOf(main.state)).toEqual([500])
   })
 
+  it('behind a wrapper, a migration that throws in a comparison stops the node', async () => {
+    const cluster = await new ComparedCluster('alone').start(() => ({ main: createPrices(1) }))
+    const options = { digest: () => 'same', migrations: { 2: () => JSON.parse('') } }
+    for (const id of IDS) await cluster.restart(id, { main: hidden(createPrices(2, options)) }).catch(() => {})
+    await cluster.compare()
+    const failure = {
+      code: 'RAFT_STATE_MACHINE',
+      message: expect.stringContaining('the migration to version 2 failed'),
+    }
+    expect(cluster.alarms[0]).toMatchObject(failure)
+  })
+
   it('an adopted part migrates at the same entry as a member that still runs it alone', async () => {
     const cluster = await new ComparedCluster('alone').start(() => ({ main: createPrices(1) }))
     await cluster.propose(5)

@@ -52,6 +52,18 @@ const BROKEN: [string, Create, RegExp][] = [
   ['is asynchronous', withMigration(async () => {}), /must be synchronous/],
 ]
 
+it('testStateMachine migrates a copy of a state machine as a node does, before its own apply and digest', async () => {
+  const create = (): Machine => {
+    const inner = createPrices(2)
+    return {
+      ...inner,
+      apply: (command, context) => [inner.state.migrated.length, inner.apply(command, context)],
+      digest: () => amountsOf(inner.state).join().slice(0, 200),
+    }
+  }
+  await testStateMachine(create, { command: fc.nat(9), seed: SEED, numRuns: 30 })
+})
+
 describe.each(ARRANGEMENTS)('a state machine that runs $name', ({ command, commandOf, factoryOf }) => {
   const options = { command, seed: SEED, numRuns: 15 }
 
