@@ -1,5 +1,5 @@
 // Wire format of the parts of a comparison's messages. Hashes: a count (2 bytes), then each key and its hash (4 bytes
-// each). A window: its key, start and count (4 bytes each), then a list of its path's positions (4 bytes each).
+// each). A window: its key, start and count (4 bytes each), then its path, in the form of hashes.
 // A list: a count (2 bytes), then its items.
 import type { DigestRequest, DigestResponse, Dispute } from '../core/digest-messages.js'
 import { boolean, type Field, integer, refuse, uint32 } from './field.js'
@@ -44,15 +44,13 @@ export const flatWindow: Field<NonNullable<DigestRequest['flatWindow']>> = {
   read: (reader, name) => ({ key: reader.uint32(name), start: reader.uint32(name), count: reader.uint32(name) }),
 }
 
-const positionList = listOf(uint32, 4)
-
 export const hashWindow: Field<NonNullable<DigestRequest['window']>> = {
-  sizeOf: (window) => flatWindow.sizeOf(window) + positionList.sizeOf(window.path),
+  sizeOf: (window) => flatWindow.sizeOf(window) + hashList.sizeOf(window.path),
   write(writer, window, name) {
     flatWindow.write(writer, window, name)
-    positionList.write(writer, window.path, name)
+    hashList.write(writer, window.path, name)
   },
-  read: (reader, name) => ({ ...flatWindow.read(reader, name), path: positionList.read(reader, name) }),
+  read: (reader, name) => ({ ...flatWindow.read(reader, name), path: hashList.read(reader, name) }),
 }
 
 const textList = listOf(text, 2)

@@ -4,7 +4,7 @@
 import { LIBRARY_PART } from '../../base/library-part.js'
 import { ORIGIN, type Subtree } from '../application/machine-tree.js'
 import { fieldOf, hashOfText, isInstance, MAX_COST, StructuralHash } from './structural-hash.js'
-import { type HashWindow, idOfWindow, isCollection, sizeOf, WindowHasher } from './window-hash.js'
+import { type HashWindow, idOfWindow, isCollection, isContainer, sizeOf, WindowHasher } from './window-hash.js'
 
 /** Below this election timeout, the limit shrinks in proportion, or the pause would cause elections. */
 const SHORT_TIMEOUT_MS = 150
@@ -13,12 +13,22 @@ const MAX_WHOLE_SHARE = 0.75
 /** Maximum number of fields in all parts. With two hashes each, they fit into the smallest TCP frame. */
 export const MAX_FIELDS = 200
 
+const LARGE_REASON = 'it is too large or too deeply nested'
 const INSTANCE_REASON = 'it holds a value that is not plain data, such as a class instance'
 
 /** The key of the hash that identifies the parts which a member's digest covers. A member that abstains omits it. */
 export const DIGEST_SCOPE = 0
-/** The keys of the answer to a window: its id, and the parts of its `WindowHash`. One that is null or false is omitted. */
-export const WINDOW = { id: 1, capacity: 2, keys: 3, records: 4, size: 5, pathHash: 6, canDescend: 7 } as const
+/** The keys of the answer to a window: its id, and the parts of its `WindowHash`. One that is absent is omitted. */
+export const WINDOW = {
+  id: 1,
+  capacity: 2,
+  keys: 3,
+  records: 4,
+  size: 5,
+  pathHash: 6,
+  fitCount: 7,
+  largeKey: 8,
+} as const
 /**
  * What is compared of a window: its records, and its container's size. Each counts only among members with the same
  * `scope`, because the others may just hold the keys in another order.
@@ -28,7 +38,7 @@ export const WINDOW_VALUES: readonly { readonly scope: number; readonly value: n
   { scope: WINDOW.keys, value: WINDOW.records },
 ]
 /** Any higher key stands for a field. */
-export const LAST_RESERVED_KEY: number = WINDOW.canDescend
+export const LAST_RESERVED_KEY: number = WINDOW.largeKey
 
 /** Returns the key of a field's size. */
 export function sizeKeyOf(key: number): number {
@@ -66,6 +76,8 @@ export class StateHashes {
   readonly #onSkipped: (field: string, reason: string) => void
   /** The fields that aren't hashed whole. */
   readonly #skippedKeys = new Set<number>()
+  /** The fields that hold a plain object which can't have windows. */
+  readonly #unfitKeys = new Set<number>()
   readonly #windowHasher = new WindowHasher()
   /** The fields that are compared in a state with too many, which would take too long to list again. */
   readonly #firstNames = new Map<object, readonly string[]>()
@@ -96,7 +108,8 @@ export class StateHashes {
       this.isPartial ||= isWanted && totalCost > maxCost
       try {
         if (isCollection(value)) collectionKeys.add(key)
-        if (collectionKeys.has(key) ? sizeOf(value) > 0 : this.#windowHasher.isContainer(value)) containerKeys.add(key)
+        if (collectionKeys.has(key) ? sizeOf(value) > 0 : isContainer(value) && !this.#unfitKeys.has(key))
+          containerKeys.add(key)
         // An instance has no size to compare with the collection by which a later program may replace it.
         if (!isInstance(value)) hashes.set(sizeKeyOf(key), sizeOf(value) >>> 0)
         if (isWanted && totalCost <= maxCost) this.#addField(hashes, field, hasher)
@@ -111,7 +124,7 @@ export class StateHashes {
     if (totalCost > maxCost) this.#skippedKeys.add(largest.key)
     const hasWindows = (key: number): boolean => collectionKeys.has(key) || containerKeys.has(key)
     for (const { key, name } of fields) {
-      if (this.#skippedKeys.has(key) && !hasWindows(key)) this.#report(name, 'it is too large or too deeply nested')
+      if (this.#skippedKeys.has(key) && !hasWindows(key)) this.#report(name, LARGE_REASON)
     }
     const field = fields.find(({ key }) => key === window?.key && hasWindows(key))
     this.isPartial ||= field !== undefined && totalCost > maxCost
@@ -136,20 +149,27 @@ export class StateHashes {
   }
 
   #addWindow(all: Hashes, field: Field, window: HashWindow, maxCost: number): void {
-    const { size, pathHash, hashes, capacity, canDescend, hasInstance } = this.#windowHasher.hash(
-      field,
-      window,
-      maxCost,
-    )
-    // Only listing its keys may have shown that. The next hashes report it.
-    if (!this.#windowHasher.isContainer(field.value)) return
-    all.set(WINDOW.id, idOfWindow(window)).set(WINDOW.capacity, capacity).set(WINDOW.size, size)
-    if (pathHash !== null) all.set(WINDOW.pathHash, pathHash)
-    if (hashes !== null) all.set(WINDOW.keys, hashes.keys)
-    if (hasInstance === true) this.#report(field.name, INSTANCE_REASON)
-    else if (hashes !== null) all.set(WINDOW.records, hashes.records)
-    if (canDescend === true) all.set(WINDOW.canDescend, 1)
-    else if (capacity === 0) this.#report(field.name, 'a record in it was too large or too deeply nested')
+    const hashed = this.#windowHasher.hash(field, window, maxCost)
+    if (hashed === null) {
+      // By its key, because a reducer replaces the object with each command.
+      this.#unfitKeys.add(field.key)
+      if (this.#skippedKeys.has(field.key)) this.#report(field.name, LARGE_REASON)
+      return
+    }
+    const { hashes, hasInstance = false, ...numbers } = hashed
+    const parts = {
+      ...numbers,
+      id: idOfWindow(window),
+      keys: hashes?.keys,
+      records: hasInstance ? undefined : hashes?.records,
+    }
+    for (const [name, value] of Object.entries(parts)) {
+      if (value !== undefined) all.set(WINDOW[name as keyof typeof parts], value)
+    }
+    if (hasInstance) this.#report(field.name, INSTANCE_REASON)
+    if (hashed.fitCount === 0 && hashed.largeKey === undefined) {
+      this.#report(field.name, 'a record in it was too large or too deeply nested')
+    }
   }
 
   #report(name: string, reason: string): void {

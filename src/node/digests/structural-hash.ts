@@ -43,7 +43,7 @@ export class StructuralHash {
   isTooDeep = false
   /** Whether a value was no plain data. A snapshot refuses it, so the next release may store it in any other form. */
   hasInstance = false
-  readonly #maxCost: number
+  readonly maxCost: number
   /** The objects that are being hashed, outermost first. */
   readonly #ancestors: object[] = []
   readonly #cache = new Map<object, number>()
@@ -57,7 +57,7 @@ export class StructuralHash {
 
   /** @param state - a reference to it isn't followed, because its other fields may differ during a deployment */
   constructor(state: object, maxCost: number) {
-    this.#maxCost = maxCost
+    this.maxCost = maxCost
     this.exclude(state)
   }
 
@@ -106,7 +106,7 @@ export class StructuralHash {
     ancestors.push(value)
     this.isTooDeep = ancestors.length > MAX_DEPTH
     // A value that is nested too deeply uses up the whole budget, so that it throws, and callers treat it as too large.
-    this.#charge(this.isTooDeep ? this.#maxCost : OBJECT_COST)
+    this.#charge(this.isTooDeep ? this.maxCost : OBJECT_COST)
     const hash = this.#ofContents(value)
     ancestors.pop()
     // The hash of an object on a cycle depends on the path to it. So it is cached whatever it has cost, because costs
@@ -169,7 +169,7 @@ export class StructuralHash {
 
   #charge(cost: number): void {
     this.cost += cost
-    if (this.cost > this.#maxCost) this.#giveUp()
+    if (this.cost > this.maxCost) this.#giveUp()
   }
 
   #giveUp(): never {

@@ -96,7 +96,8 @@ export class WindowComparison {
   }
 
   #compare(window: HashWindow, answers: readonly Answer[], { index, members, names }: Round): void {
-    const { key, path, start, count } = window
+    const { key, path, start } = window
+    const { count, isUnanimous } = commonCountOf(window, answers)
     const end = positionOf(path, start + count, answers)
     const groupBy = (hashKey: number, ids = members): Groups =>
       groupsOf(
@@ -115,7 +116,7 @@ export class WindowComparison {
         return earlier?.divergence.groups.join('|') === groups.join('|') ? null : divergence
       }
       if (earlier === undefined) return null
-      const isCovered = isBefore([...path, start], earlier.end) && !isBefore(end, earlier.end)
+      const isCovered = isBefore([...positionsIn(path), start], earlier.end) && !isBefore(end, earlier.end)
       const involved = earlier.divergence.groups.flat().filter((id) => members.includes(id))
       if (isCovered && involved.every((id) => groups[0]?.includes(id))) differences.delete(key)
       return null
@@ -127,24 +128,30 @@ export class WindowComparison {
     if (otherValues !== null) this.#onDiverged(otherValues)
     // Different sizes are reported as a divergence anyway.
     const hasOtherSize = groupBy(sizeKeyOf(key)).length > 1 || byValues[0]?.some(({ length }) => length > 1) === true
-    const otherKeys = hasOtherSize ? null : record(this.#keyDifferences, groupBy(WINDOW.keys))
+    const otherKeys = hasOtherSize || !isUnanimous ? null : record(this.#keyDifferences, groupBy(WINDOW.keys))
     if (otherKeys !== null) this.#onOtherKeys(describeOtherKeys(otherKeys))
   }
 
   /** Sets the field's next window, which every member that has answered can hash. */
   #advance(window: HashWindow, answers: readonly Answer[]): void {
-    const { key, path, start, count } = window
-    const capacity = Math.min(...answers.map(([, each]) => each.get(WINDOW.capacity) ?? count))
-    const blocked = answers.filter(([, each]) => each.get(WINDOW.capacity) === 0)
-    if (blocked.length > 0 && blocked.every(([, each]) => each.has(WINDOW.canDescend))) {
-      this.#nextWindows.set(key, { key, path: [...path, start], start: 0, count: FIRST_COUNT })
-      return
+    const { key, path, start } = window
+    const capacity = Math.max(1, Math.min(...answers.map(([, each]) => each.get(WINDOW.capacity) ?? window.count)))
+    const { count, isUnanimous } = commonCountOf(window, answers)
+    const largeKeys = answers
+      .filter(([, each]) => each.get(WINDOW.fitCount) === count)
+      .map(([, each]) => each.get(WINDOW.largeKey))
+    const [largeKey] = largeKeys
+    if (count > 0 && !isUnanimous) {
+      // The members have hashed different numbers of records, so a smaller window has the same start.
+      this.#nextWindows.set(key, { ...window, count: Math.min(count, capacity) })
+    } else if (largeKey !== undefined && !largeKeys.includes(undefined)) {
+      this.#nextWindows.set(key, { key, path: [...path, [start + count, largeKey]], start: 0, count: FIRST_COUNT })
+    } else {
+      // A first record that doesn't fit, and can't have windows, is passed over.
+      const position = positionOf(path, start + Math.max(1, count), answers)
+      const nextPath = path.slice(0, Math.max(0, position.length - 1))
+      this.#nextWindows.set(key, { key, path: nextPath, start: position.at(-1) ?? 0, count: capacity })
     }
-    // After an abstention, a smaller window has the same start, unless its first record is past the limit by itself.
-    const next = start + (answers.every(hasHashed) ? count : Number(capacity === 0))
-    const position = positionOf(path, next, answers)
-    const nextStart = position.at(-1) ?? 0
-    this.#nextWindows.set(key, { key, path: position.slice(0, -1), start: nextStart, count: Math.max(1, capacity) })
   }
 
   /** Keeps a next window for exactly those fields with records that some member hasn't hashed whole. */
@@ -169,11 +176,22 @@ function hasHashed([, hashes]: Answer): boolean {
   return hashes.has(WINDOW.keys)
 }
 
+/** Returns how many records of a window all members have hashed, and whether none has hashed more. */
+function commonCountOf(window: HashWindow, answers: readonly Answer[]): { count: number; isUnanimous: boolean } {
+  const counts = answers.map(([, hashes]) => hashes.get(WINDOW.fitCount) ?? window.count)
+  return { count: Math.min(window.count, ...counts), isUnanimous: new Set(counts).size <= 1 }
+}
+
+function positionsIn(path: HashWindow['path']): Position {
+  return path.map(([position]) => position)
+}
+
 /** Returns the position of a record in the container at `path`; past its last record, the position after the container. */
-function positionOf(path: Position, at: number, answers: readonly Answer[]): Position {
-  if (answers.some(([, hashes]) => at < (hashes.get(WINDOW.size) ?? 0))) return [...path, at]
-  const last = path.at(-1)
-  return last === undefined ? [] : [...path.slice(0, -1), last + 1]
+function positionOf(path: HashWindow['path'], at: number, answers: readonly Answer[]): Position {
+  const outer = positionsIn(path)
+  if (answers.some(([, hashes]) => at < (hashes.get(WINDOW.size) ?? 0))) return [...outer, at]
+  const last = outer.at(-1)
+  return last === undefined ? [] : [...outer.slice(0, -1), last + 1]
 }
 
 function isBefore(one: Position, other: Position): boolean {

@@ -82,7 +82,7 @@ describe('hashes in digest messages', () => {
   it.each([
     { flatWindow },
     { window: { ...flatWindow, path: [] } },
-    { window: { ...flatWindow, path: [0, 2 ** 32 - 1] }, wantsHashes: true },
+    { window: { ...flatWindow, path: [[1, 2 ** 32 - 1] as const] }, wantsHashes: true },
   ])('a digest request with %j round-trips', (fields) => {
     const message: Message = { type: 'digestRequest', term: 1, index: 2, outvotedAt: 0, ...fields }
     const bytes = encodeMessage(message)

@@ -1,13 +1,13 @@
 // The default comparison of large containers inside a field: each wrong record is found, and no order of keys stops a member.
 import { diagnose } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
-import { MAX_COST } from '../../../../src/node/digests/structural-hash.js'
+import { MAX_COST, StructuralHash } from '../../../../src/node/digests/structural-hash.js'
 import { MAX_KEY_PATHS, MAX_PATH_LENGTH, WindowHasher } from '../../../../src/node/digests/window-hash.js'
 import { ComparedCluster, IDS } from '../../../support/compared-cluster.js'
 import { createShapedShop, holding, ordersOf, RECORD_COUNT, SHAPES } from '../../../support/large-fields.js'
 
 /** A pass over the slowest shape: three tenants, each with two levels to enter and leave. */
-const PASS_ROUNDS = 20
+const PASS_ROUNDS = 16
 const C_DIFFERS = { groups: [['a', 'b'], ['c']], fields: ['orders'] }
 const STOP = { onDivergence: 'stop' }
 
@@ -87,7 +87,7 @@ describe('another order of keys', () => {
       const bob = { name: 'bob', friend: ann }
       ann['friend'] = bob
       const value = new Map([['team', new Map(inOrder(Object.entries({ ann, bob }), isReversed))]])
-      return new WindowHasher().hash({ state: {}, value }, { key: 0, path: [], start: 0, count: 1 }, 100).hashes!
+      return new WindowHasher().hash({ state: {}, value }, { key: 0, path: [], start: 0, count: 1 }, 100)!.hashes!
     }
     expect(hashesOf(true).records).not.toBe(hashesOf(false).records)
     expect(hashesOf(true).keys).not.toBe(hashesOf(false).keys)
@@ -97,15 +97,19 @@ describe('another order of keys', () => {
     const hashesOf = (isReversed: boolean) => {
       const team = new Map<string, object>()
       for (const name of inOrder(['ann', 'bob'], isReversed)) team.set(name, { name, team })
-      return new WindowHasher().hash({ state: {}, value: [team] }, { key: 0, path: [], start: 0, count: 1 }, 100).hashes
+      return new WindowHasher().hash({ state: {}, value: [team] }, { key: 0, path: [], start: 0, count: 1 }, 100)!
+        .hashes
     }
     expect(hashesOf(true)).toEqual(hashesOf(false))
   })
 })
 
 describe('the path of a window', () => {
-  const hash = (hasher: WindowHasher, value: unknown, path: number[], start = 0, state = {}) =>
-    hasher.hash({ state, value }, { key: 0, path, start, count: 1 }, MAX_COST)
+  /** Hashes a record of an array, inside the first items of `depth` arrays. */
+  function hash(hasher: WindowHasher, value: unknown, depth: number, start = 0, state = {}) {
+    const path = Array.from({ length: depth }, () => [0, new StructuralHash({}, 1).of(0) >>> 0] as const)
+    return hasher.hash({ state, value }, { key: 0, path, start, count: 1 }, MAX_COST)!
+  }
   const large = () => new Map(ordersOf(700))
 
   it('a wrong record in a nested Map stays reported through a pass, and until it is repaired', async () => {
@@ -121,6 +125,33 @@ describe('the path of a window', () => {
     expect([divergence(), cluster.lines.length]).toEqual([null, 1])
   })
 
+  it.each<[string, () => any, (tenants: any, round: number) => void]>([
+    [
+      'an object gains keys before it',
+      () => ({ z: new Map(ordersOf()) }),
+      (tenants, round) => (tenants[`t${round}`] = {}),
+    ],
+    [
+      'a Map loses keys before it',
+      () => new Map<unknown, unknown>(Array.from({ length: 100 }, (_, at) => [at, {}])).set('z', new Map(ordersOf())),
+      (tenants, round) => tenants.delete(round),
+    ],
+  ])(
+    'a wrong last record is found although its container moves before each comparison: %s',
+    async (_, create, move) => {
+      const { cluster, stateOf, divergence } = await holding(() => ({ orders: create() }))
+      const { orders } = stateOf('c')
+      const wrong = (orders.z ?? orders.get('z')).get(RECORD_COUNT - 1)
+      wrong.cents += 1
+      for (let round = 0; round < PASS_ROUNDS; round++) {
+        for (const id of IDS) move(stateOf(id).orders, round)
+        await cluster.rounds(1)
+      }
+      expect(cluster.lines).toMatchObject([C_DIFFERS])
+      expect(divergence()).toMatchObject(C_DIFFERS)
+    },
+  )
+
   it('a container that is deleted during its windows raises no alarm, and the pass continues', async () => {
     const { cluster, stateOf, divergence } = await holding(() => ({ orders: { a: large(), b: large() } }), STOP)
     await cluster.rounds(2)
@@ -133,20 +164,21 @@ describe('the path of a window', () => {
   })
 
   it.each([-1, 0, 1])('a large record %i levels past the longest path is entered only within it', (excess) => {
-    const path = Array<number>(MAX_PATH_LENGTH + excess - 1).fill(0)
-    const value = path.reduce<unknown>((inner) => [inner], [large()])
-    expect(hash(new WindowHasher(), value, path)).toMatchObject({ capacity: 0, canDescend: excess <= 0 })
+    const depth = MAX_PATH_LENGTH + excess - 1
+    const value = Array.from({ length: depth }).reduce<unknown>((inner) => [inner], [large()])
+    const { fitCount, largeKey } = hash(new WindowHasher(), value, depth)
+    expect([fitCount, largeKey !== undefined]).toEqual([0, excess <= 0])
   })
 
   it('a large Map that all records share is entered through only the first few of them', () => {
     const hasher = new WindowHasher()
     const value = Array<object>(MAX_KEY_PATHS + 1).fill(large())
-    const entered = [...value.keys(), 0].map((start) => hash(hasher, value, [], start).canDescend)
+    const entered = [...value.keys(), 0].map((start) => hash(hasher, value, 0, start).largeKey !== undefined)
     expect(entered).toEqual([...Array(MAX_KEY_PATHS).fill(true), false, true])
   })
 
   it("a path that leads back to the state reaches none of the state's other fields", () => {
     const state = { added: 1 }
-    expect(hash(new WindowHasher(), [state], [0], 0, state)).toMatchObject({ size: 0, hashes: { records: 0 } })
+    expect(hash(new WindowHasher(), [state], 1, 0, state)).toEqual({ size: 0, capacity: 1 })
   })
 })

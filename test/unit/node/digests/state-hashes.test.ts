@@ -6,7 +6,7 @@ import { expect, it, vi } from 'vitest'
 import { groupByKeys } from '../../../../src/node/digests/divergence.js'
 import { digestScopeOf, StateHashes, WINDOW } from '../../../../src/node/digests/state-hashes.js'
 import { hashOfText, MAX_COST, StructuralHash } from '../../../../src/node/digests/structural-hash.js'
-import { WindowHasher } from '../../../../src/node/digests/window-hash.js'
+import { MAX_OBJECT_KEYS, WindowHasher } from '../../../../src/node/digests/window-hash.js'
 import { behindProxy } from '../../../support/map-proxy.js'
 
 const hashOf = (value: unknown) => new StructuralHash({}, MAX_COST).of(value)
@@ -284,21 +284,21 @@ it("a top-level field that isn't in initialState is hashed, but its name is neve
 
 it('a window is hashed only with the work that the other fields leave', () => {
   const window = { key: hashOfText('list') >>> 0, path: [], start: 0, count: 100 }
-  const hasWindow = (otherCost: number) => {
+  const fitCountOf = (otherCost: number) => {
     const list = Array<string>(1_000).fill(textCosting(1_000))
     const given = machineOf({ other: textCosting(otherCost), list })
     const hashes = new StateHashes({ given, diskStates: new Map() }, () => {})
     hashes.compute(500)
-    return hashes.compute(500, window).has(WINDOW.keys)
+    return hashes.compute(500, window).get(WINDOW.fitCount)
   }
   // Each index costs 1 too.
-  expect([0, 1].map((excess) => hasWindow(MAX_COST - 100_100 + excess))).toEqual([true, false])
+  expect([0, 1].map((excess) => fitCountOf(MAX_COST - 100_100 + excess))).toEqual([undefined, 99])
 })
 
 it('the hashes of a window of a sample Map are those of protocol version 11', () => {
   const value = runInNewContext(`new Map([['a', 1], ['b', ${SAMPLE}], [3, null], ['d', 4]])`)
   expect(
-    new WindowHasher().hash({ state: {}, value }, { key: 0, path: [], start: 1, count: 2 }, MAX_COST).hashes,
+    new WindowHasher().hash({ state: {}, value }, { key: 0, path: [], start: 1, count: 2 }, MAX_COST)?.hashes,
   ).toEqual({ keys: 3352713955, records: 3721244706 })
 })
 
@@ -308,7 +308,7 @@ it('the keys of a record that is past the limit by itself are listed only once',
   const hasher = new WindowHasher()
   const hash = (start: number) =>
     hasher.hash({ state: {}, value: [1, record] }, { key: 0, path: [], start, count: 2 }, 1_000)
-  expect([hash(0), hash(1), hash(1)]).toMatchObject([1, 0, 0].map((capacity) => ({ capacity, canDescend: false })))
+  expect([hash(0), hash(1), hash(1)]).toMatchObject([1, 0, 0].map((fitCount) => ({ fitCount, largeKey: undefined })))
   expect(ownKeys).toHaveBeenCalledOnce()
 })
 
@@ -336,7 +336,7 @@ it.each([false, true])('the order of the keys in a window matters only if its re
   const [one, other] = [entries, entries.toReversed()].map(
     (each) =>
       new WindowHasher().hash({ state: {}, value: new Map(each) }, { key: 0, path: [], start: 0, count: 2 }, 100)
-        .hashes,
+        ?.hashes,
   )
   expect([one?.keys === other?.keys, one?.records === other?.records]).toEqual([!isCycle, !isCycle])
 })
@@ -348,4 +348,17 @@ it('a Map behind a proxy has the hashes of the Map itself, whole and in a window
     new WindowHasher().hash({ state: {}, value }, { key: 0, path: [], start: 0, count: 1 }, 100),
   ])
   expect(proxied).toEqual(plain)
+})
+
+it('an object with too many keys for windows is reported, although each command replaces it', () => {
+  const create = () =>
+    Object.fromEntries(Array.from({ length: MAX_OBJECT_KEYS + 1 }, (_, at) => [at, textCosting(100)]))
+  const given = machineOf({ data: create() })
+  const hashes = new StateHashes({ given, diskStates: new Map() }, () => {})
+  hashes.compute(500)
+  for (let round = 0; round < 2; round++) {
+    given.state['data'] = create()
+    hashes.compute(500, { key: hashOfText('data') >>> 0, path: [], start: 0, count: 10 })
+  }
+  expect([[...hashes.uncompared.keys()], hashes.containerKeys.size]).toEqual([['data'], 0])
 })
