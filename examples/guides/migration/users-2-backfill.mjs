@@ -1,5 +1,5 @@
 // Version 2 of users-1.mjs, for a large state. Commands move the records from `users` to `accounts` in batches, and
-// convert them on the way. What is left in `users` is the position of the backfill. Call `startBackfill` on every node.
+// convert them on the way. What is left in `users` is the position of the backfill.
 import { setTimeout as wait } from 'node:timers/promises'
 import { createStateMachine, sinceVersion } from 'helios-raft'
 
@@ -21,13 +21,11 @@ export function createUsers() {
   })
 }
 
-/** Returns how many records are left. */
 function moveBatch(state) {
   for (const [id, { email }] of state.users.entries().take(BATCH_SIZE)) {
     state.users.delete(id)
     store(state, id, email)
   }
-  return state.users.size
 }
 
 function store({ accounts, idsByDomain }, id, email) {
@@ -46,12 +44,12 @@ export function countInDomain({ users, idsByDomain }, domain) {
   return users.values().reduce((count, { email }) => count + Number(domainOf(email) === domain), indexed)
 }
 
-export function startBackfill(node, onError) {
+export function startBackfill({ node, stateMachine, proposer = node, onError }) {
   return node.onLeadership(async ({ signal }) => {
     while (!signal.aborted) {
       try {
-        const { result } = await node.propose({ type: 'backfill' }, { signal })
-        if (result === 0) return
+        await proposer.propose({ type: 'backfill' }, { signal })
+        if (stateMachine.state.users.size === 0) return
       } catch (error) {
         // The command is refused until version 2 is active.
         if (error.code !== 'RAFT_VERSION' && !signal.aborted) onError(error)
