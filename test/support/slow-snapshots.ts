@@ -8,6 +8,8 @@ export const CHUNK_BYTES = 10_000
 export class SlowState implements StateMachine<unknown, void> {
   /** The time that it takes to produce one snapshot chunk, to restore one chunk, and to commit. */
   readonly takesMs = { snapshot: 0, restore: 0, commit: 0 }
+  /** The empty chunks after the first chunk of a snapshot. Each takes as long as any other. */
+  encodingSteps = 0
   snapshotCount = 0
   restoreCount = 0
   readonly disk: StateDisk
@@ -30,9 +32,9 @@ export class SlowState implements StateMachine<unknown, void> {
 
   async *snapshot(): AsyncIterable<Uint8Array> {
     this.snapshotCount += 1
-    for (let chunk = 0; chunk < CHUNK_COUNT; chunk++) {
+    for (let chunk = 0; chunk < CHUNK_COUNT + this.encodingSteps; chunk++) {
       await this.#spend('snapshot')
-      yield new Uint8Array(CHUNK_BYTES)
+      yield new Uint8Array(chunk > 0 && chunk <= this.encodingSteps ? 0 : CHUNK_BYTES)
     }
   }
 

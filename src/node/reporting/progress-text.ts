@@ -7,6 +7,7 @@ export interface ByteProgress<Activity extends string = string> {
   readonly activity: Activity
   readonly doneBytes: number
   readonly totalBytes: number | null
+  readonly encodingSteps?: number | undefined
 }
 
 /** Returns the progress if it is well-formed and its activity is one of the given activities; otherwise null. */
@@ -14,10 +15,16 @@ export function progressIn<Activity extends string>(
   value: unknown,
   ...activities: readonly Activity[]
 ): ByteProgress<Activity> | null {
-  const { activity: given, doneBytes, totalBytes = null } = (value ?? {}) as Readonly<Record<string, unknown>>
+  const fields = (value ?? {}) as Readonly<Record<string, unknown>>
+  const { activity: given, doneBytes, totalBytes = null, encodingSteps } = fields
   const activity = activities.find((each) => each === given)
   if (activity === undefined || !isCount(doneBytes) || (totalBytes !== null && !isCount(totalBytes))) return null
-  return { activity, doneBytes, totalBytes }
+  return { activity, doneBytes, totalBytes, ...(isCount(encodingSteps) && { encodingSteps }) }
+}
+
+/** Returns a text that changes whenever the snapshot advances, even without new bytes; empty if there is no snapshot. */
+export function progressMark(progress: ByteProgress | null | undefined): string {
+  return progress ? `${progress.doneBytes} ${progress.encodingSteps ?? 0}` : ''
 }
 
 export function isCount(value: unknown): value is number {
@@ -30,8 +37,9 @@ export function percentOf({ doneBytes, totalBytes }: ByteProgress): number | nul
   return doneBytes >= totalBytes ? 100 : Math.floor((100 * doneBytes) / totalBytes)
 }
 
-/** Returns `1.2 GB of 5 GB (24%)`, or `1.2 GB so far` while the size is unknown. */
+/** Returns `1.2 GB of 5 GB (24%)`; while the size is unknown, `1.2 GB so far` or `encoding the state (step 40)`. */
 export function progressText(progress: ByteProgress): string {
-  const { doneBytes, totalBytes } = progress
+  const { doneBytes, totalBytes, encodingSteps } = progress
+  if (encodingSteps !== undefined) return `encoding the state (step ${encodingSteps})`
   return `${bytes(doneBytes)} ${totalBytes === null ? 'so far' : `of ${bytes(totalBytes)} (${percentOf(progress)}%)`}`
 }

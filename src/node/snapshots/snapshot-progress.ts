@@ -11,6 +11,11 @@ export interface SnapshotProgress {
   readonly doneBytes: number
   /** Size of the snapshot; null while it is being written. */
   readonly totalBytes: number | null
+  /**
+   * While `writing`, the empty chunks since the last bytes; absent if there are none. With `concurrentSnapshots`, each is
+   * a step of encoding the state, during which `doneBytes` doesn't grow.
+   */
+  readonly encodingSteps?: number | undefined
 }
 
 /** The progress of the snapshot that a leader is transferring to a peer. */
@@ -24,4 +29,6 @@ export interface SnapshotTransfer {
   readonly doneBytes: number
   /** Size of the snapshot; null while `preparing`. */
   readonly totalBytes: number | null
+  /** While `preparing`, the `encodingSteps` of the leader's own `snapshotProgress`. */
+  readonly encodingSteps?: number | undefined
 }

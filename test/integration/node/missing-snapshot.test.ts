@@ -153,9 +153,10 @@ test('a follower replaces a deleted snapshot that it has received', async () => 
 })
 
 test.each([
-  ['waits beyond transferMs for the snapshot that replaces a deleted one', (): void => undefined],
-  ['repeats a replacement whose folder is deleted while it is written', DELETIONS.folder],
-])('a stop %s', async (_, duringSnapshot) => {
+  ['waits beyond transferMs for the snapshot that replaces a deleted one', (): void => undefined, 0],
+  ['repeats a replacement whose folder is deleted while it is written', DELETIONS.folder, 0],
+  ['waits for a replacement whose encoding steps together take longer than one chunk may', (): void => undefined, 10],
+])('a stop %s', async (_, duringSnapshot, stepCount) => {
   const first = await startWithSnapshot('wal')
   await first.node.stop()
   const clock = new TestClock()
@@ -163,15 +164,21 @@ test.each([
   const stepping = { stepMs: 0.001, withinMs: 60_000 }
   const { node, machine, folder } = await first.start('a', { clock })
   await clock.settled(node.ready(PATIENT), { ...stepping, stepMs: 1 })
+  const pause = () => new Promise<void>((resolve) => clock.schedule(clock.now() + 5_000, resolve))
+  let isEncoding = false
   const slowSnapshot = vi.spyOn(machine, 'snapshot').mockImplementationOnce(async function* () {
-    await new Promise<void>((resolve) => clock.schedule(clock.now() + 5_000, resolve))
+    await pause()
     duringSnapshot(folder)
     yield Buffer.from('7')
+    isEncoding = true
+    for (let step = 0; step < stepCount; step++) yield pause().then(() => new Uint8Array(0))
   })
   DELETIONS.file(folder)
   const stopped = node.stop({ transferMs: 200 })
   await clock.runUntil(() => slowSnapshot.mock.calls.length > 0, stepping)
   await clock.run(5_000)
+  if (stepCount > 0) await clock.runUntil(() => isEncoding, stepping)
+  await clock.run(stepCount * 5_000)
   await clock.settled(stopped, stepping)
   expect((await first.start('a')).machine.total).toBe(7)
 })

@@ -31,6 +31,22 @@ describe('a long snapshot', () => {
     expect([causesOf(cluster.statuses), causesOf([aMinuteLater(leader)])]).toEqual([[cause], [cause]])
   })
 
+  test('while the leader encodes its state for a peer, the status and the diagnosis count the steps, until bytes follow', async () => {
+    const cluster = await startSlowCluster()
+    cluster.state('a').encodingSteps = 5
+    cluster.state('a').takesMs.snapshot = SLOW_CHUNK_MS
+    await cluster.make('c').start()
+    const leader = cluster.node('a')
+    await cluster.until(() => leader.status().snapshotProgress?.encodingSteps === 4)
+
+    expect(peerOf(leader.status()).snapshotTransfer).toMatchObject({ activity: 'preparing', encodingSteps: 4 })
+    expect(causesOf([aMinuteLater(leader.status())])).toEqual([
+      "'c' is catching up: 'a' is writing a full snapshot for it, encoding the state (step 4).",
+    ])
+    await cluster.until(() => leader.status().snapshotProgress!.doneBytes >= 2 * CHUNK_BYTES)
+    expect(leader.status().snapshotProgress).not.toHaveProperty('encodingSteps')
+  })
+
   test('during a snapshot transfer, leader and follower both report its progress, and the lag is the remaining bytes', async () => {
     const cluster = await startSlowCluster()
     await cluster.receiveHalfway()
