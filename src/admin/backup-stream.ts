@@ -3,10 +3,9 @@ import { once } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import { RaftError } from '../base/errors.js'
 import { monotonicNow } from '../base/timers.js'
+import { pollProgress, snapshotWatch } from './progress.js'
 import type { Call } from './routes.js'
 
-/** Interval between two checks of the snapshot's progress. */
-const POLL_MS = 250
 /**
  * How many timeouts a full socket is waited for. It drains only after megabytes have left the buffers on the way, so a
  * slow reader looks stalled long before it is.
@@ -23,14 +22,11 @@ export class BackupStream {
       throw new RaftError('RAFT_OVERLOADED', 'a backup of this node is in progress: wait, or back up another member')
     }
     this.#isRunning = true
-    let snapshotBytes: number | undefined
+    const hasSnapshotAdvanced = snapshotWatch(node)
     let drainsBy = 0
     // Writing the snapshot is progress, although nothing is sent until it is complete.
-    const poll = setInterval(() => {
-      const doneBytes = node.status().snapshotProgress?.doneBytes
-      if (response.headersSent ? monotonicNow() < drainsBy : doneBytes !== snapshotBytes) onProgress()
-      snapshotBytes = doneBytes
-    }, POLL_MS)
+    const hasAdvanced = (): boolean => (response.headersSent ? monotonicNow() < drainsBy : hasSnapshotAdvanced())
+    const endPoll = pollProgress(hasAdvanced, onProgress)
     try {
       response.setHeader('Content-Type', 'application/octet-stream')
       for await (const chunk of node.backup({ signal })) {
@@ -40,7 +36,7 @@ export class BackupStream {
         onProgress()
       }
     } finally {
-      clearInterval(poll)
+      endPoll()
       this.#isRunning = false
     }
   }

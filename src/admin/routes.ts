@@ -1,10 +1,12 @@
 // The calls that change something and answer with JSON: each route's fields, and what it asks of the node.
 import { RaftError } from '../base/errors.js'
+import type { SnapshotMeta } from '../interfaces/state-machine.js'
 import type { LayerAccess } from '../node/layer-access.js'
 import type { CallOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import { refuse } from '../base/option-checks.js'
 import { RequestError } from './http-errors.js'
+import { pollProgress, snapshotWatch } from './progress.js'
 import { MAX_TIMEOUT_MS } from './protocol.js'
 import type { Fields } from './request-body.js'
 
@@ -74,12 +76,20 @@ export const ROUTES: Readonly<Record<string, Route>> = {
   },
   snapshot: {
     fields: ['compact'],
-    async run({ node, access, fields, options }) {
-      const { lastIncludedIndex: index, lastIncludedTerm: term } = await node.takeSnapshot(options)
+    async run(call) {
+      const { node, access, fields, options } = call
+      const { lastIncludedIndex: index, lastIncludedTerm: term } = await takeSnapshot(call)
       if (fields.compact) await access.compactLog(index, options)
       return { id: node.id, index, term, firstIndex: node.status().firstIndex }
     },
   },
+}
+
+async function takeSnapshot({ node, options, onProgress }: Call): Promise<SnapshotMeta> {
+  const endPoll = pollProgress(snapshotWatch(node), onProgress)
+  const meta = await node.takeSnapshot({ ...options, timeoutMs: MAX_TIMEOUT_MS }).finally(endPoll)
+  onProgress()
+  return meta
 }
 
 /** Returns the node, unless `openCluster` manages its members, or `id` names none of them. A new member's is null. */

@@ -8,6 +8,7 @@ import { bestMember, chosenMember } from './survey.js'
 export const HELP: string = `Usage: helios-raft snapshot [--member ID] [--compact] [FLAG...]
 
 Makes one member take a snapshot, which stays in its own directory. For a file, use backup.
+--timeout limits only a stall.
 
   --member ID         which member (default: the leader); required while the members' states differ
   --compact           discard every entry that the snapshot covers; a member that lacks some then gets the snapshot

@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from '
 import { dirname, join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { createStateMachine, type SnapshotContext, type StateMachine } from 'helios-raft'
 import { adminHandler } from 'helios-raft/admin'
 import { expect, it } from 'vitest'
 import { has } from '../../support/facilities.js'
@@ -24,6 +25,19 @@ const nodeWith = (count: number, beforeChunk = async () => {}) =>
       async restore() {},
     },
   }))
+
+/** Delays 50 steps of the encoding, as a busy application does: in all, for longer than a timeout of 2 s and its grace. */
+const withSlowSteps = (machine: StateMachine<any, any>) => ({
+  ...machine,
+  async *snapshot(context: SnapshotContext) {
+    let stepCount = 0
+    for await (const chunk of machine.snapshot(context) as AsyncIterable<Uint8Array>) {
+      if (chunk.length === 0 && stepCount++ < 50) await sleep(100)
+      yield chunk
+    }
+    expect(stepCount).toBeGreaterThanOrEqual(50)
+  },
+})
 
 it("backup saves a follower's state with every acknowledged write, and replaces a file only with --force", async () => {
   const served = await ServedNodes.of('abc')
@@ -73,6 +87,26 @@ it('backup outlasts --timeout while the member is writing its snapshot, and show
   const served = await nodeWith(50, () => sleep(100))
   const outcome = await served.run('backup', newFile(), '--timeout', '2s')
   expect(outcome).toMatchObject({ code: 0, stderr: expect.stringContaining('writing a snapshot') })
+})
+
+it.each(['backup', 'snapshot'] as const)(
+  '%s outlasts --timeout while a state with concurrentSnapshots is encoded, and shows that',
+  async (name) => {
+    const records = new Map(Array.from({ length: 4_000 }, (_, at) => [at, `${at}`.padEnd(1_000)]))
+    const machine = createStateMachine({ initialState: { records }, apply() {}, concurrentSnapshots: true })
+    const served = await ServedNodes.of('a', () => ({ stateMachine: withSlowSteps(machine) }))
+    const outcome = await served.run(name, ...(name === 'backup' ? [newFile()] : []), '--timeout', '2s')
+    expect(outcome).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/writing a snapshot, encoding the state \(step \d+\)/),
+    })
+  },
+)
+
+it.each(['backup', 'snapshot'] as const)('%s gives up on a snapshot that hangs', async (name) => {
+  const served = await nodeWith(1, () => new Promise(() => {}))
+  const outcome = await served.run(name, ...(name === 'backup' ? [newFile()] : []), '--timeout', '2s')
+  expect(outcome).toMatchObject({ code: 1, stderr: expect.stringContaining(`${name} made no progress for 2000 ms`) })
 })
 
 it('a member without a leader answers a backup with the reason', async () => {
