@@ -178,8 +178,17 @@ function outcomeOf({
   switch (outcome) {
     case 'done':
       return configuration === null ? { type: 'retry', id } : { type: 'done', id, index, configuration }
-    case 'progress':
-      return { type: 'progress', id, member, matchIndex: index, lastIndex }
+    case 'progress': {
+      const snapshotOffset = Number(problem)
+      return {
+        type: 'progress',
+        id,
+        member,
+        matchIndex: index,
+        lastIndex,
+        ...(snapshotOffset > 0 && { snapshotOffset }),
+      }
+    }
     case 'notLeader':
     case 'steppedDown':
       return { type: 'retry', id }

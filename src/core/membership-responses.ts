@@ -41,6 +41,7 @@ function fieldsOf(outcome: ChangeOutcome): Fields {
       return {
         ...EMPTY_FIELDS,
         outcome: 'progress',
+        problem: String(outcome.snapshotOffset ?? ''),
         member: outcome.member,
         index: outcome.matchIndex,
         lastIndex: outcome.lastIndex,

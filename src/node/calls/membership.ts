@@ -3,6 +3,7 @@
 // promises. A call is retried after a leader change, which is safe because it specifies a target state and is therefore
 // idempotent.
 import { inCurrentContext } from '../../base/async-context.js'
+import { awaitedMembers } from '../../core/awaited-members.js'
 import { CATCH_UP_ROUNDS, SILENT_TIMEOUTS } from '../../core/membership.js'
 import { LAST_JOIN_NUMBER } from '../../core/membership-calls.js'
 import type { MembershipChange } from '../../core/membership-change.js'
@@ -86,7 +87,7 @@ export class Membership {
 
   /** Resolves with the configuration that was committed. @throws RaftError when too many calls are pending */
   change(change: MembershipChange, options: ResolvedMembershipOptions): Promise<Configuration> {
-    if (this.#open.size + this.#waiting >= MAX_PENDING_CHANGES) throw refusedChangeError('pending', '')
+    if (this.#open.size + this.#waiting >= MAX_PENDING_CHANGES) throw this.#refusalError('pending', '')
     this.#checkStores(change)
     this.#checkAddresses(change)
     const { force } = options
@@ -125,7 +126,7 @@ export class Membership {
       this.#warnIfNoneRemoved(call.parts, outcome)
       call.resolve(structuredClone(outcome.configuration))
     } else if (outcome.type === 'retry') this.#retryLater(call)
-    else if (outcome.type === 'refused') call.reject(refusedChangeError(outcome.reason, outcome.problem))
+    else if (outcome.type === 'refused') call.reject(this.#refusalError(outcome.reason, outcome.problem))
     else if (outcome.reason === 'steppedDown') this.#retryLater(call)
     else call.reject(this.#endError(call, outcome.reason, outcome.member))
   }
@@ -224,11 +225,17 @@ export class Membership {
     if (this.#open.delete(call.id)) this.#runtime.push({ type: 'cancelChange', id: call.id })
   }
 
-  #onProgress(call: ChangeCall, { member, matchIndex, lastIndex }: Extract<ChangeOutcome, { type: 'progress' }>): void {
+  #onProgress(call: ChangeCall, outcome: Extract<ChangeOutcome, { type: 'progress' }>): void {
+    const { member, matchIndex, lastIndex, snapshotOffset } = outcome
     const { id: node, logger } = this.#runtime.options
     if (isVoter(this.#runtime.state.quorum, member)) call.awaitedVoter = member
     try {
-      call.parts.onProgress?.({ id: member, matchIndex, lastIndex })
+      call.parts.onProgress?.({
+        id: member,
+        matchIndex,
+        lastIndex,
+        ...(snapshotOffset !== undefined && { snapshotOffset }),
+      })
     } catch (error) {
       reportError(logger, { node }, 'onProgress failed', error)
     }
@@ -280,21 +287,24 @@ export class Membership {
       }
     }
   }
-}
 
-function refusedChangeError(reason: ChangeRefusal, problem: string): RaftError {
-  switch (reason) {
-    case 'invalid':
-      return new RaftError('RAFT_INVALID_CONFIGURATION', problem)
-    case 'transferring':
-      return new RaftError('RAFT_TRANSFERRING', 'leadership is being handed over: ask again in a moment')
-    case 'pending':
-    case 'notLeader':
-      return new RaftError(
-        'RAFT_CONFIGURATION_PENDING',
-        problem === ''
-          ? "another membership change is in progress: wait for the 'configuration' event, then retry"
-          : `another membership change is in progress, and ${problem}: retry when it has ended, or cancel it by removing or demoting that voter`,
-      )
+  #refusalError(reason: ChangeRefusal, problem: string): RaftError {
+    switch (reason) {
+      case 'invalid':
+        return new RaftError('RAFT_INVALID_CONFIGURATION', problem)
+      case 'transferring':
+        return new RaftError('RAFT_TRANSFERRING', 'leadership is being handed over: ask again in a moment')
+      case 'pending':
+      case 'notLeader': {
+        const [learner] = awaitedMembers(this.#runtime.state)
+        const wait = learner === undefined ? '' : `, and it waits for '${learner}' to catch up`
+        return new RaftError(
+          'RAFT_CONFIGURATION_PENDING',
+          problem === ''
+            ? `another membership change is in progress${wait}: retry when it has ended`
+            : `another membership change is in progress, and ${problem}: retry when it has ended, or cancel it by removing or demoting that voter`,
+        )
+      }
+    }
   }
 }

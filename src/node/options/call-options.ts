@@ -129,9 +129,17 @@ export function resolveStopOptions(options: StopOptions, electionTimeoutMs: numb
 
 /** Options of the calls that change the members. */
 export interface MembershipOptions extends CallOptions {
-  /** Called about once per heartbeat interval while a future voter catches up with the leader's log. */
+  /**
+   * Called about once per heartbeat interval while a future voter catches up with the leader's log, whether or not it
+   * has advanced. While it receives a snapshot, `snapshotOffset` is the number of bytes that it has.
+   */
   onProgress?:
-    | ((progress: { readonly id: NodeId; readonly matchIndex: LogIndex; readonly lastIndex: LogIndex }) => void)
+    | ((progress: {
+        readonly id: NodeId
+        readonly matchIndex: LogIndex
+        readonly lastIndex: LogIndex
+        readonly snapshotOffset?: number
+      }) => void)
     | undefined
   /** Skips the check that enough voters can be reached after the change. @defaultValue false */
   force?: boolean | undefined
