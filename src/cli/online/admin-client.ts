@@ -7,6 +7,7 @@ import { textOf } from '../../base/errors.js'
 import { isFields } from '../../base/values.js'
 import { attempt } from '../../node/platform/thrown.js'
 import { CommandError } from '../command.js'
+import { inCommandTerms } from './command-terms.js'
 import type { Connection } from './connection.js'
 
 /** Far more than any status needs. */
@@ -49,6 +50,8 @@ export class Exchange {
   readonly #silence = new AbortController()
   readonly #signal: AbortSignal | undefined
   readonly #timer: NodeJS.Timeout
+  /** Whether the reader is busy with a chunk, which is no silence of the endpoint. */
+  #isHeld = false
 
   constructor(connection: Connection, request: AdminRequest, signal: AbortSignal | undefined) {
     this.#connection = connection
@@ -57,7 +60,7 @@ export class Exchange {
     // A call's deadline is the handler's to report, with the reason.
     const graceMs = request.call === undefined ? 0 : 2 * GRACE_MS
     // The socket keeps the process alive, and a request that is never sent must not.
-    this.#timer = setTimeout(() => this.#silence.abort(), connection.timeoutMs + graceMs).unref()
+    this.#timer = setTimeout(() => this.#onTimeout(), connection.timeoutMs + graceMs).unref()
   }
 
   /** Restarts the timeout. */
@@ -94,8 +97,12 @@ export class Exchange {
       request.end(call && JSON.stringify({ ...call.fields, timeoutMs }))
       const [response] = (await once(request, 'response')) as [IncomingMessage]
       this.isAnswered = true
-      await checkResponse(response)
-      yield* response
+      await checkResponse(response, route)
+      for await (const chunk of response as AsyncIterable<Uint8Array>) {
+        this.#isHeld = true
+        yield chunk
+        this.#isHeld = false
+      }
     } catch (error) {
       throw this.#failure(error)
     } finally {
@@ -106,6 +113,11 @@ export class Exchange {
     }
   }
 
+  #onTimeout(): void {
+    if (this.#isHeld) this.extend()
+    else this.#silence.abort()
+  }
+
   #failure(error: unknown): EndpointError {
     const { endpoint, route, call } = this.#request
     const { token, timeoutMs } = this.#connection
@@ -114,8 +126,9 @@ export class Exchange {
     if (!(error instanceof EndpointError)) {
       const [, advice = ''] = ADVICE.find(([pattern]) => pattern.test(String(code))) ?? []
       if (this.#silence.signal.aborted) problem = `no answer for ${timeoutMs} ms`
-      else if (this.isAnswered && code === 'ECONNRESET') {
-        problem = "the connection broke during the answer: see the node's log"
+      else if ((this.isAnswered || call) && code === 'ECONNRESET') {
+        // A call follows a status from the same endpoint, so its port and scheme are right.
+        problem = "the connection broke before the answer was complete: see the node's log"
       } else problem += advice
       if (call && route !== 'backup') problem += ". The call may have taken effect: see 'helios-raft status'"
     }
@@ -124,7 +137,7 @@ export class Exchange {
   }
 }
 
-async function checkResponse(response: IncomingMessage): Promise<void> {
+async function checkResponse(response: IncomingMessage, route: string): Promise<void> {
   const { statusCode, headers } = response
   if (headers[NODE_HEADER] === undefined) {
     let hint = headers.location === undefined ? 'check its port and path' : 'redirects are not followed'
@@ -135,8 +148,8 @@ async function checkResponse(response: IncomingMessage): Promise<void> {
   if (statusCode === 200) return
   const body = await jsonOf(response)
   const { code, message, outcome } = Object(isFields(body) && body['error']) as Partial<Record<string, string>>
-  const fate = outcome === 'unknown' ? '; it may still take effect' : ''
-  throw new EndpointError(`${message} (${code ?? `HTTP ${statusCode}`}${fate})`, code)
+  const fate = outcome === 'unknown' && route !== 'backup' ? '; it may still take effect' : ''
+  throw new EndpointError(`${inCommandTerms(String(message))} (${code ?? `HTTP ${statusCode}`}${fate})`, code)
 }
 
 async function jsonOf(body: AsyncIterable<Uint8Array>): Promise<unknown> {

@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { commandFirst } from '../../../src/cli/command-first.js'
+import { inCommandTerms } from '../../../src/cli/online/command-terms.js'
 import { connectionOf } from '../../../src/cli/online/connection.js'
 import { HOW_TO_SAVE, OTHER_ENCODINGS } from '../../support/encodings.js'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -35,6 +36,24 @@ it('plain HTTP beyond loopback needs --allow-http', async () => {
   }
   const safe = ['https://node-1.test/admin', 'http://[::1]:1', 'http://127.0.0.2:1']
   expect((await parse({ endpoints: safe })).endpoints).toEqual(safe)
+})
+
+it.each(['127.0.0.1:9001,9002', '127.0.0.1: 9001', 'localhost', 'localhost/admin:1', '[::1]', ':9001'])(
+  'the endpoints %j are refused, because one without a scheme needs a host and a port',
+  async (list) => {
+    for (const allowsHttp of [false, true]) {
+      await expect(parse({ endpoints: [list], 'allow-http': allowsHttp })).rejects.toThrow('use HOST:PORT')
+    }
+  },
+)
+
+it("a node's error names commands and flags, and leaves the user's values and other code as they are", () => {
+  expect(inCommandTerms("addMember: correct that of 'updateMember' with updateMember first; with force it isn't")).toBe(
+    "members add: correct that of 'updateMember' with members update first; with --force it isn't",
+  )
+  expect(inCommandTerms('see status().configuration, or ask again')).toBe('see members list, or ask again')
+  const untouched = 'it is at updateMember:7000, or call node.addMember'
+  expect(inCommandTerms(untouched)).toBe(untouched)
 })
 
 it('a wrong endpoint, duration or authority is refused with what to give instead', async () => {
