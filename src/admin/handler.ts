@@ -98,11 +98,19 @@ export class AdminHandler {
     const abort = new AbortController()
     const { signal } = abort
     finished(response, () => abort.abort(new Error('the caller has left')))
+    let explainStall = (): string | null => null
     const deadline = setTimeout(() => {
-      const problem = `${route} made no progress for ${timeoutMs} ms. ${node.status().explanation ?? 'Try a longer timeout.'}`
+      const advice = explainStall() ?? node.status().explanation ?? 'Try a longer timeout.'
+      const problem = `${route} made no progress for ${timeoutMs} ms. ${advice}`
       abort.abort(new RaftError('RAFT_TIMEOUT', problem, { outcome: 'unknown' }))
     }, timeoutMs + GRACE_MS)
-    const call: Call = { ...this.#target, fields, options: { signal, timeoutMs }, onProgress: () => deadline.refresh() }
+    const call: Call = {
+      ...this.#target,
+      fields,
+      options: { signal, timeoutMs },
+      onProgress: () => deadline.refresh(),
+      onStall: (explain) => (explainStall = explain),
+    }
     access.warn({ caller, route, body: JSON.stringify(fields) }, 'Admin call')
     try {
       // Also ends a call that waits for a hung disk, which no signal interrupts.

@@ -1,4 +1,5 @@
 // What the admin handler and the commands that call it agree on. docs/reference/command-line.md has the routes.
+import type { Configuration } from '../core/types.js'
 import type { RaftStatus } from '../node/reporting/status.js'
 
 /**
@@ -16,4 +17,10 @@ export const GRACE_MS = 1_000
 export interface AdminStatus extends RaftStatus {
   /** The excluded processes. Present only if the handler serves the object that `openCluster` returns. */
   readonly excluded?: readonly string[] | undefined
+}
+
+/** The answer to `members/update`. */
+export interface UpdatedConfiguration extends Configuration {
+  /** Present if the member doesn't answer at its new address. */
+  readonly warning?: string | undefined
 }

@@ -1,13 +1,16 @@
 // The calls that change something and answer with JSON: each route's fields, and what it asks of the node.
 import { RaftError } from '../base/errors.js'
+import type { Configuration } from '../core/types.js'
 import type { SnapshotMeta } from '../interfaces/state-machine.js'
 import type { LayerAccess } from '../node/layer-access.js'
 import type { CallOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import { refuse } from '../base/option-checks.js'
+import { addressWarning } from './address-check.js'
+import { CatchUpWatch } from './catch-up-watch.js'
 import { RequestError } from './http-errors.js'
 import { pollProgress, snapshotWatch } from './progress.js'
-import { MAX_TIMEOUT_MS } from './protocol.js'
+import { MAX_TIMEOUT_MS, type UpdatedConfiguration } from './protocol.js'
 import type { Fields } from './request-body.js'
 
 /** The object that `openCluster` returns. */
@@ -34,6 +37,8 @@ export interface Call extends Target {
   readonly options: { readonly signal: AbortSignal; readonly timeoutMs: number }
   /** Restarts the handler's deadline, for a call that may take as long as it makes progress. */
   readonly onProgress: () => void
+  /** Gives the error of that deadline its advice, unless `explain` returns null. */
+  readonly onStall: (explain: () => string | null) => void
 }
 
 export interface Route {
@@ -44,13 +49,11 @@ export interface Route {
 export const ROUTES: Readonly<Record<string, Route>> = {
   'members/add': {
     fields: ['id', 'address', 'suffrage', 'metadata'],
-    run: ({ fields, options, onProgress, ...target }) =>
-      plainNode(target, null).addMember(fields, { ...options, timeoutMs: MAX_TIMEOUT_MS, onProgress }),
+    run: addMember,
   },
   'members/update': {
     fields: ['id', 'address', 'metadata'],
-    run: ({ fields: { id, ...changes }, options, ...target }) =>
-      plainNode(target, id).updateMember(id, changes, options),
+    run: updateMember,
   },
   'members/remove': {
     fields: ['id', 'force'],
@@ -83,6 +86,29 @@ export const ROUTES: Readonly<Record<string, Route>> = {
       return { id: node.id, index, term, firstIndex: node.status().firstIndex }
     },
   },
+}
+
+function addMember({ fields, options, onProgress, onStall, ...target }: Call): Promise<Configuration> {
+  const node = plainNode(target, null)
+  const watch = new CatchUpWatch(node, fields.id)
+  onStall(() => watch.explainStall())
+  const endPoll = pollProgress(() => watch.hasPreparedMore(), onProgress)
+  const adding = node.addMember(fields, {
+    ...options,
+    timeoutMs: MAX_TIMEOUT_MS,
+    onProgress(report) {
+      if (watch.record(report)) onProgress()
+    },
+  })
+  return adding.finally(endPoll)
+}
+
+async function updateMember({ fields: { id, ...changes }, options, ...target }: Call): Promise<UpdatedConfiguration> {
+  const deadline = AbortSignal.timeout(Math.ceil(options.timeoutMs))
+  const configuration = await plainNode(target, id).updateMember(id, changes, options)
+  const { address } = changes
+  if (!address) return configuration
+  return { ...configuration, warning: await addressWarning(target, { id, address }, deadline) }
 }
 
 async function takeSnapshot({ node, options, onProgress }: Call): Promise<SnapshotMeta> {

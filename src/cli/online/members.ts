@@ -1,4 +1,5 @@
 // `helios-raft members`: lists or changes the members of a running cluster.
+import type { UpdatedConfiguration } from '../../admin/protocol.js'
 import type { Configuration } from '../../core/types.js'
 import { withoutTags } from '../../node/options/member-tags.js'
 import { oneOf } from '../../base/option-checks.js'
@@ -6,14 +7,14 @@ import { EXIT, parseArguments, UsageError } from '../command.js'
 import type { Terminal } from '../terminal.js'
 import { callMember } from './call.js'
 import { CONNECTION_FLAGS, CONNECTION_HELP, connectionOf } from './connection.js'
-import { bestMember, surveyCluster } from './survey.js'
+import { type Answer, bestMember, type ClusterSurvey, surveyCluster } from './survey.js'
 import { tableLines } from './table.js'
 
 export const HELP: string = `Usage: helios-raft members ACTION [FLAG...]
 
   list                    show the members
   add ID=HOST:PORT        add a running node, and wait until it votes; --timeout limits only a stall
-  update ID[=HOST:PORT]   change a member's address or metadata
+  update ID[=HOST:PORT]   change a member's address or metadata; warns if it doesn't answer there
   remove ID               remove a member
   promote ID, demote ID   give a learner a vote, or take a voter's
   exclude ID, readmit ID  with openCluster: remove a process and keep it out, or let it back in
@@ -60,9 +61,19 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
   }
   const suffrage = learner ? 'learner' : undefined
   const fields = { id, address, suffrage, force, metadata: metadata && Object.fromEntries(metadata.map(entryOf)) }
-  const call = { route: `members/${action}`, fields, step: `${action} '${id}'`, choose: bestMember }
-  await print((await callMember(connection, call, terminal)) as Configuration, flags.json, terminal)
+  const choose = action === 'update' && address ? (cluster: ClusterSurvey) => otherMember(cluster, id) : bestMember
+  const call = { route: `members/${action}`, fields, step: `${action} '${id}'`, choose }
+  const result = (await callMember(connection, call, terminal)) as UpdatedConfiguration
+  await print(result, flags.json, terminal)
+  if (result.warning !== undefined) terminal.warn(`warning: the address was changed, but ${result.warning}`)
   return EXIT.ok
+}
+
+/** Prefers a member other than `id`, because a node can't tell whether the others reach its address. */
+function otherMember(cluster: ClusterSurvey, id: string): Answer {
+  const isMember = (each: string): boolean => cluster.members.some((member) => member.id === each)
+  const answers = cluster.answers.filter(({ status }) => status.id !== id && status.ready && isMember(status.id))
+  return bestMember(answers.length > 0 ? { ...cluster, answers } : cluster)
 }
 
 function splitOnce(text: string, separator: RegExp): readonly [string, string?] {

@@ -15,7 +15,7 @@ export type ProbeOutcome =
    */
   | { readonly type: 'absent' | 'refused' | 'unknown'; readonly address: string; readonly reason: string }
 
-interface ProbeTarget {
+export interface ProbeTarget {
   readonly address: string
   /**
    * If set, the probe only checks whether the node with this id responds. The outcome `absent` then means that it

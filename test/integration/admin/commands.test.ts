@@ -1,12 +1,11 @@
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { memoryStorage } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
 import { expect, it } from 'vitest'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
-import { command, createCounter, ServedNodes } from './served-nodes.js'
+import { command, ServedNodes } from './served-nodes.js'
 
 it('status prints a row for each member, and calls none down because its endpoint was not given', async () => {
   const served = await ServedNodes.of('abc')
@@ -95,6 +94,12 @@ it('members fails for an unknown id or wrong arguments, and changes nothing', as
   expect(served.members).toBe('a:voter b:voter c:voter')
 })
 
+it("the errors of members name commands, not the library's methods", async () => {
+  const served = await ServedNodes.of('abc')
+  expect((await served.run('members', 'add', 'c=x')).stderr).toContain('change its address with members update,')
+  expect((await served.run('members', 'update', 'c')).stderr).toContain('members update has nothing to change')
+})
+
 it('members remove refuses to leave too few live voters, unless it has --force', async () => {
   const served = await ServedNodes.of('abc')
   await served.nodes['c']!.stop()
@@ -103,29 +108,6 @@ it('members remove refuses to leave too few live voters, unless it has --force',
   expect(served.members).toBe('a:voter b:voter c:voter')
   await served.run('members', 'remove', 'b', '--force', '--timeout', '1s')
   expect(served.nodes['a']!.status().configuration.members.map(({ id }) => id)).toEqual(['a', 'c'])
-})
-
-it('members add outlasts --timeout while the new member catches up, and shows its progress; another change waits for it', async () => {
-  const served = await ServedNodes.of('abc')
-  await served.nodes['a']!.propose(5)
-  await served.run('snapshot', '--compact')
-  const stateMachine = createCounter()
-  const restore = stateMachine.restore.bind(stateMachine)
-  let isRestoring = false
-  const slowRestore = async (...args: Parameters<typeof restore>) => {
-    isRestoring = true
-    // Longer than the timeout and the grace periods of both sides.
-    await sleep(5_000)
-    await poll(() => served.warnings.some(({ message }) => message === 'Admin call failed'))
-    return restore(...args)
-  }
-  await served.start('d', { stateMachine: { ...stateMachine, restore: slowRestore } })
-  const adding = served.run('members', 'add', 'd=d', '--timeout', '2s')
-  await poll(() => isRestoring)
-  const updating = await served.run('members', 'update', 'b', '--metadata', 'x=1')
-  expect(await adding).toMatchObject({ code: 0, stderr: expect.stringMatching(/add 'd': \w+ a snapshot/) })
-  expect(updating).toMatchObject({ code: 0, stderr: expect.stringContaining('trying again') })
-  expect(served.members).toBe('a:voter b:voter c:voter d:voter')
 })
 
 it('members add waits within --timeout for a node that starts after the leader has given up on it', async () => {

@@ -1,0 +1,125 @@
+// `members add` runs for as long as the new member really catches up, and no longer.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { memoryStorage, type SnapshotSink, type StateMachine } from 'helios-raft'
+import { expect, it } from 'vitest'
+import { systemClock } from '../../../src/node/platform/system-clock.js'
+import { poll } from '../../support/poll.mjs'
+import { SlowState } from '../../support/slow-snapshots.js'
+import { command, ServedNodes } from './served-nodes.js'
+
+const CHUNK_BYTES = 10_000
+const CHUNK_COUNT = 50
+/** For each chunk. Together they take longer than a timeout of 2 s and the grace periods of both sides. */
+const SLOW_MS = 100
+
+const largeState = (): StateMachine<unknown, void> => ({
+  apply() {},
+  snapshot: () => new Uint8Array(CHUNK_COUNT * CHUNK_BYTES),
+  async restore(chunks) {
+    for await (const _ of chunks);
+  },
+})
+
+/** Starts a cluster in which a new member needs a snapshot. */
+async function compacted(stateMachine: () => StateMachine<unknown, void> = largeState): Promise<ServedNodes> {
+  const limits = { snapshotChunkBytes: CHUNK_BYTES }
+  const served = await ServedNodes.of('abc', () => ({ stateMachine: stateMachine(), limits }))
+  await served.nodes['a']!.propose(1)
+  expect(await served.run('snapshot', '--compact')).toMatchObject({ code: 0 })
+  return served
+}
+
+/** Returns a storage that awaits `beforeWrite` for each chunk of a snapshot. */
+function storageWith(beforeWrite: (sink: SnapshotSink) => unknown) {
+  const storage = memoryStorage()
+  const create = storage.snapshotStore.create.bind(storage.snapshotStore)
+  storage.snapshotStore.create = async (...args) => {
+    const sink = await create(...args)
+    const write = sink.write.bind(sink)
+    sink.write = async (chunk) => {
+      await beforeWrite(sink)
+      return write(chunk)
+    }
+    return sink
+  }
+  return storage
+}
+
+const addThrough = (served: ServedNodes, id: string, timeout = '2s') =>
+  command([served.endpoints[id]!], 'members', 'add', 'd=d', '--timeout', timeout)
+
+it.each([
+  ['the leader', 'a', "It answers, but stores nothing new: see the log of 'd'"],
+  ['a follower', 'b', "See the log of 'd'"],
+])(
+  'through %s, members add gives up on a member that refuses each snapshot, and releases the change',
+  async (_, id, advice) => {
+    const served = await compacted()
+    let refusedCount = 0
+    const storage = storageWith(({ writtenBytes }) => {
+      if (writtenBytes < 3 * CHUNK_BYTES) return
+      refusedCount += 1
+      throw new Error('the disk is full')
+    })
+    await served.start('d', { stateMachine: largeState(), ...storage })
+    const { code, stderr } = await addThrough(served, id)
+    expect([code, stderr]).toEqual([
+      1,
+      expect.stringMatching(/no progress for 2000 ms\. 'd' has 0 of \d+ entries, and stays a learner/),
+    ])
+    expect(stderr).toContain(advice)
+    expect(refusedCount).toBeGreaterThan(1)
+    expect(await served.run('members', 'update', 'c', '--metadata', 'x=1')).toMatchObject({ code: 0 })
+    expect(served.members).toBe('a:voter b:voter c:voter d:learner')
+  },
+)
+
+it('members add gives up on a silent member before the leader does, and points to its address', async () => {
+  const served = await ServedNodes.of('a', () => ({ electionTimeoutMs: 60_000 }))
+  const { code, stderr } = await addThrough(served, 'a')
+  expect([code, stderr]).toEqual([1, expect.stringMatching(/It doesn't answer: .* members update/)])
+})
+
+it.each([
+  ['the leader', 'a'],
+  ['a follower', 'b'],
+])('through %s, members add outlasts --timeout while the member receives a snapshot', async (_, id) => {
+  const served = await compacted()
+  await served.start('d', { stateMachine: largeState(), ...storageWith(() => sleep(SLOW_MS)) })
+  const { code, stderr } = await addThrough(served, id)
+  expect(code, stderr).toBe(0)
+  expect(served.members).toBe('a:voter b:voter c:voter d:voter')
+})
+
+it('members add outlasts --timeout while the leader encodes a snapshot for the member, and shows that', async () => {
+  const states: SlowState[] = []
+  const served = await compacted(() => states[states.push(new SlowState(systemClock)) - 1]!)
+  const [leaderState] = states
+  leaderState!.encodingSteps = CHUNK_COUNT
+  leaderState!.takesMs.snapshot = SLOW_MS
+  await served.start('d', { stateMachine: new SlowState(systemClock) })
+  expect(await addThrough(served, 'a')).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('preparing a snapshot, encoding the state'),
+  })
+})
+
+it('members add says that a restore needs a longer timeout, with which it succeeds; another change waits for it', async () => {
+  const served = await compacted()
+  const restored = Promise.withResolvers<void>()
+  const stateMachine = largeState()
+  const restore: typeof stateMachine.restore = (...args) => restored.promise.then(() => stateMachine.restore(...args))
+  await served.start('d', { stateMachine: { ...stateMachine, restore } })
+  const { code, stderr } = await addThrough(served, 'a')
+  expect([code, stderr]).toEqual([1, expect.stringMatching(/It is restoring a snapshot, .* a longer timeout/)])
+
+  served.warnings.length = 0
+  const adding = addThrough(served, 'a', '1m')
+  await poll(() => served.warnings.some(({ route }) => route === 'members/add'))
+  const updating = served.run('members', 'update', 'b', '--metadata', 'x=1')
+  await poll(() => served.warnings.some(({ message }) => message === 'Admin call failed'))
+  restored.resolve()
+  expect(await adding).toMatchObject({ code: 0 })
+  expect(await updating).toMatchObject({ code: 0, stderr: expect.stringMatching(/trying again: .* waits for 'd'/) })
+  expect(served.members).toBe('a:voter b:voter c:voter d:voter')
+})
