@@ -68,7 +68,7 @@ export class Terminal {
    * @throws any other error of the write, such as a full disk
    */
   print(lines: readonly string[]): Promise<boolean> {
-    return this.#write(lines.map(oneLine))
+    return this.#writeLines(lines.map(oneLine))
   }
 
   /** Like `print`, with one line of JSON for each value. */
@@ -79,7 +79,12 @@ export class Terminal {
   /** Like `printJson`, for values that are JSON text already. */
   printJsonLines(lines: readonly string[]): Promise<boolean> {
     const escaped = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
-    return this.#write(lines.map((line) => line.replace(UNSEEN_IN_JSON, escaped)))
+    return this.#writeLines(lines.map((line) => line.replace(UNSEEN_IN_JSON, escaped)))
+  }
+
+  /** Like `print`, for binary data, which is not escaped. The caller must rule out `isInteractive`. */
+  printBytes(bytes: Uint8Array): Promise<boolean> {
+    return this.#write(bytes)
   }
 
   warn(text: string): void {
@@ -120,14 +125,17 @@ export class Terminal {
     this.#doneCount = 0
   }
 
-  async #write(lines: readonly string[]): Promise<boolean> {
+  #writeLines(lines: readonly string[]): Promise<boolean> {
+    return this.#write(lines.map((line) => `${line}\n`).join(''))
+  }
+
+  async #write(data: string | Uint8Array): Promise<boolean> {
     if (this.#isPipeClosed) return false
-    const text = lines.map((line) => `${line}\n`).join('')
     const { stdout, signal } = this.#streams
     const error = await new Promise<unknown>((resolve) => {
       const onAbort = (): void => resolve(signal?.reason)
       signal?.addEventListener('abort', onAbort)
-      stdout.write(text, (failure) => {
+      stdout.write(data, (failure) => {
         signal?.removeEventListener('abort', onAbort)
         resolve(failure)
       })

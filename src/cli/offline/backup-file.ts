@@ -40,12 +40,28 @@ export async function isFile(path: string): Promise<boolean> {
 /** Reads a whole backup. @throws UsageError; RaftError RAFT_CORRUPTION, RAFT_VERSION */
 export async function readBackup(file: string, terminal: Terminal, onState?: StateVisitor): Promise<BackupSummary> {
   await refuseOtherFormat(file)
-  const reader = new BackupReader(bytesOf(file, 'reading the backup', terminal))
+  return await summarizeBackup(bytesOf(file, 'reading the backup', terminal), file, onState)
+}
+
+/** Reads a whole backup from a stream. @throws RaftError RAFT_CORRUPTION, RAFT_VERSION; what the stream throws */
+export async function summarizeBackup(
+  chunks: AsyncIterable<Uint8Array>,
+  file: string,
+  onState?: StateVisitor,
+): Promise<BackupSummary> {
+  let sizeBytes = 0
+  async function* counted(): AsyncGenerator<Uint8Array> {
+    for await (const chunk of chunks) {
+      sizeBytes += chunk.length
+      yield chunk
+    }
+  }
+  const reader = new BackupReader(counted())
   try {
     const { clusterId, meta }: BackupHeader = await reader.header()
     const { lastIncludedIndex: index, lastIncludedTerm: term, lastIncludedTimestamp: timestamp, configuration } = meta
     const parts = await walkSnapshot(reader.chunks(), onState)
-    return { file, clusterId, index, term, timestamp, configuration, sizeBytes: (await stat(file)).size, ...parts }
+    return { file, clusterId, index, term, timestamp, configuration, sizeBytes, ...parts }
   } finally {
     await reader.close()
   }

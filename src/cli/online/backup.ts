@@ -1,11 +1,12 @@
-// `helios-raft backup`: saves a member's backup. Only a complete, verified and synced file gets the final name.
+// `helios-raft backup`: saves a member's backup, or streams it to standard output. Only a complete, verified and synced
+// file gets the final name.
 import { randomUUID } from 'node:crypto'
 import { lstat, open, rename, rm, writeFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { isRaftError, textOf } from '../../base/errors.js'
 import { syncDirectory } from '../../stores/files/directory.js'
 import { CommandError, EXIT, parseArguments, UsageError } from '../command.js'
-import { backupLines, type BackupSummary, readBackup } from '../offline/backup-file.js'
+import { backupLines, type BackupSummary, readBackup, summarizeBackup } from '../offline/backup-file.js'
 import type { Terminal } from '../terminal.js'
 import type { Exchange } from './admin-client.js'
 import { exchangeWith } from './call.js'
@@ -15,10 +16,17 @@ import { type Answer, bestMember, chosenMember, type ClusterSurvey, surveyCluste
 export const HELP: string = `Usage: helios-raft backup FILE [--member ID] [--force] [FLAG...]
 
 Saves a backup with every write acknowledged so far, and verifies it. --timeout limits only a stall.
+If FILE is -, the backup goes to standard output, and is valid only if the exit code is 0.
 
   --member ID         which member (default: a healthy follower); required while the members' states differ
   --force             replace FILE if it exists
 ${CONNECTION_HELP}`
+
+/** The FILE that means standard output. */
+const STDOUT = '-'
+
+/** Asks the member for its backup, and passes the response to `read`. */
+type Request = <T>(read: (chunks: AsyncIterable<Uint8Array>) => Promise<T>) => Promise<T>
 
 export async function run(args: readonly string[], terminal: Terminal): Promise<number> {
   const { flags, operands } = parseArguments(args, { ...CONNECTION_FLAGS, member: 'string', force: 'boolean' }, [
@@ -26,30 +34,34 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
   ])
   const file = operands.FILE
   const connection = await connectionOf(flags)
-  await checkName(file, flags.force)
+  if (file === STDOUT) checkOutput(terminal, flags.json)
+  else await checkName(file, flags.force)
   const cluster = await surveyCluster(connection, terminal)
   const member = chosenMember(cluster, flags.member) ?? healthyFollower(cluster) ?? bestMember(cluster)
-  const temporary = `${file}.${randomUUID()}.tmp`
-  let summary: BackupSummary & { readonly member: string }
-  try {
-    const call = { route: 'backup', fields: {}, step: 'taking a backup' }
-    await exchangeWith(member, { connection, call, terminal }, (exchange) => save(exchange, temporary, terminal))
-    summary = { ...(await readBackup(temporary, terminal)), file, member: member.status.id }
-    terminal.endStep()
-    await checkName(file, flags.force)
-    await rename(temporary, file)
-  } catch (error) {
-    await rm(temporary, { force: true })
-    throw notSaved(error, file)
+  const call = { route: 'backup', fields: {}, step: 'taking a backup' }
+  const request: Request = (read) =>
+    exchangeWith(member, { connection, call, terminal }, (exchange) => read(download(exchange, terminal)))
+  if (file === STDOUT) {
+    for (const line of backupLines(await stream(request, terminal))) terminal.warn(line)
+    return EXIT.ok
   }
-  await syncDirectory(dirname(file))
+  const summary = {
+    ...(await save(request, { file, mayReplace: flags.force }, terminal)),
+    file,
+    member: member.status.id,
+  }
   await (flags.json ? terminal.printJson([summary]) : terminal.print(backupLines(summary)))
   return EXIT.ok
 }
 
+function checkOutput(terminal: Terminal, isJson = false): void {
+  if (isJson) throw new UsageError('standard output is for the backup: leave out --json, or name a file')
+  if (terminal.isInteractive) throw new UsageError('standard output is a terminal: redirect it, or name a file')
+}
+
 async function checkName(file: string, mayReplace = false): Promise<void> {
   const found = await lstat(file).catch(() => null)
-  if (file === '-' || found?.isFile() === false) {
+  if (found?.isFile() === false) {
     throw new UsageError(`'${file}' is not a regular file: name a new file`)
   }
   if (found !== null && !mayReplace) throw new CommandError(`'${file}' exists: choose another name, or add --force`)
@@ -63,11 +75,47 @@ function healthyFollower({ answers }: ClusterSurvey): Answer | undefined {
   )
 }
 
-async function save(exchange: Exchange, file: string, terminal: Terminal): Promise<void> {
+/** Writes the backup to standard output, and verifies it on the way. */
+async function stream(request: Request, terminal: Terminal): Promise<BackupSummary> {
+  async function* printed(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    for await (const chunk of chunks) {
+      if (!(await terminal.printBytes(chunk))) throw new Error('the program that reads standard output has ended')
+      yield chunk
+    }
+  }
+  try {
+    return await request((chunks) => summarizeBackup(printed(chunks), 'standard output'))
+  } catch (error) {
+    throw failure('the output is not a valid backup, so discard it', error, 'standard output')
+  }
+}
+
+async function save(
+  request: Request,
+  { file, mayReplace }: { readonly file: string; readonly mayReplace: boolean | undefined },
+  terminal: Terminal,
+): Promise<BackupSummary> {
+  const temporary = `${file}.${randomUUID()}.tmp`
+  let summary: BackupSummary
+  try {
+    await request((chunks) => write(temporary, chunks))
+    summary = await readBackup(temporary, terminal)
+    terminal.endStep()
+    await checkName(file, mayReplace)
+    await rename(temporary, file)
+  } catch (error) {
+    await rm(temporary, { force: true })
+    throw failure('no backup was saved', error, `'${file}'`)
+  }
+  await syncDirectory(dirname(file))
+  return summary
+}
+
+async function write(file: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   // Opened before the request is sent, so that the member takes no snapshot for a file that can't be written.
   const handle = await open(file, 'wx', 0o600)
   try {
-    await writeFile(handle, download(exchange, terminal))
+    await writeFile(handle, chunks)
     await handle.sync()
   } finally {
     await handle.close()
@@ -79,19 +127,16 @@ async function* download(exchange: Exchange, terminal: Terminal): AsyncGenerator
   for await (const chunk of exchange.chunks()) {
     if (isFirst) terminal.begin('downloading the backup', { unit: 'bytes' })
     isFirst = false
-    exchange.extend()
     terminal.advance(chunk.length)
     yield chunk
+    exchange.extend()
   }
 }
 
-function notSaved(error: unknown, file: string): CommandError {
+function failure(result: string, error: unknown, destination: string): CommandError {
   const { syscall, code } = error as NodeJS.ErrnoException
   const problem = syscall
-    ? `'${file}' can't be written on this machine (${code}): check its folder and the free space`
+    ? `${destination} can't be written on this machine (${code}): check its folder and the free space`
     : textOf(error)
-  return new CommandError(
-    `no backup was saved: ${problem}`,
-    isRaftError(error, 'RAFT_CORRUPTION') ? EXIT.damaged : EXIT.failed,
-  )
+  return new CommandError(`${result}: ${problem}`, isRaftError(error, 'RAFT_CORRUPTION') ? EXIT.damaged : EXIT.failed)
 }

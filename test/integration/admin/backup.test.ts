@@ -1,14 +1,17 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { Writable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createStateMachine, type SnapshotContext, type StateMachine } from 'helios-raft'
 import { adminHandler } from 'helios-raft/admin'
 import { expect, it } from 'vitest'
+import { runCommand } from '../../../src/cli/run-command.js'
+import type { Streams } from '../../../src/cli/terminal.js'
 import { has } from '../../support/facilities.js'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
-import { helios, heliosUntil } from '../../unit/cli/helios.js'
+import { Collector, helios, heliosUntil } from '../../unit/cli/helios.js'
 import { answerOf, command, fileWith, post, ServedNodes, serve, TOKEN } from './served-nodes.js'
 
 const MIB = 1024 * 1024
@@ -68,18 +71,70 @@ it.each<[string, number, (bytes: Buffer, response: import('node:http').ServerRes
   ['is cut short', 3, (bytes, response) => response.end(bytes.subarray(0, -1))],
   ['breaks off', 1, (bytes, response) => response.write(bytes.subarray(0, 999), () => response.destroy())],
   ['stalls', 1, (bytes, response) => response.write(bytes.subarray(0, 999))],
-])('a download that %s leaves the earlier backup, and no other file', async (_, exitCode, send) => {
-  const node = (await nodeWith(1)).nodes['a']!
-  const bytes = await buffer(node.backup())
-  const admin = adminHandler(node, { token: TOKEN })
+])(
+  'a download that %s leaves the earlier backup and no other file, and fails a stream too',
+  async (_, exitCode, send) => {
+    const node = (await nodeWith(1)).nodes['a']!
+    const bytes = await buffer(node.backup())
+    const admin = adminHandler(node, { token: TOKEN })
+    const endpoint = await serve((request, response) =>
+      request.method === 'GET' ? admin(request, response) : send(bytes, response.setHeader('Helios-Node', 'a')),
+    )
+    const file = fileWith('earlier')
+    const { code, stderr } = await command([endpoint], 'backup', file, '--force', '--timeout', '2s')
+    expect([code, stderr]).toEqual([exitCode, expect.stringContaining('no backup was saved')])
+    expect(stderr).not.toContain('HTTPS')
+    expect([readdirSync(dirname(file)), readFileSync(file, 'utf8')]).toEqual([['file'], 'earlier'])
+    const streamed = await command([endpoint], 'backup', '-', '--timeout', '2s')
+    expect([streamed.code, streamed.stderr]).toEqual([exitCode, expect.stringContaining('not a valid backup')])
+  },
+)
+
+async function backUpTo(stdout: Streams['stdout'], served: ServedNodes, ...flags: string[]) {
+  const stderr = new Collector()
+  const args = ['-', ...flags, '--endpoints', served.endpoints['a']!, '--token-file', fileWith(TOKEN)]
+  return { code: await runCommand('backup', args, { stdout, stderr }), stderr: stderr.text }
+}
+
+it('backup - writes only the backup to standard output, and waits for a reader that pauses beyond --timeout', async () => {
+  const chunks: Buffer[] = []
+  const stdout = new Writable({
+    write(chunk: Buffer, _encoding, done) {
+      // Longer than the timeout and the grace periods of both sides.
+      if (chunks.push(chunk) === 1) setTimeout(done, 4_500)
+      else done()
+    },
+  })
+  const outcome = await backUpTo(stdout, await nodeWith(32), '--timeout', '2s')
+  const bytes = Buffer.concat(chunks)
+  expect(outcome).toEqual({ code: 0, stderr: expect.stringContaining(`, ${bytes.length} bytes`) })
+  expect(await helios('verify', fileWith(bytes))).toMatchObject({ code: 0 })
+})
+
+it.each([
+  ['EPIPE', 'the program that reads standard output has ended'],
+  ['ENOSPC', "standard output can't be written on this machine (ENOSPC)"],
+])('backup - fails if its output fails with %s', async (code, problem) => {
+  const error = Object.assign(new Error(code), { code, syscall: 'write' })
+  const stdout = new Writable({ write: (_chunk, _encoding, done) => done(error) })
+  expect(await backUpTo(stdout, await nodeWith(1))).toEqual({ code: 1, stderr: expect.stringContaining(problem) })
+})
+
+it('backup - refuses a terminal and --json', async () => {
+  const served = await nodeWith(1)
+  const stdout = new Collector()
+  expect(await backUpTo(stdout, served, '--json')).toMatchObject({ code: 2 })
+  expect(await backUpTo(Object.assign(stdout, { isTTY: true }), served)).toMatchObject({ code: 2 })
+  expect(stdout.text).toBe('')
+})
+
+it("a backup whose member dies before it answers points to the node's log", async () => {
+  const admin = adminHandler((await nodeWith(1)).nodes['a']!, { token: TOKEN })
   const endpoint = await serve((request, response) =>
-    request.method === 'GET' ? admin(request, response) : send(bytes, response.setHeader('Helios-Node', 'a')),
+    request.method === 'GET' ? admin(request, response) : response.destroy(),
   )
-  const file = fileWith('earlier')
-  const { code, stderr } = await command([endpoint], 'backup', file, '--force', '--timeout', '2s')
-  expect([code, stderr]).toEqual([exitCode, expect.stringContaining('no backup was saved')])
-  expect(stderr).not.toContain('HTTPS')
-  expect([readdirSync(dirname(file)), readFileSync(file, 'utf8')]).toEqual([['file'], 'earlier'])
+  const { stderr } = await command([endpoint], 'backup', newFile())
+  expect(stderr).toMatch(/the connection broke before the answer was complete: see the node's log\n$/)
 })
 
 it('backup outlasts --timeout while the member is writing its snapshot, and shows that progress', async () => {
@@ -115,6 +170,8 @@ it('a member without a leader answers a backup with the reason', async () => {
   await served.nodes['b']!.waitFor(({ leader }) => leader === null)
   const { error } = await answerOf(post(served.endpoints['b']!, 'backup', { timeoutMs: 1 }))
   expect(error).toMatchObject({ code: 'RAFT_TIMEOUT', message: expect.stringContaining('No leader is known') })
+  const { stderr } = await served.run('backup', newFile(), '--member', 'b', '--timeout', '2s')
+  expect(stderr).toMatch(/No leader is known.*\(RAFT_TIMEOUT\)\n$/)
 })
 
 it('the handler reads a backup only as fast as its client, runs one at a time, and ends it when the client leaves', async () => {
