@@ -3,7 +3,7 @@ import type { RequestListener } from 'node:http'
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import express from 'express'
-import Fastify from 'fastify'
+import Fastify, { type FastifyInstance } from 'fastify'
 import { memoryStorage } from 'helios-raft'
 import { adminHandler } from 'helios-raft/admin'
 import { expect, it, onTestFinished } from 'vitest'
@@ -15,22 +15,34 @@ const MAX_BODY_BYTES = 64 * 1024
 
 type Admin = ReturnType<typeof adminHandler>
 
-async function fastifyWith(handler: (request: any, reply: any) => unknown): Promise<string> {
+async function fastifyAt(mount: (app: FastifyInstance) => unknown): Promise<string> {
   const app = Fastify({ forceCloseConnections: true })
-  app.all('/ops/raft/*', handler)
+  mount(app)
   onTestFinished(() => app.close())
   return (await app.listen({ host: '127.0.0.1', port: 0 })).replace('http://', '')
 }
+
+const fastifyWith = (handler: (request: any, reply: any) => unknown) =>
+  fastifyAt((app) => app.all('/ops/raft/*', handler))
+
+/** As docs/reference/command-line.md mounts the handler, in applications that parse JSON. */
+const DOCUMENTED_MOUNTS: [string, (admin: Admin) => Promise<string>][] = [
+  ['node:http', (admin) => serve(admin)],
+  [
+    'Express before its JSON parser',
+    (admin) => serve(express().use('/ops/raft', admin).use(express.json()) as RequestListener),
+  ],
+  ['Fastify as a hook', (admin) => fastifyAt((app) => app.all('/ops/raft/*', { onRequest: admin }, () => {}))],
+]
 
 const expressWith = (admin: Admin, ...parsers: any[]) =>
   serve(express().use('/ops/raft', ...parsers, admin) as RequestListener)
 
 it.each<[string, (admin: Admin) => Promise<string>]>([
-  ['node:http', (admin) => serve(admin)],
-  ['Express', (admin) => expressWith(admin)],
+  ...DOCUMENTED_MOUNTS,
   ['Express after its JSON parser', (admin) => expressWith(admin, express.json())],
   ['Express after its raw parser', (admin) => expressWith(admin, express.raw({ type: '*/*' }))],
-  ['Fastify', fastifyWith],
+  ['Fastify after its parser', fastifyWith],
 ])('the commands work through %s, under a path', async (_, mount) => {
   const served = await ServedNodes.of('abc')
   const endpoints = [`${await mount(adminHandler(served.nodes['a']!, { token: TOKEN }))}/ops/raft/`]
@@ -110,14 +122,23 @@ it('a body past the limit gets 413, whether its length is declared or not', asyn
   }
 })
 
-it('a body that stalls gets 408 and loses its connection, while the node keeps serving', async () => {
+it.each(DOCUMENTED_MOUNTS)('under %s, the handler checks the token and limits the body itself', async (_, mount) => {
   const served = await ServedNodes.of('a')
-  const endpoint = served.endpoints['a']!
-  const socket = connect(Number(endpoint.split(':')[1]), '127.0.0.1')
-  await once(socket, 'connect')
-  socket.write(`POST /snapshot HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer ${TOKEN}\r\nContent-Length: 9\r\n\r\n{`)
-  const answer = text(socket)
-  expect(await served.run('status')).toMatchObject({ code: 0 })
+  const endpoint = await mount(adminHandler(served.nodes['a']!, { token: TOKEN }))
+  const stall = async (token: string) => {
+    const socket = connect(Number(endpoint.split(':')[1]), '127.0.0.1')
+    onTestFinished(() => void socket.destroy())
+    await once(socket, 'connect')
+    const headers = `Host: a\r\nAuthorization: Bearer ${token}\r\nContent-Type: application/json\r\nContent-Length: 9`
+    socket.write(`POST /ops/raft/snapshot HTTP/1.1\r\n${headers}\r\n\r\n{`)
+    return socket
+  }
+  const answer = text(await stall(TOKEN))
+  expect(String(await once(await stall('wrong'), 'data'))).toMatch(/^HTTP\/1.1 401/)
+  expect((await post(endpoint, 'ops/raft/snapshot', {}, { body: '{}'.padEnd(MAX_BODY_BYTES + 1) })).status).toBe(413)
+  // The content type that `curl -d` sends.
+  const headers = { Authorization: `Bearer ${TOKEN}`, 'Content-Type': 'application/x-www-form-urlencoded' }
+  expect((await post(endpoint, 'ops/raft/snapshot', { compact: true }, { headers })).status).toBe(200)
   expect(await answer).toMatch(/^HTTP\/1.1 408 [^]*Connection: close[^]*didn't arrive within 5000 ms/)
 })
 
