@@ -21,6 +21,8 @@ import { versionsTable } from './versions.js'
 const [SCRIPT_HASH, STYLE_HASH] = [SCRIPT, STYLE].map(hashOf)
 /** Distinguishes this page from that of another release. */
 const PAGE = hashOf(`${SCRIPT}${STYLE}${ALL_SHAPES.text}`)
+/** How many other members the page suggests when its own node doesn't answer. */
+const MAX_SUGGESTED = 3
 const ICONS = { good: '#0a7a55', warn: '#d98200', bad: '#c3342b' }
 
 /** Value of the Content-Security-Policy header. */
@@ -55,11 +57,11 @@ export function documentOf(overview: Overview, recorder: Recorder, moment: Momen
   return html`<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><title>${title} – ${id}</title>
 <meta name="viewport" content="width=device-width"><meta name="robots" content="noindex">
-<link rel="icon" href="${iconOf(tone)}"><style>${new Markup(STYLE)}</style></head>
+<link rel="icon" href="${iconOf(tone)}" data-lost="${iconOf('bad')}"><style>${new Markup(STYLE)}</style></head>
 <body>${ALL_SHAPES}
 <header><div><h1>Raft cluster</h1><p>${clusterId === '' ? 'As' : `Cluster ${clusterId}, as`} ${id} sees it</p></div>
 <div class="live"><p id="live" role="status">As of ${time}. Reload the page to update it.</p><button id="pause" type="button" hidden>Pause</button></div></header>
-<main data-page="${PAGE}" data-time="${time}" data-id="${id}">${verdict(overview)}${attention(overview, queues, application)}
+<main data-page="${PAGE}" data-time="${time}" data-id="${id}" data-others="${otherMembers(overview)}">${verdict(overview)}${attention(overview, queues, application)}
 ${figures(overview, recorder, now)}
 ${membersTable(overview)}
 ${snapshotsTable(overview)}${holdersTables(overview, application)}
@@ -69,6 +71,15 @@ ${events(recorder, { id, now: wallTime, isHealthy: tone === 'good' })}
 ${metadataTable(overview)}</main>
 <script>${new Markup(SCRIPT)}</script></body></html>
 `.text
+}
+
+/** Names a few members whose pages can be opened instead of this one; empty if there are none. */
+function otherMembers({ self, members }: Overview): string {
+  const ids = members.map(({ member }) => member.id).filter((id) => id !== self.id)
+  return ids
+    .slice(0, MAX_SUGGESTED)
+    .map((id) => `'${id}'`)
+    .join(' or ')
 }
 
 /** The icon of the tab. Without an inline icon the browser would request a file. */

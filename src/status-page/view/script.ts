@@ -1,7 +1,8 @@
 // The script in the browser. It fetches the page every two seconds and patches what has changed, which preserves focus, selection and
-// scroll position. The server renders everything, so the page also works without it.
+// scroll position. The server renders everything but the banner for its own silence, so the page also works without it.
+import { shape } from './shapes.js'
 
-export const SCRIPT = `'use strict'
+export const SCRIPT: string = `'use strict'
 const EVERY_MS = 2000
 const LATE_MS = 4000
 const TIMEOUT_MS = 10000
@@ -12,8 +13,11 @@ const shown = document.querySelector('main').dataset
 // fetch() rejects a URL that contains a password.
 const address = new URL(location.pathname + location.search, location.origin)
 let isPaused = false
-let isStale = false
 let timer
+const lost = document.createElement('section')
+lost.className = 'verdict bad'
+lost.setAttribute('role', 'alert')
+lost.innerHTML = '${shape('bad').text}<div><h2></h2><p></p><p class="note"></p></div>'
 
 function takeOver(old, fresh) {
   if (old.nodeType !== fresh.nodeType || old.nodeName !== fresh.nodeName) return old.replaceWith(fresh)
@@ -28,20 +32,30 @@ function takeOver(old, fresh) {
   before.slice(after.length).forEach((child) => child.remove())
 }
 
-function show(text) {
-  if (live.textContent !== text) live.textContent = text
-  document.body.classList.toggle('stale', isStale)
+function setText(element, text) {
+  if (element.textContent !== text) element.textContent = text
+}
+
+function showMode() {
+  setText(live, isPaused ? 'Paused' : lost.isConnected ? 'Not live' : 'Live')
+  document.body.classList.toggle('stale', lost.isConnected)
 }
 
 function showStale() {
-  isStale = true
+  const [advice, note] = lost.querySelectorAll('p')
+  const elsewhere = shown.others && " To see the cluster, open another member's status page, such as that of " + shown.others + '.'
+  setText(lost.querySelector('h2'), "No answer from '" + shown.id + "', which serves this page")
+  setText(advice, 'It may have stopped, or be unreachable from here.' + elsewhere)
+  setText(note, 'Below is the state at ' + shown.time + '. Trying again.')
+  if (!lost.isConnected) document.querySelector('main').before(lost)
   document.title = 'No answer – ' + shown.id
-  show('No answer from ' + shown.id + '. This is the state at ' + shown.time + '. Trying again.')
+  icon.href = icon.dataset.lost
+  showMode()
 }
 
 async function look() {
   clearTimeout(timer)
-  if (isPaused || document.hidden) return
+  if (document.hidden) return
   // A frozen server doesn't fail the request, and the page must not claim to be live meanwhile.
   const late = setTimeout(showStale, LATE_MS)
   try {
@@ -51,29 +65,32 @@ async function look() {
     const fresh = new DOMParser().parseFromString(await answer.text(), 'text/html')
     const main = fresh.querySelector('main')
     if (main === null) throw new Error('another page')
-    // Another release answered, and its page may need a different script.
-    if (main.dataset.page !== shown.page) return location.reload()
-    takeOver(document.querySelector('main'), main)
+    // A paused page keeps its content, and asks only to learn whether its node still answers.
+    if (!isPaused) {
+      // Another release answered, and its page may need a different script.
+      if (main.dataset.page !== shown.page) return location.reload()
+      takeOver(document.querySelector('main'), main)
+    }
     document.title = fresh.title
     takeOver(icon, fresh.querySelector('link[rel=icon]'))
-    isStale = false
-    show(isPaused ? 'Paused' : 'Live')
+    lost.remove()
+    showMode()
   } catch {
     showStale()
   }
   clearTimeout(late)
   clearTimeout(timer)
-  if (!isPaused) timer = setTimeout(look, EVERY_MS)
+  timer = setTimeout(look, EVERY_MS)
 }
 
 button.hidden = false
 button.addEventListener('click', () => {
   isPaused = !isPaused
   button.textContent = isPaused ? 'Resume' : 'Pause'
-  if (isPaused) show('Paused')
-  else void look()
+  showMode()
+  if (!isPaused) void look()
 })
 document.addEventListener('visibilitychange', () => void look())
-show('Live')
+showMode()
 timer = setTimeout(look, EVERY_MS)
 `

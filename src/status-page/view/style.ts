@@ -65,7 +65,7 @@ progress{display:block;width:100%;max-width:24rem;accent-color:var(--good)}.full
 .facts{list-style:none;display:flex;flex-wrap:wrap;gap:.25rem 1.5rem}.facts small{display:inline;margin-right:.25rem}
 #metadata~table td{width:80%;grid-column:1/-1}#versions~table td{grid-column:1/-1}time{white-space:nowrap}
 @media(min-width:52.01rem){.failure th{width:16%}.failure td:first-of-type{width:16%}.failure td:nth-of-type(2){white-space:nowrap}}
-.stale main{opacity:.7;filter:grayscale(1)}.stale #live{color:var(--bad);font-weight:650}
+.stale main{opacity:.7;filter:grayscale(1)}.stale main .verdict{display:none}.stale #live{color:var(--bad);font-weight:650}
 @media(max-width:52rem){.figures{grid-template-columns:1fr 1fr}
 thead{position:absolute;width:1px;height:1px;overflow:hidden;clip-path:inset(50%)}
 table,tbody{display:block}

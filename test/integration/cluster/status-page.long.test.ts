@@ -74,9 +74,26 @@ describe.runIf(has('chromium'))('the status page in Chromium', { timeout: 120_00
     const { state, url } = await serve()
     const { page } = await open(url)
     state.isFrozen = true
-    await page.getByText('No answer from a.').waitFor()
+    const banner = await page.getByRole('alert').innerText()
     const time = await page.locator('main').getAttribute('data-time')
-    expect(await page.locator('#live').innerText()).toContain(`This is the state at ${time}.`)
+    expect(banner).toMatch(new RegExp(`^No answer from 'a'.*the state at ${time}\\.`, 's'))
+    expect(banner, 'there is no other member').not.toContain('another member')
     expect(await page.title()).toBe('No answer – a')
+  })
+
+  it('a paused status page reports that its node has stopped answering, and keeps its content when it returns', async () => {
+    const { state, url } = await serve()
+    const { page } = await open(url)
+    await page.getByRole('button', { name: 'Pause' }).click()
+    const content = await page.locator('main').innerText()
+    state.isFrozen = true
+    await page.getByRole('alert').waitFor()
+    expect(await page.getByText('The cluster is healthy').isVisible()).toBe(false)
+    state.isFrozen = false
+    await page.getByRole('alert').waitFor({ state: 'detached' })
+    expect([await page.locator('#live').innerText(), await page.locator('main').innerText()]).toEqual([
+      'Paused',
+      content,
+    ])
   })
 })
