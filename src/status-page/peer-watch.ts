@@ -6,22 +6,15 @@ import { evidenceOf } from '../node/diagnosis/evidence.js'
 import { isAbsenceHarmless } from '../node/diagnosis/votes.js'
 import type { PeerStatus } from '../node/reporting/peer-status.js'
 import type { RaftStatus } from '../node/reporting/status.js'
-import type { PageEvent, Timeline } from './timeline.js'
+import { between, type PageEvent, type Timeline, type When } from './timeline.js'
 
 type Contact = 'heard' | 'silent' | 'refused'
-type When = Pick<PageEvent, 'atMs' | 'afterMs'>
-
-/**
- * If two observations of the leader are at most this many ms apart, an event between them is shown with an exact time.
- * An open page refreshes every two to three seconds.
- */
-const EXACT_MS = 4_000
 
 export class PeerWatch {
   readonly #timeline: Timeline
   #contacts: ReadonlyMap<NodeId, Contact> = new Map()
   #observedAtMs: number | null = null
-  #election: { readonly term: number; readonly atMs: number } | null = null
+  #election: { readonly term: number; readonly when: When } | null = null
   /** The nodes that have been members ever since that election. Only their silence can date from it. */
   #membersSinceElection: readonly Member[] = []
 
@@ -29,10 +22,9 @@ export class PeerWatch {
     this.#timeline = timeline
   }
 
-  /** Records when this node learned the leader of `term`. */
-  onElection(term: number, atMs: number, members: readonly Member[]): void {
-    if (this.#election?.term === term) return
-    this.#election = { term, atMs }
+  /** Records when the leader of `term` was elected. */
+  onElection(term: number, when: When, members: readonly Member[]): void {
+    this.#election = { term, when }
     this.#membersSinceElection = members
   }
 
@@ -65,7 +57,7 @@ export class PeerWatch {
   #onSilence({ currentTerm }: RaftStatus, { id, lastContactMs }: PeerStatus, atMs: number): void {
     if (lastContactMs !== null) return this.#add('trouble', `'${id}' stopped answering`, { atMs: atMs - lastContactMs })
     if (this.#election?.term === currentTerm && this.#isMemberSinceElection(id)) {
-      this.#add('trouble', `'${id}' did not answer the new leader`, { atMs: this.#election.atMs })
+      this.#add('trouble', `'${id}' did not answer the new leader`, this.#election.when)
     } else {
       this.#add('trouble', `'${id}' did not answer the leader`, this.#by(atMs))
     }
@@ -79,8 +71,7 @@ export class PeerWatch {
    * Returns the time to show for an event that happened between the previous status observation and the one at `atMs`.
    */
   #by(atMs: number): When {
-    const afterMs = this.#observedAtMs
-    return afterMs !== null && atMs - afterMs <= EXACT_MS ? { atMs } : { atMs, afterMs }
+    return between({ afterMs: this.#observedAtMs, atMs })
   }
 
   #add(kind: PageEvent['kind'], text: string, when: When): void {

@@ -9,7 +9,7 @@ import type { AnyRaftNode } from '../node/raft-node.js'
 import { changesBetween } from './member-changes.js'
 import { PeerWatch } from './peer-watch.js'
 import { Series } from './series.js'
-import { type EventKind, Timeline } from './timeline.js'
+import { between, type EventKind, Timeline, type When } from './timeline.js'
 import { count } from './view/format.js'
 
 /** The part of a RaftNode that the page needs. */
@@ -38,8 +38,10 @@ export class Recorder {
   #isReady = false
   #isLeader: boolean
   #isSampling = false
-  /** Whether a leader has ever been known. Having none is normal until the first election. */
-  #hadLeader: boolean
+  /** The term of the last known leader; null if none has been known, which is normal until the first election. */
+  #leaderTerm: number | null
+  /** While the leader is lost, when it was last heard from, in ms since 1970; otherwise null. */
+  #lostAtMs: number | null = null
   #members: Configuration | null = null
 
   constructor(node: PageNode, clock: Clock) {
@@ -47,12 +49,12 @@ export class Recorder {
     this.#clock = clock
     this.sinceMs = clock.wallTime()
     this.#peers = new PeerWatch(this.timeline)
-    const { leader, configuration } = node.status()
-    this.#hadLeader = leader !== null
+    const { leader, configuration, currentTerm } = node.status()
+    this.#leaderTerm = leader === null ? null : currentTerm
     this.#isLeader = leader?.id === node.id
     // A node that already knows a leader has emitted its first `configuration` event, so treat the next one as a
     // membership change.
-    if (this.#hadLeader) this.#members = configuration
+    if (leader !== null) this.#members = configuration
     node.on('applied', (index) => this.#onApplied(index))
     node.on('role', (change) => this.#onRole(change))
     node.on('leader', (member, term) => this.#onLeader(member, term))
@@ -101,20 +103,37 @@ export class Recorder {
     if (role === 'candidate') {
       this.#record('election', `'${id}' started an election for term ${count(term)}`, 'election')
     }
-    if (previous === 'leader' && this.#hadLeader) this.#record('election', `'${id}' stepped down: ${reason}`)
+    if (previous === 'leader' && this.#leaderTerm !== null) this.#record('election', `'${id}' stepped down: ${reason}`)
   }
 
   #onLeader(leader: Member | null, term: number): void {
     const { id } = this.#node
     this.#isLeader = leader?.id === id
     if (leader === null) {
-      if (this.#hadLeader) this.#record('trouble', `'${id}' has no leader`, 'leaderless')
+      if (this.#leaderTerm === null) return
+      this.#lostAtMs ??= this.#clock.wallTime() - (this.#node.status().leaderContactMs ?? 0)
+      this.#record('trouble', `'${id}' has no leader`, 'leaderless')
       return
     }
-    this.#hadLeader = true
-    this.#record('leader', `'${leader.id}' became the leader in term ${count(term)}`)
-    this.#peers.onElection(term, this.#clock.wallTime(), this.#node.status().configuration.members)
+    if (term !== this.#leaderTerm) this.#onElection(leader, term)
+    else if (this.#lostAtMs !== null) this.#record('relief', `'${id}' hears from the leader '${leader.id}' again`)
+    this.#leaderTerm = term
+    this.#lostAtMs = null
     this.#sampleSoon()
+  }
+
+  #onElection(leader: Member, term: number): void {
+    const when = this.#electionTime()
+    const text = `'${leader.id}' became the leader in term ${count(term)}`
+    this.timeline.add({ ...when, kind: 'leader', text, topic: null })
+    this.#peers.onElection(term, when, this.#node.status().configuration.members)
+  }
+
+  /** A node that has just started, or was cut off, may learn of an election long after it. */
+  #electionTime(): When {
+    const atMs = this.#clock.wallTime()
+    if (this.#isLeader) return { atMs }
+    return between({ afterMs: this.#leaderTerm === null ? null : (this.#lostAtMs ?? atMs), atMs })
   }
 
   #onConfiguration(configuration: Configuration): void {

@@ -19,6 +19,20 @@ export interface PageEvent {
   readonly topic: string | null
 }
 
+/** When an event happened. */
+export type When = Pick<PageEvent, 'atMs' | 'afterMs'>
+
+/**
+ * If two observations are at most this many ms apart, an event between them is shown with an exact time. An open page
+ * refreshes every two to three seconds.
+ */
+const EXACT_MS = 4_000
+
+/** Returns the time to show for an event between two observations. `afterMs` is null if there is no earlier one. */
+export function between({ afterMs, atMs }: Required<When>): When {
+  return afterMs !== null && atMs - afterMs <= EXACT_MS ? { atMs } : { atMs, afterMs }
+}
+
 interface HeldEvent extends PageEvent {
   /** Number of consecutive occurrences. */
   readonly times: number

@@ -79,6 +79,45 @@ describe('event times on the status page', () => {
     )
   })
 
+  test("a restarted node's status page doesn't date an election by its own return", async () => {
+    const cluster = await startCluster()
+    await cluster.node('a').stop({ transferMs: 0 })
+    await cluster.clock.run(16_000)
+    const node = cluster.make('a')
+    const page = pageOf(cluster, 'a')
+    await cluster.settled(node.start())
+    await cluster.clock.run(1_000)
+    expect((await page()).words).toMatch(/before [\d:]+ '[bc]' became the leader in term \d+ exact time unknown/)
+  })
+
+  test('the status page of a node that was cut off shows a time range for an election that it missed, and the others an exact time', async () => {
+    const cluster = await startCluster()
+    const pages = ['a', 'b', 'c'].map((id) => pageOf(cluster, id))
+    const cutAt = cluster.clock.wallTime()
+    cluster.network.isolate('a')
+    await cluster.clock.run(16_000)
+    cluster.network.heal()
+    await cluster.clock.run(1_000)
+    const [missed, ...witnessed] = await Promise.all(pages.map((page) => page()))
+    expect(missed!.words).toMatch(/before [\d:]+ '[bc]' became the leader in term \d+ some time after/)
+    for (const answer of witnessed) {
+      expect(timeOf(answer, 'became the leader') - cutAt).toBeLessThan(1_000)
+      expect(answer.words).not.toMatch(/before [\d:]+ '[bc]' became the leader/)
+    }
+  })
+
+  test("the status page of a follower that was cut off doesn't show its return as an election", async () => {
+    const cluster = await startCluster()
+    const page = pageOf(cluster, 'b')
+    cluster.network.isolate('b')
+    await cluster.clock.run(16_000)
+    cluster.network.heal()
+    await cluster.clock.run(1_000)
+    const { words } = await page()
+    expect(words).toContain("'b' hears from the leader 'a' again")
+    expect(words).not.toContain('became the leader')
+  })
+
   test('the status page stops sampling when the node stops', async () => {
     const cluster = await startCluster()
     pageOf(cluster, 'a')
