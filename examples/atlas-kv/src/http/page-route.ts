@@ -2,7 +2,7 @@
 import type { Context, Next } from 'hono'
 import type { statusPage } from 'helios-raft/status-page'
 import type { ContentfulStatusCode } from 'hono/utils/http-status'
-import { toAtlasDiskAdvice } from '../log/disk-advice.js'
+import { toAtlasTerms } from '../log/raft-log-adapter.js'
 import { asksForHtml } from './accept.js'
 
 export type Page = ReturnType<typeof statusPage>
@@ -21,7 +21,7 @@ export function pageRoute(page: Page): (c: Context, next: Next) => Promise<Respo
     const response = {
       statusCode: 200,
       setHeader: (name: string, value: string) => c.header(name, value),
-      end: (text: string) => void (body = toAtlasDiskAdvice(text)),
+      end: (text: string) => void (body = toAtlasTerms(text)),
     }
     await page({ method: c.req.method, headers: { accept: 'text/html' } }, response)
     return c.body(body, response.statusCode as ContentfulStatusCode)

@@ -10,6 +10,10 @@ export function toAtlasTerms(text: string): string {
     .replace(/\b(?:the|a) bootstrap lists?\b/gi, '--raft-peers')
     .replace('addMember and removeMember', 'atlasctl members add and remove')
     .replace(/\bhelios-raft (?=recover|restore)/g, 'atlasctl ')
+    .replaceAll(
+      ' docs/how-to/back-up-and-restore.md#recover-',
+      ' examples/atlas-kv/docs/back-up-and-restore.md#recover-',
+    )
 }
 
 /**

@@ -96,10 +96,25 @@ describe.runIf(has('chromium'))('the status page in Chromium', { timeout: 600_00
     cluster.startNode(leader)
     await shows(page, 'all 3 members take part')
     await cluster.kill(own)
-    await shows(page, 'Trying again.')
+    await shows(page, `No answer from '${own}'`)
+    for (const button of ['Pause', 'Resume']) {
+      await page.getByRole('button', { name: button }).click()
+      const banners = await page.locator('.verdict:visible').allInnerTexts()
+      expect(banners).toEqual([expect.stringMatching(new RegExp(`open another member's status page, .*'${other}'`))])
+    }
+    await checkLayout(page, null)
     cluster.startNode(own)
     await page.waitForFunction(() => document.getElementById('live')?.textContent === 'Live')
     await shows(page, 'all 3 members take part')
+  })
+
+  it('without a majority, the status page advises atlasctl recover, and names its guide', async () => {
+    const cluster = await AtlasCluster.start()
+    const { page } = await open(urlOf(cluster, 'node-1'))
+    for (const id of ['node-2', 'node-3']) await cluster.kill(id)
+    await shows(page, 'recover on one survivor')
+    const advice = await page.locator('.findings').innerText()
+    expect(advice).toMatch(/use atlasctl recover .* examples\/atlas-kv\/docs\/back-up-and-restore\.md#recover-from/)
   })
 
   it("the status page shows a node paused with SIGSTOP as 'silent' rather than down", async () => {
