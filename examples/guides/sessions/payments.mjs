@@ -23,6 +23,6 @@ export async function proposeWithKey(node, key, command) {
   })
   const { result } = await session.propose({ ...command, fingerprint: sent }, { sequence: 1 })
   const { fingerprint, ...answer } = result
-  if (fingerprint !== sent) throw new Error(`the key ${key} was used for another command`) // HTTP 422
-  return answer
+  if (fingerprint === sent) return answer
+  throw Object.assign(new Error(`the key ${key} was used for another command`), { code: 'KEY_REUSED' }) // HTTP 422
 }

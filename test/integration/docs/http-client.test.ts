@@ -1,0 +1,72 @@
+// The client of docs/how-to/call-from-another-process.md, against three members that serve the guide's application.
+import type { RequestListener, ServerResponse } from 'node:http'
+import { expect, it } from 'vitest'
+import { freeAddresses } from '../../support/free-addresses.js'
+import { ServedNodes, serve } from '../admin/served-nodes.js'
+import { importExample } from './guide-examples.js'
+
+const { createClient } = (await importExample('sessions/client.mjs')) as any
+const { createPayments } = (await importExample('sessions/payments.mjs')) as any
+const { paymentsApp } = (await importExample('sessions/payments-app.mjs')) as any
+
+async function payments() {
+  const { nodes, network } = await ServedNodes.of('abc', () => ({ stateMachine: createPayments() }))
+  const requests: string[] = []
+  /** Serves a member's application. `fault` takes the place of sending its answer. */
+  const urlOf = async (id: string, fault?: (response: ServerResponse) => unknown) => {
+    const app: RequestListener = paymentsApp(nodes[id])
+    const address = await serve((request, response) => {
+      requests.push(id)
+      if (fault) response.end = () => (fault(response), response)
+      app(request, response)
+    })
+    return `http://${address}`
+  }
+  return { nodes, network, requests, urlOf }
+}
+
+it.each<[string, (response: ServerResponse) => unknown]>([
+  ['drops the connection', (response) => response.destroy()],
+  ['never answers', () => {}],
+  ['stalls within its answer', (response) => response.write('{')],
+])(
+  'a payment counts once if its member applies it and %s, and the client then stays with the next member',
+  async (_, fault) => {
+    const { requests, urlOf } = await payments()
+    const post = createClient([await urlOf('a', fault), await urlOf('b')])
+    expect(await post('/payments', { amount: 5 })).toEqual({ total: 5 })
+    expect(await post('/payments', { amount: 5 })).toEqual({ total: 10 })
+    expect(requests).toEqual(['a', 'b', 'b'])
+  },
+)
+
+it('the client passes a closed port and a stopped leader, and waits for the election', async () => {
+  const { nodes, urlOf } = await payments()
+  const [closed] = await freeAddresses(1)
+  const post = createClient([`http://${closed}`, await urlOf('a'), await urlOf('b')])
+  await nodes['a']!.stop({ transferMs: 0 })
+  expect(await post('/payments', { amount: 5 })).toEqual({ total: 5 })
+})
+
+it('without a majority the client gives up with its key, with which a later call counts once', async () => {
+  const { network, urlOf } = await payments()
+  const post = createClient([await urlOf('a'), await urlOf('b')])
+  network.partition(['a'], ['b'], ['c'])
+  const error = await post('/payments', { amount: 5 }, { timeoutMs: 500 }).catch((thrown: unknown) => thrown)
+  expect(error.message).toBe(`the outcome is unknown: retry with the key ${error.key}`)
+  network.heal()
+  expect(await post('/payments', { amount: 5 }, { key: error.key })).toEqual({ total: 5 })
+  expect(await post('/payments', { amount: 1 })).toEqual({ total: 6 })
+})
+
+it("the client doesn't retry an invalid request, or a key that belongs to another one", async () => {
+  const { requests, urlOf } = await payments()
+  const post = createClient([await urlOf('a'), await urlOf('b')])
+  await post('/payments', { amount: 5 }, { key: 'k' })
+  await expect(post('/payments', { amount: 6 }, { key: 'k' })).rejects.toMatchObject({ status: 422 })
+  await expect(post('/payments', { amount: '6' })).rejects.toMatchObject({ status: 400 })
+  await expect(post('/payments', { amount: 6 }, { key: 'k'.repeat(125) })).rejects.toMatchObject({ status: 400 })
+  await expect(post('/payments', { amount: 6 }, { key: 'a\nb' })).rejects.toThrow(TypeError)
+  expect(requests).toEqual(['a', 'a', 'a', 'a'])
+  expect(() => createClient([])).toThrow('at least one endpoint')
+})
