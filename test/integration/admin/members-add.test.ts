@@ -1,7 +1,8 @@
 // `members add` runs for as long as the new member really catches up, and no longer.
+import { buffer } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { memoryStorage, type SnapshotSink, type StateMachine } from 'helios-raft'
-import { expect, it } from 'vitest'
+import { memoryStorage, type RaftStorage, type StateMachine } from 'helios-raft'
+import { expect, it, vi } from 'vitest'
 import { systemClock } from '../../../src/node/platform/system-clock.js'
 import { poll } from '../../support/poll.mjs'
 import { SlowState } from '../../support/slow-snapshots.js'
@@ -21,26 +22,30 @@ const largeState = (): StateMachine<unknown, void> => ({
 })
 
 /** Starts a cluster in which a new member needs a snapshot. */
-async function compacted(stateMachine: () => StateMachine<unknown, void> = largeState): Promise<ServedNodes> {
+async function compacted(
+  stateMachine: () => StateMachine<unknown, void> = largeState,
+  storage: () => RaftStorage = memoryStorage,
+): Promise<ServedNodes> {
   const limits = { snapshotChunkBytes: CHUNK_BYTES }
-  const served = await ServedNodes.of('abc', () => ({ stateMachine: stateMachine(), limits }))
+  const served = await ServedNodes.of('abc', () => ({ stateMachine: stateMachine(), limits, ...storage() }))
   await served.nodes['a']!.propose(1)
   expect(await served.run('snapshot', '--compact')).toMatchObject({ code: 0 })
   return served
 }
 
-/** Returns a storage that awaits `beforeWrite` for each chunk of a snapshot. */
-function storageWith(beforeWrite: (sink: SnapshotSink) => unknown) {
+/** Returns a storage that reads its snapshots slowly, and so sends them slowly. */
+function slowlyReadStorage(): RaftStorage {
   const storage = memoryStorage()
-  const create = storage.snapshotStore.create.bind(storage.snapshotStore)
-  storage.snapshotStore.create = async (...args) => {
-    const sink = await create(...args)
-    const write = sink.write.bind(sink)
-    sink.write = async (chunk) => {
-      await beforeWrite(sink)
-      return write(chunk)
+  const latest = storage.snapshotStore.latest.bind(storage.snapshotStore)
+  storage.snapshotStore.latest = async () => {
+    const stored = await latest()
+    if (stored === null) return null
+    const { meta, sizeBytes, digest } = stored
+    async function* read(offset?: number): AsyncGenerator<Uint8Array> {
+      const bytes = await buffer(stored!.read(offset))
+      for (let at = 0; at < bytes.length; at += CHUNK_BYTES) yield sleep(SLOW_MS, bytes.subarray(at, at + CHUNK_BYTES))
     }
-    return sink
+    return { meta, sizeBytes, digest, read }
   }
   return storage
 }
@@ -55,12 +60,8 @@ it.each([
   'through %s, members add gives up on a member that refuses each snapshot, and releases the change',
   async (_, id, advice) => {
     const served = await compacted()
-    let refusedCount = 0
-    const storage = storageWith(({ writtenBytes }) => {
-      if (writtenBytes < 3 * CHUNK_BYTES) return
-      refusedCount += 1
-      throw new Error('the disk is full')
-    })
+    const storage = memoryStorage()
+    const create = vi.spyOn(storage.snapshotStore, 'create').mockRejectedValue(new Error('the disk is full'))
     await served.start('d', { stateMachine: largeState(), ...storage })
     const { code, stderr } = await addThrough(served, id)
     expect([code, stderr]).toEqual([
@@ -68,7 +69,7 @@ it.each([
       expect.stringMatching(/no progress for 2000 ms\. 'd' has 0 of \d+ entries, and stays a learner/),
     ])
     expect(stderr).toContain(advice)
-    expect(refusedCount).toBeGreaterThan(1)
+    expect(create).toHaveBeenCalled()
     expect(await served.run('members', 'update', 'c', '--metadata', 'x=1')).toMatchObject({ code: 0 })
     expect(served.members).toBe('a:voter b:voter c:voter d:learner')
   },
@@ -84,8 +85,8 @@ it.each([
   ['the leader', 'a'],
   ['a follower', 'b'],
 ])('through %s, members add outlasts --timeout while the member receives a snapshot', async (_, id) => {
-  const served = await compacted()
-  await served.start('d', { stateMachine: largeState(), ...storageWith(() => sleep(SLOW_MS)) })
+  const served = await compacted(largeState, slowlyReadStorage)
+  await served.start('d', { stateMachine: largeState() })
   const { code, stderr } = await addThrough(served, id)
   expect(code, stderr).toBe(0)
   expect(served.members).toBe('a:voter b:voter c:voter d:voter')
