@@ -18,8 +18,9 @@ export async function addressWarning(
   const probed = access.probe(isOwn ? { address } : { address, expectedId: id })
   const outcome = await unlessAborted(probed, deadline).catch(() => null)
   const advice = `Unless '${id}' is about to run there, correct the address with members update`
-  if (outcome?.type === 'node' && outcome.id !== id)
+  if (outcome?.type === 'node' && outcome.id !== id) {
     return `'${outcome.id}' answers at ${address}, not '${id}'. ${advice}`
+  }
   if (isOwn) return undefined
   if (outcome === null) return `the timeout passed before '${node.id}' had reached '${id}' at ${address}. ${advice}`
   return outcome.type === 'absent' ? `'${node.id}' can't reach '${id}' at ${address}. ${advice}` : undefined

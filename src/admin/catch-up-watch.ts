@@ -1,6 +1,5 @@
 // Decides whether a new member is really catching up, and explains a stall. The leader reports with every heartbeat,
 // and may send the same snapshot again and again, so only a position beyond the highest so far counts as progress.
-import { findMember } from '../core/configuration.js'
 import type { NodeId } from '../core/types.js'
 import type { MembershipOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
@@ -59,7 +58,7 @@ export class CatchUpWatch {
   /** Returns the likely cause of a stall, and what to do; null if the change isn't waiting for the member. */
   explainStall(): string | null {
     const { configuration, quorumOk } = this.#node.status()
-    const isLearner = findMember(configuration, this.#id)?.suffrage === 'learner'
+    const isLearner = configuration.members.some(({ id, suffrage }) => id === this.#id && suffrage === 'learner')
     if (!quorumOk || !isLearner || this.#latest === null) return null
     const { matchIndex, lastIndex } = this.#latest
     if (matchIndex >= lastIndex) return null

@@ -6,12 +6,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { createStateMachine, type SnapshotContext, type StateMachine } from 'helios-raft'
 import { adminHandler } from 'helios-raft/admin'
 import { expect, it } from 'vitest'
-import { runCommand } from '../../../src/cli/run-command.js'
-import type { Streams } from '../../../src/cli/terminal.js'
 import { has } from '../../support/facilities.js'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
-import { Collector, helios, heliosUntil } from '../../unit/cli/helios.js'
+import { Collector, helios, heliosInto, heliosUntil } from '../../unit/cli/helios.js'
 import { answerOf, command, fileWith, post, ServedNodes, serve, TOKEN } from './served-nodes.js'
 
 const MIB = 1024 * 1024
@@ -90,10 +88,9 @@ it.each<[string, number, (bytes: Buffer, response: import('node:http').ServerRes
   },
 )
 
-async function backUpTo(stdout: Streams['stdout'], served: ServedNodes, ...flags: string[]) {
-  const stderr = new Collector()
+function backUpTo(stdout: Writable, served: ServedNodes, ...flags: string[]) {
   const args = ['-', ...flags, '--endpoints', served.endpoints['a']!, '--token-file', fileWith(TOKEN)]
-  return { code: await runCommand('backup', args, { stdout, stderr }), stderr: stderr.text }
+  return heliosInto(stdout, 'backup', ...args)
 }
 
 it('backup - writes only the backup to standard output, and waits for a reader that pauses beyond --timeout', async () => {

@@ -1,9 +1,8 @@
 // `members add` runs for as long as the new member really catches up, and no longer.
 import { buffer } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { memoryStorage, type RaftStorage, type StateMachine } from 'helios-raft'
+import { type Clock, memoryStorage, type RaftStorage, type StateMachine } from 'helios-raft'
 import { expect, it, vi } from 'vitest'
-import { systemClock } from '../../../src/node/platform/system-clock.js'
 import { poll } from '../../support/poll.mjs'
 import { SlowState } from '../../support/slow-snapshots.js'
 import { command, ServedNodes } from './served-nodes.js'
@@ -13,9 +12,20 @@ const CHUNK_COUNT = 50
 /** For each chunk. Together they take longer than a timeout of 2 s and the grace periods of both sides. */
 const SLOW_MS = 100
 
+const realClock: Clock = {
+  now: () => performance.now(),
+  wallTime: Date.now,
+  schedule(atMs, fire) {
+    const timer = setTimeout(fire, atMs - performance.now())
+    return { cancel: () => clearTimeout(timer) }
+  },
+}
+
 const largeState = (): StateMachine<unknown, void> => ({
   apply() {},
-  snapshot: () => new Uint8Array(CHUNK_COUNT * CHUNK_BYTES),
+  async *snapshot() {
+    yield new Uint8Array(CHUNK_COUNT * CHUNK_BYTES)
+  },
   async restore(chunks) {
     for await (const _ of chunks);
   },
@@ -94,11 +104,11 @@ it.each([
 
 it('members add outlasts --timeout while the leader encodes a snapshot for the member, and shows that', async () => {
   const states: SlowState[] = []
-  const served = await compacted(() => states[states.push(new SlowState(systemClock)) - 1]!)
+  const served = await compacted(() => states[states.push(new SlowState(realClock)) - 1]!)
   const [leaderState] = states
   leaderState!.encodingSteps = CHUNK_COUNT
   leaderState!.takesMs.snapshot = SLOW_MS
-  await served.start('d', { stateMachine: new SlowState(systemClock) })
+  await served.start('d', { stateMachine: new SlowState(realClock) })
   expect(await addThrough(served, 'a')).toMatchObject({
     code: 0,
     stderr: expect.stringContaining('preparing a snapshot, encoding the state'),

@@ -14,7 +14,7 @@ export const TOKEN = '4f9c2a7be1d04c55a3e86b7f0d12c9aa'
 /** Long enough that a busy machine causes no election. */
 const TIMINGS = { electionTimeoutMs: 2_000, heartbeatIntervalMs: 50 }
 
-export const createCounter = () =>
+const createCounter = () =>
   createStateMachine({ initialState: { count: 0 }, apply: (state, by: number) => (state.count += by) })
 
 /** Returns the address of a server that is closed after the test. */

@@ -29,6 +29,16 @@ export async function heliosUntil(
   return { code, stdout: stdout.text, stderr: stderr.text }
 }
 
+/** Like `helios`, but the command writes to `stdout`. */
+export async function heliosInto(
+  stdout: Writable,
+  name: CommandName,
+  ...args: readonly string[]
+): Promise<Omit<Outcome, 'stdout'>> {
+  const stderr = new Collector()
+  return { code: await runCommand(name, args, { stdout, stderr }), stderr: stderr.text }
+}
+
 export class Collector extends Writable {
   text = ''
 
