@@ -304,11 +304,15 @@ it('the guards of many Maps are removed in several steps', async () => {
   expect([...guardedCounts]).toEqual([1_000, 744, 488, 232, 0])
 })
 
-it('a key that is an object stays as it was when `keys` hands it out during a snapshot', async () => {
+it.each<[string, (map: Map<{ count: number }, number>, change: (key: { count: number }) => void) => void]>([
+  ['keys', (map, change) => map.keys().forEach(change)],
+  ['entries', (map, change) => map.entries().forEach(([key]) => change(key))],
+  ['forEach', (map, change) => map.forEach((_, key) => change(key))],
+])('a key that is an object stays as it was when %s hands it out during a snapshot', async (_, visit) => {
   const create = () => new Map([...mapOf().values()].map((key) => [key, 0]))
   const map = create()
   const { chunks } = begin(holding(map))
-  for (const key of map.keys()) key.count = -1
+  visit(map, (key) => void (key.count = -1))
   expect(await outcomeOf(() => chunks)).toBe(await inOneStep(create()))
 })
 

@@ -1,7 +1,7 @@
 // The default comparison of large containers inside a field: each wrong record is found, and no order of keys stops a member.
 import { diagnose } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
-import { MAX_COST, StructuralHash } from '../../../../src/node/digests/structural-hash.js'
+import { hashOfText, MAX_COST, StructuralHash } from '../../../../src/node/digests/structural-hash.js'
 import { MAX_KEY_PATHS, MAX_PATH_LENGTH, WindowHasher } from '../../../../src/node/digests/window-hash.js'
 import { ComparedCluster, IDS } from '../../../support/compared-cluster.js'
 import { createShapedShop, holding, ordersOf, RECORD_COUNT, SHAPES } from '../../../support/large-fields.js'
@@ -111,6 +111,16 @@ describe('the path of a window', () => {
     return hasher.hash({ state, value }, { key: 0, path, start, count: 1 }, MAX_COST)!
   }
   const large = () => new Map(ordersOf(700))
+
+  it('equal records under other outer keys have other hashes', () => {
+    const hashesUnder = (tenant: string) => {
+      const path = [[0, hashOfText(tenant) >>> 0] as const]
+      const value = new Map([[tenant, new Map([[1, 2]])]])
+      return new WindowHasher().hash({ state: {}, value }, { key: 0, path, start: 0, count: 1 }, MAX_COST)!.hashes!
+    }
+    expect(hashesUnder('a').keys).not.toBe(hashesUnder('b').keys)
+    expect(hashesUnder('a').records).not.toBe(hashesUnder('b').records)
+  })
 
   it('a wrong record in a nested Map stays reported through a pass, and until it is repaired', async () => {
     const { cluster, stateOf, divergence } = await holding(() => ({ orders: { a: large(), b: large(), c: 1 } }))
