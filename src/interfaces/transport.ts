@@ -88,7 +88,8 @@ export interface Transport {
   /**
    * Resolves to whether the peer, identified by its hello, currently responds at `address`. Carries no messages and
    * does not affect other connections. Never rejects, and resolves to false after a few seconds without a response.
-   * Without this method, the node can't check addresses.
+   * The node calls it after a member has connected, and about once a minute. Without this method, the node can't check
+   * addresses.
    */
   answersAt?(id: NodeId, address: string): Promise<boolean>
   /**

@@ -85,6 +85,11 @@ export class PeerTable {
     return [...this.#connectedSince].filter(([, since]) => now - since >= ms).map(([peer]) => peer)
   }
 
+  /** Returns when the peer's connection came up, in ms; null if it isn't connected. */
+  connectedSince(peer: NodeId): number | null {
+    return this.#connectedSince.get(peer) ?? null
+  }
+
   isConnected(peer: NodeId): boolean {
     return this.#connectedSince.has(peer)
   }

@@ -42,14 +42,19 @@ export function memberOf(state: CoreView, id: NodeId): Member {
 }
 
 export function isQuorumOk(state: CoreView, facts: StatusFacts): boolean {
-  if (state.role === 'leader') return leaderFaultTolerance(state, facts) >= 0
+  if (state.role === 'leader') return toleranceWithout([], state, facts) >= 0
   return state.leaderId !== null && isRecent(state.leaderContactAt, facts)
 }
 
-export function leaderFaultTolerance({ quorum, progress }: CoreView, facts: StatusFacts): number {
-  const isHeard = (id: NodeId): boolean =>
-    id === facts.options.id || isRecent(progress.get(id)?.contactAt ?? null, facts)
-  return Math.max(-1, failureTolerance(weakerHalf(quorum, isHeard), isHeard))
+/** A voter that can't be dialled acknowledges writes, so it keeps the quorum, but may be missing in the next election. */
+export function leaderFaultTolerance(state: CoreView, facts: StatusFacts): number {
+  return isQuorumOk(state, facts) ? Math.max(0, toleranceWithout(facts.unreachable ?? [], state, facts)) : -1
+}
+
+function toleranceWithout(excluded: readonly NodeId[], { quorum, progress }: CoreView, facts: StatusFacts): number {
+  const counts = (id: NodeId): boolean =>
+    id === facts.options.id || (isRecent(progress.get(id)?.contactAt ?? null, facts) && !excluded.includes(id))
+  return failureTolerance(weakerHalf(quorum, counts), counts)
 }
 
 function isRecent(at: number | null, { settings, now }: StatusFacts): boolean {

@@ -266,8 +266,8 @@ tests:
         exp_alerts:
           - exp_labels: { job: atlas, severity: warning }
             exp_annotations:
-              summary: "The leader of atlas has lost contact with some voters: 1 more may fail without losing the quorum."
-              fix: "'helios-raft status' (Atlas KV: 'atlasctl doctor') and the status page name those that are missing. Start them, or replace those that are lost, unless a member's log reports RAFT_DIVERGED: then follow docs/how-to/repair-a-divergence.md."
+              summary: "The leader of atlas has lost contact with some voters, or can't dial them: 1 more may fail without losing the quorum."
+              fix: "'helios-raft status' (Atlas KV: 'atlasctl doctor') and the status page name those that are missing. Start them, correct their addresses, or replace those that are lost, unless a member's log reports RAFT_DIVERGED: then follow docs/how-to/repair-a-divergence.md."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 11m
         alertname: RaftVoterMissing

@@ -9,6 +9,7 @@ export function toAtlasTerms(text: string): string {
   return toAtlasDiskAdvice(text)
     .replace(/\b(?:the|a) bootstrap lists?\b/gi, '--raft-peers')
     .replace('addMember and removeMember', 'atlasctl members add and remove')
+    .replace(/\bhelios-raft members update (\S+)=/, 'atlasctl members update $1 ')
     .replace(/\bhelios-raft (?=recover|restore)/g, 'atlasctl ')
     .replaceAll(
       ' docs/how-to/back-up-and-restore.md#recover-',

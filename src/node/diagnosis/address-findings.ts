@@ -1,0 +1,18 @@
+// Findings for members that are heard, because they dial, but can't be dialled at their stored addresses.
+import type { Evidence } from './evidence.js'
+import { addressAdvice, type Finding, finding, formatIds, hasOtherAddress } from './finding.js'
+
+export function unreachableAddressFindings({ members, running, nodes }: Evidence): readonly Finding[] {
+  return members.flatMap((member) => {
+    const { id, address } = member
+    const diallers = running.filter((status) => status.unreachable?.includes(id)).map((status) => status.id)
+    if (diallers.length === 0) return []
+    const own = nodes.get(id)
+    const claim = own !== undefined && hasOtherAddress(own, member) ? ` It gives its address as ${own.address}.` : ''
+    return finding('wrongAddress', 'warning', {
+      cause: `'${id}' is connected, but ${formatIds(diallers)} can't reach it at its stored address, ${address}, so a failover may fail.${claim}`,
+      fix: `${addressAdvice(id)} Do that before you stop any member. If ${address} is right, check firewalls, routes and name resolution towards it.`,
+      members: [id],
+    })
+  })
+}

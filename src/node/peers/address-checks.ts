@@ -1,0 +1,121 @@
+// Checks that members answer at their stored addresses. A member that has moved stays connected because it dials, so
+// without a check its stale address would show only when the next election fails. The leader checks its peers, and the
+// other voters check the leader: a node never checks itself, because many networks don't route a node to its own
+// address. The result is only reported, and changes nothing.
+import type { Member, NodeId } from '../../core/types.js'
+import type { PeerTable } from '../identity/peer-table.js'
+import { probe } from '../identity/probe.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
+
+/** How often the members are examined for due probes, in ms. */
+const SWEEP_MS = 250
+/** Delay of the check after a member has connected, so that it doesn't compete with an election, in ms. */
+const FIRST_CHECK_MS = 500
+/** Probes that must all fail before an address is reported. */
+const PROBES = 3
+/** Time between those probes, in ms. They overlap, because each may take 5 s to time out. */
+const PROBE_INTERVAL_MS = 1_000
+/** Time until the next check of an address that has answered, and of one that hasn't, in ms. */
+const RECHECK_MS = 60_000
+const RECHECK_FAILED_MS = 5_000
+
+/** The probes of one check. */
+interface Check {
+  started: number
+  failed: number
+}
+
+/** What is known about one address of one incarnation of a member. */
+interface Watch {
+  readonly address: string
+  readonly run: string | undefined
+  /** When the member's connection came up; null while the member isn't heard. */
+  connectedSince: number | null
+  check: Check | null
+  dueAt: number
+  isUnreachable: boolean
+}
+
+export class AddressChecks {
+  readonly #runtime: NodeRuntime
+  readonly #table: Pick<PeerTable, 'connectedSince' | 'helloOf'>
+  #watches = new Map<NodeId, Watch>()
+  #sweepAt: number
+
+  constructor(runtime: NodeRuntime, table: Pick<PeerTable, 'connectedSince' | 'helloOf'>) {
+    this.#runtime = runtime
+    this.#table = table
+    this.#sweepAt = runtime.options.transport.answersAt === undefined ? Number.POSITIVE_INFINITY : 0
+  }
+
+  /** The members that this node hears, but that don't answer at their stored addresses. */
+  get unreachable(): readonly NodeId[] {
+    if (this.#watches.size === 0) return []
+    return this.#members().flatMap(({ id, address }) => {
+      const watch = this.#watches.get(id)
+      return watch?.isUnreachable === true && watch.address === address && watch.connectedSince !== null ? id : []
+    })
+  }
+
+  /** Starts the probes that are due. Called at the end of each turn. */
+  endTurn(): void {
+    const { now } = this.#runtime.state
+    if (now < this.#sweepAt) return
+    this.#sweepAt = now + SWEEP_MS
+    this.#watches = new Map(this.#members().map((member) => [member.id, this.#watchOf(member, now)]))
+    for (const [id, watch] of this.#watches) {
+      if (watch.connectedSince !== null && now >= watch.dueAt) void this.#probe(id, watch, now)
+    }
+  }
+
+  /** Returns the members whose addresses this node checks. */
+  #members(): readonly Member[] {
+    const { state, configuration, options } = this.#runtime
+    const members = configuration?.members ?? []
+    if (state.role === 'leader') return members.filter(({ id }) => id !== options.id)
+    const isVoter = members.some(({ id, suffrage }) => id === options.id && suffrage === 'voter')
+    return isVoter ? members.filter(({ id }) => id === state.leaderId) : []
+  }
+
+  /** Returns the member's watch, brought up to date. */
+  #watchOf({ id, address }: Member, now: number): Watch {
+    const run = this.#table.helloOf(id)?.run
+    const known = this.#watches.get(id)
+    const watch =
+      known?.address === address && known.run === run
+        ? known
+        : { address, run, connectedSince: null, check: null, dueAt: now, isUnreachable: false }
+    const connectedSince = this.#isHeard(id, now) ? this.#table.connectedSince(id) : null
+    if (connectedSince !== watch.connectedSince) {
+      // A member that was frozen or restarted meanwhile fails probes at the right address too.
+      watch.check = null
+      watch.connectedSince = connectedSince
+      watch.dueAt = now + FIRST_CHECK_MS
+    }
+    return watch
+  }
+
+  #isHeard(id: NodeId, now: number): boolean {
+    const { state, settings } = this.#runtime
+    const contactAt = state.role === 'leader' ? (state.progress.get(id)?.contactAt ?? null) : state.leaderContactAt
+    return contactAt !== null && now - contactAt < settings.electionTimeoutMs
+  }
+
+  async #probe(id: NodeId, watch: Watch, now: number): Promise<void> {
+    const { options, clock } = this.#runtime
+    const { address } = watch
+    const check = (watch.check ??= { started: 0, failed: 0 })
+    check.started += 1
+    watch.dueAt = check.started < PROBES ? now + PROBE_INTERVAL_MS : Number.POSITIVE_INFINITY
+    const { type } = await probe(options.transport, { address, expectedId: id }, options)
+    if (this.#runtime.isClosed || this.#watches.get(id) !== watch || watch.check !== check) return
+    const hasFailed = type === 'absent'
+    if (hasFailed && ++check.failed < PROBES) return
+    if (hasFailed && !watch.isUnreachable) {
+      this.#runtime.report('warn', 'Peer connected, but unreachable at its address', { peer: id, address })
+    }
+    watch.check = null
+    watch.isUnreachable = hasFailed
+    watch.dueAt = clock.now() + (hasFailed ? RECHECK_FAILED_MS : RECHECK_MS)
+  }
+}
