@@ -110,6 +110,16 @@ export interface Transport {
    */
   addressesOf?(address: string): Promise<readonly string[]>
   /**
+   * Returns the expiry of this node's certificate, if it has one, and the peers that it currently can't dial because one
+   * side refuses the other's credentials. They become `certificate` and `credentialRefusals` of the node's status.
+   * Called for each `status()`, so it must be cheap. Never throws. Without this method, refused credentials look like a
+   * partition or a wrong address.
+   */
+  credentialStatus?(): {
+    readonly certificate?: { readonly expiresAtMs: number; readonly renewAtMs: number } | undefined
+    readonly refusals: readonly { readonly peer: NodeId; readonly address: string; readonly reason: string }[]
+  }
+  /**
    * Notifies the connected peers that this node is stopping gracefully, and resolves once they know. The node waits at
    * most heartbeatIntervalMs for it, and then calls `stop`. A recent leader waits up to electionTimeoutMs, and answers
    * forwarded proposals meanwhile. Without this method those may end as `unknown`, and peers warn as after a crash.

@@ -16,6 +16,7 @@ import {
 } from 'node:fs'
 import { basename, join } from 'node:path'
 import { textOf } from '../../base/errors.js'
+import { hasRootIn } from '../../transports/tcp/security/chain.js'
 import { NOT_PEM, textIn } from '../../transports/tcp/security/credential-text.js'
 import { retryWhileInUse } from '../../stores/files/exhaustion.js'
 import { attempt } from '../../node/platform/thrown.js'
@@ -95,6 +96,12 @@ export async function fillDirectory(
   }
   if (extensionOf(authority.cert, 'nameConstraints') !== undefined) {
     warn('the authority has name constraints, which may exclude these certificates: check them with openssl verify')
+  }
+  const authorityFile = fileOf(directory, AUTHORITY, 'crt')
+  if (!hasRootIn(certificatesIn(readPem(authorityFile)), new X509Certificate(authority.cert))) {
+    warn(
+      `the authority is an intermediate one, and nodes refuse each other unless its root is in tls.ca too: append the root, and any authority between the two, to ${authorityFile}`,
+    )
   }
   return made
 }

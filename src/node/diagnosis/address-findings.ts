@@ -1,11 +1,15 @@
 // Findings for members that are heard, because they dial, but can't be dialled at their stored addresses.
+import { areCredentialsRefused } from './credential-findings.js'
 import type { Evidence } from './evidence.js'
 import { addressAdvice, type Finding, finding, formatIds, hasOtherAddress } from './finding.js'
 
-export function unreachableAddressFindings({ members, running, nodes }: Evidence): readonly Finding[] {
+export function unreachableAddressFindings(evidence: Evidence): readonly Finding[] {
+  const { members, running, nodes } = evidence
   return members.flatMap((member) => {
     const { id, address } = member
-    const diallers = running.filter((status) => status.unreachable?.includes(id)).map((status) => status.id)
+    const diallers = running
+      .filter((status) => status.unreachable?.includes(id) && !areCredentialsRefused([status.id, id], evidence))
+      .map((status) => status.id)
     if (diallers.length === 0) return []
     const own = nodes.get(id)
     const claim = own !== undefined && hasOtherAddress(own, member) ? ` It gives its address as ${own.address}.` : ''

@@ -5,6 +5,7 @@
 import type { Member, NodeId } from '../../core/types.js'
 import type { PeerTable } from '../identity/peer-table.js'
 import { probe } from '../identity/probe.js'
+import { credentialStatusOf } from '../platform/transport-errors.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** How often the members are examined for due probes, in ms. */
@@ -33,7 +34,8 @@ interface Watch {
   connectedSince: number | null
   check: Check | null
   dueAt: number
-  isUnreachable: boolean
+  /** The result of the last check. `refused`: it failed because of credentials, which says nothing about the address. */
+  result: 'ok' | 'unreachable' | 'refused'
 }
 
 export class AddressChecks {
@@ -48,12 +50,12 @@ export class AddressChecks {
     this.#sweepAt = runtime.options.transport.answersAt === undefined ? Number.POSITIVE_INFINITY : 0
   }
 
-  /** The members that this node hears, but that don't answer at their stored addresses. */
-  get unreachable(): readonly NodeId[] {
+  /** Returns the members that this node hears, and whose last check had this result. */
+  membersWith(result: Watch['result']): readonly NodeId[] {
     if (this.#watches.size === 0) return []
     return this.#members().flatMap(({ id, address }) => {
       const watch = this.#watches.get(id)
-      return watch?.isUnreachable === true && watch.address === address && watch.connectedSince !== null ? id : []
+      return watch?.result === result && watch.address === address && watch.connectedSince !== null ? id : []
     })
   }
 
@@ -81,10 +83,10 @@ export class AddressChecks {
   #watchOf({ id, address }: Member, now: number): Watch {
     const run = this.#table.helloOf(id)?.run
     const known = this.#watches.get(id)
-    const watch =
+    const watch: Watch =
       known?.address === address && known.run === run
         ? known
-        : { address, run, connectedSince: null, check: null, dueAt: now, isUnreachable: false }
+        : { address, run, connectedSince: null, check: null, dueAt: now, result: 'ok' }
     const connectedSince = this.#isHeard(id, now) ? this.#table.connectedSince(id) : null
     if (connectedSince !== watch.connectedSince) {
       // A member that was frozen or restarted meanwhile fails probes at the right address too.
@@ -111,11 +113,19 @@ export class AddressChecks {
     if (this.#runtime.isClosed || this.#watches.get(id) !== watch || watch.check !== check) return
     const hasFailed = type === 'absent'
     if (hasFailed && ++check.failed < PROBES) return
-    if (hasFailed && !watch.isUnreachable) {
+    const result = hasFailed ? this.#causeOfFailure(id) : 'ok'
+    if (result === 'unreachable' && watch.result !== result) {
       this.#runtime.report('warn', 'Peer connected, but unreachable at its address', { peer: id, address })
     }
     watch.check = null
-    watch.isUnreachable = hasFailed
+    watch.result = result
     watch.dueAt = clock.now() + (hasFailed ? RECHECK_FAILED_MS : RECHECK_MS)
+  }
+
+  #causeOfFailure(id: NodeId): 'unreachable' | 'refused' {
+    const { options, clock } = this.#runtime
+    const { certificate, refusals = [] } = credentialStatusOf(options) ?? {}
+    const hasExpired = certificate !== undefined && clock.wallTime() > certificate.expiresAtMs
+    return hasExpired || refusals.some(({ peer }) => peer === id) ? 'refused' : 'unreachable'
   }
 }

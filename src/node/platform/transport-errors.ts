@@ -28,6 +28,18 @@ export function sendOrLog(owner: TransportOwner, to: Destination, message: Param
   }
 }
 
+export type CredentialStatus = ReturnType<NonNullable<Transport['credentialStatus']>>
+
+/** Returns what the transport reports about credentials, if it does. Never throws. */
+export function credentialStatusOf(owner: TransportOwner): CredentialStatus | undefined {
+  try {
+    return owner.transport.credentialStatus?.()
+  } catch (error) {
+    logTransportError(owner, owner.id, error)
+    return undefined
+  }
+}
+
 /** Logs an error, throttled. A node without a logger shows only its first one. */
 export function logTransportError(owner: TransportOwner, peer: string, error: unknown): void {
   const throttle = throttles.get(owner) ?? new LogThrottle(owner.clock)

@@ -48,7 +48,8 @@ export function isQuorumOk(state: CoreView, facts: StatusFacts): boolean {
 
 /** A voter that can't be dialled acknowledges writes, so it keeps the quorum, but may be missing in the next election. */
 export function leaderFaultTolerance(state: CoreView, facts: StatusFacts): number {
-  return isQuorumOk(state, facts) ? Math.max(0, toleranceWithout(facts.unreachable ?? [], state, facts)) : -1
+  const { unreachable = [], refused = [] } = facts
+  return isQuorumOk(state, facts) ? Math.max(0, toleranceWithout([...unreachable, ...refused], state, facts)) : -1
 }
 
 function toleranceWithout(excluded: readonly NodeId[], { quorum, progress }: CoreView, facts: StatusFacts): number {

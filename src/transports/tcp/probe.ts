@@ -7,7 +7,7 @@ import type { TcpSocket } from './platform.js'
 
 /** The result of a probe. `reason` explains why no node responded, or why it isn't the expected one. */
 export type ProbeResult =
-  { readonly id: NodeId } | { readonly id: null; readonly reason: string; readonly counter?: CloseReason['counter'] }
+  { readonly id: NodeId } | ({ readonly id: null; readonly reason: string } & Partial<CloseReason>)
 
 export interface Probe {
   readonly connection: Connection
@@ -33,8 +33,8 @@ export function probe(socket: TcpSocket, target: DialTarget, owner: ConnectionOw
     },
     onMessage: () => undefined,
     onStopNotice: () => undefined,
-    onEnded: (_, { reason, counter }) => {
-      if (answer.id === null) answer = { id: null, reason, counter }
+    onEnded: (_, ending) => {
+      if (answer.id === null) answer = { id: null, ...ending }
     },
   })
   return { connection, answer: new Promise((resolve) => socket.once('close', () => resolve(answer))) }

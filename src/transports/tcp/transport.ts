@@ -32,6 +32,7 @@ import { platformOf, type TcpPlatform, type TcpSocket } from './platform.js'
 import { listenAlsoOf } from './second-listener.js'
 import { CREDENTIAL_KEYS, type TcpCredentials } from './security/credential-options.js'
 import type { Credentials } from './security/credentials.js'
+import { expiryOf } from './security/expiry.js'
 import { Gate } from './security/gate.js'
 import { Keyring } from './security/keyring.js'
 import { withFiles } from './security/text-sources.js'
@@ -204,6 +205,16 @@ export class TcpTransport implements Transport {
     const place = parseHostPort(address)
     if (place === null) return "is not host:port: write it as 'host:7000' or '[::1]:7000'"
     return place.port === 0 ? "has port 0, which can't be dialled: give the port that it listens on" : null
+  }
+
+  /**
+   * Returns when this node's certificate expires, and the peers whose handshakes have failed for their credentials
+   * for at least a second. A refusal is listed until that peer connects, or for 30 s after the last dial.
+   */
+  credentialStatus(): ReturnType<NonNullable<Transport['credentialStatus']>> {
+    const certificate = this.#gate?.credentials.certificate ?? null
+    const refusals = this.#connections?.refusals.current ?? []
+    return certificate === null ? { refusals } : { certificate: expiryOf(certificate), refusals }
   }
 
   /**

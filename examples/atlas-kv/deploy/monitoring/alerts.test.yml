@@ -60,6 +60,62 @@ tests:
               summary: "No node of shop reports its state: all processes are down, or Prometheus cannot scrape them."
               fix: "If they stopped by themselves, their logs say why: for RAFT_DIVERGED, follow docs/how-to/repair-a-divergence.md. Otherwise start them with their directories. If 'helios-raft status' (Atlas KV: 'atlasctl doctor') finds them running, see the Targets page of Prometheus."
               page: docs/how-to/find-what-is-wrong.md#no-leader
+  # RaftCredentialsRefused: 'a' has a wrong secret from 1m to 5m.
+  - interval: 1m
+    input_series:
+      - { series: 'raft_credential_refusals{job="shop",node="a"}', values: "0 2x3 0x3" }
+    alert_rule_test:
+      - eval_time: 90s
+        alertname: RaftCredentialsRefused
+        exp_alerts: []
+      - eval_time: 3m
+        alertname: RaftCredentialsRefused
+        exp_alerts:
+          - exp_labels: { job: shop, node: a, severity: warning }
+            exp_annotations:
+              summary: "a of shop can't connect to 2 of its peers, because a secret or a certificate is refused."
+              fix: "'helios-raft status' (Atlas KV: 'atlasctl doctor') names the peers and the reason. Give them the same secret, or valid certificates from one authority."
+              page: docs/how-to/secure-a-cluster.md#rotate-credentials
+      - eval_time: 6m
+        alertname: RaftCredentialsRefused
+        exp_alerts: []
+  # RaftCertificateExpiresSoon, RaftCertificateExpired: a short-lived certificate is due at 3m, expires at 5m, and is replaced at 8m.
+  - interval: 1m
+    input_series:
+      - { series: 'raft_certificate_renewal_timestamp_seconds{job="shop",node="a"}', values: "180x7 3400x2" }
+      - { series: 'raft_certificate_expiry_timestamp_seconds{job="shop",node="a"}', values: "300x7 3600x2" }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: RaftCertificateExpiresSoon
+        exp_alerts: []
+      - eval_time: 4m
+        alertname: RaftCertificateExpiresSoon
+        exp_alerts:
+          - exp_labels: { job: shop, node: a, severity: warning }
+            exp_annotations:
+              summary: "The certificate of a of shop expires in 1m 0s: the other members refuse it from then on."
+              fix: "Renew it before you stop any member, and copy it to the node, which reloads changed files within seconds."
+              page: docs/how-to/secure-a-cluster.md#rotate-credentials
+      - eval_time: 4m
+        alertname: RaftCertificateExpired
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: RaftCertificateExpiresSoon
+        exp_alerts: []
+      - eval_time: 6m
+        alertname: RaftCertificateExpired
+        exp_alerts:
+          - exp_labels: { job: shop, node: a, severity: critical }
+            exp_annotations:
+              summary: "The certificate of a of shop has expired: open connections last, but a restart or a failover can stop the cluster."
+              fix: "Renew it before you stop any member, and copy it to the node, which reloads changed files within seconds."
+              page: docs/how-to/secure-a-cluster.md#rotate-credentials
+      - eval_time: 9m
+        alertname: RaftCertificateExpired
+        exp_alerts: []
+      - eval_time: 9m
+        alertname: RaftCertificateExpiresSoon
+        exp_alerts: []
   # RaftPeerRefused: a node with an old directory, and so an old term, is refused until 6m; the leader changes meanwhile.
   - interval: 1m
     input_series:

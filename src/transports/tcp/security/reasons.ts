@@ -4,13 +4,15 @@ import { Refusal } from './refusal.js'
 
 const UNKNOWN_AUTHORITY = 'the authority of its certificate is not in tls.ca'
 const NO_CHAIN = `${UNKNOWN_AUTHORITY}, or a certificate between the two is missing in its tls.cert`
+export const NO_ROOT: string =
+  'the authority of its certificate is an intermediate one, whose root is not in tls.ca: add the root, and any authority between the two'
 
 const CERTIFICATE_PROBLEMS: ReadonlyMap<string, string> = new Map([
   ['CERT_HAS_EXPIRED', 'its certificate has expired: give it a new one'],
   ['CERT_NOT_YET_VALID', 'its certificate is not valid yet: compare the clocks of both machines'],
   ['INVALID_PURPOSE', 'its certificate is for another purpose: issue it for serverAuth and clientAuth'],
   ['UNABLE_TO_VERIFY_LEAF_SIGNATURE', NO_CHAIN],
-  ['UNABLE_TO_GET_ISSUER_CERT', UNKNOWN_AUTHORITY],
+  ['UNABLE_TO_GET_ISSUER_CERT', NO_ROOT],
   ['UNABLE_TO_GET_ISSUER_CERT_LOCALLY', NO_CHAIN],
   ['SELF_SIGNED_CERT_IN_CHAIN', UNKNOWN_AUTHORITY],
   ['DEPTH_ZERO_SELF_SIGNED_CERT', UNKNOWN_AUTHORITY],
