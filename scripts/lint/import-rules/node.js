@@ -27,7 +27,7 @@ export const node = [
   folder('free-space', { types: ['interfaces', 'node/options'] }),
   folder('runtime', {
     values: ['core', 'node/rules'],
-    types: ['interfaces', 'node/options', 'node/replicated', 'node/free-space'],
+    types: ['interfaces', 'node/platform', 'node/options', 'node/replicated', 'node/free-space'],
   }),
   folder('log', {
     values: ['node/platform', 'node/rules', 'node/failures'],

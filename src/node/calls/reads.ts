@@ -11,6 +11,7 @@ import type { Timer } from '../../interfaces/clock.js'
 import type { ReadConsistency, ResolvedReadOptions } from '../options/call-options.js'
 import type { Meter } from '../options/meter.js'
 import type { PendingCalls } from './pending-call.js'
+import { BLOCK_MS, SLOW_CALL_MS } from '../platform/delays.js'
 import { ReadCall, type ReadOwner } from './read-call.js'
 import type { CallsRuntime } from '../runtime/runtime.js'
 
@@ -136,7 +137,7 @@ export class Reads implements ReadOwner {
         this.#await(call, call.needsIndex)
         continue
       }
-      const promise = this.#isStale(call, appliedIndex) ? undefined : call.run(appliedIndex)
+      const promise = this.#isStale(call, appliedIndex) ? undefined : this.#run(call, appliedIndex)
       if (promise !== undefined) running.push(promise)
     }
     return running
@@ -172,6 +173,22 @@ export class Reads implements ReadOwner {
 
   released(): void {
     this.#pendingCount -= 1
+  }
+
+  /** Runs a query, and times it unless it is the node's own, which a user couldn't make faster. */
+  #run(call: ReadCall, appliedIndex: LogIndex): Promise<void> | undefined {
+    if (!call.isOfClient) return call.run(appliedIndex)
+    const { delays } = this.#runtime
+    const { clock, blockedMs } = delays
+    const beganAt = clock.now()
+    const running = call.run(appliedIndex)
+    const returnedAt = clock.now()
+    if (returnedAt - beganAt >= SLOW_CALL_MS) delays.recordCall('query', returnedAt - beganAt)
+    void running?.then(() => {
+      const tookMs = clock.now() - returnedAt - delays.blockedSince(blockedMs)
+      if (tookMs >= BLOCK_MS) delays.recordWait('query', tookMs)
+    })
+    return running
   }
 
   #admit(query: () => unknown, options: ResolvedReadOptions): ReadCall {

@@ -10,7 +10,7 @@ import { CORRUPTION_ADVICE, storeError } from '../failures/failures.js'
 import type { LogReader } from './log-reader.js'
 import type { ApplierWork } from '../rules/node-rules.js'
 import { isThenable } from '../platform/promises.js'
-import { sliceClockOf } from '../platform/system-clock.js'
+import { SLOW_CALL_MS } from '../platform/delays.js'
 import { SLICE_MS } from '../platform/time-slices.js'
 import type { LogRuntime } from '../runtime/runtime.js'
 import type { LogBudget } from './log-budget.js'
@@ -46,6 +46,10 @@ export class Applier {
   #page: readonly LogEntry[] = []
   #isInSlice = false
   #sliceEndsAt = 0
+  /** The latest reading of the slice's clock. One reading per entry serves both the time slice and the delays. */
+  #now = 0
+  /** Wall-clock time of this node's start. */
+  readonly #startedAt: number
   /** Index of the waiting entry last reported to the `ApplyWatch`; 0 if none. */
   #watchedIndex: LogIndex = 0
   readonly #work: Mutable<ApplierWork> = { isApplying: false, isFetching: false, isHeld: false, queryCount: 0 }
@@ -56,7 +60,8 @@ export class Applier {
     const { lastApplied } = runtime.state
     this.#runtime = runtime
     this.#context = context
-    this.#sliceClock = sliceClockOf(runtime.clock)
+    this.#sliceClock = runtime.delays.clock
+    this.#startedAt = runtime.clock.wallTime()
     this.#appliedIndex = lastApplied
     this.#appliedTimestamp = appliedTimestamp
     this.#target = lastApplied
@@ -93,7 +98,8 @@ export class Applier {
     if (this.#work.isApplying) return this.#runReads()
     // Avoid reading the clock in the common case of a turn with nothing to apply.
     if (this.#appliedIndex < this.#target || this.#isReadDue()) {
-      this.#sliceEndsAt = this.#sliceClock.now() + SLICE_MS
+      this.#now = this.#sliceClock.now()
+      this.#sliceEndsAt = this.#now + SLICE_MS
     }
     this.#runSlice()
   }
@@ -145,10 +151,7 @@ export class Applier {
       if (done !== undefined) this.#applied(done.entry, done.result)
       this.#runReads()
       this.#betweenApplies()
-      // Read the clock for every entry, although that may cost as much as applying a small one. We can't predict which
-      // entries are slow, and a few slow ones in a row would delay a leader's heartbeats past its followers' election
-      // timeout.
-      while (this.#mayApply() && this.#sliceClock.now() < this.#sliceEndsAt) {
+      while (this.#mayApply() && this.#now < this.#sliceEndsAt) {
         if (!this.#applyNext()) break
       }
     } catch (error) {
@@ -210,6 +213,7 @@ export class Applier {
     let result: unknown
     let pending: PromiseLike<unknown> | undefined
     const { options, reentrantCalls } = this.#runtime
+    const batchedBefore = options.stateMachine.batchedCommands
     reentrantCalls.enter(entry.index)
     try {
       result = options.stateMachine.applyEntry(entry)
@@ -219,9 +223,27 @@ export class Applier {
     } finally {
       reentrantCalls.leave()
     }
+    // Read the clock for every entry, although that may cost as much as applying a small one. We can't predict which
+    // entries are slow, and a few slow ones in a row would delay a leader's heartbeats past its followers' election
+    // timeout.
+    const beganAt = this.#now
+    this.#now = this.#sliceClock.now()
+    const tookMs = this.#now - beganAt
+    if (tookMs >= SLOW_CALL_MS && this.#isSlow(entry, { tookMs, batchedBefore })) {
+      this.#runtime.delays.recordCall('apply', tookMs)
+    }
     if (pending === undefined) this.#applied(entry, result)
-    else void this.#awaitApply(entry, pending)
+    else void this.#awaitApply(entry, pending, batchedBefore)
     return !this.#work.isApplying
+  }
+
+  /**
+   * Whether the commands of an entry were slow on average. An entry from before the start never is: replaying and
+   * catching up take all the time there is, after every restart.
+   */
+  #isSlow(entry: LogEntry, { tookMs, batchedBefore }: Record<'tookMs' | 'batchedBefore', number>): boolean {
+    const commandCount = 1 + this.#runtime.options.stateMachine.batchedCommands - batchedBefore
+    return tookMs >= commandCount * SLOW_CALL_MS && entry.timestamp >= this.#startedAt
   }
 
   #nextEntry(): LogEntry | undefined {
@@ -232,7 +254,10 @@ export class Applier {
     return first === undefined ? undefined : this.#page[index - first.index]
   }
 
-  async #awaitApply(entry: LogEntry, result: PromiseLike<unknown>): Promise<void> {
+  async #awaitApply(entry: LogEntry, result: PromiseLike<unknown>, batchedBefore: number): Promise<void> {
+    const { delays } = this.#runtime
+    const { blockedMs } = delays
+    const beganAt = this.#now
     this.#work.isApplying = true
     let settled: unknown
     try {
@@ -243,6 +268,11 @@ export class Applier {
     }
     this.#work.isApplying = false
     if (this.#isClosed) return
+    this.#now = this.#sliceClock.now()
+    if (this.#now - beganAt >= SLOW_CALL_MS) {
+      const tookMs = this.#now - beganAt - delays.blockedSince(blockedMs)
+      if (this.#isSlow(entry, { tookMs, batchedBefore })) delays.recordWait('apply', tookMs)
+    }
     // Keep the current time slice instead of starting a new one. Otherwise an async `apply` that always resolves
     // immediately could block the event loop forever.
     this.#runSlice({ entry, result: settled })
@@ -282,6 +312,8 @@ export class Applier {
         if (this.#work.queryCount === 0) this.#runtime.wake()
       })
     }
+    // The time of the queries isn't that of the next apply.
+    this.#now = this.#sliceClock.now()
   }
 
   /** Reads the next page of entries from the store, because they are not in memory. */

@@ -1,43 +1,6 @@
 // Tracks the log latency figures that `status()` reports. None of them adds per-entry overhead.
 import type { LogIndex } from '../../core/types.js'
 
-/** Length of a measurement period, in ms. The slowest write is remembered for one to two periods. */
-const PERIOD_MS = 30_000
-
-/** The duration of the slowest write in the last minute: a single number that reveals a slow disk even if you check only occasionally. */
-export class WriteLatency {
-  #beganAt: number | null = null
-  #periodEndsAt = Number.NEGATIVE_INFINITY
-  #slowestMs = 0
-  #slowestBeforeMs = 0
-
-  /** Records the start of a write. */
-  began(atMs: number): void {
-    this.#beganAt = atMs
-  }
-
-  /** Records that the write is durable. */
-  ended(nowMs: number, tookMs: number): void {
-    this.#beganAt = null
-    this.#rotate(nowMs)
-    this.#slowestMs = Math.max(this.#slowestMs, tookMs)
-  }
-
-  /** Returns the duration of the slowest recent write, including the one in progress, in ms. */
-  slowestMs(nowMs: number): number {
-    this.#rotate(nowMs)
-    const inProgressMs = this.#beganAt === null ? 0 : nowMs - this.#beganAt
-    return Math.max(this.#slowestMs, this.#slowestBeforeMs, inProgressMs)
-  }
-
-  #rotate(nowMs: number): void {
-    if (nowMs < this.#periodEndsAt) return
-    this.#slowestBeforeMs = nowMs < this.#periodEndsAt + PERIOD_MS ? this.#slowestMs : 0
-    this.#slowestMs = 0
-    this.#periodEndsAt = nowMs + PERIOD_MS
-  }
-}
-
 /** Interval between the starts of two measurements, in ms. */
 const MEASURE_EVERY_MS = 50
 /** Maximum age of a measurement before it is ignored as stale, in ms. */

@@ -6,6 +6,7 @@ import type { LogIndex, Member, NodeId } from '../../core/types.js'
 import type { Phase } from '../digests/divergence-rules.js'
 import type { Divergence, UncomparedField } from '../digests/divergence.js'
 import type { FixedOptions } from '../options/options.js'
+import type { DelayFigures } from '../platform/delays.js'
 import { failureTolerance, weakerHalf } from './failure-tolerance.js'
 import type { DiskSpaceStatus } from '../free-space/space-status.js'
 import type { PeerStatusFacts } from './peer-status.js'
@@ -27,6 +28,7 @@ export interface StatusFacts extends PeerStatusFacts {
   }
   readonly pendingProposals: number
   readonly uncommittedBytes: number
+  readonly delays?: DelayFigures | undefined
   readonly diskSpace?: DiskSpaceStatus | undefined
   readonly stateVersion?: StateVersionStatus | undefined
   readonly sessionTable?: { readonly usedBytes: number; readonly limitBytes: number } | undefined

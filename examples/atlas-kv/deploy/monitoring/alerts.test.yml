@@ -60,6 +60,32 @@ tests:
               summary: "No node of shop reports its state: all processes are down, or Prometheus cannot scrape them."
               fix: "If they stopped by themselves, their logs say why: for RAFT_DIVERGED, follow docs/how-to/repair-a-divergence.md. Otherwise start them with their directories. If 'helios-raft status' (Atlas KV: 'atlasctl doctor') finds them running, see the Targets page of Prometheus."
               page: docs/how-to/find-what-is-wrong.md#no-leader
+  # RaftSlowProcess: long blocks and many slow applies from 1m to 6m. One slow query isn't enough.
+  - interval: 1m
+    input_series:
+      - { series: 'raft_delay_longest_seconds{job="shop",node="a",cause="eventLoop"}', values: "0 0.9x4 0x2" }
+      - { series: 'raft_delay_longest_seconds{job="shop",node="a",cause="query"}', values: "0x3 0.9 0x3" }
+      - { series: 'raft_delay_busy_ratio{job="shop",node="a",cause="apply"}', values: "0.4 0.9x4 0.4x2" }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: RaftSlowProcess
+        exp_alerts: []
+      - eval_time: 4m
+        alertname: RaftSlowProcess
+        exp_alerts:
+          - exp_labels: { job: shop, node: a, cause: eventLoop, severity: warning }
+            exp_annotations:
+              summary: "a of shop is slowed down by its own process (eventLoop): its writes and reads wait."
+              fix: "'helios-raft status' (Atlas KV: 'atlasctl doctor') has the figures. Make that work faster, or give the process more CPU: a faster disk won't help."
+              page: docs/how-to/find-what-is-wrong.md#writes-are-slow
+          - exp_labels: { job: shop, node: a, cause: apply, severity: warning }
+            exp_annotations:
+              summary: "a of shop is slowed down by its own process (apply): its writes and reads wait."
+              fix: "'helios-raft status' (Atlas KV: 'atlasctl doctor') has the figures. Make that work faster, or give the process more CPU: a faster disk won't help."
+              page: docs/how-to/find-what-is-wrong.md#writes-are-slow
+      - eval_time: 7m
+        alertname: RaftSlowProcess
+        exp_alerts: []
   # RaftCredentialsRefused: 'a' has a wrong secret from 1m to 5m.
   - interval: 1m
     input_series:
