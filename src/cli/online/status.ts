@@ -8,7 +8,7 @@ import { EXIT, parseArguments } from '../command.js'
 import type { Terminal } from '../terminal.js'
 import { CONNECTION_FLAGS, CONNECTION_HELP, connectionOf } from './connection.js'
 import { type Answer, STATUS_TIMEOUT_MS, type Survey, survey } from './survey.js'
-import { tableLines } from './table.js'
+import { type Cell, tableLines } from './table.js'
 
 export const HELP: string = `Usage: helios-raft status [FLAG...]
 
@@ -18,6 +18,8 @@ It exits with 1 if an endpoint fails, or if there is an error or a warning.
 ${CONNECTION_HELP}`
 
 const HEADING = ['ID', 'ADDRESS', 'SUFFRAGE', 'STATE', 'TERM', 'COMMIT', 'APPLIED', 'ENDPOINT']
+/** The version of the state machine that is in force on a member, and the newest one that its program supports. */
+const VERSION_HEADING = ['VERSION', 'SUPPORTS']
 
 export async function run(args: readonly string[], terminal: Terminal): Promise<number> {
   const { flags } = parseArguments(args, CONNECTION_FLAGS, [])
@@ -34,24 +36,34 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
   if (flags.json) await terminal.printJson([{ isHealthy, endpoints: [...answers, ...failures], findings }])
   else {
     await terminal.print([
-      ...(evidence === null ? [] : [...tableLines([HEADING, ...rowsOf(result)]), '']),
+      ...(evidence === null ? [] : [...tableOf(result), '']),
       ...failures.map(({ error }) => `error: ${error}`),
       ...findings.flatMap(({ severity, cause, fix }) => [`${severity}: ${cause}`, `  ${fix}`]),
-      ...(isHealthy ? ['No problem found.'] : []),
+      ...(isHealthy && findings.every(({ kind }) => kind !== 'unfinishedUpgrade') ? ['No problem found.'] : []),
     ])
   }
   return isHealthy ? EXIT.ok : EXIT.failed
 }
 
+/** Like the status page, it leaves out the versions while every program knows only the first. */
+function tableOf(result: Survey): readonly string[] {
+  const hasVersions = result.answers.some(
+    ({ status: { stateVersion } }) => stateVersion && (stateVersion.newest > 1 || stateVersion.heldBackBy.length > 0),
+  )
+  const heading = hasVersions ? [...HEADING, ...VERSION_HEADING] : HEADING
+  return tableLines([heading, ...rowsOf(result).map((row) => row.slice(0, heading.length))])
+}
+
 /** Returns a row for each member, and for each other node that has answered. */
-function rowsOf({ answers, evidence }: Survey): readonly (readonly (string | number | undefined)[])[] {
+function rowsOf({ answers, evidence }: Survey): readonly (readonly Cell[])[] {
   const members = evidence?.members ?? []
   const answerOf = ({ id }: Member): Answer | undefined =>
     answers.find(({ status }) => status === evidence?.nodes.get(id))
   const others = answers.filter((answer) => !members.map(answerOf).includes(answer))
-  const columnsOf = ({ endpoint, status }: Answer): readonly (string | number)[] => {
-    const { currentTerm, commitIndex, lastApplied } = status
-    return [stateOf(status), currentTerm, commitIndex, lastApplied, endpoint]
+  const columnsOf = ({ endpoint, status }: Answer): readonly Cell[] => {
+    const { currentTerm, commitIndex, lastApplied, stateVersion } = status
+    const versions = [stateVersion?.inForce, stateVersion?.newest]
+    return [stateOf(status), currentTerm, commitIndex, lastApplied, endpoint, ...versions]
   }
   return [
     ...members.map((member) => {

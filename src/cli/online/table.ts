@@ -1,7 +1,7 @@
 // Lays out rows as aligned columns.
 import { oneLine } from '../../base/values.js'
 
-type Cell = string | number | undefined
+export type Cell = string | number | undefined
 
 /** Returns a line for each row, of which the first is the heading. A missing value is shown as a dash. */
 export function tableLines(rows: readonly (readonly Cell[])[]): readonly string[] {
