@@ -40,6 +40,8 @@ export function delayFindings({ running }: Evidence): readonly Finding[] {
   return running.flatMap(({ id, delays }) =>
     WORDINGS.flatMap(({ cause, kind, what, fix }) => {
       const { longestMs = 0, busyRatio = 0 } = delays?.[cause] ?? {}
+      // The status may come from another process, so it is checked before its figures are formatted.
+      if (![longestMs, busyRatio].every(Number.isFinite)) return []
       if (longestMs < LONG_DELAY_MS && busyRatio < BUSY_RATIO) return []
       const figures = `up to ${duration(longestMs)} at a time, and ${Math.round(100 * busyRatio)}% of the worst 5 s`
       return finding(kind, 'warning', { cause: `${what(id)} within the last minute: ${figures}.`, fix, members: [id] })
