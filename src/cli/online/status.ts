@@ -1,19 +1,21 @@
 // `helios-raft status`: a row for each member, and the findings of `diagnose`.
 import type { AdminStatus } from '../../admin/protocol.js'
+import { oneLine } from '../../base/values.js'
 import type { Member } from '../../core/types.js'
-import { findingsOf } from '../../node/diagnosis/diagnose.js'
+import { bySeverity, findingsOf } from '../../node/diagnosis/diagnose.js'
 import { hasStoppedForDivergence, isOutvotedAndSilent } from '../../node/diagnosis/divergence-findings.js'
 import { isEmpty } from '../../node/diagnosis/evidence.js'
 import { EXIT, parseArguments } from '../command.js'
 import type { Terminal } from '../terminal.js'
 import { CONNECTION_FLAGS, CONNECTION_HELP, connectionOf } from './connection.js'
+import { faultToleranceOf, limitLines, missingLeaderFindings } from './status-limits.js'
 import { type Answer, STATUS_TIMEOUT_MS, type Survey, survey } from './survey.js'
 import { type Cell, tableLines } from './table.js'
 
 export const HELP: string = `Usage: helios-raft status [FLAG...]
 
-Asks all endpoints for their status, and shows the members and what is wrong. It needs no leader, and changes nothing.
-It exits with 1 if an endpoint fails, or if there is an error or a warning.
+Asks all endpoints for their status, and shows the members, what is wrong, and how many more voters may stop.
+It changes nothing. It exits with 1 if an endpoint fails, if none is the leader's, or if there is an error or a warning.
 
 ${CONNECTION_HELP}`
 
@@ -28,17 +30,18 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
   const result = await survey(connection, terminal.signal)
   terminal.endStep()
   const { answers, failures, evidence } = result
-  const findings = findingsOf(answers.map(({ status }) => status))
+  const found = findingsOf(answers.map(({ status }) => status))
+  const findings = evidence === null ? found : bySeverity([...found, ...missingLeaderFindings(evidence, found)])
   const isHealthy = failures.length === 0 && findings.every(({ severity }) => severity === 'advice')
-  if (evidence?.leader === null && evidence.reference.quorumOk) {
-    terminal.warn(`only the leader knows which members are down, behind or diverged: add its endpoint`)
-  }
-  if (flags.json) await terminal.printJson([{ isHealthy, endpoints: [...answers, ...failures], findings }])
-  else {
+  if (flags.json) {
+    const faultTolerance = evidence && faultToleranceOf(evidence)
+    await terminal.printJson([{ isHealthy, faultTolerance, endpoints: [...answers, ...failures], findings }])
+  } else {
     await terminal.print([
       ...(evidence === null ? [] : [...tableOf(result), '']),
       ...failures.map(({ error }) => `error: ${error}`),
       ...findings.flatMap(({ severity, cause, fix }) => [`${severity}: ${cause}`, `  ${fix}`]),
+      ...(evidence === null ? [] : limitLines(evidence).map(oneLine)),
       ...(isHealthy && findings.every(({ kind }) => kind !== 'unfinishedUpgrade') ? ['No problem found.'] : []),
     ])
   }

@@ -81,6 +81,6 @@ function endsOf({ dialler, peer }: Refusal): readonly NodeId[] {
   return [dialler, peer]
 }
 
-function hasExpiredCertificate(status: RaftStatus | undefined): boolean {
+export function hasExpiredCertificate(status: RaftStatus | undefined): boolean {
   return status !== undefined && status.wallTimeMs > (status.certificate?.expiresAtMs ?? Number.POSITIVE_INFINITY)
 }

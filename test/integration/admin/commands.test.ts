@@ -16,9 +16,9 @@ it('status prints a row for each member, and calls none down because its endpoin
   const ofLeader = await command([served.endpoints['a']!], 'status')
   expect(ofLeader).toMatchObject({ code: 0, stdout: expect.stringMatching(/^b +b +voter +responsive$/m) })
   expect(await command([served.endpoints['b']!], 'status')).toEqual({
-    code: 0,
-    stdout: expect.stringMatching(/^c +c +voter +unknown$/m),
-    stderr: expect.stringContaining('only the leader knows'),
+    code: 1,
+    stdout: expect.stringMatching(/^c +c +voter +unknown\n\nwarning: .* only the leader knows/m),
+    stderr: '',
   })
 })
 

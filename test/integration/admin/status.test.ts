@@ -31,3 +31,45 @@ it('status names a member whose maxVersion holds an upgrade back, until that is 
   await a!.waitFor(({ stateVersion }) => stateVersion?.inForce === 2)
   expect((await served.run('status')).stdout).toMatch(/^a .* 2 +2$[^]*No problem found/m)
 })
+
+it("status warns, and gives no fault tolerance, if it has only a follower's status while a voter is down", async () => {
+  const served = await ServedNodes.of('abc')
+  await served.nodes['c']!.stop()
+  const { code, stdout } = await command([served.endpoints['b']!], 'status')
+  expect(code).toBe(1)
+  expect(stdout).toContain("warning: The status of the leader, 'a', is missing")
+  expect(stdout).not.toMatch(/No problem found|may stop/)
+  expect(JSON.parse((await command([served.endpoints['b']!], 'status', '--json')).stdout)).toMatchObject({
+    isHealthy: false,
+    faultTolerance: null,
+    findings: [{ kind: 'noLeaderStatus', severity: 'warning', members: ['a'] }],
+  })
+})
+
+it.each([
+  ['a', 'No voter may stop.'],
+  ['abc', '1 more voter may stop.'],
+  ['abcde', '2 more voters may stop.'],
+])('with the voters %s, status prints: %s', async (ids, line) => {
+  const served = await ServedNodes.of(ids)
+  await served.nodes['a']!.waitFor(({ peers }) => peers.every(({ lastContactMs }) => lastContactMs !== null))
+  expect((await served.run('status')).stdout).toContain(`\n\n${line}\nNo problem found.\n`)
+})
+
+it("status doesn't count a voter whose certificate has expired, although the leader still hears it", async () => {
+  const served = await ServedNodes.of('abc')
+  const credentialStatus = () => ({ certificate: { expiresAtMs: 2, renewAtMs: 1 }, refusals: [] })
+  await served.start('d', { transport: Object.assign(served.network.transport('d'), { credentialStatus }) })
+  await served.nodes['a']!.addMember({ id: 'd', address: 'd' })
+  await served.nodes['a']!.removeMember('c')
+  expect(served.nodes['a']!.status().faultTolerance).toBe(1)
+  expect(JSON.parse((await served.run('status', '--json')).stdout)).toMatchObject({ faultTolerance: 0 })
+})
+
+it("with only the leader's status, status exits with 0, and names the members that it couldn't check", async () => {
+  const served = await ServedNodes.of('abc')
+  expect(await command([served.endpoints['a']!], 'status')).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/^Not checked, .* of 'b' and 'c'\.$/m),
+  })
+})
