@@ -41,7 +41,10 @@ export function refusalFindings(evidence: Evidence): readonly Finding[] {
   const suspects = common.length > 0 ? common : involved
   const quoted = refusals
     .slice(0, MAX_QUOTED)
-    .map(({ dialler, peer, address, reason }) => `'${dialler}' can't connect to '${peer}' at ${address}, because ${reason}`)
+    .map(
+      ({ dialler, peer, address, reason }) =>
+        `'${dialler}' can't connect to '${peer}' at ${address}, because ${reason}`,
+    )
   const more = refusals.length > MAX_QUOTED ? [`and ${refusals.length - MAX_QUOTED} more`] : []
   return [
     finding('credentials', 'error', {
@@ -69,9 +72,10 @@ export function isRefusedAtItsAddress(id: NodeId, evidence: Evidence): boolean {
 
 function refusalsIn(evidence: Evidence): readonly Refusal[] {
   const { running, members, nodes } = evidence
-  // The address of a process that has left may belong to another program by now.
+  // The address of a process that has left may belong to another program by now. A new cluster has no members yet.
   const isExpected = (id: NodeId): boolean =>
-    members.some((member) => member.id === id) && (nodes.has(id) || !isAbsenceHarmless(id, evidence))
+    members.length === 0 ||
+    (members.some((member) => member.id === id) && (nodes.has(id) || !isAbsenceHarmless(id, evidence)))
   return running.flatMap(({ id: dialler, credentialRefusals }) =>
     (credentialRefusals ?? []).filter(({ peer }) => isExpected(peer)).map((refusal) => ({ ...refusal, dialler })),
   )
