@@ -19,7 +19,7 @@ export class NodeProcess {
   /** Starts the child process. When it resolves, `address` is known. */
   listen(): Promise<void>
   /** Forks the program, with its output in the given file descriptors. */
-  protected spawn(output?: { readonly stdout: number; readonly stderr: number }): ChildProcess
+  spawn(output?: { readonly stdout: number; readonly stderr: number }): ChildProcess
   /** Starts the node in the child process. */
   run(settings: object): Promise<void>
   ask(type: string, args?: object): Promise<unknown>

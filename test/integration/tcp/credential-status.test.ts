@@ -1,10 +1,10 @@
 // What a TcpTransport reports about its certificate, and about credentials that are refused.
 import { appendFileSync, readFileSync } from 'node:fs'
-import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import type { TcpTransportOptions } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it } from 'vitest'
 import { has } from '../../support/facilities.js'
+import { makeIntermediateAuthority } from '../../support/intermediate-authority.js'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { helios } from '../../unit/cli/helios.js'
@@ -67,24 +67,11 @@ it.each([
 })
 
 describe.runIf(has('openssl'))('an intermediate authority', () => {
-  /** Returns a directory with root.crt, and with ca.crt and ca.key of an authority that the root has issued. */
-  function directoryWithIntermediate(): string {
-    const cwd = tempDirectory()
-    const flags = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 3650'
-    const make = (name: string, ...more: string[]) => {
-      const files = ['-keyout', `${name}.key`, '-out', `${name}.crt`, '-subj', `/CN=${name}`]
-      const extension = ['-addext', 'basicConstraints=critical,CA:TRUE', '-config', '/dev/null']
-      execFileSync('openssl', [...flags.split(' '), ...files, ...extension, ...more], { cwd, stdio: 'pipe' })
-    }
-    make('root')
-    make('ca', '-CA', 'root.crt', '-CAkey', 'root.key')
-    return cwd
-  }
-
   it('certs, a starting node and a refused handshake all name the missing root, and adding it connects the nodes', {
     tags: 'slow',
   }, async () => {
-    const directory = directoryWithIntermediate()
+    const directory = tempDirectory()
+    makeIntermediateAuthority(directory)
     const fileOf = (name: string) => ({ file: join(directory, name) })
     const tlsOf = (id: string) => ({ key: fileOf(`${id}.key`), cert: fileOf(`${id}.crt`), ca: fileOf('ca.crt') })
     const certs = () => helios('certs', '--out', directory, '--nodes', 'a,b')

@@ -38,11 +38,16 @@ it.each([
   [1_000, ['warning']],
   [0, ['warning']],
   [-1, ['error']],
-])('a certificate that is due a second before its expiry in %d ms has findings of severity %j', async (ms, severities) => {
-  const reported = await start()
-  reported['b'] = expiringIn(ms)
-  expect(findings()).toMatchObject(severities.map((severity) => ({ kind: 'certificateExpiry', severity, members: ['b'] })))
-})
+])(
+  'a certificate that is due a second before its expiry in %d ms has findings of severity %j',
+  async (ms, severities) => {
+    const reported = await start()
+    reported['b'] = expiringIn(ms)
+    expect(findings()).toMatchObject(
+      severities.map((severity) => ({ kind: 'certificateExpiry', severity, members: ['b'] })),
+    )
+  },
+)
 
 it('a member with a wrong secret is named in one finding, and neither called cut off nor silent', async () => {
   const reported = await start()
@@ -69,15 +74,18 @@ it("voters that refuse each other's credentials are advised neither to check fir
 it.each([
   ['a refused secret', () => refusing('b'), 'credentials'],
   ['an expired certificate', () => expiringIn(-1), 'certificateExpiry'],
-])('%s lowers the fault tolerance of an open connection, and is never called a wrong address', async (_, fault, kind) => {
-  const reported = await start()
-  reported['a'] = fault()
-  cluster.network.local('a').peerStatus('b', 'up')
-  await cluster.runUntil(() => cluster.node('a').status().faultTolerance === 0)
-  expect(findings()).toMatchObject([{ kind }])
-  reported['a'] = refusing()
-  expect(findings()).toEqual([])
-})
+])(
+  '%s lowers the fault tolerance of an open connection, and is never called a wrong address',
+  async (_, fault, kind) => {
+    const reported = await start()
+    reported['a'] = fault()
+    cluster.network.local('a').peerStatus('b', 'up')
+    await cluster.runUntil(() => cluster.node('a').status().faultTolerance === 0)
+    expect(findings()).toMatchObject([{ kind }])
+    reported['a'] = refusing()
+    expect(findings()).toEqual([])
+  },
+)
 
 it('a refusal by a node that is no member causes no finding', async () => {
   const reported = await start()

@@ -1,6 +1,13 @@
 // A node that its own process slows down. A blocked event loop exists only in real time, so those tests block for real.
 import { setImmediate as turn } from 'node:timers/promises'
-import { type Clock, createStateMachine, MemoryNetwork, memoryStorage, RaftNode, type RaftNodeOptions } from 'helios-raft'
+import {
+  type Clock,
+  createStateMachine,
+  MemoryNetwork,
+  memoryStorage,
+  RaftNode,
+  type RaftNodeOptions,
+} from 'helios-raft'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { poll } from '../../../support/poll.mjs'
 import { bytes, TestCluster } from '../../../support/test-cluster.js'
@@ -34,8 +41,7 @@ describe('in virtual time', () => {
       cluster.machine('a').onApply = () => wait(cluster, ms)
       return cluster.leader.propose(bytes(1))
     },
-    'a blocking query': (cluster: TestCluster, ms: number): Promise<unknown> =>
-      cluster.leader.read(() => block(ms)),
+    'a blocking query': (cluster: TestCluster, ms: number): Promise<unknown> => cluster.leader.read(() => block(ms)),
     'an async query': (cluster: TestCluster, ms: number): Promise<unknown> =>
       cluster.leader.read(() => wait(cluster, ms)),
   }
