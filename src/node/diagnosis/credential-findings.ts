@@ -9,7 +9,8 @@ import { isAbsenceHarmless } from './votes.js'
 /** Maximum number of refusals that a finding quotes. */
 const MAX_QUOTED = 3
 
-const RELOAD_TEXT = 'A node reloads changed files within seconds; other credentials need a restart.'
+const RELOAD_TEXT =
+  'A node reloads changed files within seconds; other credentials need updateCredentials or a restart.'
 
 type Refusal = NonNullable<RaftStatus['credentialRefusals']>[number] & { readonly dialler: NodeId }
 

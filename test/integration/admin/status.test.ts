@@ -36,7 +36,7 @@ it('status names a member whose maxVersion holds an upgrade back, until that is 
   const { a, b } = served.nodes
   await a!.waitFor(({ stateVersion }) => stateVersion?.heldBackBy.join() === 'b')
   expect((await served.run('status')).stdout).toMatch(/'b' supports version 2\.\n.*maxVersion/)
-  await b!.reconfigure({ maxVersion: 2 })
+  b!.reconfigure({ maxVersion: 2 })
   await a!.waitFor(({ stateVersion }) => stateVersion?.inForce === 2)
   expect((await served.run('status')).stdout).toMatch(/^a .* 2 +2$[^]*No problem found/m)
 })

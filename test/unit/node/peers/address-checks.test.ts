@@ -73,7 +73,7 @@ it('a leader that can dial none of its voters keeps its quorum, its members and 
 
 it.each([
   ['is updated', () => cluster.settled(cluster.leader.updateMember('b', { address: 'b:2' }))],
-  ['answers again', (dead: Set<string>) => dead.clear()],
+  ['answers again', async (dead: Set<string>) => dead.clear()],
 ])('the finding for a stored address ends when that address %s', async (_, repair) => {
   const { dead, leader } = await start()
   dead.add('b:1')
