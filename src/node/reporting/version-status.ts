@@ -16,4 +16,6 @@ export interface StateVersionStatus {
    * those that have none.
    */
   readonly heldBackBy: readonly NodeId[]
+  /** How long `heldBackBy` has listed a member, in ms. Absent while it is empty. */
+  readonly heldBackMs?: number | undefined
 }

@@ -47,6 +47,8 @@ export class SupportReports {
   #hasTags = false
   #hasReplayed = false
   #nextReportAt = Number.NEGATIVE_INFINITY
+  /** Since when an upgrade has been held back, as checked once per heartbeat interval; null if none is. */
+  #heldBackSince: number | null = null
 
   constructor(runtime: NodeRuntime, channels: Pick<Channels, 'connect'>) {
     const { disks, lists, memberParts } = runtime.options.stateMachine
@@ -58,10 +60,11 @@ export class SupportReports {
   }
 
   get status(): StateVersionStatus {
-    const { version, newestVersion, disks } = this.#runtime.options.stateMachine
-    const withoutCommands = disks?.ownCommands.names(true).flatMap((name) => this.#membersWithout(name)) ?? []
-    const heldBackBy = [...new Set([...this.#membersBehind(), ...withoutCommands])].sort()
-    return { inForce: version, newest: newestVersion, parts: this.#partVersions(), heldBackBy }
+    const { options, state } = this.#runtime
+    const { version, newestVersion } = options.stateMachine
+    const heldBackBy = this.#heldBackBy()
+    const status = { inForce: version, newest: newestVersion, parts: this.#partVersions(), heldBackBy }
+    return heldBackBy.length === 0 ? status : { ...status, heldBackMs: state.now - (this.#heldBackSince ?? state.now) }
   }
 
   /** Records what a message says about its sender's program. Returns true for a `supportReport`, which it consumes. */
@@ -139,6 +142,7 @@ export class SupportReports {
   #report(leaderId: NodeId, configuration: Configuration): void {
     const { state, options, settings } = this.#runtime
     this.#nextReportAt = state.now + settings.heartbeatIntervalMs
+    this.#heldBackSince = this.#heldBackBy().length === 0 ? null : (this.#heldBackSince ?? state.now)
     const report = this.#ownReport
     if (hasOverflowed(findMember(configuration, options.id))) {
       for (const id of peersOf(configuration, options.id)) {
@@ -178,6 +182,12 @@ export class SupportReports {
     if (memberTags.length === 0 && !this.#hasTags) return
     this.#hasTags = memberTags.length > 0
     this.#runtime.push({ type: 'reconfigure', ...coreSettings(settings.values, this.#wantedVersion), memberTags })
+  }
+
+  #heldBackBy(): readonly NodeId[] {
+    const { disks } = this.#runtime.options.stateMachine
+    const withoutCommands = disks?.ownCommands.names(true).flatMap((name) => this.#membersWithout(name)) ?? []
+    return [...new Set([...this.#membersBehind(), ...withoutCommands])].sort()
   }
 
   /** Leader only: if some member accepts a newer version than the configured one, returns the members that don't. */

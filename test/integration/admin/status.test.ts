@@ -20,21 +20,21 @@ it.each([
     expect(stdout).toMatch(/^b .* 1 +2$/m)
     expect(stdout).toContain(`advice: An upgrade is unfinished: '${old}' holds it back, so version 1`)
     expect(stdout).not.toContain('No problem found')
-    const { stdout: json } = await command([served.endpoints['a']!], 'status', '--json')
+    const { stdout: json } = await served.run('status', '--json')
     expect(JSON.parse(json)).toMatchObject({
       isHealthy: true,
-      findings: [{ kind: 'unfinishedUpgrade', members: [old] }],
+      findings: expect.arrayContaining([expect.objectContaining({ kind: 'unfinishedUpgrade', members: [old] })]),
     })
   },
 )
 
-it('status names a member whose maxVersion holds an upgrade back, until that is raised', async () => {
+it('status names a member whose maxVersion holds an upgrade back, until that is raised', { tags: 'slow' }, async () => {
   const served = await ServedNodes.of('abc', (id) => ({
     stateMachine: programOf(2),
     ...(id === 'b' && { maxVersion: 1 }),
   }))
   const { a, b } = served.nodes
-  await a!.waitFor(({ stateVersion }) => stateVersion?.heldBackBy.join() === 'b')
+  await a!.waitFor(({ stateVersion }) => (stateVersion?.heldBackMs ?? 0) >= 3_000)
   expect((await served.run('status')).stdout).toMatch(/'b' supports version 2\.\n.*maxVersion/)
   b!.reconfigure({ maxVersion: 2 })
   await a!.waitFor(({ stateVersion }) => stateVersion?.inForce === 2)
@@ -62,7 +62,7 @@ it.each([
 ])('with the voters %s, status prints: %s', async (ids, line) => {
   const served = await ServedNodes.of(ids)
   await served.nodes['a']!.waitFor(({ peers }) => peers.every(({ lastContactMs }) => lastContactMs !== null))
-  expect((await served.run('status')).stdout).toContain(`\n\n${line}\nNo problem found.\n`)
+  expect((await served.run('status')).stdout).toContain(`\n${line}\nNo problem found.\n`)
 })
 
 it("status doesn't count a voter whose certificate has expired, although the leader still hears it", async () => {

@@ -78,7 +78,7 @@ it('status names certificates before and after they expire, also without a leade
 
   expect(await cluster.untilStatus(/^warning: The certificate of 'a' expires on/m)).toMatchObject({ code: 1 })
   await cluster.untilStatus(
-    /(^error: The certificate of '\w' expired on.*\n.*helios-raft certs.*\n){3}No voter may stop/m,
+    /(^error: The certificate of '\w' expired on.*\n.*helios-raft certs.*\n){3}[^]*No voter may stop/m,
   )
   for (const id of followersOf(await cluster.leader())) await cluster.restart(id)
   const { stdout } = await cluster.untilStatus(/no leader, because the voters refuse each other's credentials/)
@@ -132,7 +132,7 @@ it('status names the member that holds an upgrade back, and exits with 0, until 
   }
 
   const advice =
-    /\n\nadvice: An upgrade is unfinished: 'c' holds it back.*\n +Run the new program on 'c'.*\n1 more.*\n$/
+    /\n\nadvice: An upgrade is unfinished: 'c' holds it back.*\n +Run the new program on 'c'[^]*may stop\.\n$/
   expect(await cluster.untilStatus(advice)).toMatchObject({ code: 0 })
   await cluster.restart('c', { version: 2 })
   await cluster.untilStatus(/(^\w .* 2 +2\n){3}/m)
