@@ -1,6 +1,6 @@
 // The exact log lines of an Atlas KV node, because users search for them.
 import { expect, test } from 'vitest'
-import { raftLogAdapter } from '../../src/log/raft-log-adapter.js'
+import { raftLogAdapter, toAtlasTerms } from '../../src/log/raft-log-adapter.js'
 import { textLogger } from '../../src/log/text-logger.js'
 import { TestCluster } from '../../../../test/support/test-cluster.js'
 
@@ -41,4 +41,8 @@ test('an election and the first replication produce the expected log lines', asy
     `[DEBUG] raft: Heartbeats sent node=${id} term=1`,
   ]
   for (const text of expected) expect(lines.filter((line) => line.startsWith(text))).not.toEqual([])
+})
+
+test("the advice for a wrong address is rewritten to atlasctl's arguments", () => {
+  expect(toAtlasTerms('helios-raft members update b=HOST:PORT.')).toBe('atlasctl members update b HOST:PORT.')
 })
