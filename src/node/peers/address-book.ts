@@ -112,7 +112,7 @@ export class AddressBook {
     const { id: node, logger } = this.#runtime.options
     logger.warn(
       { node },
-      `The configuration lists the wildcard address ${address} for '${id}', so its address is treated as unknown: use updateMember to set an address at which the other members can reach it`,
+      `The configuration lists the wildcard address ${address} for '${id}', so its address is treated as unknown: use members update or updateMember to set an address at which the other members can reach it`,
     )
   }
 }

@@ -48,7 +48,7 @@ function warnOfOtherPort({ id, transport, logger, ownAddress }: FixedOptions, di
   if (typeof address !== 'string' || portOf(address) === portOf(dialled)) return
   logger.warn(
     { node: id },
-    `The members dial ${dialled} and this node listens on ${address}: change its address with updateMember, unless something forwards one to the other`,
+    `The members dial ${dialled} and this node listens on ${address}: change its address with members update or updateMember, unless something forwards one to the other`,
   )
 }
 

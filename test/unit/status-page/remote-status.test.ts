@@ -63,3 +63,11 @@ test("the clock in a stopped node's last status is not compared with those of th
   cluster.clock.wallOffset += 90_000
   expect(diagnose([leader.status(), follower.status(), last]).map(({ kind }) => kind)).toEqual(['down'])
 })
+
+test.each([{ unreachable: 1 }, { certificate: { expiresAtMs: 1e300, renewAtMs: 0 } }, { credentialRefusals: [null] }])(
+  'a status with the malformed %j is refused, because diagnose would throw',
+  async (fields) => {
+    const status = (await startCluster()).leader.status()
+    expect([isStatus(status), isStatus({ ...status, ...fields })]).toEqual([true, false])
+  },
+)
