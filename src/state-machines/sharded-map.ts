@@ -1,8 +1,8 @@
-// A map for millions of objects. A Map that grows rehashes all its entries in one go, which takes 0.2 s at a million, so
+// A map for millions of objects. A Map that grows rehashes all its entries in one go, which takes 0.1 s at half a million, so
 // the entries are spread over several.
 
 /** A Map takes this many entries, or a third of all earlier ones if that is more: each further Map slows every lookup. */
-const MIN_SHARD_SIZE = 2 ** 20
+const MIN_SHARD_SIZE = 2 ** 19
 
 export class ShardedMap<Value> {
   size = 0
