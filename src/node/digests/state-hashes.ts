@@ -108,8 +108,9 @@ export class StateHashes {
       this.isPartial ||= isWanted && totalCost > maxCost
       try {
         if (isCollection(value)) collectionKeys.add(key)
-        if (collectionKeys.has(key) ? sizeOf(value) > 0 : isContainer(value) && !this.#unfitKeys.has(key))
+        if (collectionKeys.has(key) ? sizeOf(value) > 0 : isContainer(value) && !this.#unfitKeys.has(key)) {
           containerKeys.add(key)
+        }
         // An instance has no size to compare with the collection by which a later program may replace it.
         if (!isInstance(value)) hashes.set(sizeKeyOf(key), sizeOf(value) >>> 0)
         if (isWanted && totalCost <= maxCost) this.#addField(hashes, field, hasher)
