@@ -46,7 +46,7 @@ export class Applier {
   #page: readonly LogEntry[] = []
   #isInSlice = false
   #sliceEndsAt = 0
-  /** The latest reading of the slice's clock. One reading per entry serves both the time slice and the delays. */
+  /** The latest reading of the slice's clock. */
   #now = 0
   /** Wall-clock time of this node's start. */
   readonly #startedAt: number
@@ -98,8 +98,7 @@ export class Applier {
     if (this.#work.isApplying) return this.#runReads()
     // Avoid reading the clock in the common case of a turn with nothing to apply.
     if (this.#appliedIndex < this.#target || this.#isReadDue()) {
-      this.#now = this.#sliceClock.now()
-      this.#sliceEndsAt = this.#now + SLICE_MS
+      this.#sliceEndsAt = this.#sliceClock.now() + SLICE_MS
     }
     this.#runSlice()
   }
@@ -151,8 +150,12 @@ export class Applier {
       if (done !== undefined) this.#applied(done.entry, done.result)
       this.#runReads()
       this.#betweenApplies()
-      while (this.#mayApply() && this.#now < this.#sliceEndsAt) {
-        if (!this.#applyNext()) break
+      // Read the clock for every entry, although that may cost as much as applying a small one. We can't predict which
+      // entries are slow, and a few slow ones in a row would delay a leader's heartbeats past its followers' election
+      // timeout.
+      while (this.#mayApply()) {
+        this.#now = this.#sliceClock.now()
+        if (this.#now >= this.#sliceEndsAt || !this.#applyNext()) break
       }
     } catch (error) {
       this.#fail(error)
@@ -223,9 +226,7 @@ export class Applier {
     } finally {
       reentrantCalls.leave()
     }
-    // Read the clock for every entry, although that may cost as much as applying a small one. We can't predict which
-    // entries are slow, and a few slow ones in a row would delay a leader's heartbeats past its followers' election
-    // timeout.
+    // A reading of its own, because the queries and the snapshot between two entries are no part of either.
     const beganAt = this.#now
     this.#now = this.#sliceClock.now()
     const tookMs = this.#now - beganAt
@@ -312,8 +313,6 @@ export class Applier {
         if (this.#work.queryCount === 0) this.#runtime.wake()
       })
     }
-    // The time of the queries isn't that of the next apply.
-    this.#now = this.#sliceClock.now()
   }
 
   /** Reads the next page of entries from the store, because they are not in memory. */

@@ -1,6 +1,6 @@
 // Measures what delays a node within its own process: slow applies, slow queries, and anything else that blocks the event
 // loop. Each delay has one cause, so a blocking `apply` isn't also the event loop's, and a wait for a blocked event loop
-// isn't that of the disk or of an async call. Only figures come of it: no decision of Raft depends on them.
+// isn't that of the disk or of an async call. Apart from figures, its only effect is that blocks postpone a storage stall.
 import { inBackground } from '../../base/timers.js'
 import type { Clock } from '../../interfaces/clock.js'
 import { RecentDurations } from './recent-durations.js'

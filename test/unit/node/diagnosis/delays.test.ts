@@ -50,6 +50,19 @@ describe('in virtual time', () => {
     return new Promise((resolve) => clock.schedule(clock.now() + ms, resolve))
   }
 
+  it("a snapshot that blocks between two entries isn't a slow apply", async () => {
+    const cluster = await startAlone()
+    const machine = cluster.machine('a')
+    const snapshot = machine.snapshot.bind(machine)
+    machine.snapshot = (...args) => {
+      block(700)
+      return snapshot(...args)
+    }
+    cluster.leader.reconfigure({ snapshot: { everyEntries: 2 } })
+    await cluster.settled(cluster.leader.proposeMany([1, 2, 3, 4, 5, 6].map((each) => bytes(each))))
+    expect([blockedMs > 0, cluster.leader.status().delays?.apply.longestMs]).toEqual([true, 0])
+  })
+
   it.each([
     ['a blocking apply', 'slowApply'],
     ['an async apply', 'slowApply'],
