@@ -1,7 +1,7 @@
 // What `status` can vouch for with the statuses that it has: whether it sees the whole cluster, and how many voters may
 // stop.
 import type { NodeId } from '../../core/types.js'
-import { hasExpiredCertificate } from '../../node/diagnosis/credential-findings.js'
+import { hasExpiredCertificate, isRefusedAtItsAddress } from '../../node/diagnosis/credential-findings.js'
 import type { Evidence } from '../../node/diagnosis/evidence.js'
 import { type Finding, finding, formatIds } from '../../node/diagnosis/finding.js'
 import { failureTolerance } from '../../node/reporting/failure-tolerance.js'
@@ -24,11 +24,13 @@ export function missingLeaderFindings({ leader, running }: Evidence, others: rea
  * Returns how many more voters may stop; null without the leader's status. It may be less than the leader's own figure,
  * because a leader checks neither its own address nor the others' certificates.
  */
-export function faultToleranceOf({ leader, members, running, nodes }: Evidence): number | null {
+export function faultToleranceOf(evidence: Evidence): number | null {
+  const { leader, members, running, nodes } = evidence
   if (leader === null || leader.faultTolerance === null) return null
   const counts = (id: NodeId): boolean =>
     !leader.peers.some((peer) => peer.id === id && peer.silent) &&
     !running.some(({ unreachable }) => unreachable?.includes(id)) &&
+    !isRefusedAtItsAddress(id, evidence) &&
     !hasExpiredCertificate(nodes.get(id))
   const voters = members.filter(({ suffrage }) => suffrage === 'voter').map(({ id }) => id)
   return Math.max(0, Math.min(leader.faultTolerance, failureTolerance(voters, counts)))
@@ -41,5 +43,9 @@ export function limitLines(evidence: Evidence): readonly string[] {
   const margin = `${['No voter', '1 more voter'][more] ?? `${more} more voters`} may stop.`
   const unseen = evidence.members.map(({ id }) => id).filter((id) => !evidence.nodes.has(id))
   if (unseen.length === 0) return [margin]
-  return [margin, `Not checked, for lack of a status: the disk, certificate and delays of ${formatIds(unseen)}.`]
+  const links = `the links from ${unseen.length === 1 ? 'it' : 'them'} to the leader and the other voters`
+  return [
+    margin,
+    `Not checked, for lack of a status: the disk, certificate and delays of ${formatIds(unseen)}, and ${links}.`,
+  ]
 }

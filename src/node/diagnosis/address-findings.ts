@@ -15,7 +15,7 @@ export function unreachableAddressFindings(evidence: Evidence): readonly Finding
     const claim = own !== undefined && hasOtherAddress(own, member) ? ` It gives its address as ${own.address}.` : ''
     return finding('wrongAddress', 'warning', {
       cause: `'${id}' is connected, but ${formatIds(diallers)} can't reach it at its stored address, ${address}, so a failover may fail.${claim}`,
-      fix: `${addressAdvice(id)} Do that before you stop any member. If ${address} is right, check firewalls, routes and name resolution towards it.`,
+      fix: `${addressAdvice(member)} Do that before you stop any member. If ${address} is right, check firewalls, routes and name resolution towards it.`,
       members: [id],
     })
   })

@@ -1,7 +1,8 @@
 // Checks that members answer at their stored addresses. A member that has moved stays connected because it dials, so
 // without a check its stale address would show only when the next election fails. The leader checks its peers, and the
 // other voters check the leader: a node never checks itself, because many networks don't route a node to its own
-// address. The result is only reported, and changes nothing.
+// address. They also dial each other, which shows only refused credentials, because a follower doesn't know whether
+// another one runs. The result is only reported, and changes nothing.
 import type { Member, NodeId } from '../../core/types.js'
 import type { PeerTable } from '../identity/peer-table.js'
 import { probe } from '../identity/probe.js'
@@ -30,7 +31,7 @@ interface Check {
 interface Watch {
   readonly address: string
   readonly run: string | undefined
-  /** When the member's connection came up; null while the member isn't heard. */
+  /** When the member's connection came up; null while the member isn't heard. 0 for another follower. */
   connectedSince: number | null
   check: Check | null
   dueAt: number
@@ -55,7 +56,8 @@ export class AddressChecks {
     if (this.#watches.size === 0) return []
     return this.#members().flatMap(({ id, address }) => {
       const watch = this.#watches.get(id)
-      return watch?.result === result && watch.address === address && watch.connectedSince !== null ? id : []
+      const isCurrent = watch?.address === address && watch.connectedSince !== null && !this.#isOtherFollower(id)
+      return isCurrent && watch.result === result ? id : []
     })
   }
 
@@ -76,7 +78,16 @@ export class AddressChecks {
     const members = configuration?.members ?? []
     if (state.role === 'leader') return members.filter(({ id }) => id !== options.id)
     const isVoter = members.some(({ id, suffrage }) => id === options.id && suffrage === 'voter')
-    return isVoter ? members.filter(({ id }) => id === state.leaderId) : []
+    if (!isVoter || state.leaderId === null) return []
+    const hasCredentials = options.transport.credentialStatus !== undefined
+    return members.filter(
+      ({ id, suffrage }) => id === state.leaderId || (hasCredentials && suffrage === 'voter' && id !== options.id),
+    )
+  }
+
+  #isOtherFollower(id: NodeId): boolean {
+    const { role, leaderId } = this.#runtime.state
+    return role !== 'leader' && id !== leaderId
   }
 
   /** Returns the member's watch, brought up to date. */
@@ -87,7 +98,7 @@ export class AddressChecks {
       known?.address === address && known.run === run
         ? known
         : { address, run, connectedSince: null, check: null, dueAt: now, result: 'ok' }
-    const connectedSince = this.#isHeard(id, now) ? this.#table.connectedSince(id) : null
+    const connectedSince = this.#connectedSince(id, now)
     if (connectedSince !== watch.connectedSince) {
       // A member that was frozen or restarted meanwhile fails probes at the right address too.
       watch.check = null
@@ -97,10 +108,12 @@ export class AddressChecks {
     return watch
   }
 
-  #isHeard(id: NodeId, now: number): boolean {
+  #connectedSince(id: NodeId, now: number): number | null {
     const { state, settings } = this.#runtime
+    if (this.#isOtherFollower(id)) return 0
     const contactAt = state.role === 'leader' ? (state.progress.get(id)?.contactAt ?? null) : state.leaderContactAt
-    return contactAt !== null && now - contactAt < settings.electionTimeoutMs
+    const isHeard = contactAt !== null && now - contactAt < settings.electionTimeoutMs
+    return isHeard ? this.#table.connectedSince(id) : null
   }
 
   async #probe(id: NodeId, watch: Watch, now: number): Promise<void> {
@@ -113,7 +126,7 @@ export class AddressChecks {
     if (this.#runtime.isClosed || this.#watches.get(id) !== watch || watch.check !== check) return
     const hasFailed = type === 'absent'
     if (hasFailed && ++check.failed < PROBES) return
-    const result = hasFailed ? this.#causeOfFailure(id) : 'ok'
+    const result = hasFailed && !this.#isOtherFollower(id) ? this.#causeOfFailure(id) : 'ok'
     if (result === 'unreachable' && watch.result !== result) {
       this.#runtime.report('warn', 'Peer connected, but unreachable at its address', { peer: id, address })
     }

@@ -79,6 +79,6 @@ it("with only the leader's status, status exits with 0, and names the members th
   const served = await ServedNodes.of('abc')
   expect(await command([served.endpoints['a']!], 'status')).toMatchObject({
     code: 0,
-    stdout: expect.stringMatching(/^Not checked, .* of 'b' and 'c'\.$/m),
+    stdout: expect.stringMatching(/^Not checked, .* of 'b' and 'c', and the links from them/m),
   })
 })

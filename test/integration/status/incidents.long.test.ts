@@ -66,6 +66,21 @@ it('status names the member that has restarted with a wrong secret, and correcti
   await expectRecovery(cluster)
 })
 
+it('status names two followers that refuse each other, although the leader accepts both', async () => {
+  const OTHER = `not ${SECRET}`
+  const cluster = await started((each) => IDS.forEach((id) => each.setSecret(id, `${SECRET}\n${OTHER}`)))
+  const [one, other] = followersOf(await cluster.leader())
+  cluster.setSecret(one, SECRET)
+  await cluster.stop(other!)
+  cluster.setSecret(other!, OTHER)
+  await cluster.start(other!)
+
+  const { code, stdout } = await cluster.untilStatus(/Credentials are refused/)
+  expect([code, stdout]).toEqual([1, expect.stringContaining('No voter may stop')])
+  for (const id of IDS) cluster.setSecret(id, `${SECRET}\n${OTHER}`)
+  await expectRecovery(cluster)
+})
+
 it('status names certificates before and after they expire, also without a leader, and helios-raft certs repairs them', async () => {
   const cluster = await started((each) => (each.useCertificates(), each.certs()))
   const read = (name: string) => readFileSync(join(cluster.directory, name), 'utf8')

@@ -1,5 +1,6 @@
 // Members that are connected, but don't answer at their stored addresses.
 import { afterEach, expect, it } from 'vitest'
+import { addressAdvice } from '../../../../src/node/diagnosis/finding.js'
 import { bytes, TestCluster } from '../../../support/test-cluster.js'
 import { findingsOf, nodesOf } from '../diagnosis/clusters.js'
 
@@ -121,4 +122,9 @@ it('a healthy cluster probes once a minute, and only between the leader and each
   const { probed } = await start()
   await cluster.clock.run(60_000)
   expect(probed.toSorted()).toEqual(['a:1', 'a:1', 'b:1', 'c:1'])
+})
+
+it('a member of openCluster, which refuses members update, is advised to restart with its address', () => {
+  const member = { id: 'b', address: 'b:1', suffrage: 'voter', metadata: { 'helios.votes': 'may' } } as const
+  expect(addressAdvice(member)).toMatch(/^Restart 'b' .* in the option members of openCluster/)
 })
