@@ -10,7 +10,8 @@ export function createClient(endpoints, { attemptMs = 3_000 } = {}) {
   const origins = endpoints.map((endpoint) => new URL(endpoint))
   if (origins.length === 0) throw new TypeError('give at least one endpoint')
   let preferred = 0
-  return async function post(path, body, { key = randomUUID(), timeoutMs = 30_000 } = {}) {
+  return async function post(path, body, { key, timeoutMs = 30_000 } = {}) {
+    key ??= randomUUID()
     const headers = new Headers({ 'Content-Type': 'application/json', 'Idempotency-Key': key })
     const request = { method: 'POST', headers, body: JSON.stringify(body) }
     const deadline = AbortSignal.timeout(timeoutMs)

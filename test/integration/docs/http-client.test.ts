@@ -40,6 +40,13 @@ it.each<[string, (response: ServerResponse) => unknown]>([
   },
 )
 
+it('a key of null counts as none, so two payments with it both count', async () => {
+  const { urlOf } = await payments()
+  const post = createClient([await urlOf('a')])
+  await post('/payments', { amount: 5 }, { key: null })
+  expect(await post('/payments', { amount: 5 }, { key: null })).toEqual({ total: 10 })
+})
+
 it('the client passes a closed port and a stopped leader, and waits for the election', async () => {
   const { nodes, urlOf } = await payments()
   const [closed] = await freeAddresses(1)
