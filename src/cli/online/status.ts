@@ -5,6 +5,7 @@ import type { Member } from '../../core/types.js'
 import { bySeverity, findingsOf } from '../../node/diagnosis/diagnose.js'
 import { hasStoppedForDivergence, isOutvotedAndSilent } from '../../node/diagnosis/divergence-findings.js'
 import { isEmpty } from '../../node/diagnosis/evidence.js'
+import type { Finding } from '../../node/diagnosis/finding.js'
 import { EXIT, parseArguments } from '../command.js'
 import type { Terminal } from '../terminal.js'
 import { CONNECTION_FLAGS, CONNECTION_HELP, connectionOf } from './connection.js'
@@ -19,6 +20,8 @@ It changes nothing. It exits with 1 if an endpoint fails, if none is the leader'
 
 ${CONNECTION_HELP}`
 
+/** Findings that are problems even when they are only advice, and so don't fail a rollout. */
+const PROBLEMS: readonly Finding['kind'][] = ['unfinishedUpgrade', 'blockedEventLoop', 'slowApply', 'slowQuery']
 const HEADING = ['ID', 'ADDRESS', 'SUFFRAGE', 'STATE', 'TERM', 'COMMIT', 'APPLIED', 'ENDPOINT']
 /** The version of the state machine that is in force on a member, and the newest one that its program supports. */
 const VERSION_HEADING = ['VERSION', 'SUPPORTS']
@@ -42,7 +45,7 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
       ...failures.map(({ error }) => `error: ${error}`),
       ...findings.flatMap(({ severity, cause, fix }) => [`${severity}: ${cause}`, `  ${fix}`]),
       ...(evidence === null ? [] : limitLines(evidence).map(oneLine)),
-      ...(isHealthy && findings.every(({ kind }) => kind !== 'unfinishedUpgrade') ? ['No problem found.'] : []),
+      ...(isHealthy && findings.every(({ kind }) => !PROBLEMS.includes(kind)) ? ['No problem found.'] : []),
     ])
   }
   return isHealthy ? EXIT.ok : EXIT.failed

@@ -3,7 +3,10 @@ import type { RaftStatus } from '../reporting/status.js'
 import type { Evidence } from './evidence.js'
 import { duration, type Finding, finding } from './finding.js'
 
-/** Duration from which a single delay is reported, in ms. It is that of a slow write. */
+/**
+ * Duration from which a single delay is reported, in ms. It is that of a slow write. Alone it is only advice, because a
+ * process that starts often blocks once, and rollouts wait for a cluster without warnings.
+ */
 const LONG_DELAY_MS = 500
 /** Share of the time from which shorter delays are reported. */
 const BUSY_RATIO = 0.5
@@ -20,7 +23,7 @@ const WORDINGS: readonly Wording[] = [
     cause: 'eventLoop',
     kind: 'blockedEventLoop',
     what: (id) => `The event loop of '${id}' was blocked`,
-    fix: 'Find the synchronous work with node --cpu-prof, and split it up or move it to a worker thread. If there is none, the process was paused or lacks CPU or memory.',
+    fix: 'If its log shows a snapshot or a restore at that time, make those run in steps. Otherwise find the synchronous work with node --cpu-prof, and split it up or move it to a worker thread. If there is none, the process was paused or lacks CPU or memory.',
   },
   {
     cause: 'apply',
@@ -44,7 +47,8 @@ export function delayFindings({ running }: Evidence): readonly Finding[] {
       if (![longestMs, busyRatio].every(Number.isFinite)) return []
       if (longestMs < LONG_DELAY_MS && busyRatio < BUSY_RATIO) return []
       const figures = `up to ${duration(longestMs)} at a time, and ${Math.round(100 * busyRatio)}% of the worst 5 s`
-      return finding(kind, 'warning', { cause: `${what(id)} within the last minute: ${figures}.`, fix, members: [id] })
+      const severity = busyRatio < BUSY_RATIO ? 'advice' : 'warning'
+      return finding(kind, severity, { cause: `${what(id)} within the last minute: ${figures}.`, fix, members: [id] })
     }),
   )
 }

@@ -230,8 +230,9 @@ export class Applier {
     const beganAt = this.#now
     this.#now = this.#sliceClock.now()
     const tookMs = this.#now - beganAt
-    if (tookMs >= SLOW_CALL_MS && this.#isSlow(entry, { tookMs, batchedBefore })) {
-      this.#runtime.delays.recordCall('apply', tookMs)
+    if (tookMs >= SLOW_CALL_MS) {
+      if (this.#isSlow(entry, { tookMs, batchedBefore })) this.#runtime.delays.recordCall('apply', tookMs)
+      else this.#runtime.delays.excuse(tookMs)
     }
     if (pending === undefined) this.#applied(entry, result)
     else void this.#awaitApply(entry, pending, batchedBefore)

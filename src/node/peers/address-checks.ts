@@ -117,14 +117,13 @@ export class AddressChecks {
   }
 
   async #probe(id: NodeId, watch: Watch, now: number): Promise<void> {
-    const { options, clock } = this.#runtime
+    const { clock } = this.#runtime
     const { address } = watch
     const check = (watch.check ??= { started: 0, failed: 0 })
     check.started += 1
     watch.dueAt = check.started < PROBES ? now + PROBE_INTERVAL_MS : Number.POSITIVE_INFINITY
-    const { type } = await probe(options.transport, { address, expectedId: id }, options)
+    const hasFailed = await this.#isAbsent(id, address)
     if (this.#runtime.isClosed || this.#watches.get(id) !== watch || watch.check !== check) return
-    const hasFailed = type === 'absent'
     if (hasFailed && ++check.failed < PROBES) return
     const result = hasFailed && !this.#isOtherFollower(id) ? this.#causeOfFailure(id) : 'ok'
     if (result === 'unreachable' && watch.result !== result) {
@@ -133,6 +132,14 @@ export class AddressChecks {
     watch.check = null
     watch.result = result
     watch.dueAt = clock.now() + (hasFailed ? RECHECK_FAILED_MS : RECHECK_MS)
+  }
+
+  /** An address in the option `addresses` counts too, because the operator has chosen it for this node's dials. */
+  async #isAbsent(id: NodeId, stored: string): Promise<boolean> {
+    const { options } = this.#runtime
+    const addresses = [...new Set([stored, options.addresses.get(id) ?? stored])]
+    const probes = addresses.map((address) => probe(options.transport, { address, expectedId: id }, options))
+    return (await Promise.all(probes)).every(({ type }) => type === 'absent')
   }
 
   #causeOfFailure(id: NodeId): 'unreachable' | 'refused' {

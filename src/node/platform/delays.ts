@@ -55,8 +55,13 @@ export class Delays {
 
   /** Records a synchronous call that has just returned. */
   recordCall(cause: 'apply' | 'query', tookMs: number): void {
-    this.#explainedMs += tookMs
+    this.excuse(tookMs)
     this.recordWait(cause, tookMs)
+  }
+
+  /** Keeps a synchronous call that has just returned from counting as a block of the event loop. */
+  excuse(tookMs: number): void {
+    this.#explainedMs += tookMs
   }
 
   /** Records a wait that has just ended, from which the caller has subtracted the blocks. */

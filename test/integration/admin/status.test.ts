@@ -82,3 +82,11 @@ it("with only the leader's status, status exits with 0, and names the members th
     stdout: expect.stringMatching(/^Not checked, .* of 'b' and 'c', and the links from them/m),
   })
 })
+
+it('a single long delay replaces "No problem found", but does not fail a rollout', async () => {
+  const served = await ServedNodes.of('a')
+  await served.nodes['a']!.read(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 600))
+  const { code, stdout } = await served.run('status')
+  expect([code, stdout.includes('No problem found')]).toEqual([0, false])
+  expect(stdout).toContain("advice: The state machine of 'a' was busy with slow queries")
+})

@@ -131,7 +131,7 @@ it.each([
   const findings = await poll(async () => {
     await cluster.requests('c', callers)
     const found = await cluster.findings()
-    return found.some((each) => each.kind === kind) && found
+    return found.some((each) => each.kind === kind && each.severity === 'warning') && found
   })
   const ofSlowness = findings.filter((each) => /^(slow|blocked)/.test(each.kind))
   expect(ofSlowness).toMatchObject([{ kind, severity: 'warning', members: ['c'] }])

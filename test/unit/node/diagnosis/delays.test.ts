@@ -73,7 +73,9 @@ describe('in virtual time', () => {
     await cluster.settled(WORK[work](cluster, 499))
     expect(kindsOf(cluster)).toEqual([])
     await cluster.settled(WORK[work](cluster, 500))
-    expect(findingsOf(cluster.node('a'))).toMatchObject([{ kind, cause: expect.stringContaining('up to 500 ms') }])
+    expect(findingsOf(cluster.node('a'))).toMatchObject([
+      { kind, severity: 'advice', cause: expect.stringContaining('up to 500 ms') },
+    ])
     await cluster.clock.run(55_000)
     expect(kindsOf(cluster)).toEqual([kind])
     await cluster.clock.run(5_000)
@@ -175,6 +177,17 @@ describe('in real time', { tags: 'slow' }, () => {
     // The timer that measures the event loop fires before this one.
     await new Promise((resolve) => setTimeout(resolve))
     expect(kinds()).toEqual(['slowApply'])
+  })
+
+  it('the replay of a slow apply after a restart is no block of the event loop', async () => {
+    const storage = memoryStorage()
+    const first = await start(storage)
+    await first.node.propose(600)
+    await first.node.stop()
+    const { kinds } = await start(storage)
+    // The timer that measures the event loop fires before this one.
+    await new Promise((resolve) => setTimeout(resolve))
+    expect(kinds()).toEqual([])
   })
 
   it('an async query that waits for a blocked event loop is not reported as slow', async () => {

@@ -11,7 +11,7 @@ let cluster: TestCluster
 afterEach(() => cluster.stop())
 
 /** Starts a cluster that 'a' leads. A probe of an address in `dead` fails after `failMs`. */
-async function start(failMs = 0) {
+async function start(failMs = 0, options = {}) {
   const dead = new Set<string>()
   const probed: string[] = []
   const answersAt = async (_: string, address: string): Promise<boolean> => {
@@ -21,7 +21,7 @@ async function start(failMs = 0) {
     await new Promise<void>((resolve) => clock.schedule(clock.now() + failMs, resolve))
     return false
   }
-  cluster = await new TestCluster({ transport: { answersAt } }).start()
+  cluster = await new TestCluster({ transport: { answersAt }, options }).start()
   await cluster.settled(cluster.leader.transferLeadership('a'))
   for (const id of ['b', 'c']) {
     cluster.network.local('a').peerStatus(id, 'up')
@@ -58,6 +58,18 @@ it.each([0, TIMEOUT_MS])(
     expect(leader.status()).toMatchObject({ unreachable: ['b'], faultTolerance: 0 })
   },
 )
+
+it('a stale stored address is not reported while the option addresses has one that answers', async () => {
+  const { dead, leader } = await start(0, { addresses: { b: 'b:2' } })
+  dead.add('b:1')
+  reconnect('b')
+  await cluster.clock.run(10_000)
+  expect([findings(), leader.status().faultTolerance]).toEqual([[], 1])
+  dead.add('b:2')
+  reconnect('b')
+  await cluster.clock.run(10_000)
+  expect(leader.status().unreachable).toEqual(['b'])
+})
 
 it('a leader that can dial none of its voters keeps its quorum, its members and its writes', async () => {
   const { dead, leader } = await start()
