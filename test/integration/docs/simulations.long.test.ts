@@ -27,7 +27,7 @@ describe('documentation samples', () => {
     const directory = samplesOf(page, samplesOf('docs/tutorial/first-cluster.md'))
     const suite = await run(directory, ['--test', 'stock.test.mjs'])
     expect(suite.printed).toMatch(/^# fail 0$/m)
-    expect([suite.code, Number(/^# pass (\d+)$/m.exec(suite.printed)?.[1])]).toEqual([0, 38])
+    expect([suite.code, Number(/^# pass (\d+)$/m.exec(suite.printed)?.[1])]).toEqual([0, 39])
     const examples = copyOfExamples('testing')
     expect(codeOf(join(examples, 'stock.mjs'))).toBe(codeOf(join(directory, 'stock.mjs')))
     for (const file of ['faults.mjs', 'model.mjs'].map((name) => join(examples, name))) {

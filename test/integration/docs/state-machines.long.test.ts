@@ -18,6 +18,7 @@ const name = oneOf('ann', 'böb', '__proto__')
 const amount = fc.integer({ min: -300, max: 500 })
 const small = fc.integer({ min: 1, max: 5 })
 const stock = record({ item: name, by: amount })
+const user = record({ id: name, email: oneOf('ann@one.example', 'bob@two.example') })
 const order = record({ cents: fc.nat(20_000) })
 
 /**
@@ -51,6 +52,9 @@ const COMMANDS: Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>> = {
       ttlMs: fc.nat(10_000),
     }),
   ],
+  'examples/guides/migration/users-1.mjs': [user],
+  'examples/guides/migration/users-2.mjs': [user],
+  'examples/guides/migration/users-2-backfill.mjs': [fc.oneof(user, record({ type: oneOf('backfill') }))],
   'examples/guides/new-version/orders-1.mjs': [order],
   'examples/guides/new-version/orders-2.mjs': [order],
   'examples/guides/registry/registry.mjs': [
@@ -75,9 +79,10 @@ it("the scan of the docs finds the README's state machine, and every state machi
   expect(samples.map(({ page }) => page)).toContain('README.md')
   const quoted = found
     .filter(({ isQuote }) => isQuote)
-    .map(({ module }) => /(?:class|const) (?!machine\b)(\w+)/.exec(module)?.[1])
-  // test/integration/state-on-disk covers the bank, and `orders` is checked below.
-  expect(quoted).toEqual(['LevelBank', 'orders'])
+    .map(({ module, page }) => /(?:class|const) (?!machine\b)(\w+)/.exec(module)?.[1] ?? page)
+  // test/integration/state-on-disk covers the bank, and the others are checked below.
+  const guide = 'docs/how-to/change-the-shape-of-records.md'
+  expect(quoted).toEqual([guide, guide, 'LevelBank', 'orders'])
 })
 
 it.each(samples)(
