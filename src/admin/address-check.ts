@@ -2,14 +2,14 @@
 // may not have moved yet.
 import type { Member } from '../core/types.js'
 import { unlessAborted } from '../node/platform/abort-watch.js'
-import type { Target } from './routes.js'
+import type { LayerAccess } from '../node/layer-access.js'
 
 /**
  * Resolves with a warning; undefined if the member answers, or this node can't tell.
  * @param deadline - ends the wait for an answer
  */
 export async function addressWarning(
-  { node, access }: Pick<Target, 'node' | 'access'>,
+  { node, access }: { readonly node: Pick<Member, 'id'>; readonly access: Pick<LayerAccess, 'probe'> },
   { id, address }: Pick<Member, 'id' | 'address'>,
   deadline: AbortSignal,
 ): Promise<string | undefined> {

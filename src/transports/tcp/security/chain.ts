@@ -2,6 +2,9 @@
 // itself, even one that is listed as trusted.
 import type { X509Certificate } from 'node:crypto'
 
+export const NO_ROOT: string =
+  'the authority of its certificate is an intermediate one, whose root is not in tls.ca: add the root, and any authority between the two'
+
 /** Returns `certificate` and those of `candidates` that have issued it, directly or through each other. */
 export function chainOf(
   certificate: X509Certificate,

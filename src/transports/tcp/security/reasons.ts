@@ -1,11 +1,10 @@
 // Maps TLS handshake errors to human-readable reasons and to the transport's counters.
+import { NO_ROOT } from './chain.js'
 import type { SecurityMode } from './credentials.js'
 import { Refusal } from './refusal.js'
 
 const UNKNOWN_AUTHORITY = 'the authority of its certificate is not in tls.ca'
 const NO_CHAIN = `${UNKNOWN_AUTHORITY}, or a certificate between the two is missing in its tls.cert`
-export const NO_ROOT: string =
-  'the authority of its certificate is an intermediate one, whose root is not in tls.ca: add the root, and any authority between the two'
 
 const CERTIFICATE_PROBLEMS: ReadonlyMap<string, string> = new Map([
   ['CERT_HAS_EXPIRED', 'its certificate has expired: give it a new one'],
