@@ -36,7 +36,7 @@ const keyedHash: Field<readonly [key: number, hash: number]> = {
 
 export const hashList: Field<NonNullable<DigestResponse['hashes']>> = listOf(keyedHash, 8)
 
-export const flatWindow: Field<NonNullable<DigestRequest['flatWindow']>> = {
+export const flatWindow: Field<NonNullable<DigestRequest['window']>> = {
   sizeOf: () => 12,
   write(writer, { key, start, count }, name) {
     for (const word of [key, start, count]) uint32.write(writer, word, name)
@@ -44,7 +44,7 @@ export const flatWindow: Field<NonNullable<DigestRequest['flatWindow']>> = {
   read: (reader, name) => ({ key: reader.uint32(name), start: reader.uint32(name), count: reader.uint32(name) }),
 }
 
-export const hashWindow: Field<NonNullable<DigestRequest['window']>> = {
+export const hashWindow: Field<NonNullable<DigestRequest['pathWindow']>> = {
   sizeOf: (window) => flatWindow.sizeOf(window) + hashList.sizeOf(window.path),
   write(writer, window, name) {
     flatWindow.write(writer, window, name)

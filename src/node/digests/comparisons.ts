@@ -205,7 +205,7 @@ export class Comparisons {
     }
     const window = this.#windowToRepeat(this.dispute) ?? this.windows.next
     const request = { type: 'digestRequest', term, index, wantsHashes: true, outvotedAt: 0 } as const
-    const withWindow = { ...request, ...(window && { window }) }
+    const withWindow = { ...request, ...(window && { pathWindow: window }) }
     for (const peer of state.progress.keys()) {
       const outvotedAt = this.#outvotedByDigest.includes(peer) ? (this.#comparison?.index ?? 0) : 0
       // A member of 0.1 can't read a window with a path, and so abstains.

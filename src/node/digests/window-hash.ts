@@ -8,7 +8,7 @@ import { hasHiddenKey } from '../application/plain-data.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import { fieldOf, isInstance, keysOf, mix, StructuralHash } from './structural-hash.js'
 
-export type HashWindow = NonNullable<DigestRequest['window']>
+export type HashWindow = NonNullable<DigestRequest['pathWindow']>
 type Collection = Map<unknown, unknown> | Set<unknown> | unknown[]
 type Entry = readonly [key: unknown, value: unknown]
 

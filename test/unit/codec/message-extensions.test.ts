@@ -80,9 +80,9 @@ describe('hashes in digest messages', () => {
   const flatWindow = { key: 2 ** 32 - 1, start: 1, count: 2 }
 
   it.each([
-    { flatWindow },
-    { window: { ...flatWindow, path: [] } },
-    { window: { ...flatWindow, path: [[1, 2 ** 32 - 1] as const] }, wantsHashes: true },
+    { window: flatWindow },
+    { pathWindow: { ...flatWindow, path: [] } },
+    { pathWindow: { ...flatWindow, path: [[1, 2 ** 32 - 1] as const] }, wantsHashes: true },
   ])('a digest request with %j round-trips', (fields) => {
     const message: Message = { type: 'digestRequest', term: 1, index: 2, outvotedAt: 0, ...fields }
     const bytes = encodeMessage(message)

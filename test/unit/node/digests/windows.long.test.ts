@@ -9,9 +9,9 @@ import { createShop, holding, ordersOf, PASS_ROUNDS, RECORD_COUNT } from '../../
 /** Returns the positions of `orders` that each member hashes from now on. */
 function watchHashed(cluster: ComparedCluster): Map<string, Set<number>> {
   const hashed = new Map<string, Set<number>>()
-  let window: Extract<Message, { type: 'digestRequest' }>['window']
+  let window: Extract<Message, { type: 'digestRequest' }>['pathWindow']
   cluster.rewrite = (message, from) => {
-    if (message.type === 'digestRequest') window = message.window
+    if (message.type === 'digestRequest') window = message.pathWindow
     if (message.type !== 'digestResponse' || !message.hashes?.some(([key]) => key === WINDOW.keys)) return message
     const positions = hashed.get(from) ?? new Set()
     for (let at = window!.start; at < Math.min(RECORD_COUNT, window!.start + window!.count); at++) positions.add(at)
