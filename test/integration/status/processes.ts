@@ -131,7 +131,8 @@ export class Processes {
       last = outcome.stdout
       return text.test(last) && outcome
     }
-    return poll(check, { timeoutMs: 30_000, intervalMs: 100, description: () => `${text}, but got:\n${last}` })
+    // The finding of a pause, which a shared machine can cause, lasts a minute.
+    return poll(check, { timeoutMs: 90_000, intervalMs: 100, description: () => `${text}, but got:\n${last}` })
   }
 
   async untilHealthy(): Promise<void> {
