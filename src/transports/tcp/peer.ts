@@ -110,6 +110,8 @@ export class Peer {
    * true, the same address is redialled immediately in another security mode.
    */
   ended(lane: LaneName, connection: Connection, hasFallbackMode: boolean): boolean {
+    // The peer's probe, or its cancelled dial, doesn't show that it is unreachable. The queued frames must stay.
+    if (connection.dialled === null && !connection.wasEstablished) return false
     this.#lanes[lane].ended(connection, hasFallbackMode)
     // A failed attempt doesn't affect the established connections.
     if (!connection.wasEstablished) return false

@@ -4,7 +4,19 @@ import { type AddressInfo, createServer } from 'node:net'
 import { encodeMessage, type Message } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { bulk, control, entries, frame, KIND, Node, onFakeTimersOnly, RawSocket, RawServer, until } from './support.js'
+import {
+  bulk,
+  control,
+  entries,
+  frame,
+  hello,
+  KIND,
+  Node,
+  onFakeTimersOnly,
+  RawSocket,
+  RawServer,
+  until,
+} from './support.js'
 import { recordWarnings } from '../../support/process-warnings.js'
 
 const cleanups: (() => unknown)[] = []
@@ -253,6 +265,27 @@ describe('TcpTransport, connections', () => {
     vi.advanceTimersByTime(50)
     await until(() => a.transport.counters.failedDials === 2, 'it was tried again by itself')
     expect(a.transport.counters.droppedMessages).toBe(1002)
+  })
+
+  it("a peer's probe of this node's address keeps the messages that wait for a backoff to end", async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
+    const a = await started('a', onFakeTimersOnly())
+    const first = await started('b')
+    const to = { id: 'b', address: first.address }
+    a.transport.send(to, control(1))
+    await until(() => first.received.length === 1, 'they are connected')
+    await first.transport.stop()
+    await until(() => a.statuses.includes('b reset'), 'the connection is lost')
+    const second = await started('b', { listen: to.address })
+    a.transport.send(to, control(2))
+    const probe = await RawSocket.to(a.address)
+    probe.socket.write(hello('b'))
+    await until(() => probe.received.equals(hello('a')), 'the probe is answered')
+    probe.socket.end()
+    await until(() => probe.isClosed, 'the probe has ended')
+    expect(a.transport.counters.droppedMessages).toBe(0)
+    vi.advanceTimersByTime(50)
+    await until(() => second.received.length === 1, 'the message has come')
   })
 
   // Parity: C send.evictOldPending
