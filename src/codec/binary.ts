@@ -2,10 +2,10 @@
 // exact, precomputed size. The reader checks every length against the remaining bytes before it allocates (H91).
 // Integers are encoded as two 32-bit halves, because bitwise operators would truncate them (H102).
 import { RaftError } from '../base/errors.js'
+import { float64At, integerAt, uint32At } from './integers.js'
 
 const HALF = 0x1_0000_0000
 const NONE = 0xffff_ffff
-const MAX_HIGH_HALF = 0x1f_ffff
 
 /** Writes into `bytes`, starting at `offset`. Writing past the end is a programming error and throws a RangeError. */
 export class ByteWriter {
@@ -63,7 +63,6 @@ export class ByteWriter {
 /** Reads untrusted input. Throws only RAFT_CORRUPTION errors, which name the failing field. */
 export class ByteReader {
   readonly #bytes: Uint8Array
-  readonly #view: DataView
   /** Description of the input, used in error messages. */
   readonly #subject: string
   readonly #isImmutable: boolean
@@ -76,7 +75,6 @@ export class ByteReader {
   constructor(bytes: Uint8Array, subject: string, isImmutable: boolean = false) {
     this.#isImmutable = isImmutable
     this.#bytes = bytes
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     this.#subject = subject
   }
 
@@ -87,40 +85,38 @@ export class ByteReader {
   uint8(name: string): number {
     this.need(1, name)
     this.#offset += 1
-    return this.#view.getUint8(this.#offset - 1)
+    return this.#bytes[this.#offset - 1] as number
   }
 
   uint16(name: string): number {
     this.need(2, name)
-    this.#offset += 2
-    return this.#view.getUint16(this.#offset - 2)
+    return (this.uint8(name) << 8) | this.uint8(name)
   }
 
   uint32(name: string): number {
     this.need(4, name)
     this.#offset += 4
-    return this.#view.getUint32(this.#offset - 4)
+    return uint32At(this.#bytes, this.#offset - 4)
   }
 
   integer(name: string): number {
     this.need(8, name)
-    const high = this.#view.getUint32(this.#offset)
-    const low = this.#view.getUint32(this.#offset + 4)
-    if (high > MAX_HIGH_HALF) this.fail(`${name} is ${high * HALF + low}, not below 2^53`)
+    const value = integerAt(this.#bytes, this.#offset)
+    if (value === -1) this.fail(`${name} is ${this.uint32(name) * HALF + this.uint32(name)}, not below 2^53`)
     this.#offset += 8
-    return high === 0 ? low : high * HALF + low
+    return value
   }
 
   /** Returns whether the next eight bytes are all ones, the encoding of "none" in an integer field. */
   startsWithNone(): boolean {
     if (this.remaining < 8) return false
-    return this.#view.getUint32(this.#offset) === NONE && this.#view.getUint32(this.#offset + 4) === NONE
+    return uint32At(this.#bytes, this.#offset) === NONE && uint32At(this.#bytes, this.#offset + 4) === NONE
   }
 
   float64(name: string): number {
     this.need(8, name)
     this.#offset += 8
-    return this.#view.getFloat64(this.#offset - 8)
+    return float64At(this.#bytes, this.#offset - 8)
   }
 
   /** Copies the next bytes, because the caller may reuse or change its input (H96). */

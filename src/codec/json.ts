@@ -1,7 +1,7 @@
 // JSON codec for commands. They stay readable in a log dump, but can't contain binary data.
 import type { Codec } from '../interfaces/codec.js'
 import { builtInCodecs } from './built-in-codecs.js'
-import { plainValue, undecodable } from './plain-value.js'
+import { type PlainValueCodec, plainValue, undecodable } from './plain-value.js'
 
 export const JSON_RULES = { codec: 'jsonCodec', bytes: false, nonFinite: false } as const
 
@@ -34,8 +34,9 @@ builtInCodecs.set(jsonCodec, 'json')
  * The JSON codec for the command results that sessions store. Unlike `jsonCodec`, it encodes -0 as 0, because a
  * replay depends on the encoded sizes.
  */
-export const jsonResultCodec: Codec<unknown> = {
-  encode: (value) => encoder.encode(JSON.stringify(plainValue(value, JSON_RULES).value)),
+export const jsonResultCodec: PlainValueCodec = {
+  rules: JSON_RULES,
+  encode: ({ value }) => encoder.encode(JSON.stringify(value)),
   decode: jsonCodec.decode,
 }
 

@@ -4,10 +4,10 @@ import { textOf } from '../base/errors.js'
 import { withArticle } from '../base/values.js'
 import type { Codec } from '../interfaces/codec.js'
 import { builtInCodecs } from './built-in-codecs.js'
-import { JSON_RULES, jsonResultCodec } from './json.js'
-import { MSGPACK_RULES, msgpackResultCodec } from './msgpack.js'
+import { jsonResultCodec } from './json.js'
+import { msgpackResultCodec } from './msgpack.js'
 import { plainResult } from './plain-result.js'
-import type { PlainValueRules } from './plain-value.js'
+import { type PlainValueCodec, plainValue, tryPlainValue } from './plain-value.js'
 
 /** Largest encoded result that a session keeps. */
 const MAX_RESULT_BYTES: number = 16 * 1024 * 1024
@@ -15,8 +15,8 @@ const MAX_RESULT_BYTES: number = 16 * 1024 * 1024
 const NOTHING = new Uint8Array(0)
 
 export interface ResultCodec<Result> extends Codec<Result> {
-  /** Converts a result that `encode` refuses to a plain value. Only the built-in codecs do that. */
-  readonly convert?: (result: Result) => { readonly plain: Result; readonly convertedType: string }
+  /** Like `encode`, but converts a result that isn't plain, instead of refusing it. Only the built-in codecs do that. */
+  readonly store?: (result: Result) => EncodedResult
 }
 
 /** A result as a session stores it. */
@@ -45,30 +45,37 @@ export interface EncodedResult {
 export function resultCodecOf<Result>(codec: Codec<Result>, warn?: (message: string) => void): ResultCodec<Result> {
   switch (builtInCodecs.get(codec)) {
     case 'msgpack':
-      return convertingCodec(msgpackResultCodec, MSGPACK_RULES, warn) as ResultCodec<Result>
+      return convertingCodec(msgpackResultCodec, warn) as ResultCodec<Result>
     case 'json':
-      return convertingCodec(jsonResultCodec, JSON_RULES, warn) as ResultCodec<Result>
+      return convertingCodec(jsonResultCodec, warn) as ResultCodec<Result>
     default:
-      // A custom codec may have a `convert` that means something else.
+      // A custom codec may have a `store` that means something else.
       return { encode: (result) => codec.encode(result), decode: (data) => codec.decode(data) }
   }
 }
 
-function convertingCodec(
-  codec: Codec<unknown>,
-  rules: PlainValueRules,
-  warn: ((message: string) => void) | undefined,
-): ResultCodec<unknown> {
+function convertingCodec(codec: PlainValueCodec, warn: ((message: string) => void) | undefined): ResultCodec<unknown> {
+  const encode = (result: unknown): Uint8Array => codec.encode(plainValue(result, codec.rules))
+  const storeConverted = (result: unknown): EncodedResult => {
+    let firstType: string | undefined
+    const onConverted = (type: string): void => {
+      firstType ??= type
+      warn?.(conversionWarning(type))
+    }
+    const { type, data } = storedValue(encode(plainResult(result, { ...codec.rules, onConverted })))
+    return type === 'value' ? { type, data, convertedType: firstType ?? 'value that is not plain' } : { type, data }
+  }
   return {
-    ...codec,
-    convert(result) {
-      let firstType: string | undefined
-      const onConverted = (type: string): void => {
-        firstType ??= type
-        warn?.(conversionWarning(type))
+    encode,
+    decode: (data) => codec.decode(data),
+    store(result) {
+      try {
+        const plain = tryPlainValue(result, codec.rules)
+        if (plain !== null) return storedValue(codec.encode(plain))
+      } catch {
+        // A getter or a proxy may pass the validation, and then throw.
       }
-      const plain = plainResult(result, { ...rules, onConverted })
-      return { plain, convertedType: firstType ?? 'value that is not plain' }
+      return storeConverted(result)
     },
   }
 }
@@ -87,18 +94,7 @@ function conversionWarning(type: string): string {
 export function encodeResult(codec: ResultCodec<unknown>, result: unknown): EncodedResult {
   if (result === undefined) return { type: 'none', data: NOTHING }
   try {
-    return storedValue(codec.encode(result))
-  } catch (error) {
-    return encodeConverted(codec, result, error)
-  }
-}
-
-function encodeConverted(codec: ResultCodec<unknown>, result: unknown, refusal: unknown): EncodedResult {
-  if (codec.convert === undefined) return unencodable(textOf(refusal))
-  try {
-    const { plain, convertedType } = codec.convert(result)
-    const encoded = storedValue(codec.encode(plain))
-    return encoded.type === 'value' ? { ...encoded, convertedType } : encoded
+    return codec.store?.(result) ?? storedValue(codec.encode(result))
   } catch (error) {
     return unencodable(textOf(error))
   }

@@ -25,15 +25,25 @@ export class SharedChunks {
 
   /** Returns a copy of `bytes` that no other code modifies. */
   copy(bytes: Uint8Array): Uint8Array {
-    const { length } = bytes
-    if (length < MIN_SHARED_BYTES || length > MAX_SHARED_BYTES) return new Uint8Array(bytes)
+    if (!isShared(bytes.length)) return new Uint8Array(bytes)
+    const copy = this.allocate(bytes.length)
+    copy.set(bytes)
+    return copy
+  }
+
+  /** Returns `length` zero bytes that no other code modifies. */
+  allocate(length: number): Uint8Array<ArrayBuffer> {
+    if (!isShared(length)) return new Uint8Array(length)
     if (this.#usedBytes + length > this.#chunk.length) {
       this.#chunk = new Uint8Array(CHUNK_BYTES)
       this.#usedBytes = 0
     }
     const first = this.#usedBytes
     this.#usedBytes += length
-    this.#chunk.set(bytes, first)
     return this.#chunk.subarray(first, this.#usedBytes)
   }
+}
+
+function isShared(length: number): boolean {
+  return length >= MIN_SHARED_BYTES && length <= MAX_SHARED_BYTES
 }

@@ -2,6 +2,9 @@
 // entry or a constant of this format. If any of it were an option, nodes with different values would run different
 // commands.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
+import { isCount } from '../../codec/integers.js'
+import { isWellFormed } from '../../codec/plain-value.js'
+import { SharedChunks } from '../../codec/shared-chunks.js'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../base/errors.js'
 
@@ -13,7 +16,7 @@ const BATCH_VERSION = 2
 const HEAD_BYTES = 3
 
 /** Maximum length of a session id, in bytes of UTF-8. */
-const MAX_SESSION_ID_BYTES = 128
+export const MAX_SESSION_ID_BYTES = 128
 
 /** Fixed overhead of a session command in the log, in bytes, excluding the command itself and the session id. */
 export const SESSION_COMMAND_OVERHEAD_BYTES: number = HEAD_BYTES + 3 * 8
@@ -50,21 +53,21 @@ const KINDS = ['open', 'command', 'close'] as const
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { fatal: true })
+const chunks = new SharedChunks()
+const idScratch = new Uint8Array(MAX_SESSION_ID_BYTES)
+
+/** The last decoded id. Consecutive entries often belong to one session, and an id costs more than all other fields. */
+const lastRead = { bytes: new Uint8Array(0xff), length: 0, text: '' }
 
 /**
- * Cache of the last encoded id. Consecutive entries usually belong to the same session, and encoding its id costs more
- * than all other fields.
+ * Encodes a session id. The result is valid only until the next id is encoded.
+ * @throws RaftError RAFT_INVALID_OPTION
  */
-let lastId: { readonly text: string; readonly bytes: Uint8Array } | null = null
-
-/** Encodes a session id. The caller must not modify the returned bytes. @throws RaftError RAFT_INVALID_OPTION */
 export function encodeSessionId(id: string): Uint8Array {
-  if (lastId !== null && lastId.text === id) return lastId.bytes
-  const bytes = typeof id === 'string' ? encoder.encode(id) : new Uint8Array(0)
-  // Check the round trip, because a malformed string would decode to a different id.
-  if (bytes.length > 0 && bytes.length <= MAX_SESSION_ID_BYTES && decoder.decode(bytes) === id) {
-    lastId = { text: id, bytes }
-    return bytes
+  // A malformed string would decode to a different id, and so would one with a byte order mark.
+  if (typeof id === 'string' && id !== '' && isWellFormed(id) && !id.startsWith('\ufeff')) {
+    const { read, written } = encoder.encodeInto(id, idScratch)
+    if (read === id.length) return idScratch.subarray(0, written)
   }
   throw new RaftError(
     'RAFT_INVALID_OPTION',
@@ -78,28 +81,28 @@ export function encodeSessionId(id: string): Uint8Array {
  */
 export function encodeSessionEntry(entry: SessionEntry): Uint8Array {
   const id = encodeSessionId(entry.id)
-  const numbers = entry.type === 'command' ? [entry.openedAt, entry.sequence, entry.acknowledged] : [entry.openedAt]
-  const wrong = numbers.find((value) => !Number.isSafeInteger(value) || value < 0)
-  if (wrong !== undefined) {
-    throw new RaftError('RAFT_INVALID_OPTION', `the numbers of a session are whole, from 0 to 2^53 - 1, not ${wrong}`)
-  }
-  const writer = new ByteWriter(new Uint8Array(HEAD_BYTES + id.length + fieldBytes(entry)), 0)
+  const writer = new ByteWriter(chunks.allocate(HEAD_BYTES + id.length + fieldBytes(entry)), 0)
   const batch = entry.type === 'command' ? entry.batch : undefined
   writer.uint8(batch === undefined ? VERSION : BATCH_VERSION)
   writer.uint8(KINDS.indexOf(entry.type))
   writer.uint8(id.length)
   writer.raw(id)
-  writer.integer(entry.openedAt)
+  writer.integer(requireCount(entry.openedAt))
   if (entry.type === 'open') writer.float64(entry.ttlMs)
   if (entry.type !== 'command') return writer.bytes
-  writer.integer(entry.sequence)
-  writer.integer(entry.acknowledged)
+  writer.integer(requireCount(entry.sequence))
+  writer.integer(requireCount(entry.acknowledged))
   if (batch === undefined) writer.raw(entry.command)
   for (const command of batch ?? []) {
     writer.uint32(command.length)
     writer.raw(command)
   }
   return writer.bytes
+}
+
+function requireCount(value: number): number {
+  if (isCount(value)) return value
+  throw new RaftError('RAFT_INVALID_OPTION', `the numbers of a session are whole, from 0 to 2^53 - 1, not ${value}`)
 }
 
 /**
@@ -143,12 +146,23 @@ function readBatch(reader: ByteReader): readonly Uint8Array[] {
 }
 
 function readId(reader: ByteReader): string {
-  const bytes = reader.copy(reader.uint8('length of the id'), 'id')
+  const bytes = reader.view(reader.uint8('length of the id'), 'id')
+  if (isLastRead(bytes)) return lastRead.text
   try {
-    return decoder.decode(bytes)
+    lastRead.text = decoder.decode(bytes)
   } catch {
     return reader.fail('its id is not UTF-8')
   }
+  lastRead.bytes.set(bytes)
+  lastRead.length = bytes.length
+  return lastRead.text
+}
+
+/** Compares from the end, where the ids that one node generates differ. */
+function isLastRead(bytes: Uint8Array): boolean {
+  if (bytes.length !== lastRead.length) return false
+  for (let at = bytes.length - 1; at >= 0; at--) if (bytes[at] !== lastRead.bytes[at]) return false
+  return true
 }
 
 function fieldBytes(entry: SessionEntry): number {

@@ -5,44 +5,45 @@ import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { RaftError } from '../../base/errors.js'
 import { ChunkBuffer } from '../platform/chunk-buffer.js'
 import { ignore } from '../platform/promises.js'
-import { encodeSessionId } from './session-entry.js'
+import { encodeSessionId, MAX_SESSION_ID_BYTES } from './session-entry.js'
 import { answersBytes, type SessionAnswer, type SessionRecord } from './session-record.js'
-import { isBytes, joined, kindOf } from '../../base/values.js'
+import { isBytes, kindOf } from '../../base/values.js'
 
 /** Magic bytes that mark the start of the sessions in a snapshot: "HRSTSESS" in ASCII. */
 const MAGIC = Uint8Array.of(0x48, 0x52, 0x53, 0x54, 0x53, 0x45, 0x53, 0x53)
 const VERSION = 1
 /** Header size in bytes: magic (8), version (1), session count (4). */
 const HEAD_BYTES = 13
+/** Size of the length that precedes each record, in bytes. */
+const LENGTH_BYTES = 4
 /** Fixed size of a record in bytes: id length (1), five numbers (40), answer count (4). */
 const RECORD_BYTES = 45
 /** Fixed size of an answer in bytes: sequence, index and term (24), type (1), data length (4). */
 const ANSWER_BYTES = 29
 /** Sanity limit. Real records are far smaller, so a larger size indicates corruption. */
 const MAX_RECORD_BYTES = 64 * 1024 * 1024
-/** Records are joined into chunks of about this size. */
+/** Records are written to chunks of this size, unless one is larger. */
 const CHUNK_BYTES = 64 * 1024
+
+const decoder = new TextDecoder()
 
 const ANSWER_TYPES = ['none', 'value', 'unencodable'] as const
 
 /** Encodes one chunk at a time, when it is requested, so that the event loop is never blocked for long. */
 function* encodeSessions(records: readonly SessionRecord[]): Generator<Uint8Array, undefined> {
-  const head = new ByteWriter(new Uint8Array(HEAD_BYTES), 0)
-  head.raw(MAGIC)
-  head.uint8(VERSION)
-  head.uint32(records.length)
-  let pending: Uint8Array[] = [head.bytes]
-  let bytes = HEAD_BYTES
+  let writer = new ByteWriter(new Uint8Array(records.length === 0 ? HEAD_BYTES : CHUNK_BYTES), 0)
+  writer.raw(MAGIC)
+  writer.uint8(VERSION)
+  writer.uint32(records.length)
   for (const record of records) {
-    const encoded = encodeRecord(record)
-    pending.push(encoded)
-    bytes += encoded.length
-    if (bytes < CHUNK_BYTES) continue
-    yield joined(pending)
-    pending = []
-    bytes = 0
+    const mostBytes = LENGTH_BYTES + sizeWithoutId(record) + MAX_SESSION_ID_BYTES
+    if (writer.offset + mostBytes > writer.bytes.length) {
+      yield writer.bytes.subarray(0, writer.offset)
+      writer = new ByteWriter(new Uint8Array(Math.max(mostBytes, CHUNK_BYTES)), 0)
+    }
+    writeRecord(writer, record)
   }
-  if (bytes > 0) yield joined(pending)
+  yield writer.bytes.subarray(0, writer.offset)
   return undefined
 }
 
@@ -66,7 +67,7 @@ export async function takeSessions(pieces: ChunkBuffer): Promise<readonly Sessio
   const count = head.uint32('count')
   const records: SessionRecord[] = []
   for (let at = 0; at < count; at++) {
-    const size = new ByteReader(await take(pieces, 4), 'The length of a session').uint32('length')
+    const size = new ByteReader(await take(pieces, LENGTH_BYTES), 'The length of a session').uint32('length')
     if (size > MAX_RECORD_BYTES) return head.fail(`session ${at} claims ${size} bytes`)
     records.push(decodeRecord(await take(pieces, size)))
   }
@@ -166,12 +167,15 @@ async function take(pieces: ChunkBuffer, length: number): Promise<Uint8Array> {
   return bytes
 }
 
-function encodeRecord(record: SessionRecord): Uint8Array {
+function sizeWithoutId({ answers }: SessionRecord): number {
+  let sizeBytes = RECORD_BYTES
+  for (const { data } of answers) sizeBytes += ANSWER_BYTES + data.length
+  return sizeBytes
+}
+
+function writeRecord(writer: ByteWriter, record: SessionRecord): void {
   const id = encodeSessionId(record.id)
-  const encodedAnswers = record.answers.reduce((sum, { data }) => sum + ANSWER_BYTES + data.length, 0)
-  const size = RECORD_BYTES + id.length + encodedAnswers
-  const writer = new ByteWriter(new Uint8Array(4 + size), 0)
-  writer.uint32(size)
+  writer.uint32(sizeWithoutId(record) + id.length)
   writer.uint8(id.length)
   writer.raw(id)
   writer.integer(record.openedAt)
@@ -188,12 +192,11 @@ function encodeRecord(record: SessionRecord): Uint8Array {
     writer.uint32(data.length)
     writer.raw(data)
   }
-  return writer.bytes
 }
 
 function decodeRecord(bytes: Uint8Array): SessionRecord {
   const reader = new ByteReader(bytes, 'A session of a snapshot')
-  const id = new TextDecoder().decode(reader.copy(reader.uint8('length of the id'), 'id'))
+  const id = decoder.decode(reader.view(reader.uint8('length of the id'), 'id'))
   const openedAt = reader.integer('openedAt')
   const ttlMs = reader.float64('ttlMs')
   const activeAt = reader.float64('activeAt')

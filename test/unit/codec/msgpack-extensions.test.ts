@@ -19,9 +19,10 @@ const VALUES: readonly unknown[] = [
 
 it("extensions that the application adds to msgpackr don't change the bytes of a command or of a session's result", async () => {
   vi.resetModules()
-  const { msgpackCodec, msgpackResultCodec } = await import('../../../src/codec/msgpack.js')
+  const { msgpackCodec } = await import('../../../src/codec/msgpack.js')
+  const { resultCodecOf } = await import('../../../src/codec/result-codec.js')
   const encodeAll = () =>
-    VALUES.flatMap((value) => [msgpackCodec, msgpackResultCodec].map((codec) => Buffer.from(codec.encode(value))))
+    VALUES.flatMap((value) => [msgpackCodec, resultCodecOf(msgpackCodec)].map((codec) => Buffer.from(codec.encode(value))))
   const before = encodeAll()
   const { addExtension, pack } = createRequire(import.meta.url)('msgpackr/index-no-eval')
   const refuse = () => {
