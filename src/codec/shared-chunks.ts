@@ -25,15 +25,19 @@ export class SharedChunks {
 
   /** Returns a copy of `bytes` that no other code modifies. */
   copy(bytes: Uint8Array): Uint8Array {
-    if (!isShared(bytes.length)) return new Uint8Array(bytes)
-    const copy = this.allocate(bytes.length)
+    const { length } = bytes
+    if (length < MIN_SHARED_BYTES || length > MAX_SHARED_BYTES) return new Uint8Array(bytes)
+    const copy = this.allocate(length)
     copy.set(bytes)
     return copy
   }
 
-  /** Returns `length` zero bytes that no other code modifies. */
+  /**
+   * Returns `length` zero bytes that no other code modifies. Even a few bytes share a chunk, because a view of an
+   * array on V8's heap would move it to a buffer of its own.
+   */
   allocate(length: number): Uint8Array<ArrayBuffer> {
-    if (!isShared(length)) return new Uint8Array(length)
+    if (length > MAX_SHARED_BYTES) return new Uint8Array(length)
     if (this.#usedBytes + length > this.#chunk.length) {
       this.#chunk = new Uint8Array(CHUNK_BYTES)
       this.#usedBytes = 0
@@ -42,8 +46,4 @@ export class SharedChunks {
     this.#usedBytes += length
     return this.#chunk.subarray(first, this.#usedBytes)
   }
-}
-
-function isShared(length: number): boolean {
-  return length >= MIN_SHARED_BYTES && length <= MAX_SHARED_BYTES
 }

@@ -161,6 +161,7 @@ export function resolveMembershipOptions(options: MembershipOptions): ResolvedMe
 
 const CALL_KEYS: readonly string[] = ['signal', 'timeoutMs']
 const PROPOSE_KEYS: readonly string[] = [...CALL_KEYS, 'ifTerm']
+const SESSION_KEYS: readonly string[] = [...CALL_KEYS, 'id', 'openedAt', 'ttlMs', 'forgetAbandonedCalls']
 const SESSION_PROPOSE_KEYS: readonly string[] = [...PROPOSE_KEYS, 'sequence']
 const READ_KEYS: readonly string[] = [...CALL_KEYS, 'consistency', 'minIndex', 'maxStalenessMs']
 
@@ -229,7 +230,7 @@ export interface ResolvedSessionOptions extends ResolvedCallOptions {
 
 /** Validates the options of `openSession` and fills in the defaults. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveSessionOptions(options: SessionOptions): ResolvedSessionOptions {
-  checkKeys(options, [...CALL_KEYS, 'id', 'openedAt', 'ttlMs', 'forgetAbandonedCalls'], 'option of the call')
+  checkKeys(options, SESSION_KEYS, 'option of the call')
   const { id, openedAt, ttlMs = DEFAULT_TTL_MS, forgetAbandonedCalls = false } = options
   if (openedAt !== undefined && !(Number.isSafeInteger(openedAt) && openedAt >= 1 && id !== undefined)) {
     refuse(`openedAt is ${show(openedAt)}: use the openedAt of a session, together with its id`)
@@ -240,8 +241,8 @@ export function resolveSessionOptions(options: SessionOptions): ResolvedSessionO
   if (typeof forgetAbandonedCalls !== 'boolean') {
     refuse(`forgetAbandonedCalls is ${show(forgetAbandonedCalls)}: use true or false`)
   }
-  const call = resolveCommon(options, DEFAULT_CALL_TIMEOUT_MS)
-  return { ...call, id, openedAt: openedAt ?? 0, ttlMs, forgetAbandonedCalls }
+  const { signal, timeoutMs } = resolveCommon(options, DEFAULT_CALL_TIMEOUT_MS)
+  return { signal, timeoutMs, id, openedAt: openedAt ?? 0, ttlMs, forgetAbandonedCalls }
 }
 
 export interface ResolvedReadOptions extends ResolvedCallOptions {

@@ -56,6 +56,8 @@ export class ProposalCall extends PendingCall<unknown> {
   commands: readonly Uint8Array[]
   /** The choice that is still to be made before the call is submitted, if any. */
   choice: Choice | undefined
+  /** Called each time the call is forwarded to a leader. */
+  onForwarded: (() => void) | null = null
   readonly sizeBytes: number
   /** The tracing spans of the call's stages; null if the call isn't being traced. */
   readonly trace: ProposalTrace | null
@@ -106,6 +108,7 @@ export class ProposalCall extends PendingCall<unknown> {
     this.trace?.taken()
     this.#forwardNumber = number
     this.term = term
+    this.onForwarded?.()
   }
 
   /** Returns the call to the waiting stage after the leader rejected its forward. No other node holds it. */

@@ -40,6 +40,11 @@ export class LiveSession implements SessionRecord {
   lastSequence: number
   answers: SessionAnswer[]
   answersBytes: number
+  /** Whether a snapshot may still be reading this object. */
+  isCaptured = false
+  /** The neighbors in the `SessionRing`. A separate object for them would cost a cache miss at each expiry check. */
+  #previous: LiveSession = this
+  #next: LiveSession = this
 
   constructor(record: SessionRecord) {
     this.id = record.id
@@ -48,8 +53,24 @@ export class LiveSession implements SessionRecord {
     this.activeAt = record.activeAt
     this.acknowledged = record.acknowledged
     this.lastSequence = record.lastSequence
-    this.answers = [...record.answers]
+    this.answers = record.answers.slice()
     this.answersBytes = record.answersBytes
+  }
+
+  get next(): LiveSession {
+    return this.#next
+  }
+
+  linkBefore(next: LiveSession): void {
+    this.#previous = next.#previous
+    this.#next = next
+    this.#previous.#next = this
+    next.#previous = this
+  }
+
+  unlink(): void {
+    this.#previous.#next = this.#next
+    this.#next.#previous = this.#previous
   }
 
   touch(timestamp: number): void {
@@ -73,7 +94,9 @@ export class LiveSession implements SessionRecord {
   /** Stores a result, and returns its size in bytes. */
   keep(answer: SessionAnswer): number {
     const bytes = answerBytes(answer)
-    this.answers.push(answer)
+    // Many sessions keep only one result, and `push` would reserve room for 17.
+    if (this.answers.length === 0) this.answers = [answer]
+    else this.answers.push(answer)
     this.answersBytes += bytes
     return bytes
   }

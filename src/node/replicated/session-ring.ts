@@ -3,25 +3,17 @@
 // captured by a snapshot are copied on write.
 import { LiveSession, type SessionRecord } from './session-record.js'
 
-interface Link {
-  session: LiveSession
-  /** Whether a snapshot may still be reading `session`. */
-  isCaptured: boolean
-  previous: Link
-  next: Link
-}
-
 export class SessionRing {
-  readonly #links = new Map<string, Link>()
+  readonly #sessions = new Map<string, LiveSession>()
   /** The least recently checked session. */
-  #first: Link | null = null
+  #first: LiveSession | null = null
 
   get size(): number {
-    return this.#links.size
+    return this.#sessions.size
   }
 
   get(id: string): LiveSession | undefined {
-    return this.#links.get(id)?.session
+    return this.#sessions.get(id)
   }
 
   /**
@@ -29,38 +21,26 @@ export class SessionRing {
    * replaced by a copy, which is returned.
    */
   editable(session: LiveSession): LiveSession {
-    return this.#links.get(session.id)?.isCaptured === true ? this.set(session) : session
+    return session.isCaptured ? this.set(session, this.get(session.id)) : session
   }
 
   /**
-   * Stores a copy of the record and returns the copy. It replaces the session with the same id; a new session goes last
-   * in the order of expiry checks.
+   * Stores a copy of the record and returns the copy. A new session goes last in the order of expiry checks.
+   * @param held - the stored session with the same id, whose place the copy takes
    */
-  set(record: SessionRecord): LiveSession {
+  set(record: SessionRecord, held: LiveSession | undefined): LiveSession {
     const session = new LiveSession(record)
-    const held = this.#links.get(session.id)
-    if (held !== undefined) {
-      held.session = session
-      held.isCaptured = false
-      return session
-    }
-    const link = { session, isCaptured: false } as Link
-    this.#links.set(session.id, link)
-    this.#first ??= link
-    link.next = this.#first
-    link.previous = link === this.#first ? link : this.#first.previous
-    link.previous.next = link
-    link.next.previous = link
+    this.#sessions.set(session.id, session)
+    session.linkBefore(held ?? this.#first ?? session)
+    if (this.#first === null || this.#first === held) this.#first = session
+    held?.unlink()
     return session
   }
 
-  delete(id: string): void {
-    const link = this.#links.get(id)
-    if (link === undefined) return
-    this.#links.delete(id)
-    link.previous.next = link.next
-    link.next.previous = link.previous
-    if (this.#first === link) this.#first = link.next === link ? null : link.next
+  delete(session: LiveSession): void {
+    this.#sessions.delete(session.id)
+    session.unlink()
+    if (this.#first === session) this.#first = session.next === session ? null : session.next
   }
 
   /** Returns the next session to check for expiry, and moves it to the end of the round-robin order. */
@@ -68,7 +48,7 @@ export class SessionRing {
     const first = this.#first
     if (first === null) return undefined
     this.#first = first.next
-    return first.session
+    return first
   }
 
   /**
@@ -80,23 +60,21 @@ export class SessionRing {
     count: number,
     from?: string,
   ): { bytes: number; next?: string | undefined } {
-    let link = from === undefined ? this.#first : this.#links.get(from)
+    let session = from === undefined ? this.#first : this.#sessions.get(from)
     let bytes = 0
-    for (let visited = 0; link && visited < count; visited++) {
-      bytes += sizeOf(link.session)
-      link = link.next === this.#first ? null : link.next
+    for (let visited = 0; session && visited < count; visited++) {
+      bytes += sizeOf(session)
+      session = session.next === this.#first ? null : session.next
     }
-    return { bytes, next: link?.session.id }
+    return { bytes, next: session?.id }
   }
 
   /** Returns all sessions in ring order, unaffected by later changes. */
   capture(): readonly SessionRecord[] {
     const sessions: SessionRecord[] = []
-    let link = this.#first
-    for (let count = 0; link !== null && count < this.#links.size; count++) {
-      sessions.push(link.session)
-      link.isCaptured = true
-      link = link.next
+    for (let session = this.#first; session !== null && sessions.length < this.size; session = session.next) {
+      session.isCaptured = true
+      sessions.push(session)
     }
     return sessions
   }

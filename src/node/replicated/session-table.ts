@@ -110,16 +110,26 @@ export class SessionTable {
     if (openedAt !== 0 && held?.openedAt !== openedAt) return { type: 'refused', reason: 'expired' }
     if (held !== null) {
       this.#sessions.editable(held).touch(timestamp)
-      return openedOf(held)
+      return new OpenedReply(held)
     }
     if (!this.#hasCapacity(timestamp)) return { type: 'refused', reason: 'tableFull' }
-    const lifetime = { openedAt: index, ttlMs, activeAt: timestamp }
-    return openedOf(this.#add({ id, ...lifetime, acknowledged: 0, lastSequence: 0, answers: [], answersBytes: 0 }))
+    const session = this.#add({
+      id,
+      openedAt: index,
+      ttlMs,
+      activeAt: timestamp,
+      acknowledged: 0,
+      lastSequence: 0,
+      answers: [],
+      answersBytes: 0,
+    })
+    return new OpenedReply(session)
   }
 
   close({ timestamp }: LogEntry, { id, openedAt }: Extract<SessionEntry, { readonly type: 'close' }>): SessionReply {
     this.#sweep(timestamp)
-    if (this.#sessions.get(id)?.openedAt === openedAt) this.#delete(id)
+    const held = this.#sessions.get(id)
+    if (held?.openedAt === openedAt) this.#delete(held)
     return { type: 'closed' }
   }
 
@@ -186,7 +196,7 @@ export class SessionTable {
   /** Checks the next session in round-robin order, and deletes it if it has expired. */
   #sweepNext(timestamp: number): void {
     const record = this.#sessions.rotate()
-    if (record !== undefined && this.#isExpired(record, timestamp)) this.#delete(record.id)
+    if (record !== undefined && this.#isExpired(record, timestamp)) this.#delete(record)
   }
 
   /**
@@ -197,14 +207,12 @@ export class SessionTable {
     const before = this.#sessions.get(record.id)
     if (before !== undefined) this.#bytes -= recordBytes(before)
     this.#bytes += recordBytes(record)
-    return this.#sessions.set(record)
+    return this.#sessions.set(record, before)
   }
 
-  #delete(id: string): void {
-    const held = this.#sessions.get(id)
-    if (held === undefined) return
-    this.#sessions.delete(id)
-    this.#bytes -= recordBytes(held)
+  #delete(session: LiveSession): void {
+    this.#sessions.delete(session)
+    this.#bytes -= recordBytes(session)
   }
 }
 
@@ -218,8 +226,18 @@ class EncodedReply {
   }
 }
 
-function openedOf({ openedAt, acknowledged, lastSequence }: SessionRecord): SessionReply {
-  return { type: 'opened', openedAt, acknowledged, lastSequence }
+/** A class for the same reason. */
+class OpenedReply {
+  readonly type = 'opened'
+  readonly openedAt: LogIndex
+  readonly acknowledged: number
+  readonly lastSequence: number
+
+  constructor(session: SessionRecord) {
+    this.openedAt = session.openedAt
+    this.acknowledged = session.acknowledged
+    this.lastSequence = session.lastSequence
+  }
 }
 
 /** Finds the stored result of a sequence by binary search. */

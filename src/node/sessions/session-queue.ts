@@ -14,7 +14,7 @@ import type { Proposals } from '../proposals/proposals.js'
 import { PROBE } from '../replicated/session-entry.js'
 import type { LogThrottle } from '../platform/logger.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
-import { microtask } from '../../base/timers.js'
+import { SOON } from '../../base/timers.js'
 import { SessionStep, type SessionStepOwner, type SessionStepPlan } from './session-step.js'
 
 /** Maximum number of calls that may wait in one session. */
@@ -146,13 +146,13 @@ export class SessionQueue implements SessionStepOwner {
    */
   hurry(): void {
     this.#isClosing = true
-    if (this.#attempt !== null) this.#watch(this.#attempt)
+    if (this.#attempt?.stage === 'forwarded') this.#watch(this.#attempt)
   }
 
   released(step: SessionStep): void {
     if (step.isReserved) this.#unreserve(step)
     else if (this.#sent.length === 0) return
-    else if (this.#sent.every((each) => each.isSettled) || this.#attempt?.stage === 'waiting') {
+    else if (this.#sent.every(isSettled) || this.#attempt?.stage === 'waiting') {
       // Abandon the proposal in progress in two cases. If all of its calls have settled, it shouldn't block later
       // calls. If no leader has seen it, the call that just ended was reported as `rejected`, so the remaining calls
       // must be resent without that call's commands.
@@ -172,11 +172,11 @@ export class SessionQueue implements SessionStepOwner {
       this.#pump()
     }
     if (this.#isConcurrent) (this.#nextTurn ??= turnScheduler(this.#runtime.clock))(pump)
-    else microtask(pump)
+    else void SOON.then(pump)
   }
 
   #pump(): void {
-    if (this.#sent.length > 0 || this.#retryTimer !== null || this.calls.isClosed) return
+    if (this.#waiting.length === 0 || this.#sent.length > 0 || this.#retryTimer !== null || this.calls.isClosed) return
     const steps = this.#take()
     const [first] = steps
     if (first === undefined) return
@@ -188,14 +188,14 @@ export class SessionQueue implements SessionStepOwner {
     const sentAt = this.#runtime.clock.now()
     const options = { timeoutMs: Number.POSITIVE_INFINITY, signal: undefined, ifTerm, span }
     try {
-      const commands = steps.flatMap((step) => step.entries())
+      const commands = entriesOf(steps)
       const attempt = this.#proposals.propose({ entryType: 'session', commands, isMany: true }, options)
       this.#attempt = attempt
       for (const step of steps) step.sent(attempt)
-      this.#watch(attempt)
+      attempt.onForwarded = () => this.#watch(attempt)
       attempt.promise.then(
         (proposed) => {
-          const bytes = (attempt.sizeBytes * BATCH_MS) / Math.max(1, this.#runtime.clock.now() - sentAt)
+          const bytes = (attempt.sizeBytes * BATCH_MS) / Math.max(1, this.#runtime.state.now - sentAt)
           this.#batchBytes = Math.min(Math.max(bytes, MIN_BATCH_BYTES), MAX_BATCH_BYTES)
           this.#onAnswered(proposed as readonly Proposed<unknown>[])
         },
@@ -217,8 +217,7 @@ export class SessionQueue implements SessionStepOwner {
     const waitMs = backoffMs ?? (this.#isClosing ? settings.heartbeatIntervalMs : settings.electionTimeoutMs)
     this.#watchTimer?.cancel()
     this.#watchTimer = clock.schedule(clock.now() + waitMs, () => {
-      if (attempt.isSettled || this.#abandonIfLost(attempt)) return
-      if (attempt.stage !== 'forwarded') return this.#watch(attempt)
+      if (attempt.isSettled || attempt.stage !== 'forwarded' || this.#abandonIfLost(attempt)) return
       const nextMs = Math.min(2 * waitMs, MAX_PROBE_TIMEOUTS * settings.electionTimeoutMs)
       this.#watch(attempt, nextMs)
       void this.#probe(nextMs).then(() => this.#abandonIfLost(attempt))
@@ -248,10 +247,7 @@ export class SessionQueue implements SessionStepOwner {
 
   /** Takes the next steps, as many as fit into one proposal. */
   #take(): readonly SessionStep[] {
-    const steps: SessionStep[] = []
-    let count = 0
-    let bytes = 0
-    this.#waiting = this.#waiting.filter((step) => !step.isSettled)
+    if (this.#waiting.some(isSettled)) this.#waiting = this.#waiting.filter((step) => !step.isSettled)
     const maxBytes = this.#proposalBytes
     const [first] = this.#waiting
     const parts = first !== undefined && first.plan.sizeBytes > maxBytes ? first.split() : null
@@ -259,15 +255,17 @@ export class SessionQueue implements SessionStepOwner {
       this.#waiting.shift()
       this.#requeue(parts)
     }
-    for (const step of this.#waiting) {
-      const { plan } = step
+    let taken = 0
+    let count = 0
+    let bytes = 0
+    for (const { plan } of this.#waiting) {
       count += plan.count
       bytes += plan.sizeBytes
-      const fits = count <= BATCH_COMMANDS && bytes <= maxBytes && plan.ifTerm === steps[0]?.plan.ifTerm
-      if (steps.length > 0 && (!fits || this.#oneByOne)) break
-      steps.push(step)
+      const fits = count <= BATCH_COMMANDS && bytes <= maxBytes && plan.ifTerm === this.#waiting[0]?.plan.ifTerm
+      if (taken > 0 && (!fits || this.#oneByOne)) break
+      taken += 1
     }
-    this.#waiting.splice(0, steps.length)
+    const steps = this.#waiting.splice(0, taken)
     for (const step of steps) this.#unreserve(step)
     this.#oneByOne = false
     return steps
@@ -286,6 +284,7 @@ export class SessionQueue implements SessionStepOwner {
   }
 
   #requeue(steps: readonly SessionStep[]): void {
+    if (steps.length === 0) return
     for (const step of steps) this.#reserve(step)
     this.#waiting = [...steps, ...this.#waiting]
   }
@@ -342,6 +341,7 @@ export class SessionQueue implements SessionStepOwner {
     this.#attempt = null
     this.#isAbandoned = false
     this.#watchTimer?.cancel()
+    this.#watchTimer = null
     return steps
   }
 
@@ -359,6 +359,18 @@ export class SessionQueue implements SessionStepOwner {
       this.#pump()
     })
   }
+}
+
+function entriesOf(steps: readonly SessionStep[]): readonly Uint8Array[] {
+  if (steps.length === 1) return (steps[0] as SessionStep).entries()
+  // A loop, because `flatMap` takes several times as long.
+  const entries: Uint8Array[] = []
+  for (const step of steps) for (const entry of step.entries()) entries.push(entry)
+  return entries
+}
+
+function isSettled(step: SessionStep): boolean {
+  return step.isSettled
 }
 
 function tracedSpanOf(steps: readonly SessionStep[]): Span | null | undefined {

@@ -85,6 +85,8 @@ export interface BatchingSession<Command, Result> extends Session<Command, Resul
   proposeBatched(command: Command, options: CallOptions): Promise<Result>
 }
 
+type Method = 'propose' | 'proposeMany'
+
 interface ClientSessionParts<Command, Result> {
   readonly id: string
   readonly opened: Extract<SessionReply, { readonly type: 'opened' }>
@@ -106,7 +108,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
    * The `numberedAt` of the latest `MAX_ANSWERS` calls that ended with an unknown outcome, by sequence, with which a
    * retry recognizes another client's answer.
    */
-  readonly #numberedAt = new Map<number, LogIndex>()
+  #numberedAt: Map<number, LogIndex> | undefined
   #lastSequence: number
   #acknowledged: number
   #isClosed = false
@@ -127,9 +129,8 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     return this.#lastSequence
   }
 
-  async propose(command: Command, options: SessionProposeOptions = {}): Promise<Proposed<Result>> {
-    const [proposed] = await this.#propose([command], options, 'propose')
-    return proposed as Proposed<Result>
+  propose(command: Command, options: SessionProposeOptions = {}): Promise<Proposed<Result>> {
+    return this.#propose([command], options, 'propose') as Promise<Proposed<Result>>
   }
 
   async proposeMany(
@@ -137,7 +138,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     options: SessionProposeOptions = {},
   ): Promise<readonly Proposed<Result>[]> {
     if (!Array.isArray(commands)) refuse(`proposeMany takes an array of commands, not ${show(commands)}`)
-    return this.#propose(commands as readonly Command[], options, 'proposeMany')
+    return (await this.#propose(commands as readonly Command[], options, 'proposeMany')) as readonly Proposed<Result>[]
   }
 
   proposeBatched(command: Command, options: CallOptions): Promise<Result> {
@@ -186,11 +187,8 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     )
   }
 
-  async #propose(
-    commands: readonly Command[],
-    options: SessionProposeOptions,
-    what: string,
-  ): Promise<readonly Proposed<Result>[]> {
+  /** Resolves with what the public method of this name returns. */
+  async #propose(commands: readonly Command[], options: SessionProposeOptions, what: Method): Promise<unknown> {
     const call = resolveSessionProposeOptions(options)
     try {
       const encoded = this.#encode(commands, call.sequence)
@@ -200,7 +198,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
         throw new RaftError('RAFT_TOO_LARGE', text)
       }
       const first = this.#admit(encoded, call)
-      return (await this.#add(encoded, { call, first, what })) as readonly Proposed<Result>[]
+      return await this.#add(encoded, { call, first, what })
     } catch (error) {
       return rejectThrottled(this.#parts.clock, error)
     }
@@ -240,10 +238,10 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
       call,
       first,
       what,
-    }: { readonly call: ResolvedSessionProposeOptions; readonly first: number; readonly what: string },
+    }: { readonly call: ResolvedSessionProposeOptions; readonly first: number; readonly what: Method },
   ): Promise<unknown> {
     const { rules, queue, forgetAbandonedCalls } = this.#parts
-    const numberedAt = call.sequence === undefined ? queue.appliedIndex : this.#numberedAt.get(first)
+    const numberedAt = call.sequence === undefined ? queue.appliedIndex : this.#numberedAt?.get(first)
     let sentAcknowledged = 0
     const encodeAt = (command: Uint8Array, at: number, attempt: number): Uint8Array => {
       const sequence = rules.sequenceOfAttempt(first + at, attempt)
@@ -266,7 +264,10 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
         isForgotten: forgetAbandonedCalls,
         entries: (attempt) => encoded.map((command, at) => encodeAt(command, at, attempt)),
         hasNewAcknowledgement: () => Math.min(this.#acknowledged, first - 1) > sentAcknowledged,
-        resultOf: (replies) => replies.map((reply) => this.#proposedOf(reply)),
+        resultOf: (replies) =>
+          what === 'propose'
+            ? this.#proposedOf(replies[0] as SessionReply)
+            : replies.map((reply) => this.#proposedOf(reply)),
         onEnd: (end) => {
           // A sequence that collided stays unacknowledged, because the other client may still need its result.
           if (end === 'collided') this.#isShared = true
@@ -279,6 +280,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
   }
 
   #expectRetry(sequence: number, numberedAt: LogIndex): void {
+    this.#numberedAt ??= new Map()
     this.#numberedAt.set(sequence, numberedAt)
     const [oldest] = this.#numberedAt.keys()
     if (this.#numberedAt.size > MAX_ANSWERS) this.#numberedAt.delete(oldest as number)

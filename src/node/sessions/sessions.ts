@@ -24,18 +24,25 @@ export class Sessions {
     this.#runId = `${storeId}.${bootCount}`
   }
 
-  /** Opens or resumes a session. @throws RaftError if the request is refused or fails */
-  async open(
-    { id: wanted, openedAt, ttlMs, forgetAbandonedCalls, ...call }: ResolvedSessionOptions,
+  /** Opens or resumes a session. @throws RaftError if the request fails, synchronously if it isn't admitted */
+  open(
+    call: ResolvedSessionOptions,
     encode: (commands: readonly unknown[], isRetry?: boolean) => Uint8Array[],
   ): Promise<Session<unknown, unknown>> {
+    const { openedAt, ttlMs, forgetAbandonedCalls } = call
     this.#opened += 1
-    const id = wanted ?? `${this.#runId}.${this.#opened}`
+    const id = call.id ?? `${this.#runId}.${this.#opened}`
     const queue = new SessionQueue(this.#runtime, this.#dependencies, this.#throttle)
     // Encoded now, so that the call itself rejects an invalid id.
     const entry = encodeSessionEntry({ type: 'open', id, openedAt, ttlMs })
     queue.checkCapacity(entry.length)
-    const opened = await queue.add(
+    const { clock, rules, options } = this.#runtime
+    const { resultCodec } = options
+    const sessionOf = ([reply]: readonly SessionReply[]): Session<unknown, unknown> => {
+      const opened = reply as Extract<SessionReply, { readonly type: 'opened' }>
+      return new ClientSession({ id, clock, queue, encode, resultCodec, rules, forgetAbandonedCalls, opened })
+    }
+    return queue.add(
       {
         what: `the request to open session '${id}'`,
         sequence: null,
@@ -44,21 +51,10 @@ export class Sessions {
         sizeBytes: entry.length,
         entries: () => [entry],
         hasNewAcknowledgement: () => false,
-        resultOf: ([reply]) => reply,
+        resultOf: sessionOf,
         onEnd: () => undefined,
       },
       call,
-    )
-    const { clock, rules, options } = this.#runtime
-    return new ClientSession({
-      id,
-      clock,
-      queue,
-      encode,
-      resultCodec: options.resultCodec,
-      rules,
-      forgetAbandonedCalls,
-      opened: opened as Extract<SessionReply, { readonly type: 'opened' }>,
-    })
+    ) as Promise<Session<unknown, unknown>>
   }
 }

@@ -22,7 +22,9 @@ it("extensions that the application adds to msgpackr don't change the bytes of a
   const { msgpackCodec } = await import('../../../src/codec/msgpack.js')
   const { resultCodecOf } = await import('../../../src/codec/result-codec.js')
   const encodeAll = () =>
-    VALUES.flatMap((value) => [msgpackCodec, resultCodecOf(msgpackCodec)].map((codec) => Buffer.from(codec.encode(value))))
+    VALUES.flatMap((value) =>
+      [msgpackCodec, resultCodecOf(msgpackCodec)].map((codec) => Buffer.from(codec.encode(value))),
+    )
   const before = encodeAll()
   const { addExtension, pack } = createRequire(import.meta.url)('msgpackr/index-no-eval')
   const refuse = () => {
