@@ -1,4 +1,0 @@
-// Forwards to `npm run bench -- instrumentation`.
-import { runFormer } from './dist/former-commands.js'
-
-await runFormer('traces')
