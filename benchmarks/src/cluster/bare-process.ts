@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { Level } from 'level'
+import { collectGarbage } from '../measure/garbage.js'
 import { IoRecorder } from '../measure/hops.js'
 import { closedLoop, type Load } from '../measure/load.js'
 import { randomPayloads } from '../measure/payloads.js'
@@ -41,11 +42,13 @@ async function dial(port: number): Promise<Socket> {
 
 const calls: { readonly [C in keyof BareCalls]: (request: BareCalls[C][0]) => Promise<BareCalls[C][1]> } = {
   async follow() {
+    await collectGarbage()
     const server = createServer({ noDelay: true }, (leader) => follow(exitOnClose(leader), save))
     await once(server.listen(0, '127.0.0.1'), 'listening')
     return (server.address() as AddressInfo).port
   },
   async lead({ ports: [first, second] }) {
+    await collectGarbage()
     propose = lead([await dial(first), await dial(second)], save)
     return null
   },

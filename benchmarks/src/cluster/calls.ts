@@ -3,6 +3,7 @@
 import type { ReadConsistency } from 'helios-raft'
 import type { IoEvent } from '../measure/hops.js'
 import type { Load } from '../measure/load.js'
+import type { WritePath } from './accounts.js'
 import type { CodecName } from './codecs.js'
 import type { Credentials } from './protection.js'
 import type { Store } from './stores.js'
@@ -51,6 +52,8 @@ export interface Calls extends IoTraceCalls {
   readonly start: [request: StartRequest, reply: Started]
   readonly status: [request: OnNode, reply: NodeView]
   readonly usage: [request: { readonly afterGc: boolean }, reply: Usage]
+  /** Gives the process the heap of a service that has run for long: live objects, and a full collection. */
+  readonly age: [request: { readonly liveMebibytes: number }, reply: null]
   readonly load: [request: LoadRequest, reply: Load]
   /** Stops the load that is in progress. */
   readonly endLoad: [request: object, reply: null]
@@ -60,7 +63,7 @@ export interface Calls extends IoTraceCalls {
   /** Ends `watchStalls`, and resolves with the longest turn of the event loop since then. */
   readonly longestStallMs: [request: object, reply: number]
   /** Writes the given number of entries as fast as possible. */
-  readonly fill: [request: OnNode & { readonly entries: number; readonly commandBytes: number }, reply: null]
+  readonly fill: [request: OnNode & { readonly entries: number; readonly commandBytes?: number }, reply: null]
   /** Resolves when a write that begins after this call is committed. */
   readonly firstCommit: [request: OnNode, reply: null]
   readonly snapshot: [request: OnNode, reply: SnapshotTaken]
@@ -97,6 +100,8 @@ export interface LoadRequest extends OnNode {
   readonly keys?: number | undefined
   /** If set, the load consists of reads at this consistency level instead of proposals. */
   readonly read?: ReadConsistency | undefined
+  /** How the commands of a plain state are sent. Required for its writes. */
+  readonly path?: WritePath | undefined
   /** Whether to measure the longest stall of the event loop. @defaultValue false */
   readonly watchesStalls?: boolean | undefined
 }
@@ -128,6 +133,8 @@ export interface Usage {
   readonly logWrites: number
   /** Number of messages sent to peers, one frame each. */
   readonly messages: number
+  /** Number of V8's full garbage collections. */
+  readonly fullCollections: number
   /** Memory used by JavaScript objects and buffers, in bytes. */
   readonly heapBytes: number
   /** Resident memory of the whole process, in bytes. */

@@ -47,6 +47,8 @@ export interface ClusterOptions {
   readonly env?: NodeJS.ProcessEnv
   /** Additional Node.js flags of the nodes' processes. */
   readonly nodeFlags?: readonly string[]
+  /** Live objects that each process holds besides its nodes, in MiB. @defaultValue 0 */
+  readonly liveMebibytes?: number
 }
 
 interface NodeHandle {
@@ -58,8 +60,8 @@ interface NodeHandle {
 }
 
 /** The result of a load, and the resources that it used in each node's process. */
-interface LoadUsage {
-  readonly load: Load
+interface LoadUsage<L = Load> {
+  readonly load: L
   readonly spent: ReadonlyMap<string, Usage>
 }
 
@@ -88,6 +90,9 @@ export class Cluster implements AsyncDisposable {
     const cluster = new Cluster(options)
     running.add(cluster)
     try {
+      const { liveMebibytes = 0 } = options
+      // Before the nodes start, because a long collection could cause an election.
+      await Promise.all(cluster.#children.map((child) => child.request('age', { liveMebibytes })))
       await cluster.#listen()
       const started = await Promise.all(cluster.#children.map((child) => cluster.#startNodes(child, true)))
       cluster.#leader = started[0]?.leader ?? ''
@@ -134,9 +139,13 @@ export class Cluster implements AsyncDisposable {
     }
   }
 
-  async loadWithUsage(request: Omit<LoadRequest, 'on'>): Promise<LoadUsage> {
+  loadWithUsage(request: Omit<LoadRequest, 'on'>): Promise<LoadUsage> {
+    return this.withUsage(() => this.load(request))
+  }
+
+  async withUsage<L>(run: () => Promise<L>): Promise<LoadUsage<L>> {
     const before = await this.#usages()
-    const load = await this.load(request)
+    const load = await run()
     const after = await this.#usages()
     const spent = new Map<string, Usage>()
     for (const [id, usage] of after) spent.set(id, difference(usage, before.get(id) ?? usage))
@@ -296,5 +305,6 @@ function difference(after: Usage, before: Usage): Usage {
     cpuUs: after.cpuUs - before.cpuUs,
     logWrites: after.logWrites - before.logWrites,
     messages: after.messages - before.messages,
+    fullCollections: after.fullCollections - before.fullCollections,
   }
 }

@@ -1,24 +1,24 @@
-// Hosts the nodes of one process and implements the IPC calls on them. Commands are raw bytes. The state machine only
-// counts them, or keeps the last one per key, so that the benchmark measures only the library.
+// Hosts the nodes of one process and implements the IPC calls on them. Except with a plain state, commands are raw bytes,
+// and the state machine only counts them or keeps the last one per key, so that the benchmark measures only the library.
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
 import type { Codec, RaftNode, StateMachine } from 'helios-raft'
 import type { TcpTransport } from 'helios-raft/tcp'
 import type { Calls, HoldRequest, LoadRequest, NodeView, Setup, Started, StartRequest, Usage } from './calls.js'
-import { createAccounts } from './accounts.js'
+import { createAccounts, randomDeposit, writerOn } from './accounts.js'
 import { Counter } from './counter.js'
 import { Hashes } from './hashes.js'
 import { KeyedState } from './keyed-state.js'
+import { collectGarbage, countFullCollections } from '../measure/garbage.js'
 import { IoRecorder } from '../measure/hops.js'
 import { closedLoop, type Load } from '../measure/load.js'
 import { randomPayloads } from '../measure/payloads.js'
 import { Profiler } from '../measure/profiler.js'
 import { watchStalls } from '../measure/stalls.js'
 import type { Library } from './library.js'
+import { createUsers } from './users.js'
 
-type Node = RaftNode<Uint8Array, unknown>
+type Node = RaftNode<unknown, unknown>
 type Handlers = { readonly [C in keyof Calls]: (request: Calls[C][0]) => Promise<Calls[C][1]> }
 
 const DEFAULT_BYTES = 256
@@ -36,6 +36,8 @@ const RETRY_MS = 5
 const LONG_ELECTION_TIMEOUT_MS = 10_000
 /** Time allowed for the proposals to be written and sent, in ms. */
 const SETTLE_MS = 500
+/** The number of records in each `Map` of the live heap, which take about 2 MiB. */
+const LIVE_RECORDS = 10_000
 
 export class Host {
   readonly #setup: Setup
@@ -48,6 +50,8 @@ export class Host {
   readonly #profiler = new Profiler()
   readonly #moments = new IoRecorder()
   readonly #hashes = new Hashes()
+  readonly #fullCollections = countFullCollections()
+  readonly #liveHeap: object[] = []
   #longestStallMs = (): number => Number.NaN
 
   constructor(setup: Setup, library: Library) {
@@ -62,7 +66,8 @@ export class Host {
     listen: async () => (this.#tcp === null ? '' : await this.#tcp.listen()),
     start: (request) => this.#start(request),
     status: async ({ on }) => viewOf(this.#node(on)),
-    usage: async ({ afterGc }) => this.#usage(afterGc),
+    usage: ({ afterGc }) => this.#usage(afterGc),
+    age: ({ liveMebibytes }) => this.#age(liveMebibytes),
     load: (request) => this.#load(request),
     endLoad: async () => {
       this.#loadEnd?.abort()
@@ -74,8 +79,9 @@ export class Host {
       return null
     },
     longestStallMs: async () => this.#longestStallMs(),
-    fill: ({ on, entries, commandBytes }) => fill(this.#node(on), entries, commandBytes),
-    firstCommit: ({ on }) => firstCommit(this.#node(on)),
+    fill: ({ on, entries, commandBytes = DEFAULT_BYTES }) =>
+      fill(this.#node(on), entries, this.#isPlain ? randomDeposit : randomPayloads(commandBytes)),
+    firstCommit: ({ on }) => firstCommit(this.#node(on), this.#isPlain ? randomDeposit : randomBytes),
     snapshot: ({ on }) => this.#snapshot(this.#node(on)),
     hold: ({ on, ...request }) => hold(this.#node(on), request),
     profile: ({ file }) => this.#profiler.take(file),
@@ -89,7 +95,7 @@ export class Host {
 
   async #start({ bootstrap, untilReady }: StartRequest): Promise<Started> {
     const { MemoryNetwork, RaftNode, storages } = this.#library
-    const codec = this.#library[this.#setup.codec] as Codec<Uint8Array>
+    const codec = this.#library[this.#setup.codec] as Codec<unknown>
     const network = new MemoryNetwork()
     const { ids, store, directory, takesSnapshots, largestCommandBytes } = this.#setup
     const limits = largestCommandBytes === undefined ? {} : { commandBytes: largestCommandBytes }
@@ -127,32 +133,50 @@ export class Host {
     return { leader: nodes[0]?.leader?.id ?? null, startMs, readyMs }
   }
 
-  #createStateMachine(): StateMachine<Uint8Array, unknown> {
-    const { keys, valueBytes, isPlain = false } = this.#setup.state
-    if (isPlain) return createAccounts(this.#library)
-    return keys === null ? new Counter() : new KeyedState(keys, valueBytes)
+  get #isPlain(): boolean {
+    return this.#setup.state.isPlain === true
   }
 
-  #load({ on, callers, seconds, commandBytes = DEFAULT_BYTES, keys, read, watchesStalls }: LoadRequest): Promise<Load> {
+  #createStateMachine(): StateMachine<unknown, unknown> {
+    const { keys, valueBytes } = this.#setup.state
+    if (this.#isPlain) return createAccounts(this.#library) as StateMachine<unknown, unknown>
+    return (keys === null ? new Counter() : new KeyedState(keys, valueBytes)) as StateMachine<unknown, unknown>
+  }
+
+  async #callOf({ on, commandBytes = DEFAULT_BYTES, keys, read, path }: LoadRequest): Promise<() => Promise<unknown>> {
     const node = this.#node(on)
+    if (read !== undefined) return () => node.read(() => 1, { consistency: read })
+    if (path !== undefined) return await writerOn(node, path)
     const payload = randomPayloads(commandBytes)
     const command = keys === undefined ? payload : () => KeyedState.command(this.#nextKey++ % keys, payload())
-    const call = read === undefined ? () => node.propose(command()) : () => node.read(() => 1, { consistency: read })
-    this.#loadEnd = new AbortController()
-    return closedLoop({
-      callers,
-      seconds,
-      call: this.#moments.timed(call),
-      watchesStalls,
-      signal: this.#loadEnd.signal,
-    })
+    return () => node.propose(command())
   }
 
-  #usage(afterGc: boolean): Usage {
-    if (afterGc) collectGarbage()
+  async #load(request: LoadRequest): Promise<Load> {
+    const { callers, seconds, watchesStalls } = request
+    this.#loadEnd = new AbortController()
+    const { signal } = this.#loadEnd
+    const call = this.#moments.timed(await this.#callOf(request))
+    return await closedLoop({ callers, seconds, call, watchesStalls, signal })
+  }
+
+  async #age(liveMebibytes: number): Promise<null> {
+    await collectGarbage()
+    const endBytes = process.memoryUsage().heapUsed + liveMebibytes * 2 ** 20
+    // Only after a collection does the heap's size show how much of it is live.
+    while (liveMebibytes > 0 && process.memoryUsage().heapUsed < endBytes) {
+      while (process.memoryUsage().heapUsed < endBytes) this.#liveHeap.push(createUsers(LIVE_RECORDS))
+      await collectGarbage()
+    }
+    return null
+  }
+
+  async #usage(afterGc: boolean): Promise<Usage> {
+    if (afterGc) await collectGarbage()
     const { user, system } = process.cpuUsage()
     const { heapUsed, external, rss } = process.memoryUsage()
-    return { ...this.#counted, cpuUs: user + system, heapBytes: heapUsed + external, residentBytes: rss }
+    const memory = { heapBytes: heapUsed + external, residentBytes: rss, fullCollections: this.#fullCollections() }
+    return { ...this.#counted, cpuUs: user + system, ...memory }
   }
 
   async #snapshot(node: Node): Promise<{ sizeBytes: number; seconds: number }> {
@@ -193,8 +217,7 @@ function viewOf(node: Node): NodeView {
   return { role, leader: leader?.id ?? null, ...position, isReady, pendingProposals }
 }
 
-async function fill(node: Node, entries: number, commandBytes: number): Promise<null> {
-  const command = randomPayloads(commandBytes)
+async function fill(node: Node, entries: number, command: () => unknown): Promise<null> {
   let missing = entries
   async function filler(): Promise<void> {
     while (missing > 0) {
@@ -207,11 +230,15 @@ async function fill(node: Node, entries: number, commandBytes: number): Promise<
   return null
 }
 
+function randomBytes(): Uint8Array {
+  return crypto.getRandomValues(new Uint8Array(DEFAULT_BYTES))
+}
+
 /** Proposes at a fixed interval, like a retrying client, and resolves as soon as any attempt commits. */
-async function firstCommit(node: Node): Promise<null> {
+async function firstCommit(node: Node, command: () => unknown): Promise<null> {
   await new Promise<void>((resolve) => {
     const attempt = () => {
-      node.propose(crypto.getRandomValues(new Uint8Array(DEFAULT_BYTES)), { timeoutMs: READY_MS }).then(
+      node.propose(command(), { timeoutMs: READY_MS }).then(
         () => {
           clearInterval(timer)
           resolve()
@@ -230,7 +257,7 @@ async function hold(node: Node, { proposals, commandBytes, profile }: Omit<HoldR
   node.reconfigure({ electionTimeoutMs: LONG_ELECTION_TIMEOUT_MS })
   const calls: Promise<unknown>[] = new Array(proposals)
   const command = randomPayloads(commandBytes)
-  collectGarbage()
+  await collectGarbage()
   const sampler = profile === undefined ? null : new Profiler('heap')
   await sampler?.take(null)
   const before = heldBytes()
@@ -239,7 +266,7 @@ async function hold(node: Node, { proposals, commandBytes, profile }: Omit<HoldR
     calls[at] = node.propose(command().slice(), { timeoutMs: READY_MS })
   }
   await wait(SETTLE_MS)
-  collectGarbage()
+  await collectGarbage()
   const held = heldBytes() - before
   // Keeps the payloads alive until now. Collecting them would lower the figure.
   command()
@@ -252,12 +279,4 @@ async function hold(node: Node, { proposals, commandBytes, profile }: Omit<HoldR
 function heldBytes(): number {
   const { heapUsed, external } = process.memoryUsage()
   return heapUsed + external
-}
-
-function collectGarbage(): void {
-  setFlagsFromString('--expose-gc')
-  const collect = runInNewContext('gc') as () => void
-  // A second collection is needed to free all buffers.
-  collect()
-  collect()
 }

@@ -2,6 +2,7 @@
 // would after a long time under load.
 import type { Cluster, ClusterOptions } from 'helios-raft/cluster'
 import { freePorts } from '../../../test/support/free-addresses.js'
+import { collectGarbage } from '../measure/garbage.js'
 import { importFrom, THIS_CHECKOUT } from './checkouts.js'
 
 const OPEN_MS = 60_000
@@ -19,6 +20,7 @@ export async function memberAddresses(count: number): Promise<Record<string, str
 export async function openMember(checkout: string, options: ClusterOptions): Promise<Cluster> {
   const { consoleLogger } = await importFrom(checkout, '.')
   const { openCluster } = await importFrom(checkout, './cluster')
+  await collectGarbage()
   const cluster = await openCluster({ ...options, node: { logger: consoleLogger('error') } })
   await cluster.sync({ timeoutMs: OPEN_MS })
   return cluster

@@ -1,4 +1,7 @@
-// The process of the benchmark `plain-state`: a state machine from `createStateMachine` that holds small records.
+// The process of the benchmark `plain-state`: a state machine from `createStateMachine` that holds much data.
+import * as fc from 'fast-check'
+import type { SnapshotMeta } from 'helios-raft'
+import { collectGarbage } from '../measure/garbage.js'
 import { ownCpuUs } from '../measure/processes.js'
 import { importFrom } from './checkouts.js'
 import { serveCalls } from './serve-calls.js'
@@ -6,7 +9,8 @@ import { createUsers } from './users.js'
 
 export interface PlainStateSetup {
   readonly checkout: string
-  readonly recordCount: number
+  readonly content: keyof typeof CONTENTS
+  readonly count: number
 }
 
 /** The duration of a step, and the CPU time of all threads meanwhile. */
@@ -16,17 +20,36 @@ export interface Timed {
 }
 
 export interface PlainStateCalls {
-  /** Times `snapshot()`, which encodes the whole state before it returns. */
   readonly snapshot: [null, Timed]
+  /** Times the restore of the last snapshot into a new state machine. */
+  readonly restore: [null, Timed]
+  /** Times `testStateMachine`, with the records as the initial state. */
+  readonly test: [null, Timed]
   /** Times the first `start()` of a single voter. */
   readonly start: [null, Timed]
 }
 
-const { checkout, recordCount } = JSON.parse(process.argv[2] ?? '') as PlainStateSetup
+const CONTENTS = {
+  records: createUsers,
+  numbers: (length: number) => Array.from({ length }, (_, at) => at * 3),
+  bytes: (length: number) => new Map(Array.from({ length }, (_, at) => [at, Buffer.alloc(100, at)])),
+}
+const META: SnapshotMeta = {
+  lastIncludedIndex: 1,
+  lastIncludedTerm: 1,
+  lastIncludedTimestamp: 0,
+  configuration: { members: [], votersOutgoing: [] },
+  configurationIndex: 0,
+}
+
+const { checkout, content, count } = JSON.parse(process.argv[2] ?? '') as PlainStateSetup
 const { createStateMachine, MemoryNetwork, memoryStorage, RaftNode } = await importFrom(checkout, '.')
 
-const stateMachine = createStateMachine({ initialState: { users: new Map<string, object>() }, apply() {} })
-stateMachine.state.users = createUsers(recordCount)
+const createEmpty = () => createStateMachine({ initialState: { data: null as unknown }, apply() {} })
+const stateMachine = createEmpty()
+stateMachine.state.data = CONTENTS[content](count)
+let chunks: Uint8Array[] = []
+await collectGarbage()
 
 async function timed(step: () => unknown): Promise<Timed> {
   const beforeUs = ownCpuUs()
@@ -35,8 +58,28 @@ async function timed(step: () => unknown): Promise<Timed> {
   return { ms: performance.now() - began, cpuMs: (ownCpuUs() - beforeUs) / 1_000 }
 }
 
+function createFilled() {
+  return createStateMachine({
+    initialState: { users: createUsers(count) },
+    apply({ users }, { key, balance }: { readonly key: string; readonly balance: number }) {
+      users.set(key, { ...users.get(key), balance })
+      return { key, balance }
+    },
+  })
+}
+
 serveCalls<keyof PlainStateCalls>({
-  snapshot: () => timed(() => stateMachine.snapshot({ index: 1, term: 1, signal: new AbortController().signal })),
+  snapshot: () =>
+    timed(async () => {
+      const { signal } = new AbortController()
+      chunks = await Array.fromAsync(await stateMachine.snapshot({ index: 1, term: 1, signal }))
+    }),
+  restore: () => timed(() => createEmpty().restore(ReadableStream.from(chunks), META)),
+  async test() {
+    const { testStateMachine } = await importFrom(checkout, './testing')
+    const command = fc.record({ key: fc.constantFrom('user-0', 'new'), balance: fc.nat() })
+    return await timed(() => testStateMachine(createFilled, { command, seed: 1 }))
+  },
   start() {
     const transport = new MemoryNetwork().transport('a')
     const bootstrap = [{ id: 'a', address: 'a' }]

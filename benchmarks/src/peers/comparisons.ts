@@ -14,6 +14,7 @@ export const SYSTEMS = [
   'bare-node',
   'helios-level-msgpack',
   'helios-wal-msgpack',
+  'helios-wal-heap',
   'helios-wal-old-space',
   'helios-wal',
   'dragonboat',
@@ -91,6 +92,10 @@ export const COMPARISONS: readonly Comparison[] = [
     { ours: 'helios-level-msgpack', theirs: 'hashicorp-wal', workload },
   ]),
   { ours: 'helios-wal-msgpack', theirs: 'hashicorp-wal', workload: propose(1_024) },
+  ...[propose(1_024), large(64, 16)].flatMap((workload): Comparison[] => [
+    { ours: 'helios-wal-heap', theirs: 'dragonboat', workload },
+    { ours: 'helios-wal-heap', theirs: 'helios-wal-msgpack', workload },
+  ]),
   { ours: 'helios-wal-old-space', theirs: 'dragonboat', workload: large(64, 16) },
   { ours: 'helios-wal-old-space', theirs: 'helios-wal-msgpack', workload: large(64, 16) },
   { ours: 'helios-wal', theirs: 'bare-node', workload: propose(16) },

@@ -13,7 +13,8 @@ export async function startHelios(options: Omit<ClusterOptions, 'nodes'>): Promi
     measure: async ({ callers, commandBytes = COMMAND_BYTES }, seconds) => {
       // Leadership may have changed since the last measurement if the machine was busy.
       await cluster.waitUntilHealthy()
-      return await cluster.load({ callers, seconds, commandBytes })
+      const { load, spent } = await cluster.loadWithUsage({ callers, seconds, commandBytes })
+      return { ...load, fullCollections: spent.values().reduce((sum, usage) => sum + usage.fullCollections, 0) }
     },
     profile: (file) => {
       if (file === null) profiled = cluster.leader

@@ -5,7 +5,7 @@ import { ROWS, type Selection, selected, SYSTEMS } from './comparisons.js'
 import { parseRoundTrips, type RoundTrips } from './regions/round-trips.js'
 
 export const USAGE: string = `usage: npm run bench:peers [-- options]
-compares this library with other systems on this machine and checks the targets, in about 21 minutes
+compares this library with other systems on this machine and checks the targets, in about 22 minutes
   --warm-up S         duration of each system's warm-up load (default 25)
   --rounds N          number of rounds, each of which measures every system (default 5, at least 3)
   --seconds S         duration of one measurement (default 1.5)

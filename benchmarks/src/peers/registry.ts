@@ -23,6 +23,8 @@ const WHERE_TO_GET = {
 
 /** The flag that the tuning guide recommends for large commands. */
 const OLD_SPACE_FLAG = '--initial-old-space-size=128'
+/** The heap of an application, which makes each full collection slower. */
+const LIVE_MEBIBYTES = 250
 
 interface Entry {
   readonly tools: readonly Tool[]
@@ -42,6 +44,10 @@ const ENTRIES: { readonly [N in SystemName]: Entry } = {
   'helios-wal-old-space': {
     tools: [],
     start: (place) => startHelios({ ...place, store: 'wal', codec: 'msgpackCodec', nodeFlags: [OLD_SPACE_FLAG] }),
+  },
+  'helios-wal-heap': {
+    tools: [],
+    start: (place) => startHelios({ ...place, store: 'wal', codec: 'msgpackCodec', liveMebibytes: LIVE_MEBIBYTES }),
   },
   'helios-level-msgpack': {
     tools: [],

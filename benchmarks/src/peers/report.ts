@@ -40,7 +40,7 @@ export function peersReport({ conditions, versions, options, anchors, fresh, tak
     notes: [
       ...(versions.length > 0 ? [versions.join(', ')] : []),
       `Three processes on one machine, ${COMMAND_BYTES} B per command unless the load names a size; ${warmUpSeconds} s of load on each system, then medians of ${rounds} rounds of ${seconds} s.`,
-      `${CODEC_NOTE} Its msgpack and slow-sync systems use the default, \`msgpackCodec\`.`,
+      `${CODEC_NOTE} Its msgpack, heap, old-space and slow-sync systems use the default, \`msgpackCodec\`.`,
       ...(taken.some(({ system }) => system.includes('-slow-sync')) ? [SLOW_SYNC_NOTE] : []),
       `p99.9 needs ${MIN_CALLS_FOR_P999.toLocaleString('en')} calls in every round (--seconds), and redis-benchmark doesn't report it.`,
       '"Bare" is bare-node for proposals, and bare-server for GET and SET.',
@@ -81,11 +81,25 @@ function costTable(taken: readonly WorkloadResults[]): Table {
     const inBare = compare([{ ours: system, theirs: bareFor(workload), workload }], taken).flatMap(
       ({ throughput, cost }) => [throughput.median, cost.median],
     )
-    return [system, workloadName(workload), failed, cpuUs, ...for1000, ...inBare]
+    return [system, workloadName(workload), failed, cpuUs, ...for1000, ...inBare, fullCollectionsOf(rounds)]
   })
   const cost = ['CPU µs per operation', 'system calls per 1,000', 'of which reads and writes']
-  const columns = ['system', 'load', 'failed', ...cost, 'throughput ÷ bare', 'CPU time ÷ bare']
+  const columns = [
+    'system',
+    'load',
+    'failed',
+    ...cost,
+    'throughput ÷ bare',
+    'CPU time ÷ bare',
+    'full collections per 100,000',
+  ]
   return { title: 'Failed calls and cost per operation', columns, rows }
+}
+
+/** Counts over all rounds, because a single one may have none. */
+function fullCollectionsOf(rounds: readonly Round[]): number {
+  const collections = rounds.reduce((sum, { fullCollections = Number.NaN }) => sum + fullCollections, 0)
+  return (collections / rounds.reduce((sum, { operations }) => sum + operations, 0)) * 100_000
 }
 
 function p999Cell(rounds: readonly Round[]): Cell {
@@ -110,8 +124,18 @@ function coldStartTable(fresh: readonly ColdStart[], taken: readonly WorkloadRes
 function ratioTable(compared: readonly Compared[]): Table {
   const rows = compared.map(({ comparison: { ours, theirs, workload }, throughput, cost }) => {
     const { median: ratio, lowest, highest } = throughput
-    return [ours, theirs, workloadName(workload), ratio, lowest, highest, cost.median]
+    return [ours, theirs, workloadName(workload), ratio, lowest, highest, cost.median, cost.lowest, cost.highest]
   })
-  const columns = ['ours', 'divided by', 'load', 'throughput', 'lowest', 'highest', 'CPU time per operation']
+  const columns = [
+    'ours',
+    'divided by',
+    'load',
+    'throughput',
+    'lowest',
+    'highest',
+    'CPU time per operation',
+    'its lowest',
+    'its highest',
+  ]
   return { title: 'Ratio to each peer, within a round', columns, rows, shownIn: 'summary' }
 }

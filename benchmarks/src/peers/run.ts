@@ -87,8 +87,9 @@ export async function runRounds(
     left.completeStep('round')
   }
   progress(`counting system calls and profiling the leaders; ${left.text()}`)
+  // A failure from here on leaves the rounds valid.
+  const failures = new Map(attempts.failures)
   await inOrder(names, (system, each) => addProfiles(system, each, directory))
-  const { failures } = attempts
   const hasSucceeded = ({ system }: { readonly system: BuildName }) => !failures.has(system)
   return { anchors, fresh: fresh.filter(hasSucceeded), taken: taken.filter(hasSucceeded), failures }
 }
@@ -136,7 +137,7 @@ class FailureTracker {
     } catch (error) {
       if (isInterrupted()) throw error
       this.failures.set(name, errorText(error))
-      this.#progress(`${name} failed and is left out: ${errorText(error)}`)
+      this.#progress(`${name} failed and is left out from here on: ${errorText(error)}`)
     }
   }
 }

@@ -6,6 +6,8 @@ import type { Workload } from './comparisons.js'
 export interface Measurement extends Pick<Load, 'operations' | 'perSecond' | 'p50Us' | 'p99Us' | 'failed' | 'failure'> {
   /** Missing if the load generator doesn't report it. */
   readonly p999Us?: number
+  /** V8's full garbage collections in all processes. Only for the helios-* systems. */
+  readonly fullCollections?: number
 }
 
 export const NODES = 3

@@ -135,12 +135,7 @@ function result(options: OptionsOf<'cost'>, { costs, systemCalls, fresh, generat
         ? []
         : [`A new cluster reaches ${cellText(early.ratio)} of its warm speed: ${early.why}.`]),
     ],
-    tables: [
-      { title: 'Cost per proposal', columns, rows },
-      loads.table(),
-      loads.rangesTable(),
-      ...firstLoadTables(firstLoads),
-    ],
+    tables: [{ title: 'Cost per proposal', columns, rows }, loads.table(), ...firstLoadTables(firstLoads)],
     figures: {
       'proposals/s-at-64': target(({ load }) => load.perSecond),
       'commit-p50-ms-at-64': target(({ load }) => load.p50Us / 1_000),
@@ -156,7 +151,7 @@ async function costOf(cluster: Cluster, load: Parameters<Cluster['loadWithUsage'
   const { load: done, spent } = await cluster.loadWithUsage(load)
   const { readsAndWrites } = usagePerOperation(done.operations, before, readUsage(cluster.pids))
   const total = (pick: (usage: Usage) => number, ids: readonly string[]) =>
-    ids.reduce((sum, id) => sum + pick(spent.get(id) ?? NOTHING), 0) / done.operations
+    [...spent].reduce((sum, [id, usage]) => sum + (ids.includes(id) ? pick(usage) : 0), 0) / done.operations
   const { leader, followers } = cluster
   return {
     load: done,
@@ -188,8 +183,6 @@ async function warmUp(cluster: Cluster, seconds: number, commandBytes: number): 
   }
   return parts
 }
-
-const NOTHING: Usage = { cpuUs: 0, logWrites: 0, messages: 0, heapBytes: 0, residentBytes: 0, receivingMs: 0 }
 
 /** Measures the load generator's CPU time per no-op call, in µs. */
 async function generatorCost(): Promise<number> {

@@ -1,5 +1,6 @@
 // Parses the command line of `npm run bench`. A benchmark accepts the options that it has defaults for, and each
 // default also determines the option's type: a list, a number, a string or a boolean flag.
+import { WRITE_PATHS } from '../cluster/accounts.js'
 import type { Placement } from '../cluster/cluster.js'
 import { type Help, parseNumberFlag, parseFlags, type Range, UsageError } from '../base/command-line.js'
 import { VARIANTS } from '../cluster/large-state-calls.js'
@@ -24,7 +25,8 @@ const LAYERS = ['alone', 'map', 'node'] as const
 const INSTRUMENTS = ['metrics', 'traces', 'recorder'] as const
 const SNAPSHOT_MODES = ['concurrent', 'one-step', 'shapes'] as const
 const SERVICE_ROWS = ['idle', 'busy', 'install'] as const
-const CLUSTER_ROWS = ['writes', 'restarts', 'failover'] as const
+const CLUSTER_ROWS = [...WRITE_PATHS, 'restarts', 'failover'] as const
+const STATE_ROWS = ['records', 'numbers', 'bytes', 'harness'] as const
 const TUNINGS = ['failovers', 'batches', 'starts'] as const
 
 /** Widens the type of an option's default list of words, so that the option also accepts any subset of those words. */
@@ -205,20 +207,20 @@ export const BENCHMARKS = {
     defaults: { ...COMMON, rounds: 7, records: [1_000, 30_000, 1_000_000] },
   },
   'plain-cluster': {
-    description: 'CPU time of a write, restart and failover, with a small state from createStateMachine',
+    description: 'writes with and without sessions, restart and failover, with a small state from createStateMachine',
     defaults: {
       ...COMMON,
       ...CHECKOUTS,
       ...ROUNDS,
       rounds: 15,
       store: BEST_STORE,
-      proposers: [1, 64],
+      proposers: [64],
       clusterRows: someOf(CLUSTER_ROWS),
     },
   },
   'plain-state': {
-    description: 'pause for a snapshot of createStateMachine, and for a first start with a filled state',
-    defaults: { ...COMMON, ...CHECKOUTS, rounds: 7, records: [100_000] },
+    description: 'snapshot, restore, first start and testStateMachine, with a filled state from createStateMachine',
+    defaults: { ...COMMON, ...CHECKOUTS, rounds: 7, records: [100_000], stateRows: someOf(STATE_ROWS) },
   },
   'plain-pauses': {
     description: 'pauses and memory of createStateMachine by size and shape, with and without concurrentSnapshots',
@@ -348,6 +350,7 @@ const FLAGS: { readonly [field: string]: Flag } = {
     words: SNAPSHOT_MODES,
   },
   clusterRows: { flag: 'rows', help: 'rows to measure', words: CLUSTER_ROWS },
+  stateRows: { flag: 'rows', help: 'rows to measure', words: STATE_ROWS },
   serviceRows: { flag: 'rows', help: 'beside an idle or a busy application, or only an install', words: SERVICE_ROWS },
   queueSystems: { flag: 'systems', help: 'job backends', words: QUEUE_SYSTEMS },
   queueRows: { flag: 'rows', help: 'rows to report', words: QUEUE_ROWS },

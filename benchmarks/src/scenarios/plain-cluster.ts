@@ -1,9 +1,10 @@
 // Measures three members with a small state from `createStateMachine`, in turns with those of other checkouts: the CPU
-// time of a write, the time until a restarted member is ready, and failover.
+// time of a write by each path, the time until a restarted member is ready, and failover.
+import { WRITE_PATHS, type WritePath } from '../cluster/accounts.js'
 import { buildsOf } from '../cluster/checkouts.js'
-import type { Cluster } from '../cluster/cluster.js'
+import { type Cluster, WARM } from '../cluster/cluster.js'
 import { Clusters } from '../cluster/clusters.js'
-import { CODEC_NOTE } from '../cluster/codecs.js'
+import type { Load } from '../measure/load.js'
 import type { Progress, Result } from '../measure/rounds.js'
 import { inTurns, type Ratio, type Rows, turnTables } from '../measure/turns.js'
 import type { Table } from '../report/report.js'
@@ -14,55 +15,94 @@ const NODES = 3
 const SYSTEM = 'helios'
 const STATE = { keys: null, valueBytes: 0, isPlain: true }
 /** What a restarted member replays after its snapshot. */
-const REPLAYED = { entries: 1_000, commandBytes: 256 }
+const REPLAYED = { entries: 1_000 }
 
 type Options = OptionsOf<'plain-cluster'>
 
 interface Measurement {
   readonly name: Options['clusterRows'][number]
   readonly title: string
+  /** The path that warms up the cluster. */
+  readonly path: WritePath
   readonly measure: (cluster: Cluster, options: Options) => Promise<Rows>
 }
 
-/** The writes come first, because a restart leaves a process cold. */
+const WRITE_TITLES: { readonly [P in WritePath]: string } = {
+  plain: 'Plain writes',
+  session: 'Writes through a session',
+  date: 'Writes through a session, with a Date in the result',
+  key: 'Writes with an idempotency key',
+}
+
 const MEASUREMENTS: readonly Measurement[] = [
-  { name: 'writes', title: 'CPU time per write, µs', measure: measureWrites },
-  { name: 'restarts', title: 'Restart of a follower, ms', measure: measureRestarts },
-  { name: 'failover', title: 'Failover, ms', measure: measureFailover },
+  ...WRITE_PATHS.map(
+    (path): Measurement => ({
+      name: path,
+      title: WRITE_TITLES[path],
+      path,
+      measure: (cluster, options) => measureWrites(cluster, path, options),
+    }),
+  ),
+  { name: 'restarts', title: 'Restart of a follower, ms', path: 'plain', measure: measureRestarts },
+  { name: 'failover', title: 'Failover, ms', path: 'plain', measure: measureFailover },
 ]
 
 export async function plainClusterBenchmark(options: Options, progress: Progress): Promise<Result> {
   const { checkouts, directory, store, rounds, warmUpSeconds, clusterRows } = options
   const builds = buildsOf(SYSTEM, checkouts)
-  await using clusters = await Clusters.start(
-    builds,
-    ({ checkout }) => ({ nodes: NODES, store, directory, checkout, state: STATE }),
-    (cluster) => cluster.warmUp(warmUpSeconds),
-  )
-  const systems = clusters.all.map(({ variant: { name }, cluster }) => ({ name, cluster }))
   const ratios = builds.slice(1).map(({ name }): Ratio => [SYSTEM, name])
   const tables: Table[] = []
-  for (const { title, measure } of MEASUREMENTS.filter(({ name }) => clusterRows.includes(name))) {
+  for (const { title, path, measure } of MEASUREMENTS.filter(({ name }) => clusterRows.includes(name))) {
+    progress(`${title}: each cluster warms up for ${warmUpSeconds} s`)
+    // New clusters, because a restart leaves a process cold, and keys expire during the writes that follow them.
+    await using clusters = await Clusters.start(
+      builds,
+      ({ checkout }) => ({ nodes: NODES, store, directory, checkout, state: STATE, codec: 'msgpackCodec' }),
+      (cluster) => loadAllMembers(cluster, { path, callers: WARM.callers, seconds: warmUpSeconds }),
+    )
+    const systems = clusters.all.map(({ variant: { name }, cluster }) => ({ name, cluster }))
     const turns = await inTurns(systems, { rounds, progress }, ({ cluster }) => measure(cluster, options))
     tables.push(...turnTables(title, turns, ratios))
   }
   return {
-    notes: [`Three processes on one machine, store ${store}; a result has five fields; ${rounds} rounds.`, CODEC_NOTE],
+    notes: [
+      `Three processes on one machine, store ${store}, the default codec; ${rounds} rounds.`,
+      'Commands and results have five fields. The callers are spread over all members, and CPU time covers all of them.',
+    ],
     tables,
   }
 }
 
-async function measureWrites(cluster: Cluster, { proposers, seconds }: Options): Promise<Rows> {
+async function measureWrites(cluster: Cluster, path: WritePath, { proposers, seconds }: Options): Promise<Rows> {
   const rows: Rows = {}
   for (const callers of proposers) {
     await cluster.waitUntilHealthy()
-    const { load, spent } = await cluster.loadWithUsage({ callers, seconds })
-    if (load.failure !== null) throw new Error(`${load.failed} writes failed, the first with: ${load.failure}`)
-    const totalUs = [...spent.values()].reduce((sum, { cpuUs }) => sum + cpuUs, 0)
-    rows[`${callers} in flight, all members`] = totalUs / load.operations
-    rows[`${callers} in flight, the leader`] = (spent.get(cluster.leader)?.cpuUs ?? Number.NaN) / load.operations
+    const { load: loads, spent } = await cluster.withUsage(() => loadAllMembers(cluster, { path, callers, seconds }))
+    const usages = [...spent.values()]
+    const writes = sumOf(loads, ({ operations }) => operations)
+    const fullCollections = sumOf(usages, (usage) => usage.fullCollections)
+    rows[`${callers} in flight: CPU µs per write`] = sumOf(usages, ({ cpuUs }) => cpuUs) / writes
+    rows[`${callers} in flight: writes/s`] = sumOf(loads, ({ perSecond }) => perSecond)
+    rows[`${callers} in flight: full collections per 100,000`] = (fullCollections / writes) * 100_000
   }
   return rows
+}
+
+/** Spreads the callers evenly, beginning with the leader. @throws Error if a write fails */
+async function loadAllMembers(
+  cluster: Cluster,
+  request: { readonly path: WritePath; readonly callers: number; readonly seconds: number },
+): Promise<readonly Load[]> {
+  const ids = [cluster.leader, ...cluster.followers].slice(0, request.callers)
+  const callersAt = (position: number) => Math.ceil((request.callers - position) / NODES)
+  const loads = await Promise.all(ids.map((id, at) => cluster.load({ ...request, callers: callersAt(at) }, id)))
+  const failing = loads.find(({ failure }) => failure !== null)
+  if (failing !== undefined) throw new Error(`${failing.failed} writes failed, the first with: ${failing.failure}`)
+  return loads
+}
+
+function sumOf<T>(items: readonly T[], pick: (item: T) => number): number {
+  return items.reduce((sum, item) => sum + pick(item), 0)
 }
 
 async function measureRestarts(cluster: Cluster): Promise<Rows> {

@@ -21,7 +21,7 @@ export const benchmarks = [
   folder('base', []),
   folder('report', []),
   folder('measure', ['base', 'report']),
-  folder('cluster', ['base', 'measure'], ['helios-raft', 'level']),
+  folder('cluster', ['base', 'measure'], ['helios-raft', 'level', 'fast-check']),
   folder('applications', ['base', 'measure', 'cluster'], ['helios-raft', 'bullmq', ...WEB_PACKAGES]),
   folder(
     'scenarios',
