@@ -1,5 +1,5 @@
-// Generates the figures in the README and on the results page, from the results that `npm run bench:results` has
-// published. Don't edit them by hand: run `node scripts/readme-figures.mjs`. A row that wasn't measured is left out.
+// Generates the figures in the README and the manual, from the results that `npm run bench:results` has published.
+// Don't edit them by hand: run `node scripts/readme-figures.mjs`. A row that wasn't measured is left out.
 // With `--check`, it writes nothing and exits with 1 on any difference.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -7,138 +7,191 @@ import { fileURLToPath } from 'node:url'
 import { writeOrCheck } from './docs/write-or-check.mjs'
 
 const RESULTS = 'benchmarks/measurements.jsonl'
-const FURTHER_RUNS = 'benchmarks/further-runs.json'
 const BLOCK = /(<!-- figures: node scripts\/readme-figures\.mjs -->\n)[^]*?(<!-- end of figures -->)/
 
 /** The fastest other Raft libraries that write durably. Here and below, the keys are the systems' names in the results. */
 const PEERS = { dragonboat: 'dragonboat', 'hashicorp-wal': 'hashicorp/raft' }
-const DEFAULT_CODEC = { 'helios-wal-msgpack': '`walStorage`', 'helios-level-msgpack': '`levelStorage`' }
+const DEFAULT_CODEC = {
+  'helios-wal-msgpack': '`walStorage`',
+  'helios-level-msgpack': '`levelStorage`',
+  'helios-wal-heap': '`walStorage` beside 250 MiB of live heap',
+}
 const WRITERS = {
   ...DEFAULT_CODEC,
-  'helios-wal-old-space': '`walStorage`, with `node --initial-old-space-size=128`',
   'helios-wal': '`walStorage`, `bytesCodec`',
-  'helios-level': '`levelStorage`, `bytesCodec`',
   dragonboat: 'dragonboat, Tan',
   'hashicorp-wal': 'hashicorp/raft, raft-wal',
-  'hashicorp-boltdb': 'hashicorp/raft, BoltDB',
 }
 const SLOW_SYNC_WRITERS = {
   'helios-wal-slow-sync': '`walStorage`',
-  'helios-level-slow-sync': '`levelStorage`',
-  'dragonboat-slow-sync': WRITERS.dragonboat,
   'hashicorp-wal-slow-sync': WRITERS['hashicorp-wal'],
 }
 
 /** Each row: the label of the load, that of the other system, and the key in the results (our system, theirs, load). */
 const COMPARISONS = [
-  ['Writes, `memoryStorage`, `bytesCodec`', 'hashicorp/raft in memory', 'helios-memory hashicorp-memory propose-at-64'],
   ['Atlas KV `GET`, `walStorage`', 'etcd', 'atlas etcd get-at-64'],
   ['Atlas KV `SET`, `walStorage`', 'etcd', 'atlas etcd set-at-64'],
   ['Atlas KV `SET`, `walStorage`', 'Redis, which waits for no replica', 'atlas redis set-at-64'],
   ['Atlas KV `SET` in pipelines of 16, `walStorage`', 'Redis, likewise', 'atlas redis set-at-64x16'],
 ]
 
-/** Each row: label, benchmark, the cells that follow the store in the source row, source column, and unit. */
+const KILLED = 'SIGKILL of the leader'
+const SILENT = 'SIGSTOP of the leader'
+
+/** Each row: label, benchmark, the cell that follows the store in the source row, source column, and unit. */
 const TIMES = [
-  ['A write of a single caller, median', 'latency', [], 'lowest..highest p50 µs', 'ms'],
-  ['A write of a single caller, p99', 'latency', [], 'lowest..highest p99 µs', 'ms'],
-  ['A write among 64 callers, median', 'cost', [64], 'lowest..highest p50 µs', 'ms'],
-  ["Failover after the leader's process is killed", 'failover', ['SIGKILL of the leader'], 'median', 'ms'],
-  [
-    'Failover after its machine is lost, simulated with `SIGSTOP`',
-    'failover',
-    ['SIGSTOP of the leader'],
-    'median',
-    'ms',
-  ],
-  ['Starting a node with a log of a million entries, until it listens', 'restart', [1_000_000], 'open s', 's'],
-  ['The same, until it has replayed the log', 'restart', [1_000_000], 'open and replay s', 's'],
+  ["Failover after the leader's process is killed", 'failover', KILLED, 'median', 'ms'],
+  ['Failover after its machine is lost, simulated with `SIGSTOP`', 'failover', SILENT, 'median', 'ms'],
+  ['Starting a node with a log of a million entries, until it listens', 'restart', 1_000_000, 'open s', 's'],
+  ['The same, until it has replayed the log', 'restart', 1_000_000, 'open and replay s', 's'],
 ]
 
+/** The columns of the manual's table of pauses, and their rows in `plain-pauses`. */
+const PAUSES = {
+  'longest pause of a snapshot, ms': 'longest block of a snapshot, CPU ms',
+  'of a restore, ms': 'longest block of a restore, CPU ms',
+  'memory, MiB': 'peak RSS before a snapshot, MiB',
+  'its peak in a snapshot': 'peak RSS of a snapshot, MiB',
+  'in a restore': 'peak RSS of a restore, MiB',
+}
+
 const RATES = 'lowest..highest operations/s'
-const PAGES = { 'README.md': headlines, 'docs/reference/benchmark-results.md': summary }
+const USUAL_LOAD = 'propose-at-64'
+/** The README claims a lead only if this many runs all show it. */
+const RUNS_FOR_A_LEAD = 3
+const PAGES = {
+  'README.md': headlines,
+  'docs/reference/benchmark-results.md': summary,
+  'docs/reference/state-machine.md': pauses,
+}
 
 /** Returns the page with the latest measured figures. */
 export function withFigures(root, page) {
   const lines = readFileSync(join(root, RESULTS), 'utf8').trimEnd().split('\n')
   const reports = lines.map((line) => JSON.parse(line))
-  const furtherRuns = JSON.parse(readFileSync(join(root, FURTHER_RUNS), 'utf8'))
-  const figures = PAGES[page](Object.fromEntries(reports.map((report) => [report.benchmark, report])), furtherRuns)
+  const figures = PAGES[page](Object.fromEntries(reports.map((report) => [report.benchmark, report])))
   return readFileSync(join(root, page), 'utf8').replace(BLOCK, (_, head, tail) => `${head}\n${figures}\n\n${tail}`)
 }
 
-/** Compares both stores with the fastest peer, for 64 callers and for one, and adds the other loads that we lose. */
-function headlines({ peers }, furtherRuns) {
+/** Compares both stores with dragonboat, and adds the load at which we lose most and the failover time. */
+function headlines({ peers, failover }) {
   const [, cores, processor] = /^(\d+) × ([^,]+)/.exec(peers.conditions.machine.replace(/\((?:R|TM)\)| Processor/g, ''))
-  const furtherRatios = furtherRuns.publishedCommit === peers.conditions.commit ? furtherRuns.ratios : {}
-  const overRuns = ({ key, ratio }) => {
-    const runs = [ratio, ...(furtherRatios[key] ?? [])]
-    const range = rangeOf([Math.min(...runs), Math.max(...runs)])
-    return { range, count: runs.length === 1 ? '' : ` over ${runs.length} runs` }
-  }
-  const ratios = (load) => {
-    const [first, ...others] = againstFastest(peers, load).map((each) => ({ ...each, ...overRuns(each) }))
-    const rest = others.map(({ store, range, count }) => `, and ${store} ${range}${count === first.count ? '' : count}`)
-    return `${first.store} reaches ${first.range} times ${first.peer}'s throughput${first.count}${rest.join('')}`
-  }
-  const losses = writeLoads(peers)
-    .filter((load) => load !== 'propose-at-1' && load !== 'propose-at-64')
-    .flatMap((load) => againstFastest(peers, load))
-    .filter(({ ratio }) => ratio < 1)
-    .toSorted((one, other) => one.lowest - other.lowest)
+  const rows = measuredWith(peers, USUAL_LOAD, DEFAULT_CODEC).map((system) => [
+    DEFAULT_CODEC[system],
+    ratesOf(peers, [system, USUAL_LOAD]),
+    latenciesOf(peers, [system, USUAL_LOAD], 'p50 µs'),
+    describeLead(peers, [system, 'dragonboat', USUAL_LOAD]),
+  ])
+  const runCount = rowsOfRuns(peers, ['dragonboat', USUAL_LOAD], RATES).length
+  const outage = (fault) => timesOf(failover, ['wal', fault], 'median')
   return [
-    `Measured with three processes and the default codec on ${cores} cores (${processor}); slower cores narrow any lead.`,
-    `With 64 callers, ${ratios('propose-at-64')}.`,
-    `With one caller, ${ratios('propose-at-1')}.`,
-    ...losses.map((loss, at) => describeLoss(loss, { isWorst: at === 0 })),
-  ].join('\n')
+    `Three processes share ${cores} cores (${processor}), and 64 callers write 256 B each. Ranges span ${describeSpan(runCount)}.`,
+    table(['store', 'writes/s', 'median latency, ms', "÷ dragonboat's rate"], rows),
+    [
+      ...describeWorstLoss(peers),
+      `Failover takes ${outage(KILLED)} ms after the leader is killed, and ${outage(SILENT)} ms if its machine goes silent.`,
+    ].join('\n'),
+  ].join('\n\n')
 }
 
-function describeLoss({ load, store, peer, ratio, lowest }, { isWorst }) {
+function describeSpan(runCount) {
+  return runCount > 1 ? `the medians of ${runCount} runs` : 'the rounds of one run'
+}
+
+function describeLead(peers, key) {
+  const ratios = medianRatiosOf(peers, key).map(significant)
+  const range = ratiosOf(peers, key)
+  if (ratios.every((ratio) => ratio < 1)) return `${range}, slower`
+  const isAhead = ratios.length >= RUNS_FOR_A_LEAD && ratios.every((ratio) => ratio > 1)
+  return `${range}, ${isAhead ? 'faster' : 'no clear lead'}`
+}
+
+/** Returns a sentence on the lowest ratio to any peer with the default codec, or none if all ratios are at least 1. */
+function describeWorstLoss(peers) {
+  const meanOf = (ratios) => ratios.reduce((sum, ratio) => sum + ratio) / ratios.length
+  const [worst] = rowsIn(peers, 'throughput')
+    .map(({ cells }) => cells.slice(0, 3))
+    .filter(([system, peer]) => system in DEFAULT_CODEC && peer in PEERS)
+    .map((key) => ({ key, ratio: meanOf(medianRatiosOf(peers, key)) }))
+    .toSorted((one, other) => one.ratio - other.ratio)
+  if (worst === undefined || worst.ratio >= 1) return []
+  const [system, peer, load] = worst.key
   const { callers, size } = partsOf(load)
-  const commands = load.endsWith('KiB') ? ` and ${size} commands` : ''
-  const worstRound = isWorst ? `, and ${rounded(lowest)} at worst` : ''
-  return `With ${callers} callers${commands}, ${store} reaches ${rounded(ratio)} times ${peer}'s${worstRound}.`
-}
-
-/** Returns the ratio of each store, with the default codec, to the peer that is fastest under the load. */
-function againstFastest(peers, load) {
-  const rate = (system) => rowIn(peers, [system, load], RATES)['operations/s']
-  const [peer] = measuredWith(peers, load, PEERS).toSorted((one, other) => rate(other) - rate(one))
-  return measuredWith(peers, load, DEFAULT_CODEC).map((system) => {
-    // A ratio within the rounds is better than one of medians, because the machine's speed drifts.
-    const key = [system, peer, load]
-    const row = findRow(peers, key, 'throughput')
-    const ratio = row?.throughput ?? rate(system) / rate(peer)
-    const lowest = row?.lowest ?? ratio
-    return { key: key.join(' '), load, store: DEFAULT_CODEC[system], peer: PEERS[peer], ratio, lowest }
-  })
+  return [
+    `helios-raft loses most with ${callers} ${callers === '1' ? 'caller' : 'callers'} and commands of ${size}: ` +
+      `${DEFAULT_CODEC[system]} reaches ${ratiosOf(peers, worst.key)} times ${PEERS[peer]}'s rate.`,
+  ]
 }
 
 function summary(reports) {
-  const { peers, cost } = reports
-  const comparisons = COMPARISONS.map(([label, other, key]) => {
-    const [ours, theirs, load] = key.split(' ')
-    const rates = [ours, theirs].map((system) => ratesOf(peers, [system, load]))
-    return [label, other, ...rates, ratiosOf(peers, [ours, theirs, load])]
+  const { peers, cost, failover, restart } = reports
+  const comparisons = COMPARISONS.flatMap(([label, other, text]) => {
+    const key = text.split(' ')
+    const [ours, theirs, load] = key
+    if (findRow(peers, key, 'throughput') === undefined) return []
+    return [[label, other, ratesOf(peers, [ours, load]), ratesOf(peers, [theirs, load]), ratioCell(peers, key)]]
   })
   const coldRate = (seconds) => rounded(rowIn(cost, ['wal', seconds], 'proposals/s')['proposals/s'])
-  const timed = TIMES.map(([, benchmark]) => reports[benchmark])
   const times = TIMES.flatMap((time) => timeRows(reports, time))
   return [
     '## Which is faster',
     `Measured by \`npm run bench:peers\` on ${conditionsOf([peers])}.`,
-    'Rows that begin with a store are helios-raft, with the default codec unless they name another. Ranges span the rounds, and latencies are medians over them.\n' +
-      "A ratio divides helios-raft's rate by the other system's in the same round; bold means that helios-raft usually loses.",
-    writesTable(peers, WRITERS, Object.keys(PEERS)),
+    'Rows that begin with a store are helios-raft, with the default codec unless they name another. Latencies are medians over the rounds.\n' +
+      "A ratio divides helios-raft's rate by the other system's in the same round; bold means that helios-raft usually loses.\n" +
+      describeRanges(peers, 'with at least 64 callers, those of dragonboat and of the default codec'),
+    writesTable(peers, WRITERS),
     ...slowSyncs(peers),
     'These comparisons have 64 callers, and count operations per second:',
     table(['load', 'other system', 'helios-raft', 'other', 'ratio'], comparisons),
+    ...writePaths(reports['plain-cluster']),
     '## How long things take',
-    `Measured by \`npm run bench -- NAME\` with \`bytesCodec\`, on ${conditionsOf(timed)}.`,
+    `Measured by \`npm run bench -- NAME\` with \`bytesCodec\`, on ${conditionsOf([failover, restart, cost])}.\n` +
+      describeRanges(failover, 'those of failover'),
     table(['operation', 'store', 'time', 'benchmark'], times),
     `A new cluster is slower while V8 compiles its code. In the benchmark \`cost\`, 64 callers with \`walStorage\` reach ${coldRate('0 to 5')} writes a second ` +
       `in the first 5 seconds, and ${coldRate('20 to 25')} after 20.`,
+  ].join('\n\n')
+}
+
+/** @param repeated - names the ranges that the further runs measure too */
+function describeRanges({ furtherRuns = [] }, repeated) {
+  const exception = furtherRuns.length === 0 ? '' : `, but ${repeated} span ${describeSpan(furtherRuns.length + 1)}`
+  return `Ranges span ${describeSpan(1)}${exception}.`
+}
+
+function writePaths(report) {
+  if (report === undefined) return []
+  const columns = ['writes/s', 'CPU µs per write', 'full collections per 100,000']
+  const rows = report.tables.flatMap((each) => {
+    const cells = columns.map((column) => findRow({ tables: [each] }, [`64 in flight: ${column}`], 'helios')?.helios)
+    if (cells.includes(undefined)) return []
+    // A cell reads "median (lowest..highest)".
+    const extremes = cells.map((cell) => /\((.+)\)/.exec(cell)[1].replaceAll(',', '').split('..').map(Number))
+    return [[each.title.split(':')[0], ...extremes.map(rangeOf)]]
+  })
+  return [
+    '## Objects and sessions',
+    'The state is from `createStateMachine`, commands and results have five fields, and 64 callers are spread over all three members, with `walStorage`.\n' +
+      `CPU time and V8's full garbage collections cover all members. Measured by \`npm run bench -- plain-cluster\` on ${conditionsOf([report])}.`,
+    table(['path', ...columns], rows),
+  ]
+}
+
+function pauses({ 'plain-pauses': report }) {
+  const rows = report.tables.flatMap((each) => {
+    const [, records] = /^(\d+) records$/.exec(each.title) ?? []
+    const figure = (label, mode) => rounded(rowIn({ ...report, tables: [each] }, [label], mode)[mode])
+    return Object.entries({ 'one-step': 'off', concurrent: 'on' })
+      .filter(([mode]) => records !== undefined && each.columns.includes(mode))
+      .map(([mode, option]) => [
+        rounded(Number(records)),
+        option,
+        ...Object.values(PAUSES).map((row) => figure(row, mode)),
+      ])
+  })
+  return [
+    table(['records', 'option', ...Object.keys(PAUSES)], rows),
+    `Measured in a clone with \`npm run bench -- plain-pauses\` on ${conditionsOf([report])}.`,
   ].join('\n\n')
 }
 
@@ -149,38 +202,24 @@ function conditionsOf(reports) {
 
 function slowSyncs(peers) {
   if (measuredWith(peers, 'propose-at-1', SLOW_SYNC_WRITERS).length === 0) return []
-  const divisors = Object.keys(PEERS).map((peer) => `${peer}-slow-sync`)
   return [
     '**With a simulated slower disk**, each sync takes 1 ms longer, as on a network volume. The leader of hashicorp/raft syncs and then replicates, while helios-raft does both at the same time.',
-    writesTable(peers, SLOW_SYNC_WRITERS, divisors),
+    writesTable(peers, SLOW_SYNC_WRITERS, { 'hashicorp-wal-slow-sync': PEERS['hashicorp-wal'] }),
   ]
 }
 
 /** Lists under each load those of `systems` that were measured with it, and their ratios to `divisors`. */
-function writesTable(peers, systems, divisors) {
+function writesTable(peers, systems, divisors = PEERS) {
   const rows = writeLoads(peers).flatMap((load) =>
     measuredWith(peers, load, systems).map((system, at) => {
-      const row = rowIn(peers, [system, load], RATES)
-      const latencies = [row['p50 µs'], row['p99 µs'], row['p99.9 µs']]
-      const ms = latencies.map((us) => (typeof us === 'number' ? rounded(us / 1000) : (us ?? '–')))
-      const ratios = divisors.map((peer) => ratiosOf(peers, [system, peer, load]))
+      const ms = ['p50 µs', 'p99 µs', 'p99.9 µs'].map((column) => latenciesOf(peers, [system, load], column))
+      const ratios = Object.keys(divisors).map((peer) => ratioCell(peers, [system, peer, load]))
       const { callers, size } = partsOf(load)
       return [at === 0 ? `${callers} × ${size}` : '', systems[system], ratesOf(peers, [system, load]), ...ratios, ...ms]
     }),
   )
-  return table(
-    [
-      'callers × command',
-      'system',
-      'writes/s',
-      '÷ dragonboat',
-      '÷ hashicorp/raft, raft-wal',
-      'p50, ms',
-      'p99',
-      'p99.9',
-    ],
-    rows,
-  )
+  const ratioColumns = Object.values(divisors).map((peer) => `÷ ${peer}`)
+  return table(['callers × command', 'system', 'writes/s', ...ratioColumns, 'p50, ms', 'p99', 'p99.9'], rows)
 }
 
 function writeLoads(peers) {
@@ -194,14 +233,38 @@ function measuredWith(peers, load, systems) {
 }
 
 function ratesOf(peers, key) {
-  return rangeOf(rowIn(peers, key, RATES)[RATES].split('..').map(Number))
+  return spreadOf(rowsOfRuns(peers, key, RATES), 'operations/s', (row) => row[RATES].split('..').map(Number))
+}
+
+/** Returns the range of a percentile over the runs, in ms. */
+function latenciesOf(peers, key, column) {
+  const cells = rowsOfRuns(peers, key, RATES).map((row) => row[column])
+  const unmeasured = cells.find((cell) => typeof cell !== 'number')
+  return unmeasured === undefined ? rangeOf(cells.map((us) => us / 1000)) : (unmeasured ?? '–')
+}
+
+function medianRatiosOf(peers, key) {
+  return rowsOfRuns(peers, key, 'throughput').map(({ throughput }) => throughput)
 }
 
 function ratiosOf(peers, key) {
-  const row = findRow(peers, key, 'throughput')
-  if (row === undefined) return ''
-  const range = rangeOf([row.lowest, row.highest])
-  return row.throughput < 1 ? `**${range}**` : range
+  return spreadOf(rowsOfRuns(peers, key, 'throughput'), 'throughput', (row) => [row.lowest, row.highest])
+}
+
+function ratioCell(peers, key) {
+  if (findRow(peers, key, 'throughput') === undefined) return ''
+  const ratios = medianRatiosOf(peers, key)
+  const usuallyLoses = ratios.filter((ratio) => ratio < 1).length > ratios.length / 2
+  return usuallyLoses ? `**${ratiosOf(peers, key)}**` : ratiosOf(peers, key)
+}
+
+function timesOf(report, key, column) {
+  return spreadOf(rowsOfRuns(report, key, column), column, (row) => [row.shortest, row.longest])
+}
+
+/** Returns the range of the medians in `column` over several runs, or that of the rounds of a single run. */
+function spreadOf(rows, column, extremesOf) {
+  return rangeOf(rows.length > 1 ? rows.map((row) => row[column]) : extremesOf(rows[0]))
 }
 
 function partsOf(load) {
@@ -210,16 +273,17 @@ function partsOf(load) {
 }
 
 /** Returns a row for each store that was measured. */
-function timeRows(reports, [label, benchmark, key, column, unit]) {
-  if (rowsIn(reports[benchmark], column).length === 0) throw missing(reports[benchmark], column)
-  return ['wal', 'level'].flatMap((store) => {
-    const row = findRow(reports[benchmark], [store, ...key], column)
-    if (row === undefined) return []
-    const extremes = column.endsWith('µs')
-      ? row[column].split('..').map((us) => Number(us) / 1000)
-      : [row.shortest, row.longest]
-    return [[label, `\`${store}Storage\``, `${rangeOf(extremes)} ${unit}`, `\`${benchmark}\``]]
-  })
+function timeRows(reports, [label, benchmark, cell, column, unit]) {
+  const report = reports[benchmark]
+  if (rowsIn(report, column).length === 0) throw missing(report, column)
+  return ['wal', 'level']
+    .filter((store) => findRow(report, [store, cell], column) !== undefined)
+    .map((store) => [
+      label,
+      `\`${store}Storage\``,
+      `${timesOf(report, [store, cell], column)} ${unit}`,
+      `\`${benchmark}\``,
+    ])
 }
 
 function table(head, rows) {
@@ -246,17 +310,27 @@ function rowIn(report, key, column) {
   return row
 }
 
+/** Returns the row of each run that has it. The first run must. */
+function rowsOfRuns(report, key, column) {
+  const { furtherRuns = [] } = report
+  return [rowIn(report, key, column), ...furtherRuns.flatMap((run) => findRow(run, key, column) ?? [])]
+}
+
 function missing({ benchmark }, figure) {
   return new Error(`${RESULTS} has no ${figure} under ${benchmark}: measure it, or correct scripts/readme-figures.mjs`)
 }
 
 function rangeOf(values) {
-  return [...new Set(values.map(rounded))].join('–')
+  return [...new Set([Math.min(...values), Math.max(...values)].map(rounded))].join('–')
+}
+
+function rounded(value) {
+  return significant(value).toLocaleString('en-US')
 }
 
 /** Rounds to two significant digits, because the third varies between runs. */
-function rounded(value) {
-  return Number(value.toPrecision(2)).toLocaleString('en-US')
+function significant(value) {
+  return Number(value.toPrecision(2))
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {

@@ -5,8 +5,8 @@ import { basename, dirname, join } from 'node:path'
 import { chartOf } from './report/chart.js'
 import { UsageError } from './base/command-line.js'
 import { BENCHMARKS, type OptionsOf } from './scenarios/options.js'
-import { type Published, publishedPartOf, readPublished, writePublished } from './report/published.js'
-import { type Report, type Table, tableLines, describeConditions } from './report/report.js'
+import { fileOfRun, type Published, publishedPartOf, readPublished, writePublished } from './report/published.js'
+import { type Table, tableLines, describeConditions } from './report/report.js'
 
 const BEGIN = '<!-- results: npm run bench -- render -->'
 const END = '<!-- end of results -->'
@@ -26,7 +26,7 @@ const NAMES = [...Object.keys(OTHERS), ...Object.keys(BENCHMARKS)].filter((name)
  * @throws UsageError if there are no results, or the page has no markers
  */
 export function renderResults({ directory, page, sections }: OptionsOf<'render'>): readonly string[] {
-  const fileOf = (name: string) => join(directory, `${name}.json`)
+  const fileOf = (name: string) => fileOfRun(directory, name, 1)
   const names = sections.length > 0 ? sections : NAMES.filter((name) => existsSync(fileOf(name)))
   const missing = names.find((name) => !NAMES.includes(name) || !existsSync(fileOf(name)))
   if (names.length === 0 || missing !== undefined) {
@@ -40,7 +40,7 @@ export function renderResults({ directory, page, sections }: OptionsOf<'render'>
   const kept = sections.length > 0 ? readPublished(resultsFile) : []
   const reports = NAMES.flatMap((name) => {
     if (!names.includes(name)) return kept.filter(({ benchmark }) => benchmark === name)
-    return [publishedPartOf(JSON.parse(readFileSync(fileOf(name), 'utf8')) as Report)]
+    return [publishedPartOf(directory, name)]
   })
   const { text, charts } = renderPage(before, reports, basename(folder))
   writeFileSync(page, text)

@@ -55,17 +55,6 @@ export class Loads {
     })
     return { title: this.#title, columns: [...this.#columns, ...LOAD_COLUMNS], rows, chart: this.#chart }
   }
-
-  /** Returns a table with each variant's lowest and highest latencies over the rounds. */
-  rangesTable(): Table {
-    const rows = [...this.#variants.values()].map(({ cells, loads }) => [
-      ...cells,
-      rangeCell(loads.map(({ p50Us }) => p50Us)),
-      rangeCell(loads.map(({ p99Us }) => p99Us)),
-    ])
-    const columns = [...this.#columns, 'lowest..highest p50 µs', 'lowest..highest p99 µs']
-    return { title: 'Latency range across rounds', columns, rows, shownIn: 'summary' }
-  }
 }
 
 /** Returns table cells for throughput, p50, p99 and the range of throughput over the rounds. */

@@ -76,14 +76,7 @@ export async function latencyBenchmark(options: Options, progress: Progress): Pr
       ...(names.includes(BARE_LEVEL) ? [`${BARE_LEVEL} is the same with a synced batch of classic-level.`] : []),
       ...(CAN_PAUSE ? ['While one cluster is measured, the others are paused.'] : []),
     ],
-    tables: [
-      baselineTable(anchors),
-      loads.table(),
-      loads.rangesTable(),
-      table,
-      pairsTable(builds, loads),
-      hopsTable(hops),
-    ],
+    tables: [baselineTable(anchors), loads.table(), table, pairsTable(builds, loads), hopsTable(hops)],
     figures,
   }
 }

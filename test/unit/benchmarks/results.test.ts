@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { chartOf } from '../../../benchmarks/src/report/chart.js'
 import type { Load } from '../../../benchmarks/src/measure/load.js'
 import { libraryTarget } from '../../../benchmarks/src/report/library-targets.js'
+import { readPublished } from '../../../benchmarks/src/report/published.js'
 import { renderResults, replaceResults, reportLines } from '../../../benchmarks/src/render.js'
 import { cellText, markdown, type Report, type Table, writeJson } from '../../../benchmarks/src/report/report.js'
 import { orderForRound, Loads, medianRatio } from '../../../benchmarks/src/measure/rounds.js'
@@ -79,7 +80,6 @@ describe('benchmark statistics', () => {
       ['b', 1, 5, 10, 15, '1..9', 3],
       ['a', 1, 7, 14, 21, '7..7', 0],
     ])
-    expect(loads.rangesTable().rows[0]).toEqual(['b', 1, '2..18', '3..27'])
     expect(loads.of('b', 1)).toHaveLength(3)
     expect(loads.of('c', 1)).toEqual([])
   })
@@ -222,6 +222,20 @@ describe('benchmark reports', () => {
     const files = renderResults({ directory, page, sections: [], json: '' })
     const cells = files.map((file) => readFileSync(file, 'utf8').match(/cell-\w+/g))
     expect(cells).toEqual([['cell-page'], ['cell-page', 'cell-summary']])
+  })
+
+  it('rendering publishes the summary tables of further runs, unless they measured another commit', () => {
+    const directory = tempDirectory('helios-results-')
+    const page = join(directory, 'page.md')
+    writeFileSync(page, '<!-- results: npm run bench -- render -->\n<!-- end of results -->\n')
+    const summary = { title: 'Title', columns: ['cell'], rows: [[2]], shownIn: 'summary' }
+    const further = { ...report, tables: [table, summary] }
+    writeJson(join(directory, 'propose.json'), report)
+    writeJson(join(directory, 'propose.2.json'), further)
+    writeJson(join(directory, 'propose.3.json'), { ...further, conditions: { ...report.conditions, commit: 'old' } })
+    renderResults({ directory, page, sections: [], json: '' })
+    const published = readPublished(join(directory, 'page.jsonl'))
+    expect(published.map(({ furtherRuns }) => furtherRuns)).toEqual([[{ tables: [summary] }]])
   })
 
   it('rendering one benchmark replaces its section and targets, and keeps those of the others even if other results lie beside it', () => {

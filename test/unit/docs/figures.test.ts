@@ -1,7 +1,7 @@
 // Every performance figure must be reproducible: its page names the command that measures it.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { expectNoFaults } from './check-report.js'
 import { read } from './references.js'
@@ -27,62 +27,83 @@ it('every page with a performance figure names a command that measures it', () =
   expectNoFaults('figures name their command', figures.length, faults)
 })
 
-it('the README compares both stores with the fastest peer of each load, and shows the loads that helios-raft loses, the worst first', () => {
-  const rates = [
-    ['helios-wal', 'propose-at-64', 9_000],
-    ['helios-wal-msgpack', 'propose-at-64', 6_000],
-    ['helios-level-msgpack', 'propose-at-64', 3_000],
-    ['hashicorp-wal', 'propose-at-64', 2_000],
-    ['dragonboat', 'propose-at-64', 4_000],
-    ['helios-wal-msgpack', 'propose-at-1024', 900],
-    ['dragonboat', 'propose-at-1024', 1_000],
-    ['helios-wal-msgpack', 'propose-at-1024-16KiB', 600],
-    ['dragonboat', 'propose-at-1024-16KiB', 1_000],
-    // The README ignores figures that need a flag.
-    ['helios-wal-old-space', 'propose-at-1024-16KiB', 500],
-    ['helios-wal-msgpack', 'propose-at-1', 400],
-    ['helios-level-msgpack', 'propose-at-1', 200],
-    ['dragonboat', 'propose-at-1', 250],
-    ['hashicorp-wal', 'propose-at-1', 500],
-  ]
-  const tables = [
-    { columns: ['system', 'load', 'operations/s', 'lowest..highest operations/s'], rows: rates },
-    {
-      columns: ['ours', 'divided by', 'load', 'throughput', 'lowest'],
-      rows: [
-        ['helios-wal-msgpack', 'dragonboat', 'propose-at-64', 1.4, 1.3],
-        ['helios-wal-msgpack', 'dragonboat', 'propose-at-1024', 0.9, 0.5],
+describe("the README's figures", () => {
+  type Run = Readonly<Record<'wal' | 'level' | 'heap', number>>
+
+  /** Returns the tables of a run with these ratios to dragonboat. Its rounds spread further than any run's median. */
+  function peersRun({ wal, level, heap }: Run) {
+    const ratios = [
+      ['helios-wal-msgpack', 'propose-at-64', wal],
+      ['helios-level-msgpack', 'propose-at-64', level],
+      ['helios-wal-msgpack', 'propose-at-1024', heap * 1.5],
+      ['helios-wal-heap', 'propose-at-64-16KiB', heap],
+      // The README ignores figures that need a flag or another codec.
+      ['helios-wal', 'propose-at-64', 9],
+      ['helios-wal-old-space', 'propose-at-64-16KiB', 0.1],
+    ] as const
+    const rates = [...ratios, ['dragonboat', 'propose-at-64', 1] as const]
+    return {
+      tables: [
+        {
+          columns: ['system', 'load', 'operations/s', 'p50 µs', 'lowest..highest operations/s'],
+          rows: rates.map(([system, load, ratio]) => [system, load, ratio * 1_000, 1_000 / ratio, '10..9000']),
+        },
+        {
+          columns: ['ours', 'divided by', 'load', 'throughput', 'lowest', 'highest'],
+          rows: ratios.map(([system, load, ratio]) => [system, 'dragonboat', load, ratio, 0.01, 9]),
+        },
       ],
-    },
-  ]
-  const peers = {
-    benchmark: 'peers',
-    conditions: { machine: '2 × Intel(R) Xeon(R) Processor @ 2.00GHz, 8 GiB', commit: 'abc' },
-    tables,
-  }
-  const root = tempDirectory('helios-figures-')
-  mkdirSync(join(root, 'benchmarks'))
-  writeFileSync(join(root, 'benchmarks/measurements.jsonl'), JSON.stringify(peers))
-  writeFileSync(join(root, 'README.md'), '<!-- figures: node scripts/readme-figures.mjs -->\n<!-- end of figures -->')
-  /** Returns the stores, peers and numbers in each generated line. */
-  const factsWithFurtherRunsOf = (publishedCommit: string) => {
-    const ratios = {
-      'helios-wal-msgpack dragonboat propose-at-64': [1.6],
-      'helios-level-msgpack dragonboat propose-at-64': [0.8, 0.7],
     }
-    writeFileSync(join(root, 'benchmarks/further-runs.json'), JSON.stringify({ publishedCommit, ratios }))
-    const facts = /\w+Storage|dragonboat|hashicorp\/raft|\d+(?:[.,–]\d+)*/g
+  }
+
+  function failoverRun(ms: number) {
+    const rows = [
+      ['wal', 'SIGKILL of the leader', ms, 1, 999],
+      ['wal', 'SIGSTOP of the leader', ms * 20, 1, 999],
+    ]
+    return { tables: [{ columns: ['store', 'fault', 'median', 'shortest', 'longest'], rows }] }
+  }
+
+  /** Returns the stores, verdicts and numbers in each generated line. */
+  function factsOf(...runs: readonly Run[]): readonly string[] {
+    const [first, ...furtherRuns] = runs.map(peersRun)
+    const conditions = { machine: '2 × Intel(R) Xeon(R) Processor, 8 GiB' }
+    const reports = [
+      { benchmark: 'peers', conditions, ...first, furtherRuns },
+      { benchmark: 'failover', ...failoverRun(30), furtherRuns: [40, 20].map(failoverRun) },
+    ]
+    const root = tempDirectory('helios-figures-')
+    mkdirSync(join(root, 'benchmarks'))
+    writeFileSync(join(root, 'benchmarks/measurements.jsonl'), reports.map((each) => JSON.stringify(each)).join('\n'))
+    writeFileSync(join(root, 'README.md'), '<!-- figures: node scripts/readme-figures.mjs -->\n<!-- end of figures -->')
+    const facts = /\w+Storage|faster|slower|no clear lead|\d+(?:[.,–]\d+)*/g
     const lines = withFigures(root, 'README.md').split('\n')
     return lines.flatMap((line) => line.match(facts)?.join(' ') ?? [])
   }
-  expect(factsWithFurtherRunsOf('abc')).toContain('64 walStorage 1.4–1.6 dragonboat 2 levelStorage 0.7–0.8 3')
-  expect(factsWithFurtherRunsOf('an older commit')).toEqual([
-    '2 2.00',
-    '64 walStorage 1.4 dragonboat levelStorage 0.75',
-    'walStorage 0.8 hashicorp/raft levelStorage 0.4',
-    '1,024 walStorage 0.9 dragonboat 0.5',
-    '1,024 16 walStorage 0.6 dragonboat',
-  ])
+
+  it("give rates, latencies, ratios, the worst load and failover as the range of three runs' medians", () => {
+    const runs = [
+      { wal: 1.6, level: 0.8, heap: 0.5 },
+      { wal: 2, level: 0.5, heap: 0.6 },
+      { wal: 1.25, level: 0.7, heap: 0.4 },
+    ]
+    expect(factsOf(...runs)).toEqual([
+      '2 64 256 3',
+      'walStorage 1,300–2,000 0.5–0.8 1.3–2 faster',
+      'levelStorage 500–800 1.3–2 0.5–0.8 slower',
+      '64 16 walStorage 250 0.4–0.6',
+      '20–40 400–800',
+    ])
+  })
+
+  it.each([
+    { why: 'one run is behind', ratios: [1.5, 0.9, 1.5] },
+    { why: 'one run is ahead by less than the rounding', ratios: [1.5, 1.5, 1.02] },
+    { why: 'there are only two runs', ratios: [1.5, 1.5] },
+  ])('claim no lead if $why', ({ ratios }) => {
+    const [, walRow] = factsOf(...ratios.map((wal) => ({ wal, level: 1, heap: 1 })))
+    expect(walRow).toMatch(/^walStorage .* no clear lead$/)
+  })
 })
 
 it('the manual quotes the latest results of the soak test and of the seeded bugs', () => {
