@@ -77,6 +77,7 @@ async function publish(name: string): Promise<boolean> {
   for (let run = 1; run <= MAX_RUNS; run += 1) rmSync(fileOfRun(DIRECTORY, name, run), { force: true })
   const statuses: (number | null)[] = []
   for (const [position, step] of (ALL_SECTIONS.get(name) ?? []).entries()) {
+    if (signalled !== null) return false
     progress(`${name}, run ${position + 1}, after ${(performance.now() / 60_000).toFixed(1)} minutes`)
     const output = position === 0 ? [] : ['--json', fileOfRun(DIRECTORY, name, position + 1)]
     statuses.push(await runStep([...step, ...output]))

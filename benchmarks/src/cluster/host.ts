@@ -16,7 +16,7 @@ import { randomPayloads } from '../measure/payloads.js'
 import { Profiler } from '../measure/profiler.js'
 import { watchStalls } from '../measure/stalls.js'
 import type { Library } from './library.js'
-import { createUsers } from './users.js'
+import { createLiveHeap } from './users.js'
 
 type Node = RaftNode<unknown, unknown>
 type Handlers = { readonly [C in keyof Calls]: (request: Calls[C][0]) => Promise<Calls[C][1]> }
@@ -36,8 +36,6 @@ const RETRY_MS = 5
 const LONG_ELECTION_TIMEOUT_MS = 10_000
 /** Time allowed for the proposals to be written and sent, in ms. */
 const SETTLE_MS = 500
-/** The number of records in each `Map` of the live heap, which take about 2 MiB. */
-const LIVE_RECORDS = 10_000
 
 export class Host {
   readonly #setup: Setup
@@ -161,13 +159,8 @@ export class Host {
   }
 
   async #age(liveMebibytes: number): Promise<null> {
+    if (liveMebibytes > 0) this.#liveHeap.push(await createLiveHeap(liveMebibytes))
     await collectGarbage()
-    const endBytes = process.memoryUsage().heapUsed + liveMebibytes * 2 ** 20
-    // Only after a collection does the heap's size show how much of it is live.
-    while (liveMebibytes > 0 && process.memoryUsage().heapUsed < endBytes) {
-      while (process.memoryUsage().heapUsed < endBytes) this.#liveHeap.push(createUsers(LIVE_RECORDS))
-      await collectGarbage()
-    }
     return null
   }
 

@@ -1,4 +1,8 @@
-// The small records of the benchmarks that measure a state from `createStateMachine`.
+// The small records of the benchmarks that measure a state from `createStateMachine`, or need a large heap.
+import { collectGarbage } from '../measure/garbage.js'
+
+/** The number of records in each `Map` of a live heap, enough to measure its size. */
+const RECORDS_PER_MAP = 50_000
 
 /** Each record is two objects: itself and its tags. */
 export function createUsers(recordCount: number): Map<string, object> {
@@ -7,4 +11,15 @@ export function createUsers(recordCount: number): Map<string, object> {
     users.set(`user-${at}`, { email: `user-${at}@example.com`, balance: at * 1.5, tags: ['a', 'b'] })
   }
   return users
+}
+
+/** Resolves with records that take about `mebibytes` of the heap, like the data of an application. */
+export async function createLiveHeap(mebibytes: number): Promise<readonly object[]> {
+  await collectGarbage()
+  const beforeBytes = process.memoryUsage().heapUsed
+  const maps = [createUsers(RECORDS_PER_MAP)]
+  await collectGarbage()
+  const mapCount = Math.round((mebibytes * 2 ** 20) / (process.memoryUsage().heapUsed - beforeBytes))
+  while (maps.length < mapCount) maps.push(createUsers(RECORDS_PER_MAP))
+  return maps
 }
