@@ -16,7 +16,7 @@ const DIRECTORY = 'data/bench'
 const peers = (systems: string, rows: string): Step => ['peers', '--rounds', '4', '--systems', systems, '--rows', rows]
 const README_SYSTEMS = 'helios-wal-msgpack,helios-level-msgpack,helios-wal-heap,dragonboat'
 const README_ROWS = 'propose-at-64,propose-at-1024,propose-at-64-16KiB'
-const README_RUN = peers(README_SYSTEMS, README_ROWS)
+const README_RUN = [...peers(README_SYSTEMS, README_ROWS), '--no-profiles']
 const WIDE_RUN = peers(
   `${README_SYSTEMS},helios-wal,hashicorp-wal,helios-wal-slow-sync,hashicorp-wal-slow-sync,etcd,atlas,redis`,
   `${README_ROWS},propose-at-1,get-at-64,set-at-64,set-at-64x16`,

@@ -23,7 +23,7 @@ export interface PlainStateCalls {
   readonly snapshot: [null, Timed]
   /** Times the restore of the last snapshot into a new state machine. */
   readonly restore: [null, Timed]
-  /** Times `testStateMachine`, with the records as the initial state. */
+  /** Times `testStateMachine`, with `count` records of two fields as the initial state. */
   readonly test: [null, Timed]
   /** Times the first `start()` of a single voter. */
   readonly start: [null, Timed]
@@ -58,12 +58,15 @@ async function timed(step: () => unknown): Promise<Timed> {
   return { ms: performance.now() - began, cpuMs: (ownCpuUs() - beforeUs) / 1_000 }
 }
 
-function createFilled() {
+function createStock() {
+  const items = new Map(Array.from({ length: count }, (_, at) => [`sku-${at}`, { name: `item ${at}`, amount: 5 }]))
   return createStateMachine({
-    initialState: { users: createUsers(count) },
-    apply({ users }, { key, balance }: { readonly key: string; readonly balance: number }) {
-      users.set(key, { ...users.get(key), balance })
-      return { key, balance }
+    initialState: { items },
+    apply(state, { name, by }: { readonly name: string; readonly by: number }) {
+      const item = state.items.get(name) ?? { name, amount: 0 }
+      state.items.set(name, item)
+      item.amount += by
+      return { amount: item.amount }
     },
   })
 }
@@ -77,8 +80,8 @@ serveCalls<keyof PlainStateCalls>({
   restore: () => timed(() => createEmpty().restore(ReadableStream.from(chunks), META)),
   async test() {
     const { testStateMachine } = await importFrom(checkout, './testing')
-    const command = fc.record({ key: fc.constantFrom('user-0', 'new'), balance: fc.nat() })
-    return await timed(() => testStateMachine(createFilled, { command, seed: 1 }))
+    const command = fc.record({ name: fc.constantFrom('bolts', 'nuts'), by: fc.integer({ min: -3, max: 5 }) })
+    return await timed(() => testStateMachine(createStock, { command, seed: 1 }))
   },
   start() {
     const transport = new MemoryNetwork().transport('a')

@@ -17,9 +17,13 @@ export function createUsers(recordCount: number): Map<string, object> {
 export async function createLiveHeap(mebibytes: number): Promise<readonly object[]> {
   await collectGarbage()
   const beforeBytes = process.memoryUsage().heapUsed
-  const maps = [createUsers(RECORDS_PER_MAP)]
-  await collectGarbage()
-  const mapCount = Math.round((mebibytes * 2 ** 20) / (process.memoryUsage().heapUsed - beforeBytes))
-  while (maps.length < mapCount) maps.push(createUsers(RECORDS_PER_MAP))
+  const maps: object[] = []
+  for (let mapCount = 1; maps.length < mapCount;) {
+    while (maps.length < mapCount) maps.push(createUsers(RECORDS_PER_MAP))
+    await collectGarbage()
+    // The first estimate is too low, because V8's caches grow with the first records.
+    const bytesPerMap = (process.memoryUsage().heapUsed - beforeBytes) / maps.length
+    mapCount = Math.round((mebibytes * 2 ** 20) / bytesPerMap)
+  }
   return maps
 }

@@ -20,6 +20,7 @@ compares this library with other systems on this machine and checks the targets,
                       ${ROWS.slice(0, 6).join(', ')},
                       ${ROWS.slice(6).join(', ')}
   --checkouts FOLDERS other built checkouts, comma-separated, whose helios-* systems are measured in the same rounds
+  --no-profiles       end after the rounds, without counting system calls or profiling
   --level             instead, compare a ReplicatedLevel with etcd and classic-level, in under four minutes. Its defaults are
                       3 rounds of 1 s, a warm-up of 1.5 s with each load, and data/bench/peers-level.json
   --keys N            with --level, the keys that are loaded first (default 250000)
@@ -36,6 +37,7 @@ export interface PeersOptions extends Selection {
   readonly seconds: number
   readonly warmUpSeconds: number
   readonly idleSeconds: number
+  readonly skipsProfiles?: boolean | undefined
   /** The number of keys that `--level` uses; undefined without `--level`. */
   readonly keys?: number | undefined
   /** The distances that `--regions` uses; undefined without `--regions`. */
@@ -79,6 +81,7 @@ export function parsePeersOptions(args: readonly string[]): PeersOptions {
       isWhole: false,
     }),
     idleSeconds: parseNumberFlag('idle', values.idle ?? '20', { least: 0, most: 3_600, isWhole: false }),
+    skipsProfiles: values['no-profiles'],
     ...selectionOf(values),
     directory,
     json: values.json ?? `${directory}/${defaults.json}`,
@@ -98,6 +101,7 @@ function parse(args: readonly string[]) {
     systems: list,
     rows: list,
     checkouts: list,
+    'no-profiles': { type: 'boolean' },
     level: { type: 'boolean' },
     keys: value,
     regions: { type: 'boolean' },

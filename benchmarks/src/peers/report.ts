@@ -47,7 +47,7 @@ export function peersReport({ conditions, versions, options, anchors, fresh, tak
       CAN_PAUSE
         ? 'While one system is measured, the others are paused.'
         : 'While one system is measured, the others are idle but not paused, which lowers all rates.',
-      ...(taken.some(({ systemCalls }) => systemCalls === null) ? [UNCOUNTED] : []),
+      ...(options.skipsProfiles !== true && taken.some(({ systemCalls }) => systemCalls === null) ? [UNCOUNTED] : []),
     ],
     tables: [
       baselineTable(anchors),

@@ -86,10 +86,12 @@ export async function runRounds(
     })
     left.completeStep('round')
   }
-  progress(`counting system calls and profiling the leaders; ${left.text()}`)
   // A failure from here on leaves the rounds valid.
   const failures = new Map(attempts.failures)
-  await inOrder(names, (system, each) => addProfiles(system, each, directory))
+  if (options.skipsProfiles !== true) {
+    progress(`counting system calls and profiling the leaders; ${left.text()}`)
+    await inOrder(names, (system, each) => addProfiles(system, each, directory))
+  }
   const hasSucceeded = ({ system }: { readonly system: BuildName }) => !failures.has(system)
   return { anchors, fresh: fresh.filter(hasSucceeded), taken: taken.filter(hasSucceeded), failures }
 }
@@ -112,11 +114,11 @@ function emptyResultsOf(system: BuildName, comparisons: readonly Comparison[]): 
   }))
 }
 
-function planOf({ rounds, seconds, warmUpSeconds }: PeersOptions, systems: number, loads: number) {
+function planOf({ rounds, seconds, warmUpSeconds, skipsProfiles }: PeersOptions, systems: number, loads: number) {
   return {
     start: { parts: systems, seconds: START_SECONDS + warmUpSeconds },
     round: { parts: rounds, seconds: 4 * BASELINE_SECONDS + loads * (SETTLE_SECONDS + seconds) },
-    last: { parts: 1, seconds: loads * (SETTLE_SECONDS + 2 * COUNTED_SECONDS) },
+    last: { parts: skipsProfiles === true ? 0 : 1, seconds: loads * (SETTLE_SECONDS + 2 * COUNTED_SECONDS) },
   }
 }
 

@@ -20,7 +20,7 @@ describe('parsePeersOptions', () => {
 
   it('parsePeersOptions parses every option, and accepts --only both comma-separated and repeated', () => {
     const given = ['--rounds', '3', '--seconds=0.5', '--warm-up', '1', '--idle', '0', '--directory', '/d']
-    const named = ['--only', 'etcd,redis', '--only', 'hashicorp-wal', '--strict']
+    const named = ['--only', 'etcd,redis', '--only', 'hashicorp-wal', '--strict', '--no-profiles']
     const part = ['--systems', 'atlas,etcd', '--rows', 'set-at-64,get-at-64', '--checkouts', '.']
     expect(parsePeersOptions([...given, ...named, ...part])).toEqual({
       rounds: 3,
@@ -34,6 +34,7 @@ describe('parsePeersOptions', () => {
       directory: '/d',
       json: '/d/peers.json',
       strict: true,
+      skipsProfiles: true,
     })
   })
 
