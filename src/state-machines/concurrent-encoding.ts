@@ -1,8 +1,9 @@
 // Encodes a state as it was at one moment, while commands continue to change it (H52). Everything outside the large
 // Maps is saved at that moment, and a record in one when it is first handed out, each time up to the next large Maps. So whatever
 // `apply` can reach is either saved or inside a guarded Map.
+import { sizeOf } from '../node/application/plain-data.js'
 import type { Steps } from '../node/application/steps.js'
-import { isBytes, isMap, isObject, isSet } from '../base/values.js'
+import { isBytes, isObject } from '../base/values.js'
 import { guardMap } from './map-guard.js'
 import { SavedRows } from './saved-rows.js'
 import { encodeTable, isBinary, type PathOptions, type Row, rowOf, segmentOfField } from './state-table.js'
@@ -154,7 +155,8 @@ export class ConcurrentEncoding {
         for (const value of list) {
           if (cost > MAX_SMALL_COST) return false
           if (!isObject(value) || this.#saved.has(value)) continue
-          const row = lengthOf(value) > MAX_SMALL_COST ? null : rowOf(value)
+          const leastCost = isBytes(value) ? value.length * BYTE_COST : sizeOf(value)
+          const row = leastCost > MAX_SMALL_COST ? null : rowOf(value)
           if (row === null || typeof row === 'string') return false
           cost += OBJECT_COST + row.contents.length
           if (!isBytes(value)) lists.push(row.contents)
@@ -179,13 +181,6 @@ export class ConcurrentEncoding {
 function costOf({ kind, contents }: Row): number {
   if (kind === 'Map' || kind === 'Set') return OBJECT_COST
   return OBJECT_COST + (isBinary(kind) ? (contents[0] as Uint8Array).length * BYTE_COST : contents.length)
-}
-
-/** Returns a collection's size, in the units of a cost, without reading its contents. */
-function lengthOf(value: object): number {
-  if (isMap(value) || isSet(value)) return value.size
-  if (isBytes(value)) return value.length * BYTE_COST
-  return Array.isArray(value) ? value.length : 0
 }
 
 /** A proxy can't, because it may hand out records without calling the methods that are defined on it. */

@@ -45,6 +45,12 @@ export function hasHiddenKey(object: object, keys: readonly string[]): boolean {
   return Object.getOwnPropertyNames(object).length > keys.length || Object.getOwnPropertySymbols(object).length > 0
 }
 
+/** Returns the number of items in a `Map`, `Set` or array without reading them; 0 for any other value. */
+export function sizeOf(value: unknown): number {
+  if (isMap(value) || isSet(value)) return value.size
+  return Array.isArray(value) ? value.length : 0
+}
+
 /** Names the class of an object that has a prototype. */
 export function classOf(value: object): string {
   const name = (Object.getPrototypeOf(value) as { constructor?: { name?: unknown } }).constructor?.name

@@ -3,8 +3,9 @@
 // both have hashed. Of a field that is too large, the leader asks for one window at a time.
 import { LIBRARY_PART } from '../../base/library-part.js'
 import { ORIGIN, type Subtree } from '../application/machine-tree.js'
+import { sizeOf } from '../application/plain-data.js'
 import { fieldOf, hashOfText, isInstance, MAX_COST, StructuralHash } from './structural-hash.js'
-import { type HashWindow, idOfWindow, isCollection, isContainer, sizeOf, WindowHasher } from './window-hash.js'
+import { type HashWindow, idOfWindow, isCollection, isContainer, WindowHasher } from './window-hash.js'
 
 /** Below this election timeout, the limit shrinks in proportion, or the pause would cause elections. */
 const SHORT_TIMEOUT_MS = 150

@@ -4,7 +4,7 @@
 // which tells that apart from a wrong value.
 import type { DigestRequest } from '../../core/digest-messages.js'
 import { isMap, isObject, isPlainObject, isSet, unguardedMethodsOf } from '../../base/values.js'
-import { hasHiddenKey } from '../application/plain-data.js'
+import { hasHiddenKey, sizeOf } from '../application/plain-data.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import { fieldOf, isInstance, keysOf, mix, StructuralHash } from './structural-hash.js'
 
@@ -65,11 +65,6 @@ export function isCollection(value: unknown): value is Collection {
 /** Whether a value can have windows, as far as is known without listing its keys. */
 export function isContainer(value: unknown): value is object {
   return isCollection(value) || (isObject(value) && isPlainObject(value))
-}
-
-export function sizeOf(value: unknown): number {
-  if (isMap(value) || isSet(value)) return value.size
-  return Array.isArray(value) ? value.length : 0
 }
 
 /** Returns the number by which an answer names its window. */
