@@ -2,7 +2,7 @@
 // which would block the event loop, and take more memory than the state.
 import type { Kind } from '../node/application/plain-data.js'
 import type { Steps } from '../node/application/steps.js'
-import type { MsgpackReader } from './msgpack-reader.js'
+import type { Items, MsgpackReader } from './msgpack-reader.js'
 import { fill, isBinary, KINDS, TAGS } from './state-table.js'
 
 /** A batch ends after this many bytes. A row has at least two, so their number fits in 16 bits. */
@@ -11,13 +11,12 @@ const BATCH_BYTES = 64 * 1024
 const BATCH_CELLS = 4_096
 
 /** What one step decodes: consecutive rows, or cells of one long row. */
-interface Batch {
-  /** Where its bytes begin. */
-  readonly offset: number
+interface Batch extends Items {
   /** The number of its first row. */
   readonly rowNumber: number
   /** The kind of the long row; null for whole rows. */
   readonly kind: Kind | null
+  endOffset: number
   itemCount: number
 }
 
@@ -33,20 +32,30 @@ export function* decodeTable(reader: MsgpackReader, state: object): Steps<Map<st
   const batches = yield* scanRows(reader, objects)
   objects[0] = state
   const fields = new Map<string, unknown>()
-  const valueOf = (cell: unknown): unknown => {
-    if (!Array.isArray(cell)) return cell
-    const [tag, payload] = cell as [number, unknown]
+  const valueOf = (cell: readonly unknown[]): unknown => {
+    const tag = cell[0]
+    const payload = cell[1]
     if (tag === TAGS.object) return objects[payload as number]
     if (tag === TAGS.bigint) return BigInt(payload as string)
     return tag === TAGS.illFormedString ? (JSON.parse(payload as string) as string) : undefined
   }
-  const fillRow = (rowNumber: number, kind: Kind, cells: readonly unknown[]): void => {
-    if (rowNumber === 0) fill(fields, 'Map', cells.map(valueOf))
-    else fill(objects[rowNumber] as object, kind, cells.map(valueOf))
+  let lastRecord: readonly unknown[] = []
+  const fillRow = (rowNumber: number, kind: Kind, cells: unknown[]): void => {
+    for (let at = 0; at < cells.length; at++) {
+      const cell = cells[at]
+      if (Array.isArray(cell)) cells[at] = valueOf(cell)
+    }
+    if (kind === 'Object') {
+      // Records mostly have the same keys. V8 must look up each new string that serves as a key, but not a used one.
+      for (let at = 0; at < cells.length; at += 2) if (cells[at] === lastRecord[at]) cells[at] = lastRecord[at]
+      lastRecord = cells
+    }
+    if (rowNumber === 0) fill(fields, 'Map', cells)
+    else fill(objects[rowNumber] as object, kind, cells)
   }
-  for (const { offset, rowNumber, kind, itemCount } of batches) {
-    reader.offset = offset
-    const items = reader.values(itemCount)
+  for (const batch of batches) {
+    const { rowNumber, kind } = batch
+    const items = reader.valuesOf(batch)
     if (kind !== null) fillRow(rowNumber, kind, items)
     else (items as number[][]).forEach((row, at) => fillRow(rowNumber + at, KINDS[row.shift() as number] as Kind, row))
     yield
@@ -54,7 +63,7 @@ export function* decodeTable(reader: MsgpackReader, state: object): Steps<Map<st
   return fields
 }
 
-/** Appends an unfilled object for each row to `objects`, and divides the table into batches. */
+/** Appends an object for each row to `objects`, and divides the table into batches. Only byte arrays are filled. */
 function* scanRows(reader: MsgpackReader, objects: object[]): Steps<readonly Batch[]> {
   const batches: Batch[] = []
   let open: Batch | null = null
@@ -63,15 +72,14 @@ function* scanRows(reader: MsgpackReader, objects: object[]): Steps<readonly Bat
     const { offset } = reader
     const cellCount = reader.array() - 1
     const kind = KINDS[reader.uint(1)] as Kind
-    const isValue = kind === 'Date' || isBinary(kind)
-    objects.push(createObject(kind, isValue ? reader.values(1)[0] : null))
-    let left = isValue ? 0 : cellCount
+    objects.push(createObject(kind, reader))
+    let left = isBinary(kind) ? 0 : cellCount
     let cellsOffset = reader.offset
     let itemCount = skipCells(reader, left)
     if (itemCount < left) {
       open = null
       while (left > 0) {
-        batches.push({ offset: cellsOffset, rowNumber, kind, itemCount })
+        batches.push({ offset: cellsOffset, endOffset: reader.offset, rowNumber, kind, itemCount })
         yield
         left -= itemCount
         cellsOffset = reader.offset
@@ -80,11 +88,14 @@ function* scanRows(reader: MsgpackReader, objects: object[]): Steps<readonly Bat
       continue
     }
     if (open === null || offset - open.offset >= BATCH_BYTES) {
-      open = { offset, rowNumber, kind: null, itemCount: 0 }
+      open = { offset, endOffset: offset, rowNumber, kind: null, itemCount: 0 }
       batches.push(open)
       yield
     }
-    open.itemCount += 1
+    // A byte array is complete, so it is decoded again only if it lies before another row of its batch.
+    if (isBinary(kind)) continue
+    open.endOffset = reader.offset
+    open.itemCount = rowNumber - open.rowNumber + 1
   }
   if (reader.offset !== reader.bytes.length) throw new TypeError('the table ends early or late')
   return batches
@@ -99,7 +110,8 @@ function skipCells(reader: MsgpackReader, left: number): number {
   return Math.min(count, most)
 }
 
-function createObject(kind: Kind, first: unknown): object {
+/** Creates an empty object, or reads a byte array into a buffer of its own. */
+function createObject(kind: Kind, reader: MsgpackReader): object {
   switch (kind) {
     case 'Object':
       return {}
@@ -113,12 +125,19 @@ function createObject(kind: Kind, first: unknown): object {
     case 'Set':
       return new Set()
     case 'Date':
-      return new Date(first as number)
+      return new Date(0)
     case 'Uint8Array':
-      return first as Uint8Array
+      return new Uint8Array(reader.binary())
     case 'Buffer':
-      return globalThis.Buffer.from(first as Uint8Array)
+      return unpooledBufferOf(reader.binary())
     default:
       throw new TypeError('unknown kind of row')
   }
+}
+
+/** `Buffer.from` would put a small Buffer into Node's pool, where its `buffer` shows the bytes of others. */
+function unpooledBufferOf(bytes: Uint8Array): Uint8Array {
+  const copy = globalThis.Buffer.alloc(bytes.length)
+  copy.set(bytes)
+  return copy
 }

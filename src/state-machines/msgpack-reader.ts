@@ -16,6 +16,15 @@ import {
   UINT_8,
 } from './msgpack-types.js'
 
+/** Consecutive items, at most 65,535. */
+export interface Items {
+  /** Where their bytes begin. */
+  readonly offset: number
+  /** Where the bytes after them begin. */
+  readonly endOffset: number
+  readonly itemCount: number
+}
+
 /** Reads the types that `MsgpackWriter` writes. Every method throws if it finds another, or the bytes end early. */
 export class MsgpackReader {
   offset = 0
@@ -40,6 +49,15 @@ export class MsgpackReader {
     return sizeBytes === 2 ? this.#view.getUint16(at) : this.#view.getUint32(at)
   }
 
+  /** Reads a binary value, as a view of `bytes`. */
+  binary(): Uint8Array {
+    const type = this.uint(1)
+    if (type < BIN_8 || type > BIN_32) throw new TypeError('not a binary value')
+    const sizeBytes = this.uint(1 << (type - BIN_8))
+    this.offset += sizeBytes
+    return this.bytes.subarray(this.offset - sizeBytes, this.offset)
+  }
+
   /** Moves past the next `count` items. */
   skip(count: number): void {
     for (let left = count; left > 0; left--) {
@@ -59,10 +77,15 @@ export class MsgpackReader {
 
   /** Decodes the next `count` items, at most 65,535. */
   values(count: number): unknown[] {
-    const start = this.offset
+    const { offset } = this
     this.skip(count)
-    const header = Uint8Array.of(ARRAY_16, count >>> 8, count)
-    return msgpackCodec.decode(joined([header, this.bytes.subarray(start, this.offset)])) as unknown[]
+    return this.valuesOf({ offset, endOffset: this.offset, itemCount: count })
+  }
+
+  /** Decodes items that were skipped earlier, without moving. */
+  valuesOf({ offset, endOffset, itemCount }: Items): unknown[] {
+    const header = Uint8Array.of(ARRAY_16, itemCount >>> 8, itemCount)
+    return msgpackCodec.decode(joined([header, this.bytes.subarray(offset, endOffset)])) as unknown[]
   }
 
   #arrayLength(type: number): number {

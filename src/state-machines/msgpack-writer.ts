@@ -5,6 +5,8 @@ import { ByteWriter } from '../codec/binary.js'
 import { encodeTemporarily } from '../codec/msgpack.js'
 import {
   ARRAY_16,
+  BIN_16,
+  BIN_8,
   FALSE,
   FIXARRAY,
   FIXSTR,
@@ -21,7 +23,8 @@ import {
 const PIECE_BYTES = 64 * 1024
 /** The codec's native UTF-8 encoder is faster for longer strings. */
 const MAX_STRING_LENGTH = 62
-/** Enough for any item but those of the codec. */
+const MAX_HEADER_BYTES = 5
+/** Enough for any item but bytes and those of the codec. */
 const MAX_ITEM_BYTES = 2 + 3 * MAX_STRING_LENGTH
 
 export class MsgpackWriter {
@@ -57,6 +60,16 @@ export class MsgpackWriter {
       piece.float64(value)
     }
     return true
+  }
+
+  binary(bytes: Uint8Array): void {
+    const piece = this.#reserve(MAX_HEADER_BYTES + bytes.length)
+    if (bytes.length >= 0x100) writeWide(piece, BIN_16, bytes.length)
+    else {
+      piece.uint8(BIN_8)
+      piece.uint8(bytes.length)
+    }
+    piece.raw(bytes)
   }
 
   /** Writes any value that `msgpackCodec` supports. */
@@ -104,12 +117,16 @@ function tryShortString(piece: ByteWriter, text: string): boolean {
   let end = offset + 1
   for (let at = 0; at < text.length; at++) {
     const code = text.charCodeAt(at)
+    if (code < 0x80) {
+      bytes[end++] = code
+      continue
+    }
     // Surrogates and U+FEFF need further checks.
     if (code >= 0xd800) return false
-    // UTF-8 is 0xxxxxxx below U+0080, 110xxxxx 10xxxxxx below U+0800, and otherwise 1110xxxx 10xxxxxx 10xxxxxx.
+    // UTF-8 is 110xxxxx 10xxxxxx below U+0800, and otherwise 1110xxxx 10xxxxxx 10xxxxxx.
     if (code >= 0x800) bytes[end++] = 0xe0 | (code >> 12)
-    if (code >= 0x80) bytes[end++] = (code < 0x800 ? 0xc0 : 0x80) | ((code >> 6) & 0x3f)
-    bytes[end++] = code < 0x80 ? code : 0x80 | (code & 0x3f)
+    bytes[end++] = (code < 0x800 ? 0xc0 : 0x80) | ((code >> 6) & 0x3f)
+    bytes[end++] = 0x80 | (code & 0x3f)
   }
   const size = end - offset - 1
   if (size < 32) piece.uint8(FIXSTR + size)

@@ -4,7 +4,7 @@
 import type { Reset } from '../node/application/machine-tree.js'
 import { type Kind, kindOfObject } from '../node/application/plain-data.js'
 import { finish } from '../node/application/steps.js'
-import { isBytes, isDate, isMap, isSet, joined } from '../base/values.js'
+import { isBytes, isMap, isSet, joined } from '../base/values.js'
 import { decodeTable } from './decode-table.js'
 import { MsgpackReader } from './msgpack-reader.js'
 import { contentsOf, encodeTable, fill, findLostProperty, replaceFields } from './state-table.js'
@@ -80,7 +80,6 @@ function mayHaveChanged({ value, kind, contents }: Copy): boolean {
 
 function refill({ value, kind, contents }: Copy): void {
   if (isBytes(contents)) return (value as Uint8Array).set(contents)
-  if (isDate(value)) value.setTime(contents[0] as number)
   if (isMap(value) || isSet(value)) value.clear()
   if (Array.isArray(value)) value.length = 0
   for (const key of Reflect.ownKeys(value)) Reflect.deleteProperty(value, key)

@@ -7,6 +7,7 @@ import { classOf, isFakeDate, type Kind, kindOfObject, setField } from '../node/
 import type { Steps } from '../node/application/steps.js'
 import { refuse } from '../base/option-checks.js'
 import { isMap, isSet, withArticle, unguardedMethodsOf } from '../base/values.js'
+import { isLongPlainArray } from './long-arrays.js'
 import { isGuard } from './map-guard.js'
 import { MsgpackWriter } from './msgpack-writer.js'
 import { RowNumbers } from './row-numbers.js'
@@ -83,10 +84,11 @@ export function* encodeTable(
 /** @param positions - where the traversal first reached each object, by row number; only for the second traversal */
 function* encodeRows(
   state: object,
-  { name = 'state', fields = [], showsKeys = false }: PathOptions,
+  pathOptions: PathOptions,
   savedRowOf: SavedRowOf | undefined,
   positions?: (Position | undefined)[],
 ): Steps<readonly Uint8Array[]> {
+  const { name = 'state', showsKeys = false } = pathOptions
   const rows = new MsgpackWriter()
   const rowNumbers = new RowNumbers()
   rowNumbers.of(state)
@@ -105,13 +107,13 @@ function* encodeRows(
   }
 
   const positionOf = (row: Row, at: number, outer: Position | undefined): Position => {
-    const isShown = (key: string): boolean => showsKeys || (outer === undefined && fields.includes(key))
-    return { segment: segmentOf(row, at, isShown), outer }
+    // The declared fields are those of the state itself.
+    return { segment: segmentOf(row, at, outer === undefined ? pathOptions : { showsKeys }), outer }
   }
 
   const writeCells = (row: Row, first: number, outer: Position | undefined): void => {
     const { kind, contents } = row
-    if (isBinary(kind)) return rows.value(contents[0])
+    if (isBinary(kind)) return rows.binary(contents[0] as Uint8Array)
     const last = Math.min(first + CELLS_PER_CALL, contents.length) - 1
     for (let at = first; at <= last; at++) writeCell(contents[at], positions && positionOf(row, at, outer))
   }
@@ -137,7 +139,7 @@ function* encodeRows(
 
 /** Returns an object's row, which shares only bytes with it; or else a description of what a snapshot would lose. */
 export function rowOf(value: object, showsKey = false): Row | string {
-  const kind = kindOfObject(value)
+  const kind = isLongPlainArray(value) ? 'Array' : kindOfObject(value)
   if (kind === null) return `is ${withArticle(classOf(value))}`
   const problem = findLostProperty(value, kind, showsKey)
   return problem ?? { kind, contents: isBinary(kind) ? [value] : contentsOf(value, kind) }
@@ -211,13 +213,13 @@ function entriesOf(map: Map<unknown, unknown>): readonly unknown[] {
 }
 
 /** Returns how a path names the cell at this position. The key of a Map, which may be any value, is never shown. */
-function segmentOf({ kind, contents }: Row, at: number, isShown: (key: string) => boolean): string {
+function segmentOf({ kind, contents }: Row, at: number, pathOptions: PathOptions): string {
   if (kind === 'Array') return `[${at}]`
   const key = contents[at - (at % 2)] as string
-  return hasFields(kind) && isShown(key) ? `.${key}` : '[…]'
+  return hasFields(kind) ? segmentOfField(key, pathOptions) : '[…]'
 }
 
-/** Returns how a path names a top-level field. */
+/** Returns how a path names a field. */
 export function segmentOfField(field: string, { fields = [], showsKeys = false }: PathOptions): string {
   return showsKeys || fields.includes(field) ? `.${field}` : '[…]'
 }
@@ -231,11 +233,14 @@ function pathOf(last: Position | undefined): string {
 
 export function fill(target: object, kind: Kind, contents: readonly unknown[]): void {
   if (kind === 'Array') for (const item of contents) (target as unknown[]).push(item)
+  else if (kind === 'Date') (target as Date).setTime(contents[0] as number)
+  else if (hasFields(kind)) fillFields(target, contents)
   else if (isSet(target)) for (const item of contents) target.add(item)
   else if (isMap(target)) for (let at = 0; at < contents.length; at += 2) target.set(contents[at], contents[at + 1])
-  else if (hasFields(kind)) {
-    for (let at = 0; at + 1 < contents.length; at += 2) setField(target, contents[at] as string, contents[at + 1])
-    // Only the last batch of a `KeyedArray` has a cell without a partner.
-    if (contents.length % 2 === 1 && Array.isArray(target)) target.length = contents.at(-1) as number
-  }
+}
+
+function fillFields(target: object, contents: readonly unknown[]): void {
+  for (let at = 0; at + 1 < contents.length; at += 2) setField(target, contents[at] as string, contents[at + 1])
+  // Only the last batch of a `KeyedArray` has a cell without a partner.
+  if (contents.length % 2 === 1 && Array.isArray(target)) target.length = contents.at(-1) as number
 }

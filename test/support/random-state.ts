@@ -118,3 +118,42 @@ function leaf(random: SeededRandom): unknown {
 function text(random: SeededRandom): string {
   return random.of('', ...CHARACTERS) + random.of(...CHARACTERS).repeat(random.of(...LENGTHS))
 }
+
+/** Lengths on both sides of the limit for listing an array's keys, and of a batch of a restore. */
+const ARRAY_LENGTHS = [0, 3, 128, 129, 600, 4_097]
+
+/** Changes that make an array more than its elements. A snapshot stores them all. */
+const IRREGULARITIES: readonly ((array: unknown[], at: number) => unknown)[] = [
+  (array, at) => Reflect.deleteProperty(array, at),
+  (array) => (array.length += 1),
+  (array) => Object.assign(array, { named: 1 }),
+  (array, at) => Reflect.deleteProperty(Object.assign(array, { named: 1 }), at),
+]
+
+/**
+ * Generates a state of short and long arrays, which may share their items and refer to each other.
+ * test/golden/plain-state-arrays-1.txt depends on every draw.
+ */
+export function randomArrays(seed: number): State {
+  const random = new SeededRandom(seed)
+  const arrays = Array.from({ length: 1 + random.below(3) }, (): unknown[] => [])
+  const records = new Map<number, unknown>()
+  const state: State = { arrays, records }
+  const shared = [state, records, ...arrays, new Date(7), Uint8Array.of(8), Buffer.alloc(random.of(1, 65_535, 65_536))]
+  const items: readonly (() => unknown)[] = [
+    () => random.below(100_000),
+    () => random.of(-0, 0.5, Number.NaN),
+    () => new Date(random.below(2 ** 30) * random.of(1, -1, 1_000)),
+    () => new Uint8Array(random.of(...LENGTHS)).fill(random.below(256)),
+    () => ({ [random.of('a', 'b')]: leaf(random), list: [leaf(random)] }),
+    () => random.of<unknown>(...shared),
+    () => leaf(random),
+  ]
+  for (const array of arrays) {
+    const ownItems = random.flag ? items : [random.of(...items)]
+    for (let left = random.of(...ARRAY_LENGTHS); left > 0; left--) array.push(random.of(...ownItems)())
+    for (const item of array.slice(0, random.of(0, 300))) records.set(records.size, item)
+    if (random.flag) random.of(...IRREGULARITIES)(array, random.below(array.length + 1))
+  }
+  return state
+}

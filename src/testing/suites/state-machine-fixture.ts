@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { textOf } from '../../base/errors.js'
 import { oneLine } from '../../base/values.js'
+import { withArrayChecks } from '../../state-machines/long-arrays.js'
 import { type Arbitrary, type FastCheck, runProperty } from '../base/fast-check.js'
 import { type Contrast, digestDifferenceOf, type Pair, printPair } from '../states/difference.js'
 import { DIGEST_ADVICE, type TriedMachine } from '../states/find-fault.js'
@@ -296,7 +297,7 @@ export class StateMachineFixture {
         return { value, upgrades, stepMs }
       })
     const run = ({ value, upgrades, stepMs }: Run<Input>): Promise<void> =>
-      this.#run(() => body(value), new History(proposer, upgrades, stepMs))
+      withArrayChecks(() => this.#run(() => body(value), new History(proposer, upgrades, stepMs)))
     // oxlint-disable-next-line typescript/no-deprecated -- `property` doesn't await in fast-check 4
     const newProperty = () => fc.asyncProperty(runs, run)
     const property = newProperty()
