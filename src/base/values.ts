@@ -23,7 +23,10 @@ export function isForeign(bytes: Uint8Array): boolean {
 }
 
 export function equalBytes(one: Uint8Array, other: Uint8Array): boolean {
-  return one.length === other.length && one.every((byte, at) => byte === other[at])
+  if (one.length !== other.length) return false
+  // `every` takes several times as long, and the test harness compares whole snapshots.
+  for (let at = 0; at < one.length; at++) if (one[at] !== other[at]) return false
+  return true
 }
 
 export function isArrayBuffer(value: unknown): value is ArrayBuffer {

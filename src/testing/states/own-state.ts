@@ -80,24 +80,28 @@ class Incomparable extends Error {}
 
 class StateText {
   #left = MAX_VALUES
-  readonly #ancestors = new Set<object>()
+  /** A list is faster than a set at the usual depths. */
+  readonly #ancestors: object[] = []
 
   of(value: unknown): string {
     this.#left -= 1
     if (this.#left < 0) throw new Incomparable()
-    if (typeof value === 'string') return JSON.stringify(value)
+    // The length delimits a string, which is faster than escaping it.
+    if (typeof value === 'string') return `"${value.length}:${value}`
     if (typeof value === 'bigint') return `${value}n`
     if (typeof value === 'number' || typeof value === 'boolean') return String(value)
     if (typeof value !== 'object' || value === null) return NOTHING
-    if (isBytes(value)) {
+    // Most objects are records, and each test of a class takes time.
+    const isRecord = isPlainObject(value)
+    if (!isRecord && isBytes(value)) {
       return `bytes ${Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString('base64')}`
     }
-    if (isDate(value)) return `date ${value.getTime()}`
-    if (this.#ancestors.has(value)) return 'itself'
-    this.#ancestors.add(value)
-    const items =
-      isSet(value) || Array.isArray(value) ? this.#ofItems(value as Iterable<unknown>) : this.#ofParts(value)
-    this.#ancestors.delete(value)
+    if (!isRecord && isDate(value)) return `date ${value.getTime()}`
+    if (this.#ancestors.includes(value)) return 'itself'
+    this.#ancestors.push(value)
+    const isList = Array.isArray(value) || (!isRecord && isSet(value))
+    const items = isList ? this.#ofItems(value as Iterable<unknown>) : this.#ofParts(value, isRecord)
+    this.#ancestors.pop()
     return items.length === 0 ? NOTHING : `{${items.sort().join()}}`
   }
 
@@ -105,20 +109,28 @@ class StateText {
     return Array.from(items, (item) => this.of(item))
   }
 
-  #ofParts(value: object): string[] {
-    const parts = partsOf(value)
-    if (parts === null) throw new Incomparable()
-    const texts = Array.from(parts, ([name, part]) => [this.of(name), this.of(part)] as const)
-    return texts.filter(([, part]) => part !== NOTHING).map(([name, part]) => `${name}:${part}`)
+  #ofParts(value: object, isRecord: boolean): string[] {
+    const texts: string[] = []
+    const addPart = (name: unknown, part: unknown): void => {
+      const nameText = this.of(name)
+      const text = this.of(part)
+      if (text !== NOTHING) texts.push(`${nameText}:${text}`)
+    }
+    if (isRecord) for (const name of Object.keys(value)) addPart(name, fieldOf(value, name))
+    else if (isMap(value)) for (const [name, part] of value) addPart(name, part)
+    else throw new Incomparable()
+    return texts
   }
 }
 
 /** Returns the own enumerable fields, without invoking getters. */
 function fieldsOf(value: object): readonly (readonly [string, unknown])[] {
-  const descriptors = Object.entries(Object.getOwnPropertyDescriptors(value))
-  return descriptors.flatMap(([name, { enumerable, value: held }]) =>
-    enumerable === true ? [[name, held] as const] : [],
-  )
+  return Object.keys(value).map((name) => [name, fieldOf(value, name)])
+}
+
+/** Returns the value of an own field; undefined for an accessor. */
+function fieldOf(object: object, name: string): unknown {
+  return Object.getOwnPropertyDescriptor(object, name)?.value
 }
 
 function hiddenFieldsOf(machine: object): readonly (readonly [string, unknown])[] {

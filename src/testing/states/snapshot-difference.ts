@@ -90,6 +90,7 @@ export function inPart(path: string, text: string): string {
 /** Returns whether both arrays contain the same bytes, in any order. */
 export function hasSameBytes(one: Uint8Array, other: Uint8Array): boolean {
   if (one.length !== other.length) return false
+  if (equalBytes(one, other)) return true
   const counts = new Int32Array(256)
   for (const byte of one) counts[byte] = (counts[byte] as number) + 1
   for (const byte of other) counts[byte] = (counts[byte] as number) - 1
