@@ -127,9 +127,9 @@ function createObject(kind: Kind, reader: MsgpackReader): object {
     case 'Date':
       return new Date(0)
     case 'Uint8Array':
-      return new Uint8Array(reader.binary())
+      return reader.binaryCopy()
     case 'Buffer':
-      return unpooledBufferOf(reader.binary())
+      return unpooledBufferOf(reader.binaryView())
     default:
       throw new TypeError('unknown kind of row')
   }

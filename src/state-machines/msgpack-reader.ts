@@ -50,12 +50,15 @@ export class MsgpackReader {
   }
 
   /** Reads a binary value, as a view of `bytes`. */
-  binary(): Uint8Array {
-    const type = this.uint(1)
-    if (type < BIN_8 || type > BIN_32) throw new TypeError('not a binary value')
-    const sizeBytes = this.uint(1 << (type - BIN_8))
-    this.offset += sizeBytes
-    return this.bytes.subarray(this.offset - sizeBytes, this.offset)
+  binaryView(): Uint8Array {
+    const start = this.#skipBinary()
+    return this.bytes.subarray(start, this.offset)
+  }
+
+  /** Reads a binary value into a buffer of its own, which is faster than copying a view. */
+  binaryCopy(): Uint8Array {
+    const start = this.#skipBinary()
+    return this.bytes.slice(start, this.offset)
   }
 
   /** Moves past the next `count` items. */
@@ -86,6 +89,15 @@ export class MsgpackReader {
   valuesOf({ offset, endOffset, itemCount }: Items): unknown[] {
     const header = Uint8Array.of(ARRAY_16, itemCount >>> 8, itemCount)
     return msgpackCodec.decode(joined([header, this.bytes.subarray(offset, endOffset)])) as unknown[]
+  }
+
+  /** Moves past a binary value, and returns where its bytes begin. */
+  #skipBinary(): number {
+    const type = this.uint(1)
+    if (type < BIN_8 || type > BIN_32) throw new TypeError('not a binary value')
+    const sizeBytes = this.uint(1 << (type - BIN_8))
+    this.offset += sizeBytes
+    return this.offset - sizeBytes
   }
 
   #arrayLength(type: number): number {

@@ -456,10 +456,10 @@ it('a restore decodes a Map of few long strings in many steps', async () => {
   const reader = new MsgpackReader(bytes)
   reader.array()
   reader.values(2)
-  const values = vi.spyOn(reader, 'values')
+  const values = vi.spyOn(reader, 'valuesOf')
   expect(finish(decodeTable(reader, {})).get('value')).toEqual(value)
   // Seven such strings are the first to exceed a step's 64 KiB.
-  expect(Math.max(...values.mock.calls.map(([count]) => count))).toBe(2 * 7)
+  expect(Math.max(...values.mock.calls.map(([{ itemCount }]) => itemCount))).toBe(2 * 7)
 })
 
 it('a concurrent snapshot whose signal is no AbortSignal throws, instead of giving an empty stream', () => {
