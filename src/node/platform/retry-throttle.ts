@@ -3,6 +3,7 @@
 import { isRaftError } from '../../base/errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import { buildWide } from '../../base/process-wide.js'
+import { SOON } from '../../base/timers.js'
 import { systemClocks } from './system-clock.js'
 
 /** Errors per window that are never delayed. */
@@ -13,13 +14,15 @@ const BURST_ERRORS = 1_000
 const COOLDOWN_MS = 1_000
 /** Above 0, so that a virtual clock advances during a retry loop. */
 const WINDOW_MS = 10
+/** How long the retries of delayed errors may block the event loop at the end of a window, in ms. */
+const RETRY_SLICE_MS = 2
 /** Callers retry these even if they aren't `retryable`, as when a session's call names its `sequence`. */
 const TEMPORARY = ['RAFT_DIVERGED', 'RAFT_NO_SPACE', 'RAFT_NOT_LEADER', 'RAFT_OVERLOADED', 'RAFT_VERSION'] as const
 
 interface ThrottleWindow {
   readonly endsAt: number
   readonly timer: Timer
-  readonly delayed: (() => void)[]
+  delayed: (() => void)[]
   count: number
 }
 
@@ -32,7 +35,7 @@ export function rejectThrottled(clock: Clock, error: unknown): Promise<never> {
   if (!isRetryable && !isRaftError(error, ...TEMPORARY)) return Promise.reject(error)
   const now = clock.now()
   const endsAt = now + WINDOW_MS
-  const startTimer = (): Timer => clock.schedule(endsAt, () => endThrottleWindow(clock))
+  const startTimer = (): Timer => clock.schedule(endsAt, () => void deliverDelayed(clock))
   const current = windows.get(clock) ?? { endsAt, timer: startTimer(), delayed: [], count: 0 }
   windows.set(clock, current)
   current.count += 1
@@ -46,8 +49,34 @@ export function rejectThrottled(clock: Clock, error: unknown): Promise<never> {
 
 /** Delivers the delayed errors, and cancels the timer. */
 export function endThrottleWindow(clock: Clock): void {
+  for (const reject of takeDelayed(clock)) reject()
+}
+
+/**
+ * Ends the window, and delivers its errors in order. If their callers retry and fail again, those not reached within a
+ * slice move to the next window. Otherwise every turn of the event loop would encode the commands of all the callers.
+ */
+async function deliverDelayed(clock: Clock): Promise<void> {
+  const delayed = takeDelayed(clock)
+  let sliceEndsAt: number | undefined
+  for (const [at, reject] of delayed.entries()) {
+    const next = windows.get(clock)
+    if (next !== undefined) {
+      sliceEndsAt ??= clock.now() + RETRY_SLICE_MS
+      if (clock.now() >= sliceEndsAt) {
+        next.delayed = delayed.slice(at).concat(next.delayed)
+        return
+      }
+    }
+    reject()
+    // Let the caller run, so that its retry counts towards the slice.
+    await SOON
+  }
+}
+
+function takeDelayed(clock: Clock): readonly (() => void)[] {
   const current = windows.get(clock)
   windows.delete(clock)
   current?.timer.cancel()
-  for (const reject of current?.delayed ?? []) reject()
+  return current?.delayed ?? []
 }

@@ -4,7 +4,7 @@ import { ManualClock } from 'helios-raft/testing'
 import { expect, test } from 'vitest'
 import { endThrottleWindow, rejectThrottled } from '../../../../src/node/platform/retry-throttle.js'
 import { systemClock } from '../../../../src/node/platform/system-clock.js'
-import { settle } from '../../../support/test-cluster.js'
+import { settle, TestClock } from '../../../support/test-cluster.js'
 
 const REFUSAL = new RaftError('RAFT_OVERLOADED', 'the queue is full')
 
@@ -61,4 +61,33 @@ test('a ManualClock that a test advances by a fraction of a millisecond after ea
     expect(await immediateCount(clock, 1)).toBe(1)
     clock.advance(0.1)
   }
+})
+
+/** Delays the errors of `count` callers. Each takes 1 ms to handle its error, and fails again if it `retries`. */
+async function delayedCallers({ count, retries }: { readonly count: number; readonly retries: boolean }) {
+  const clock = new TestClock()
+  const arrived: number[] = []
+  await immediateCount(clock, 1_000)
+  const call = (caller: number): void =>
+    void rejectThrottled(clock, REFUSAL).catch(() => {
+      arrived.push(caller)
+      clock.jump(1)
+      if (retries) void rejectThrottled(clock, REFUSAL).catch(() => undefined)
+    })
+  for (let caller = 0; caller < count; caller++) call(caller)
+  return { clock, arrived }
+}
+
+test('callers that retry and fail again get their errors in order, in slices between which timers run', async () => {
+  const { clock, arrived } = await delayedCallers({ count: 100, retries: true })
+  await clock.run(10)
+  expect(arrived).toEqual([0, 1, 2])
+  await clock.run(1_000)
+  expect(arrived).toEqual([...Array(100).keys()])
+})
+
+test('callers that do not retry all get their errors at the end of the window', async () => {
+  const { clock, arrived } = await delayedCallers({ count: 100, retries: false })
+  await clock.run(10)
+  expect(arrived).toHaveLength(100)
 })
