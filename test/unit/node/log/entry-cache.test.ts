@@ -8,6 +8,7 @@ const entry = (index: number, term = 1, sizeBytes = 10): LogEntry => {
 }
 const run = (first: number, last: number, term = 1) =>
   Array.from({ length: last - first + 1 }, (_, at) => entry(first + at, term))
+const ALL_APPLIED = { firstIndex: Number.POSITIVE_INFINITY, limitBytes: 0 }
 
 describe('EntryCache', () => {
   // Parity: E unstable TruncateAndAppend
@@ -32,21 +33,32 @@ describe('EntryCache', () => {
   test('trimming the log entry cache evicts the oldest persisted entries, and keeps unpersisted entries even above the size limit', () => {
     const cache = new EntryCache(138 * 3)
     cache.append(run(1, 10))
-    cache.trim(5, 0)
+    cache.trim(5, 0, ALL_APPLIED)
     expect([cache.firstIndex, cache.lastIndex]).toEqual([6, 10])
-    cache.trim(10, 0)
+    cache.trim(10, 0, ALL_APPLIED)
     expect([cache.firstIndex, cache.lastIndex, cache.sizeBytes]).toEqual([8, 10, 138 * 3])
   })
 
   test('trimming the log entry cache uses a smaller size limit for entries that are already persisted, applied and replicated', () => {
     const cache = new EntryCache(138 * 8, 138 * 2)
     cache.append(run(1, 8))
-    cache.trim(8, 3)
+    cache.trim(8, 3, ALL_APPLIED)
     expect([cache.firstIndex, cache.lastIndex]).toEqual([4, 8])
-    cache.trim(5, 8)
+    cache.trim(5, 8, ALL_APPLIED)
     expect(cache.firstIndex).toBe(6)
-    cache.trim(8, 8)
+    cache.trim(8, 8, ALL_APPLIED)
     expect([cache.firstIndex, cache.sizeBytes]).toEqual([7, 138 * 2])
+  })
+
+  test.each([
+    { firstIndex: 6, limitBytes: 138 * 4, firstCached: 6 },
+    { firstIndex: 1, limitBytes: 138 * 4, firstCached: 4 },
+    { firstIndex: 1, limitBytes: 138 * 4 - 1, firstCached: 5 },
+  ])('trimming keeps the unapplied entries from $firstIndex, up to $limitBytes bytes above the size limit', (row) => {
+    const cache = new EntryCache(138 * 3)
+    cache.append(run(1, 10))
+    cache.trim(10, 0, row)
+    expect(cache.firstIndex).toBe(row.firstCached)
   })
 
   // Parity: E log Slice
@@ -81,7 +93,7 @@ describe('EntryCache', () => {
           durable = Math.min(durable, first - 1)
           cache.append(entries)
           durable = Math.max(durable, Math.min(persisted, log.length))
-          cache.trim(durable, settled)
+          cache.trim(durable, settled, ALL_APPLIED)
           expect(cache.lastIndex).toBe(log.length)
           expect(cache.firstIndex).toBeLessThanOrEqual(durable + 1)
           for (let index = cache.firstIndex; index <= log.length; index++) expect(cache.get(index)).toBe(log[index - 1])
