@@ -6,22 +6,31 @@ import type { Codec } from '../../interfaces/codec.js'
 import { isBytes, kindOf } from '../../base/values.js'
 import type { NodeRules } from '../rules/node-rules.js'
 
+/** Size from which copying a command costs more than checking first whether it will be refused, in bytes. */
+const LARGE_COMMAND_BYTES = 32 * 1024
+
+/** Throws to refuse a command. It must not keep the bytes, which the codec may reuse. */
+export type CommandCheck = (encoded: Uint8Array) => void
+
 /**
  * Encodes all of the commands, or none, into our own buffers: a codec may return a view of a buffer that it reuses.
  * @param prepare - returns what goes into the log for a command under a state machine version, or throws to refuse it
+ * @returns the encoder. Its `checkLarge` may throw to refuse a single large command before it is copied
  * @throws RaftError RAFT_INVALID_OPTION, which says which command failed
  */
 export function encoderOf(
   codec: Codec<unknown>,
   rules: Pick<NodeRules, 'keepEncoded'>,
   prepare: (command: unknown, version: number) => unknown,
-): (commands: readonly unknown[], version: number) => Uint8Array[] {
+): (commands: readonly unknown[], version: number, checkLarge?: CommandCheck) => Uint8Array[] {
   const chunks = new SharedChunks()
   const copy = (bytes: Uint8Array): Uint8Array => chunks.copy(bytes)
-  return (commands, version) =>
+  return (commands, version, checkLarge) =>
     commands.map((command, position) => {
       try {
-        return rules.keepEncoded(encode(codec, prepare(command, version)), copy)
+        const encoded = encode(codec, prepare(command, version))
+        if (encoded.length >= LARGE_COMMAND_BYTES && commands.length === 1) checkLarge?.(encoded)
+        return rules.keepEncoded(encoded, copy)
       } catch (error) {
         if (commands.length === 1 || !isRaftError(error)) throw error
         throw new RaftError(error.code, `commands[${position}]: ${error.message}`, {
