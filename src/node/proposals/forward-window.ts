@@ -13,6 +13,9 @@ import { PROPOSALS_WAIT, type NodeRuntime } from '../runtime/runtime.js'
  */
 export const MAX_FORWARD_WINDOW_BYTES: number = 8 * 1024 * 1024
 
+/** Size of the window after the leader has refused a forward as overloaded, in bytes. */
+const NARROW_WINDOW_BYTES = 64 * 1024
+
 interface Forward {
   readonly number: number
   readonly term: Term
@@ -22,6 +25,7 @@ export class ForwardWindow {
   readonly #runtime: NodeRuntime
   readonly #unanswered = new Queue<Forward & { readonly sizeBytes: number }>()
   #unansweredBytes = 0
+  #sizeBytes = MAX_FORWARD_WINDOW_BYTES
   /** Bytes of proposals that were submitted to the core, which hasn't forwarded or appended them yet. */
   #submittedBytes = 0
   #isProbeDue = false
@@ -41,8 +45,8 @@ export class ForwardWindow {
     const usedBytes = this.#unansweredBytes + this.#submittedBytes
     // The leader tracks only `FORWARD_WINDOW` forward numbers.
     if (this.#unanswered.size + submittedCount < FORWARD_WINDOW) {
-      if (usedBytes === 0) return Math.max(firstBytes, Math.min(appendBytes, MAX_FORWARD_WINDOW_BYTES))
-      const freeBytes = rules.forwardWindowBytes(Math.min(inflightBytes, MAX_FORWARD_WINDOW_BYTES)) - usedBytes
+      if (usedBytes === 0) return Math.max(firstBytes, Math.min(appendBytes, this.#sizeBytes))
+      const freeBytes = rules.forwardWindowBytes(Math.min(inflightBytes, this.#sizeBytes)) - usedBytes
       if (firstBytes <= freeBytes) return Math.max(firstBytes, Math.min(appendBytes, freeBytes))
     }
     this.#scheduleProbe()
@@ -79,6 +83,16 @@ export class ForwardWindow {
   /** Frees the window space of forward `number` and all earlier ones, which have left the send queue even if lost. */
   answered(number: number): void {
     this.#releaseWhile((forward) => forward.number <= number)
+  }
+
+  /** Narrows the window, because an overloaded leader would spend its time on receiving forwards only to refuse them. */
+  narrow(): void {
+    this.#sizeBytes = NARROW_WINDOW_BYTES
+  }
+
+  /** Doubles a narrowed window after the leader has accepted a forward. */
+  widen(): void {
+    this.#sizeBytes = Math.min(2 * this.#sizeBytes, MAX_FORWARD_WINDOW_BYTES)
   }
 
   /** Frees the window space of earlier terms' forwards, which aren't in the send queue to the new leader. */
