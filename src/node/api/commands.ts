@@ -73,7 +73,8 @@ export interface Commands<Command, Result> {
   openSession(options?: SessionOptions): Promise<Session<Command, Result>>
 
   /**
-   * Resolves when this node has capacity for more commands: less than half of `limits.uncommittedBytes` is in use. Await it between calls to
+   * Resolves when this node has capacity for more commands: less than half of `limits.uncommittedBytes` is in use, or of the lower limit of
+   * a slow, overloaded node. Await it between calls to
    * `propose` when you produce commands faster than the cluster can commit them. Without `timeoutMs` it waits indefinitely.
    * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED
    * @example

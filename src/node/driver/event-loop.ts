@@ -301,7 +301,10 @@ export class EventLoop implements Component {
       for (const entry of message.entries) this.#unaccountedBytes += entry.data.length
     }
     if (message.type === 'proposeRequest') {
-      for (const command of message.commands) this.#unaccountedBytes += command.length
+      let bytes = 0
+      for (const command of message.commands) bytes += command.length
+      this.#unaccountedBytes += bytes
+      if (bytes > budgetBytes) this.#context.proposals.overload.refused()
     }
   }
 
@@ -311,9 +314,12 @@ export class EventLoop implements Component {
     const { budget, core } = this.#context
     // A write that fails would stop the node. Without space it answers that it is busy, and keeps running.
     if (this.#runtime.diskSpace.acceptableBytes <= this.#unaccountedBytes) return 0
-    return type === 'proposeRequest'
-      ? budget.proposableBytes(core.state.role === 'leader', this.#unaccountedBytes)
-      : budget.receivableBytes(this.#unaccountedBytes)
+    if (type === 'appendEntries') return budget.receivableBytes(this.#unaccountedBytes)
+    const isLeader = core.state.role === 'leader'
+    return Math.min(
+      budget.proposableBytes(isLeader, this.#unaccountedBytes),
+      budget.overloadCapacityBytes(isLeader, this.#unaccountedBytes),
+    )
   }
 
   #step(event: CoreEvent): void {

@@ -31,6 +31,8 @@ interface BudgetSettings {
 
 export class LogBudget {
   readonly #settings: BudgetSettings
+  /** A limit below `limits.uncommittedBytes` for new proposals, set by `OverloadLimit`; Infinity if there is none. */
+  overloadLimitBytes: number = Number.POSITIVE_INFINITY
   #waitingBytes = 0
   #logBytes = 0
   /** Last index appended since startup; 0 if none. */
@@ -66,7 +68,8 @@ export class LogBudget {
   /** Whether usage is below half of each limit, so that producers may resume. */
   isHalfFree(isLeader: boolean): boolean {
     const isFewEntries = !isLeader || this.unappliedEntries < MAX_UNAPPLIED_ENTRIES / 2
-    return isFewEntries && this.usedBytes(isLeader) < this.#settings.limits.uncommittedBytes / 2
+    const limitBytes = Math.min(this.#settings.limits.uncommittedBytes, this.overloadLimitBytes)
+    return isFewEntries && this.usedBytes(isLeader) < limitBytes / 2
   }
 
   /**
@@ -77,6 +80,16 @@ export class LogBudget {
     // With too many unapplied entries, return -1 rather than 0, so that even an empty command is refused.
     if (isLeader && this.unappliedEntries >= MAX_UNAPPLIED_ENTRIES) return -1
     return this.#remaining(this.usedBytes(isLeader) + extraBytes)
+  }
+
+  /**
+   * Returns the bytes that the overload limit still allows, beyond `extraBytes`. Below half of it, that is any size, so
+   * that a batch which follows `writable` isn't refused.
+   */
+  overloadCapacityBytes(isLeader: boolean, extraBytes = 0): number {
+    const limitBytes = this.overloadLimitBytes
+    const usedBytes = this.usedBytes(isLeader) + extraBytes
+    return usedBytes < limitBytes / 2 ? Number.POSITIVE_INFINITY : Math.max(0, limitBytes - usedBytes)
   }
 
   /** Returns the bytes that may still be received, beyond `extraBytes`. An entry to write and apply counts once. */

@@ -1,10 +1,12 @@
 // Admission control for proposals. Rejects anything that could never be appended or forwarded, and anything beyond
-// `limits.uncommittedBytes` in total. A rejected proposal has no effect.
+// `limits.uncommittedBytes` in total, or beyond the overload limit. A rejected proposal has no effect.
 import { entryOverheadBytes } from '../../codec/entries-field.js'
 import { messageOverheadBytes } from '../../codec/message-codec.js'
 import { MAX_COMMANDS_PER_MESSAGE } from '../../codec/field.js'
+import type { ProposedType } from '../../core/types.js'
 import { RaftError } from '../../base/errors.js'
 import type { LogBudget } from '../log/log-budget.js'
+import type { OverloadLimit } from './overload-limit.js'
 import { tooLarge } from './proposal-errors.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
@@ -14,14 +16,16 @@ export const MAX_PENDING_PROPOSALS = 262_144
 export class Admission {
   readonly #runtime: NodeRuntime
   readonly #budget: LogBudget
+  readonly #overload: OverloadLimit
 
-  constructor(runtime: NodeRuntime, budget: LogBudget) {
+  constructor(runtime: NodeRuntime, budget: LogBudget, overload: OverloadLimit) {
     this.#runtime = runtime
     this.#budget = budget
+    this.#overload = overload
   }
 
   /** Checks one call, and returns its payload in bytes. @throws RaftError RAFT_TOO_LARGE, RAFT_OVERLOADED */
-  admit(commands: readonly Uint8Array[], pendingCount: number): number {
+  admit(commands: readonly Uint8Array[], pendingCount: number, entryType: ProposedType): number {
     const { settings, state } = this.#runtime
     const { commandBytes } = settings.limits
     let sizeBytes = 0
@@ -32,12 +36,13 @@ export class Admission {
       sizeBytes += length
     }
     if (state.role !== 'leader' && commands.length > 1) this.#checkForward(commands.length, sizeBytes)
-    this.requireCapacity(sizeBytes, pendingCount)
+    // A session's calls passed the overload limit when they were queued. Its queue may exceed it, and must still drain.
+    this.requireCapacity(sizeBytes, pendingCount, entryType === 'session')
     return sizeBytes
   }
 
   /** Checks that a proposal of `sizeBytes` fits within the limits. @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE */
-  requireCapacity(sizeBytes: number, pendingCount: number): void {
+  requireCapacity(sizeBytes: number, pendingCount: number, wasQueued = false): void {
     const { state, settings } = this.#runtime
     const { limits } = settings
     const budget = this.#budget
@@ -45,12 +50,17 @@ export class Admission {
     if (sizeBytes > limits.uncommittedBytes) {
       throw tooLarge(`the commands have ${sizeBytes} bytes and limits.uncommittedBytes is ${limits.uncommittedBytes}`)
     }
-    if (sizeBytes <= budget.proposableBytes(isLeader) && pendingCount < MAX_PENDING_PROPOSALS) return
+    const fits = sizeBytes <= budget.proposableBytes(isLeader) && pendingCount < MAX_PENDING_PROPOSALS
+    // Every write passes here, so spare it the call while there is no overload limit.
+    const isLimited = budget.overloadLimitBytes < limits.uncommittedBytes && !wasQueued
+    if (fits && !(isLimited && sizeBytes > budget.overloadCapacityBytes(isLeader))) return
+    this.#overload.refused()
+    const limit = isLimited ? `, and at the current speed only ${budget.overloadLimitBytes} are admitted` : ''
     const stall = this.#runtime.applyDelay
     throw new RaftError(
       'RAFT_OVERLOADED',
       `${stall === null ? '' : `${stall}; `}${pendingCount} proposals wait, ${budget.unappliedEntries} entries are not applied, and ` +
-        `${budget.usedBytes(isLeader)} bytes of limits.uncommittedBytes, ${limits.uncommittedBytes}, are in use: ` +
+        `${budget.usedBytes(isLeader)} bytes of limits.uncommittedBytes, ${limits.uncommittedBytes}, are in use${limit}: ` +
         'propose again when writable() resolves',
     )
   }

@@ -1,0 +1,77 @@
+// Lowers the limit on pending proposals while a full node is too slow for `limits.uncommittedBytes`. Otherwise each
+// admitted call would wait behind a full queue, time out, and still be applied, so that no call would succeed. The
+// measuring starts only after a refusal, so a load that never fills the queue is neither limited nor slowed down.
+import type { Timer } from '../../interfaces/clock.js'
+import type { LogBudget } from '../log/log-budget.js'
+import type { NodeRuntime } from '../runtime/runtime.js'
+
+/** The queue is cut to this fraction of the default timeout, because a forwarded call waits in two queues. */
+const PERIODS_PER_TIMEOUT = 4
+/** The lowest limit, which keeps the disks and the network busy. */
+const MIN_OVERLOAD_LIMIT_BYTES = 1024 * 1024
+
+export interface OverloadContext {
+  readonly budget: LogBudget
+  readonly log: { readonly appliedBytes: number }
+  /** The deadline of a call that has no `timeoutMs`. A leader doesn't know those of forwarded calls. */
+  readonly defaultTimeoutMs: number
+}
+
+export class OverloadLimit {
+  /** Total payload of this node's proposals that a leader has appended. The owner adds to it. */
+  placedBytes = 0
+  readonly #runtime: NodeRuntime
+  readonly #context: OverloadContext
+  /** Ends the period that is being measured; null while the node isn't overloaded. */
+  #timer: Timer | null = null
+  #hasRefused = false
+
+  constructor(runtime: NodeRuntime, context: OverloadContext) {
+    this.#runtime = runtime
+    this.#context = context
+  }
+
+  /** Records that a proposal was refused for lack of capacity. */
+  refused(): void {
+    if (this.#timer !== null) this.#hasRefused = true
+    else if (!this.#runtime.isClosed) this.#beginPeriod()
+  }
+
+  close(): void {
+    this.#timer?.cancel()
+  }
+
+  #beginPeriod(): void {
+    const { clock, settings } = this.#runtime
+    const { log, defaultTimeoutMs } = this.#context
+    // A period must span a round trip. Otherwise even a short queue would seem too long, and shrink in every period.
+    const periodMs = Math.max(defaultTimeoutMs / PERIODS_PER_TIMEOUT, settings.electionTimeoutMs)
+    const { appliedBytes } = log
+    const { placedBytes } = this
+    this.#hasRefused = false
+    this.#timer = clock.schedule(clock.now() + periodMs, () =>
+      this.#endPeriod({ appliedBytes: log.appliedBytes - appliedBytes, placedBytes: this.placedBytes - placedBytes }),
+    )
+  }
+
+  #endPeriod({ appliedBytes, placedBytes }: Record<'appliedBytes' | 'placedBytes', number>): void {
+    const { budget } = this.#context
+    const isLeader = this.#runtime.state.role === 'leader'
+    if (!this.#hasRefused && budget.isHalfFree(isLeader)) {
+      budget.overloadLimitBytes = Number.POSITIVE_INFINITY
+      this.#timer = null
+      return
+    }
+    const isLimited = budget.overloadLimitBytes !== Number.POSITIVE_INFINITY
+    // A leader's queue ends at its state machine, and a follower's at the leader's log.
+    const drainedBytes = isLeader ? appliedBytes : Math.min(appliedBytes, placedBytes)
+    const isTooLong = budget.usedBytes(isLeader) > PERIODS_PER_TIMEOUT * drainedBytes
+    // A period without progress, as during an election, doesn't show how fast the cluster is.
+    if (appliedBytes > 0 && (isLimited || isTooLong)) {
+      budget.overloadLimitBytes = Math.max(drainedBytes, MIN_OVERLOAD_LIMIT_BYTES)
+      // A higher limit may satisfy `writable`.
+      this.#runtime.wake()
+    }
+    this.#beginPeriod()
+  }
+}
