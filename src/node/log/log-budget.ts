@@ -31,8 +31,8 @@ interface BudgetSettings {
 
 export class LogBudget {
   readonly #settings: BudgetSettings
-  /** A limit below `limits.uncommittedBytes` for new proposals, set by `OverloadLimit`; Infinity if there is none. */
-  overloadLimitBytes: number = Number.POSITIVE_INFINITY
+  /** A limit below `limits.uncommittedBytes` for new proposals, set by `OverloadLimit`; null if there is none. */
+  overloadLimitBytes: number | null = null
   #waitingBytes = 0
   #logBytes = 0
   /** Last index appended since startup; 0 if none. */
@@ -68,7 +68,10 @@ export class LogBudget {
   /** Whether usage is below half of each limit, so that producers may resume. */
   isHalfFree(isLeader: boolean): boolean {
     const isFewEntries = !isLeader || this.unappliedEntries < MAX_UNAPPLIED_ENTRIES / 2
-    const limitBytes = Math.min(this.#settings.limits.uncommittedBytes, this.overloadLimitBytes)
+    const limitBytes = Math.min(
+      this.#settings.limits.uncommittedBytes,
+      this.overloadLimitBytes ?? Number.POSITIVE_INFINITY,
+    )
     return isFewEntries && this.usedBytes(isLeader) < limitBytes / 2
   }
 
@@ -87,7 +90,7 @@ export class LogBudget {
    * that a batch which follows `writable` isn't refused.
    */
   overloadCapacityBytes(isLeader: boolean, extraBytes = 0): number {
-    const limitBytes = this.overloadLimitBytes
+    const limitBytes = this.overloadLimitBytes ?? Number.POSITIVE_INFINITY
     const usedBytes = this.usedBytes(isLeader) + extraBytes
     return usedBytes < limitBytes / 2 ? Number.POSITIVE_INFINITY : Math.max(0, limitBytes - usedBytes)
   }

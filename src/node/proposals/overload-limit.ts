@@ -58,17 +58,18 @@ export class OverloadLimit {
     const { budget } = this.#context
     const isLeader = this.#runtime.state.role === 'leader'
     if (!this.#hasRefused && budget.isHalfFree(isLeader)) {
-      budget.overloadLimitBytes = Number.POSITIVE_INFINITY
+      budget.overloadLimitBytes = null
       this.#timer = null
       return
     }
-    const isLimited = budget.overloadLimitBytes !== Number.POSITIVE_INFINITY
+    const isLimited = budget.overloadLimitBytes !== null
     // A leader's queue ends at its state machine, and a follower's at the leader's log.
     const drainedBytes = isLeader ? appliedBytes : Math.min(appliedBytes, placedBytes)
     const isTooLong = budget.usedBytes(isLeader) > PERIODS_PER_TIMEOUT * drainedBytes
     // A period without progress, as during an election, doesn't show how fast the cluster is.
     if (appliedBytes > 0 && (isLimited || isTooLong)) {
-      budget.overloadLimitBytes = Math.max(drainedBytes, MIN_OVERLOAD_LIMIT_BYTES)
+      const limitBytes = Math.max(drainedBytes, MIN_OVERLOAD_LIMIT_BYTES)
+      budget.overloadLimitBytes = limitBytes < this.#runtime.settings.limits.uncommittedBytes ? limitBytes : null
       // A higher limit may satisfy `writable`.
       this.#runtime.wake()
     }

@@ -52,7 +52,7 @@ export class Admission {
     }
     const fits = sizeBytes <= budget.proposableBytes(isLeader) && pendingCount < MAX_PENDING_PROPOSALS
     // Every write passes here, so spare it the call while there is no overload limit.
-    const isLimited = budget.overloadLimitBytes < limits.uncommittedBytes && !wasQueued
+    const isLimited = budget.overloadLimitBytes !== null && !wasQueued
     if (fits && !(isLimited && sizeBytes > budget.overloadCapacityBytes(isLeader))) return
     this.#overload.refused()
     const limit = isLimited ? `, and at the current speed only ${budget.overloadLimitBytes} are admitted` : ''
