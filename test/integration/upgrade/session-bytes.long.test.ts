@@ -1,6 +1,7 @@
 // Members of two releases must store the same bytes for a session, because their sizes decide which commands run.
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -41,7 +42,7 @@ const anything = fc.anything({
   withSet: true,
   withSparseArray: true,
   withTypedArray: true,
-  withUnicodeString: true,
+  stringUnit: 'binary',
 })
 const cyclic = anything.map((value) => {
   const result = { value, parents: [] as unknown[] }
@@ -77,10 +78,12 @@ const steps = fc.array(
   { minLength: 20, maxLength: 80 },
 )
 
+type Step = typeof steps extends fc.Arbitrary<(infer Item)[]> ? Item : never
+
 const RULES = { isSessionExpired: (idleMs: number, ttlMs: number) => idleMs > ttlMs, isSessionAnswerKept: () => true }
 
 /** Returns the replies, and the snapshots, which are encoded only after all steps. */
-async function runSteps(build, given) {
+async function runSteps(build: ReturnType<typeof loadBuild>, given: readonly Step[]) {
   const table = new build.SessionTable(RULES)
   const opened = new Map()
   const replies = []
@@ -101,7 +104,7 @@ async function runSteps(build, given) {
     replies.push(table.bytes)
   }
   const snapshots = [...captures, table.capture()].map(async (records) =>
-    (await buffer(build.prependSessions(records, ReadableStream.from([Uint8Array.of(1)])))).toString('base64'),
+    (await buffer(build.prependSessions(records, Readable.from([Uint8Array.of(1)])))).toString('base64'),
   )
   return { replies, snapshots: await Promise.all(snapshots) }
 }
