@@ -3,7 +3,7 @@ import type { Codec } from '../interfaces/codec.js'
 import { builtInCodecs } from './built-in-codecs.js'
 import { type PlainValueCodec, plainValue, undecodable } from './plain-value.js'
 
-export const JSON_RULES = { codec: 'jsonCodec', bytes: false, nonFinite: false } as const
+const JSON_RULES = { codec: 'jsonCodec', bytes: false, nonFinite: false } as const
 
 const encoder = new TextEncoder()
 // Invalid UTF-8 can't have been written by this codec, so treat it as an error.

@@ -16,6 +16,8 @@ const COOLDOWN_MS = 1_000
 const WINDOW_MS = 10
 /** How long the retries of delayed errors may block the event loop at the end of a window, in ms. */
 const RETRY_SLICE_MS = 2
+/** The share of the delayed errors that each window delivers regardless, so that new calls can't pile them up. */
+const MIN_DELIVERED_SHARE = 1 / 16
 /** Callers retry these even if they aren't `retryable`, as when a session's call names its `sequence`. */
 const TEMPORARY = ['RAFT_DIVERGED', 'RAFT_NO_SPACE', 'RAFT_NOT_LEADER', 'RAFT_OVERLOADED', 'RAFT_VERSION'] as const
 
@@ -63,7 +65,7 @@ async function deliverDelayed(clock: Clock): Promise<void> {
     const next = windows.get(clock)
     if (next !== undefined) {
       sliceEndsAt ??= clock.now() + RETRY_SLICE_MS
-      if (clock.now() >= sliceEndsAt) {
+      if (clock.now() >= sliceEndsAt && at >= delayed.length * MIN_DELIVERED_SHARE) {
         next.delayed = delayed.slice(at).concat(next.delayed)
         return
       }

@@ -7,8 +7,8 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** The queue is cut to this fraction of the default timeout, because a forwarded call waits in two queues. */
 const PERIODS_PER_TIMEOUT = 4
-/** The lowest limit, which keeps the disks and the network busy. */
-const MIN_OVERLOAD_LIMIT_BYTES = 1024 * 1024
+/** The lowest limit, so that small commands are still written in batches. */
+const MIN_OVERLOAD_LIMIT_BYTES = 64 * 1024
 
 export interface OverloadContext {
   readonly budget: LogBudget
@@ -49,11 +49,16 @@ export class OverloadLimit {
     const { appliedBytes } = log
     const { placedBytes } = this
     this.#hasRefused = false
+    const perTimeout = defaultTimeoutMs / periodMs
     this.#timer = clock.schedule(clock.now() + periodMs, () =>
-      this.#endPeriod({ appliedBytes: log.appliedBytes - appliedBytes, placedBytes: this.placedBytes - placedBytes }),
+      this.#endPeriod({
+        appliedBytes: (log.appliedBytes - appliedBytes) * perTimeout,
+        placedBytes: (this.placedBytes - placedBytes) * perTimeout,
+      }),
     )
   }
 
+  /** Takes the bytes that this node would apply and place within the default timeout, at the period's speed. */
   #endPeriod({ appliedBytes, placedBytes }: Record<'appliedBytes' | 'placedBytes', number>): void {
     const { budget } = this.#context
     const isLeader = this.#runtime.state.role === 'leader'
@@ -65,10 +70,12 @@ export class OverloadLimit {
     const isLimited = budget.overloadLimitBytes !== null
     // A leader's queue ends at its state machine, and a follower's at the leader's log.
     const drainedBytes = isLeader ? appliedBytes : Math.min(appliedBytes, placedBytes)
-    const isTooLong = budget.usedBytes(isLeader) > PERIODS_PER_TIMEOUT * drainedBytes
+    const isTooLong = budget.usedBytes(isLeader) > drainedBytes
     // A period without progress, as during an election, doesn't show how fast the cluster is.
     if (appliedBytes > 0 && (isLimited || isTooLong)) {
-      const limitBytes = Math.max(drainedBytes, MIN_OVERLOAD_LIMIT_BYTES)
+      // If the queue has emptied, the limit held the load back, so `drainedBytes` understates the speed.
+      const grownBytes = budget.isHalfFree(isLeader) ? 2 * (budget.overloadLimitBytes ?? 0) : 0
+      const limitBytes = Math.max(Math.floor(drainedBytes / PERIODS_PER_TIMEOUT), grownBytes, MIN_OVERLOAD_LIMIT_BYTES)
       budget.overloadLimitBytes = limitBytes < this.#runtime.settings.limits.uncommittedBytes ? limitBytes : null
       // A higher limit may satisfy `writable`.
       this.#runtime.wake()

@@ -71,6 +71,9 @@ export class LiveSession implements SessionRecord {
   unlink(): void {
     this.#previous.#next = this.#next
     this.#next.#previous = this.#previous
+    // A snapshot may still hold this session, which must not keep those that are removed after it.
+    this.#previous = this
+    this.#next = this
   }
 
   touch(timestamp: number): void {

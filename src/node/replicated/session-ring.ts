@@ -39,8 +39,8 @@ export class SessionRing {
 
   delete(session: LiveSession): void {
     this.#sessions.delete(session.id)
-    session.unlink()
     if (this.#first === session) this.#first = session.next === session ? null : session.next
+    session.unlink()
   }
 
   /** Returns the next session to check for expiry, and moves it to the end of the round-robin order. */

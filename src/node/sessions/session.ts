@@ -86,6 +86,7 @@ export interface BatchingSession<Command, Result> extends Session<Command, Resul
 }
 
 type Method = 'propose' | 'proposeMany'
+type AdmittedOptions = ResolvedCallOptions & { readonly sequence?: number | undefined }
 
 interface ClientSessionParts<Command, Result> {
   readonly id: string
@@ -191,7 +192,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
   async #propose(commands: readonly Command[], options: SessionProposeOptions, what: Method): Promise<unknown> {
     const call = resolveSessionProposeOptions(options)
     try {
-      const encoded = this.#encode(commands, call.sequence)
+      const encoded = this.#encode(commands, call)
       if (encoded.length === 0) return []
       if (encoded.length > MAX_ANSWERS) {
         const text = `these are ${encoded.length} commands, and a session keeps at most ${MAX_ANSWERS} answers: split them`
@@ -204,13 +205,16 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     }
   }
 
-  #encode(commands: readonly Command[], sequence: number | undefined): readonly Uint8Array[] {
+  #encode(commands: readonly Command[], call: ResolvedSessionProposeOptions): readonly Uint8Array[] {
+    const { sequence } = call
     try {
       return this.#parts.encode(
         commands,
         sequence !== undefined && sequence + commands.length - 1 <= this.#lastSequence,
       )
     } catch (error) {
+      // A full node refuses a large command while it is encoded, which must not hide an error that no retry can fix.
+      if (isRaftError(error, 'RAFT_OVERLOADED')) this.#requireOpen(call)
       // Report the outcome as unknown: an earlier attempt may have been applied, even though this one got a temporary
       // refusal, as on a lagging node or a full disk.
       throw isRaftError(error) && (error.retryable || error.code === 'RAFT_NO_SPACE') ? inDoubt(error, sequence) : error
@@ -218,17 +222,23 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
   }
 
   /** Checks the call, and returns the sequence of its first command. @throws RaftError */
-  #admit(
-    encoded: readonly Uint8Array[],
-    call: ResolvedCallOptions & { readonly sequence?: number | undefined },
-  ): number {
+  #admit(encoded: readonly Uint8Array[], call: AdmittedOptions): number {
+    this.#requireOpen(call)
     try {
-      throwIfAborted(call)
-      if (this.#isClosed) throw new RaftError('RAFT_SESSION_EXPIRED', 'the session was closed: open another one')
       this.#parts.queue.checkCapacity(sizeOf(encoded))
       return this.#number(encoded.length, call.sequence)
     } catch (error) {
       throw isRaftError(error) ? inDoubt(error, call.sequence) : error
+    }
+  }
+
+  /** @throws RaftError RAFT_ABORTED, RAFT_SESSION_EXPIRED */
+  #requireOpen(call: AdmittedOptions): void {
+    try {
+      throwIfAborted(call)
+      if (this.#isClosed) throw new RaftError('RAFT_SESSION_EXPIRED', 'the session was closed: open another one')
+    } catch (error) {
+      throw inDoubt(error as RaftError, call.sequence)
     }
   }
 

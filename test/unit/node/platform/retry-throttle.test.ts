@@ -79,11 +79,17 @@ async function delayedCallers({ count, retries }: { readonly count: number; read
 }
 
 test('callers that retry and fail again get their errors in order, in slices between which timers run', async () => {
-  const { clock, arrived } = await delayedCallers({ count: 100, retries: true })
+  const { clock, arrived } = await delayedCallers({ count: 40, retries: true })
   await clock.run(10)
   expect(arrived).toEqual([0, 1, 2])
   await clock.run(1_000)
-  expect(arrived).toEqual([...Array(100).keys()])
+  expect(arrived).toEqual([...Array(40).keys()])
+})
+
+test('each window delivers a sixteenth of a long backlog, however slow the retries are', async () => {
+  const { clock, arrived } = await delayedCallers({ count: 144, retries: true })
+  await clock.run(10)
+  expect(arrived).toHaveLength(9)
 })
 
 test('callers that do not retry all get their errors at the end of the window', async () => {

@@ -34,10 +34,14 @@ const outcomeOf = (call: Promise<unknown>): Promise<string> =>
   )
 
 /** Makes 50 calls a second, and counts the outcomes that arrive meanwhile. */
-async function flood(client: Pick<TestNode, 'propose'>, forMs: number): Promise<Record<string, number>> {
+async function flood(
+  client: Pick<TestNode, 'propose'>,
+  forMs: number,
+  command = COMMAND,
+): Promise<Record<string, number>> {
   const counts: Record<string, number> = {}
   for (let elapsedMs = 0; elapsedMs < forMs; elapsedMs += 20) {
-    void outcomeOf(client.propose(COMMAND)).then((outcome) => (counts[outcome] = (counts[outcome] ?? 0) + 1))
+    void outcomeOf(client.propose(command)).then((outcome) => (counts[outcome] = (counts[outcome] ?? 0) + 1))
     await cluster.clock.run(20)
   }
   return { ...counts }
@@ -85,13 +89,37 @@ describe('a cluster that needs longer than the default timeout for a full queue'
     expect(await burst(cluster.leader, FULL_COUNT, 20_000)).toEqual(new Set(['ok']))
   })
 
+  test.each([
+    ['a long election timeout', { applyMs: 200, commandBytes: COMMAND.length, electionTimeoutMs: 5_000 }],
+    ['small commands', { applyMs: 200, commandBytes: 16 * KIB, electionTimeoutMs: 1_000 }],
+  ])('finishes calls with %s', { tags: 'slow' }, async (_, given) => {
+    await begin(given.applyMs, FULL_COUNT * given.commandBytes)
+    for (const node of cluster.nodes.values()) node.reconfigure({ electionTimeoutMs: given.electionTimeoutMs })
+    const command = new Uint8Array(given.commandBytes)
+    await flood(cluster.leader, 30_000, command)
+    expect((await flood(cluster.leader, 10_000, command)).ok).toBeGreaterThanOrEqual(30)
+  })
+
+  test('admits whole bursts soon after it has become fast again, although it refuses a part of each until then', async () => {
+    await begin(200)
+    await flood(cluster.leader, 20_000)
+    applyMs = 0
+    const rounds: Promise<string[]>[] = []
+    for (let round = 0; round < 6; round++) {
+      rounds.push(Promise.all(Array.from({ length: 32 }, () => outcomeOf(cluster.leader.propose(COMMAND)))))
+      await cluster.clock.run(1_250)
+    }
+    expect(await rounds[0]).toContain('RAFT_OVERLOADED')
+    expect(new Set(await rounds[5])).toEqual(new Set(['ok']))
+  })
+
   test('names the lower limit in its refusals, and admits a larger batch after writable()', async () => {
     await begin(200)
     const { leader } = cluster
     await flood(leader, 5_000)
-    expect((await errorOf(leader.propose(COMMAND))).message).toContain(`only ${MIB} are admitted`)
+    expect((await errorOf(leader.propose(COMMAND))).message).toContain(`only ${6 * COMMAND.length} are admitted`)
     await cluster.clock.settled(leader.writable(), { stepMs: 20, withinMs: 20_000 })
-    expect(leader.status().uncommittedBytes).toBeLessThan(MIB / 2)
+    expect(leader.status().uncommittedBytes).toBeLessThan(3 * COMMAND.length)
     expect(await cluster.settled(leader.proposeMany(Array(16).fill(COMMAND)))).toHaveLength(16)
   })
 })
@@ -153,4 +181,15 @@ test('a full node refuses a large command without copying it, and still reports 
   await cluster.settled(filling)
   await cluster.settled(leader.propose(COMMAND))
   expect(copy).toHaveBeenCalledOnce()
+})
+
+test('a full node still reports a closed session and an aborted call for a large command', async () => {
+  await begin(1)
+  const { leader } = cluster
+  const [closed, open] = await cluster.settled(Promise.all([leader.openSession(), leader.openSession()]))
+  await cluster.settled(closed.close())
+  const filling = leader.proposeMany(Array(FULL_COUNT).fill(COMMAND))
+  expect(await outcomeOf(closed.propose(COMMAND))).toBe('RAFT_SESSION_EXPIRED')
+  expect(await outcomeOf(open.propose(COMMAND, { signal: AbortSignal.abort() }))).toBe('RAFT_ABORTED')
+  await cluster.settled(filling)
 })

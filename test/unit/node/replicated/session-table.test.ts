@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { LogEntry } from '../../../../src/core/types.js'
 import { NODE_RULES } from '../../../../src/node/rules/node-rules.js'
-import type { SessionAnswer } from '../../../../src/node/replicated/session-record.js'
+import type { LiveSession, SessionAnswer } from '../../../../src/node/replicated/session-record.js'
 import {
   MAX_ANSWER_BYTES,
   MAX_ANSWERS,
@@ -281,4 +281,13 @@ describe('SessionTable.usedBytes', () => {
     expect([attempts[0]!.isRefused, attempts[9]!.isRefused]).toEqual([true, false])
     expect(attempts.filter(({ readsFull, isRefused }) => readsFull !== isRefused)).toEqual([])
   })
+})
+
+it("a closed session that a snapshot still holds doesn't keep its neighbor in memory", () => {
+  const log = new Log()
+  log.open('a')
+  log.open('b')
+  const closed = log.table.capture().find(({ id }) => id === 'a')
+  log.close('a', 1)
+  expect((closed as LiveSession).next).toBe(closed)
 })
