@@ -88,9 +88,10 @@ export class LogBudget {
   /**
    * Returns the bytes that the overload limit still allows, beyond `extraBytes`. Below half of it, that is any size, so
    * that a batch which follows `writable` isn't refused.
+   * @param factor - multiplies the limit
    */
-  overloadCapacityBytes(isLeader: boolean, extraBytes = 0): number {
-    const limitBytes = this.overloadLimitBytes ?? Number.POSITIVE_INFINITY
+  overloadCapacityBytes(isLeader: boolean, extraBytes: number, factor = 1): number {
+    const limitBytes = (this.overloadLimitBytes ?? Number.POSITIVE_INFINITY) * factor
     const usedBytes = this.usedBytes(isLeader) + extraBytes
     return usedBytes < limitBytes / 2 ? Number.POSITIVE_INFINITY : Math.max(0, limitBytes - usedBytes)
   }

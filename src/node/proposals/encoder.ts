@@ -10,26 +10,27 @@ import type { NodeRules } from '../rules/node-rules.js'
 const LARGE_COMMAND_BYTES = 32 * 1024
 
 /** Throws to refuse a command. It must not keep the bytes, which the codec may reuse. */
-export type CommandCheck = (encoded: Uint8Array) => void
+export type CommandCheck = (encoded: Uint8Array, timeoutMs: number) => void
 
 /**
  * Encodes all of the commands, or none, into our own buffers: a codec may return a view of a buffer that it reuses.
  * @param prepare - returns what goes into the log for a command under a state machine version, or throws to refuse it
- * @returns the encoder. Its `checkLarge` may throw to refuse a single large command before it is copied
+ * @returns the encoder. Its `checkLarge` may throw to refuse a single large command before it is copied, given
+ * the call's `timeoutMs`
  * @throws RaftError RAFT_INVALID_OPTION, which says which command failed
  */
 export function encoderOf(
   codec: Codec<unknown>,
   rules: Pick<NodeRules, 'keepEncoded'>,
   prepare: (command: unknown, version: number) => unknown,
-): (commands: readonly unknown[], version: number, checkLarge?: CommandCheck) => Uint8Array[] {
+): (commands: readonly unknown[], version: number, checkLarge?: CommandCheck, timeoutMs?: number) => Uint8Array[] {
   const chunks = new SharedChunks()
   const copy = (bytes: Uint8Array): Uint8Array => chunks.copy(bytes)
-  return (commands, version, checkLarge) =>
+  return (commands, version, checkLarge, timeoutMs = 0) =>
     commands.map((command, position) => {
       try {
         const encoded = encode(codec, prepare(command, version))
-        if (encoded.length >= LARGE_COMMAND_BYTES && commands.length === 1) checkLarge?.(encoded)
+        if (encoded.length >= LARGE_COMMAND_BYTES && commands.length === 1) checkLarge?.(encoded, timeoutMs)
         return rules.keepEncoded(encoded, copy)
       } catch (error) {
         if (commands.length === 1 || !isRaftError(error)) throw error

@@ -5,8 +5,12 @@ import type { Timer } from '../../interfaces/clock.js'
 import type { LogBudget } from '../log/log-budget.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
-/** The queue is cut to this fraction of the default timeout, because a forwarded call waits in two queues. */
 const PERIODS_PER_TIMEOUT = 4
+/**
+ * The shares of a call's timeout that the queues may take. A forwarded call waits in both. Much smaller shares would
+ * refuse calls that can succeed.
+ */
+const QUEUE_SHARES = { leader: 0.7, follower: 0.2 }
 /** The lowest limit, so that small commands are still written in batches. */
 const MIN_OVERLOAD_LIMIT_BYTES = 64 * 1024
 
@@ -35,6 +39,13 @@ export class OverloadLimit {
   refused(): void {
     if (this.#timer !== null) this.#hasRefused = true
     else if (!this.#runtime.isClosed) this.#beginPeriod()
+  }
+
+  /** Whether the lowered limit, which must be set, admits a call. It grows with a timeout above the default. */
+  admits(sizeBytes: number, timeoutMs: number): boolean {
+    const { budget, defaultTimeoutMs } = this.#context
+    const factor = Math.max(1, timeoutMs / defaultTimeoutMs)
+    return sizeBytes <= budget.overloadCapacityBytes(this.#runtime.state.role === 'leader', 0, factor)
   }
 
   close(): void {
@@ -75,7 +86,8 @@ export class OverloadLimit {
     if (appliedBytes > 0 && (isLimited || isTooLong)) {
       // If the queue has emptied, the limit held the load back, so `drainedBytes` understates the speed.
       const grownBytes = budget.isHalfFree(isLeader) ? 2 * (budget.overloadLimitBytes ?? 0) : 0
-      const limitBytes = Math.max(Math.floor(drainedBytes / PERIODS_PER_TIMEOUT), grownBytes, MIN_OVERLOAD_LIMIT_BYTES)
+      const share = isLeader ? QUEUE_SHARES.leader : QUEUE_SHARES.follower
+      const limitBytes = Math.max(Math.floor(drainedBytes * share), grownBytes, MIN_OVERLOAD_LIMIT_BYTES)
       budget.overloadLimitBytes = limitBytes < this.#runtime.settings.limits.uncommittedBytes ? limitBytes : null
       // A higher limit may satisfy `writable`.
       this.#runtime.wake()

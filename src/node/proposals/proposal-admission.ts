@@ -3,7 +3,6 @@
 import { entryOverheadBytes } from '../../codec/entries-field.js'
 import { messageOverheadBytes } from '../../codec/message-codec.js'
 import { MAX_COMMANDS_PER_MESSAGE } from '../../codec/field.js'
-import type { ProposedType } from '../../core/types.js'
 import { RaftError } from '../../base/errors.js'
 import type { LogBudget } from '../log/log-budget.js'
 import type { OverloadLimit } from './overload-limit.js'
@@ -25,7 +24,7 @@ export class Admission {
   }
 
   /** Checks one call, and returns its payload in bytes. @throws RaftError RAFT_TOO_LARGE, RAFT_OVERLOADED */
-  admit(commands: readonly Uint8Array[], pendingCount: number, entryType: ProposedType): number {
+  admit(commands: readonly Uint8Array[], pendingCount: number, timeoutMs: number): number {
     const { settings, state } = this.#runtime
     const { commandBytes } = settings.limits
     let sizeBytes = 0
@@ -36,13 +35,12 @@ export class Admission {
       sizeBytes += length
     }
     if (state.role !== 'leader' && commands.length > 1) this.#checkForward(commands.length, sizeBytes)
-    // A session's calls passed the overload limit when they were queued. Its queue may exceed it, and must still drain.
-    this.requireCapacity(sizeBytes, pendingCount, entryType === 'session')
+    this.requireCapacity(sizeBytes, pendingCount, timeoutMs)
     return sizeBytes
   }
 
   /** Checks that a proposal of `sizeBytes` fits within the limits. @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE */
-  requireCapacity(sizeBytes: number, pendingCount: number, wasQueued = false): void {
+  requireCapacity(sizeBytes: number, pendingCount: number, timeoutMs: number): void {
     const { state, settings } = this.#runtime
     const { limits } = settings
     const budget = this.#budget
@@ -52,10 +50,12 @@ export class Admission {
     }
     const fits = sizeBytes <= budget.proposableBytes(isLeader) && pendingCount < MAX_PENDING_PROPOSALS
     // Every write passes here, so spare it the call while there is no overload limit.
-    const isLimited = budget.overloadLimitBytes !== null && !wasQueued
-    if (fits && !(isLimited && sizeBytes > budget.overloadCapacityBytes(isLeader))) return
+    const isLimited = budget.overloadLimitBytes !== null
+    if (fits && (!isLimited || this.#overload.admits(sizeBytes, timeoutMs))) return
     this.#overload.refused()
-    const limit = isLimited ? `, and at the current speed only ${budget.overloadLimitBytes} are admitted` : ''
+    const limit = isLimited
+      ? `, and at the current speed only ${budget.overloadLimitBytes} are admitted with the default timeout`
+      : ''
     const stall = this.#runtime.applyDelay
     throw new RaftError(
       'RAFT_OVERLOADED',

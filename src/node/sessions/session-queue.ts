@@ -103,14 +103,14 @@ export class SessionQueue implements SessionStepOwner {
    * Checks that the session's limits allow another call. Call it before assigning the call's sequence number.
    * @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE, RAFT_STOPPED
    */
-  checkCapacity(sizeBytes: number): void {
+  checkCapacity(sizeBytes: number, timeoutMs: number): void {
     if (this.calls.refusesNew) {
       throw new RaftError('RAFT_STOPPED', 'the node was stopped: resume the session on another node')
     }
     if (this.#waitingCalls >= MAX_QUEUED_CALLS) {
       throw new RaftError('RAFT_OVERLOADED', `${MAX_QUEUED_CALLS} calls wait in this session already: call again later`)
     }
-    this.#proposals.requireCapacity(sizeBytes)
+    this.#proposals.requireCapacity(sizeBytes, timeoutMs)
   }
 
   /** Queues a call. Call `checkCapacity` first, in the same turn. */

@@ -94,7 +94,7 @@ interface ClientSessionParts<Command, Result> {
   readonly clock: Clock
   readonly queue: SessionQueue
   readonly rules: NodeRules
-  readonly encode: (commands: readonly Command[], isRetry?: boolean) => Uint8Array[]
+  readonly encode: (commands: readonly Command[], timeoutMs: number, isRetry?: boolean) => Uint8Array[]
   readonly resultCodec: Codec<Result>
   readonly forgetAbandonedCalls: boolean
 }
@@ -144,7 +144,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
 
   proposeBatched(command: Command, options: CallOptions): Promise<Result> {
     const call = resolveCallOptions(options)
-    const encoded = this.#parts.encode([command])
+    const encoded = this.#parts.encode([command], call.timeoutMs)
     const sequence = this.#admit(encoded, call)
     this.#batcher ??= this.#createBatcher()
     return this.#batcher.add(sequence, encoded[0] as Uint8Array, call) as Promise<Result>
@@ -166,7 +166,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
   async #close(options: CallOptions): Promise<void> {
     const call = resolveCallOptions(options, DEFAULT_CALL_TIMEOUT_MS)
     throwIfAborted(call)
-    this.#parts.queue.checkCapacity(SESSION_COMMAND_OVERHEAD_BYTES)
+    this.#parts.queue.checkCapacity(SESSION_COMMAND_OVERHEAD_BYTES, call.timeoutMs)
     this.#isClosed = true
     this.#parts.queue.hurry()
     const entry = { type: 'close', id: this.id, openedAt: this.openedAt } as const
@@ -210,6 +210,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     try {
       return this.#parts.encode(
         commands,
+        call.timeoutMs,
         sequence !== undefined && sequence + commands.length - 1 <= this.#lastSequence,
       )
     } catch (error) {
@@ -225,7 +226,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
   #admit(encoded: readonly Uint8Array[], call: AdmittedOptions): number {
     this.#requireOpen(call)
     try {
-      this.#parts.queue.checkCapacity(sizeOf(encoded))
+      this.#parts.queue.checkCapacity(sizeOf(encoded), call.timeoutMs)
       return this.#number(encoded.length, call.sequence)
     } catch (error) {
       throw isRaftError(error) ? inDoubt(error, call.sequence) : error

@@ -27,7 +27,7 @@ export class Sessions {
   /** Opens or resumes a session. @throws RaftError if the request fails, synchronously if it isn't admitted */
   open(
     call: ResolvedSessionOptions,
-    encode: (commands: readonly unknown[], isRetry?: boolean) => Uint8Array[],
+    encode: (commands: readonly unknown[], timeoutMs: number, isRetry?: boolean) => Uint8Array[],
   ): Promise<Session<unknown, unknown>> {
     const { openedAt, ttlMs, forgetAbandonedCalls } = call
     this.#opened += 1
@@ -35,7 +35,7 @@ export class Sessions {
     const queue = new SessionQueue(this.#runtime, this.#dependencies, this.#throttle)
     // Encoded now, so that the call itself rejects an invalid id.
     const entry = encodeSessionEntry({ type: 'open', id, openedAt, ttlMs })
-    queue.checkCapacity(entry.length)
+    queue.checkCapacity(entry.length, call.timeoutMs)
     const { clock, rules, options } = this.#runtime
     const { resultCodec } = options
     const sessionOf = ([reply]: readonly SessionReply[]): Session<unknown, unknown> => {

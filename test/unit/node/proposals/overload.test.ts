@@ -113,14 +113,46 @@ describe('a cluster that needs longer than the default timeout for a full queue'
     expect(new Set(await rounds[5])).toEqual(new Set(['ok']))
   })
 
+  test('admits a call whose timeout is longer than the queue, while it refuses those with the default', async () => {
+    await begin(200)
+    const { leader } = cluster
+    const session = await cluster.settled(leader.openSession())
+    await flood(leader, 20_000)
+    const calls = [undefined, { timeoutMs: 20_000 }].flatMap((options) =>
+      [leader, leader, session].map((client) => outcomeOf(client.propose(COMMAND, options))),
+    )
+    const outcomes = await cluster.clock.settled(Promise.all(calls), { stepMs: 50, withinMs: 20_000 })
+    expect(outcomes.slice(1)).toEqual(['RAFT_OVERLOADED', 'RAFT_OVERLOADED', 'ok', 'ok', 'ok'])
+  })
+
+  test('stops refusing callers that wait 3 s for each call, once the overload has ended', {
+    tags: 'slow',
+  }, async () => {
+    await begin(200)
+    await flood(cluster.leader, 5_000)
+    let outcomes = new Set<string>()
+    const work = async (): Promise<void> => {
+      for (let outcome = ''; outcome !== 'RAFT_STOPPED'; outcomes.add(outcome)) {
+        outcome = await outcomeOf(cluster.leader.propose(COMMAND))
+      }
+    }
+    for (let worker = 0; worker < 15; worker++) void work()
+    await cluster.clock.run(20_000)
+    outcomes = new Set()
+    await cluster.clock.run(10_000)
+    expect(outcomes).toEqual(new Set(['ok']))
+  })
+
   test('names the lower limit in its refusals, and admits a larger batch after writable()', async () => {
     await begin(200)
     const { leader } = cluster
     await flood(leader, 5_000)
-    expect((await errorOf(leader.propose(COMMAND))).message).toContain(`only ${6 * COMMAND.length} are admitted`)
+    // A period of 1.25 s applies six or seven commands, and the limit is 3.5 s of that.
+    const limitOf = (count: number) => Math.floor(count * COMMAND.length * 4 * 0.7)
+    expect((await errorOf(leader.propose(COMMAND))).message).toContain(`only ${limitOf(6)} are admitted`)
     await cluster.clock.settled(leader.writable(), { stepMs: 20, withinMs: 20_000 })
-    expect(leader.status().uncommittedBytes).toBeLessThan(3 * COMMAND.length)
-    expect(await cluster.settled(leader.proposeMany(Array(16).fill(COMMAND)))).toHaveLength(16)
+    expect(leader.status().uncommittedBytes).toBeLessThan(limitOf(7) / 2)
+    expect(await cluster.settled(leader.proposeMany(Array(15).fill(COMMAND)))).toHaveLength(15)
   })
 })
 
