@@ -26,20 +26,24 @@ export function encoderOf(
 ): (commands: readonly unknown[], version: number, checkLarge?: CommandCheck, timeoutMs?: number) => Uint8Array[] {
   const chunks = new SharedChunks()
   const copy = (bytes: Uint8Array): Uint8Array => chunks.copy(bytes)
-  return (commands, version, checkLarge, timeoutMs = 0) =>
+  const encodeMany = (commands: readonly unknown[], version: number): Uint8Array[] =>
     commands.map((command, position) => {
       try {
-        const encoded = encode(codec, prepare(command, version))
-        if (encoded.length >= LARGE_COMMAND_BYTES && commands.length === 1) checkLarge?.(encoded, timeoutMs)
-        return rules.keepEncoded(encoded, copy)
+        return rules.keepEncoded(encode(codec, prepare(command, version)), copy)
       } catch (error) {
-        if (commands.length === 1 || !isRaftError(error)) throw error
+        if (!isRaftError(error)) throw error
         throw new RaftError(error.code, `commands[${position}]: ${error.message}`, {
           cause: error.cause,
           retryable: error.retryable,
         })
       }
     })
+  return (commands, version, checkLarge, timeoutMs = 0) => {
+    if (commands.length !== 1) return encodeMany(commands, version)
+    const encoded = encode(codec, prepare(commands[0], version))
+    if (encoded.length >= LARGE_COMMAND_BYTES) checkLarge?.(encoded, timeoutMs)
+    return [rules.keepEncoded(encoded, copy)]
+  }
 }
 
 function encode(codec: Codec<unknown>, command: unknown): Uint8Array {
