@@ -19,9 +19,12 @@ async function snapshotOf(list: number[]): Promise<Uint8Array> {
 }
 
 describe('a snapshot outside the harness', () => {
-  it.each([LONG - 2, LONG - 1])('refuses a non-enumerable property on an array of %i elements', async (length) => {
-    await expect(snapshotOf(hide(zeros(length)))).rejects.toThrow(HIDDEN)
-  })
+  it.each([LONG - 2, LONG - 1])(
+    'a snapshot refuses a non-enumerable property on an array of %i elements',
+    async (length) => {
+      await expect(snapshotOf(hide(zeros(length)))).rejects.toThrow(HIDDEN)
+    },
+  )
 
   it('omits a non-enumerable property of a long array', async () => {
     expect(await snapshotOf(hide(zeros(LONG)))).toEqual(await snapshotOf(zeros(LONG)))
@@ -31,7 +34,7 @@ describe('a snapshot outside the harness', () => {
     ['a symbol as a key', Object.assign(zeros(LONG), { [Symbol('key')]: 1 })],
     ['an accessor', Object.defineProperty(zeros(LONG), 'total', { get: () => 1, enumerable: true })],
     ['is a List', new (class List extends Array<number> {})(LONG).fill(0)],
-  ])('refuses a long array with the error "%s"', async (problem, list) => {
+  ])('a snapshot refuses a long array with the error "%s"', async (problem, list) => {
     await expect(snapshotOf(list)).rejects.toThrow(problem)
   })
 })
@@ -56,12 +59,12 @@ describe.each([
   ['a concurrent snapshot', () => hidingMachine(true)],
   ['a wrapper that passes no context on', () => withoutContext(hidingMachine(false))],
 ])('a non-enumerable property on a long array, with %s', (_, stateMachine) => {
-  it('fails testStateMachine, which leaves later snapshots as they were', async () => {
+  it('testStateMachine reports it, and leaves later snapshots as they were', async () => {
     await expect(testStateMachine(stateMachine, { command: fc.nat(), seed: 1, numRuns: 5 })).rejects.toThrow(HIDDEN)
     expect(await snapshotOf(hide(zeros(LONG)))).toEqual(await snapshotOf(zeros(LONG)))
   })
 
-  it('fails simulate', async () => {
+  it('simulate reports it', async () => {
     const workload = [{ atMs: 1_000, client: 0, on: 'any', action: { type: 'propose', command: 1 } }] as const
     await expect(simulate({ stateMachine, workload, seed: 1 })).rejects.toThrow(HIDDEN)
   })
