@@ -1,6 +1,5 @@
 // Keys and ranges. Internally a key is a string with one character per byte (Latin-1), which sorts like its bytes and
 // can index a Map. It begins with its database's name and a zero byte.
-import { isWellFormed } from '../codec/plain-value.js'
 import { refuse, show } from '../base/option-checks.js'
 import { asBuffer } from './encodings.js'
 import { LEVEL_LIMITS } from './limits.js'
@@ -30,7 +29,7 @@ export class KeySpace {
   /** Validates the database's name. @throws RaftError RAFT_INVALID_OPTION */
   constructor(name: unknown) {
     const { nameLength } = LEVEL_LIMITS
-    const isValid = typeof name === 'string' && name !== '' && name.length <= nameLength && isWellFormed(name)
+    const isValid = typeof name === 'string' && name !== '' && name.length <= nameLength && name.isWellFormed()
     if (!isValid || name.includes('\0')) {
       refuse(`the name of the database is ${show(name)}: use 1 to ${nameLength} characters, without NUL`)
     }

@@ -44,9 +44,8 @@ export class ByteWriter {
   integer(value: number): void {
     // Nearly all values fit in 32 bits, and a floating-point remainder would dominate the cost of this method.
     const high = value < HALF ? 0 : Math.floor(value / HALF)
-    this.#view.setUint32(this.offset, high)
-    this.#view.setUint32(this.offset + 4, high === 0 ? value : value - high * HALF)
-    this.offset += 8
+    this.uint32(high)
+    this.uint32(value - high * HALF)
   }
 
   float64(value: number): void {
@@ -121,11 +120,7 @@ export class ByteReader {
 
   /** Copies the next bytes, because the caller may reuse or change its input (H96). */
   copy(length: number, name: string): Uint8Array<ArrayBuffer> {
-    this.need(length, name)
-    const copy = new Uint8Array(length)
-    copy.set(this.#bytes.subarray(this.#offset, this.#offset + length))
-    this.#offset += length
-    return copy
+    return new Uint8Array(this.view(length, name))
   }
 
   /** Like `copy`, but returns a view if the input is immutable. The view keeps the whole input in memory. */
@@ -142,8 +137,7 @@ export class ByteReader {
   payload(length: number, name: string): Uint8Array<ArrayBuffer> {
     this.need(length, name)
     if (this.#payloads === null) {
-      this.#payloads = new Uint8Array(this.remaining)
-      this.#payloads.set(this.#bytes.subarray(this.#offset))
+      this.#payloads = new Uint8Array(this.#bytes.subarray(this.#offset))
       this.#payloadsOffset = this.#offset
     }
     const start = this.#offset - this.#payloadsOffset
@@ -160,9 +154,7 @@ export class ByteReader {
 
   /** Returns a view of the remaining bytes. Use only if the input is never modified. */
   rest(): Uint8Array {
-    const rest = this.#bytes.subarray(this.#offset)
-    this.#offset = this.#bytes.byteLength
-    return rest
+    return this.view(this.remaining, 'the rest')
   }
 
   /** Throws if any bytes follow the last field. */

@@ -2,7 +2,7 @@
 // result can't be rejected: a non-plain value is converted much as `JSON.stringify` would, losing no more information.
 // The conversion is identical on every node, because cached results are stored in snapshots.
 import { isBytes, isError, isMap, isPlainObject, isSet } from '../base/values.js'
-import { isWellFormed, MAX_DEPTH, nameOf, type PlainValueRules, toWellFormed } from './plain-value.js'
+import { MAX_DEPTH, nameOf, type PlainValueRules } from './plain-value.js'
 
 export interface ResultRules extends PlainValueRules {
   /** Called with the type of each value that is changed or dropped, such as `Date`, but not for an `undefined` field. */
@@ -24,8 +24,8 @@ export function plainResult(value: unknown, rules: ResultRules): unknown {
 function converted(value: unknown, rules: ResultRules, parents: readonly unknown[]): unknown {
   switch (typeof value) {
     case 'string':
-      if (!isWellFormed(value)) rules.onConverted?.('string with half of a surrogate pair')
-      return toWellFormed(value)
+      if (!value.isWellFormed()) rules.onConverted?.('string with half of a surrogate pair')
+      return value.toWellFormed()
     case 'number':
       if (rules.nonFinite || Number.isFinite(value)) return value
       rules.onConverted?.('non-finite number')

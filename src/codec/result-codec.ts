@@ -62,12 +62,12 @@ function convertingCodec(codec: PlainValueCodec, warn: ((message: string) => voi
       firstType ??= type
       warn?.(conversionWarning(type))
     }
-    const { type, data } = storedValue(encode(plainResult(result, { ...codec.rules, onConverted })))
-    return type === 'value' ? { type, data, convertedType: firstType ?? 'value that is not plain' } : { type, data }
+    const stored = storedValue(encode(plainResult(result, { ...codec.rules, onConverted })))
+    return stored.type === 'value' ? { ...stored, convertedType: firstType ?? 'value that is not plain' } : stored
   }
   return {
     encode,
-    decode: (data) => codec.decode(data),
+    decode: codec.decode,
     store(result) {
       try {
         const plain = tryPlainValue(result, codec.rules)

@@ -1,4 +1,5 @@
 // The digest of a combined state: each part that has a digest contributes its name and digest, so a mismatch shows which part differs.
+import { hexOf } from '../base/values.js'
 import { Sha256 } from '../codec/sha256.js'
 import { isThenable } from '../node/platform/promises.js'
 import type { Part } from './part.js'
@@ -27,6 +28,5 @@ function digestOf(part: Part): string | Promise<string> {
 function joined(digests: readonly string[]): string {
   const text = digests.join(' ')
   if (text.length <= MAX_CHARACTERS) return text
-  const hash = new Sha256().update(new TextEncoder().encode(text)).digest()
-  return Array.from(hash, (byte) => byte.toString(16).padStart(2, '0')).join('')
+  return hexOf(new Sha256().update(new TextEncoder().encode(text)).digest())
 }

@@ -7,23 +7,13 @@ import { processWide } from '../base/process-wide.js'
 export const MAX_LISTED_ELEMENTS = 128
 
 /** Counts the harness's runs in progress. A snapshot's context can't tell, because a wrapper may not pass it on. */
-const harness = processWide('array-checks', () => ({ runCount: 0 }))
+export const arrayChecks: { runCount: number } = processWide('array-checks', () => ({ runCount: 0 }))
 
 /** Whether a value is a long array without a hole, a symbol or an enumerable named property. False under the harness. */
 export function isLongPlainArray(value: object): boolean {
-  if (!Array.isArray(value) || value.length <= MAX_LISTED_ELEMENTS || harness.runCount > 0) return false
+  if (!Array.isArray(value) || value.length <= MAX_LISTED_ELEMENTS || arrayChecks.runCount > 0) return false
   if (Object.getPrototypeOf(value) !== Array.prototype) return false
   // Without this, a named property could make up for a hole in the count below.
   for (let at = 0; at < value.length; at++) if (!(at in value)) return false
   return Object.values(value).length === value.length && Object.getOwnPropertySymbols(value).length === 0
-}
-
-/** Makes every snapshot in the process list the keys of long arrays too, until `body` settles. */
-export async function withArrayChecks<T>(body: () => Promise<T>): Promise<T> {
-  harness.runCount += 1
-  try {
-    return await body()
-  } finally {
-    harness.runCount -= 1
-  }
 }

@@ -1,7 +1,6 @@
 // Converts the state of `createStateMachine` to a table, without loss. The table has one row per object, and
 // objects refer to each other by row number. This preserves shared references; otherwise a restored node would diverge
 // at the next change to a shared object.
-import { isWellFormed } from '../codec/plain-value.js'
 import { isRaftError } from '../base/errors.js'
 import { classOf, isFakeDate, type Kind, kindOfObject, setField } from '../node/application/plain-data.js'
 import type { Steps } from '../node/application/steps.js'
@@ -155,7 +154,7 @@ function primitiveCell(value: unknown): unknown {
   if (value === undefined) return [TAGS.undefined]
   if (typeof value === 'bigint') return [TAGS.bigint, String(value)]
   // Store a string with a lone surrogate as JSON, which can escape it, because UTF-8 can't encode it.
-  return typeof value === 'string' && !isWellFormed(value) ? [TAGS.illFormedString, JSON.stringify(value)] : value
+  return typeof value === 'string' && !value.isWellFormed() ? [TAGS.illFormedString, JSON.stringify(value)] : value
 }
 
 /** Describes a property of the object that a snapshot would lose; null if there is none. */

@@ -1,5 +1,4 @@
 // The error class for jobs, and the conversion of a thrown value into a stored failure.
-import { toWellFormed } from '../../codec/plain-value.js'
 import { fieldOf, reasonOf, traceOf } from '../../node/platform/thrown.js'
 import type { RunEnd } from '../state/queues/commands.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
@@ -34,12 +33,12 @@ export function failureOf(thrown: unknown): RunEnd & { readonly how: 'failed' } 
   return {
     how: 'failed',
     error: cut(reasonOf(thrown), MESSAGE_CHARACTERS),
-    stack: toWellFormed(traceOf(thrown, QUEUE_LIMITS.noteSize - MESSAGE_CHARACTERS)),
+    stack: traceOf(thrown, QUEUE_LIMITS.noteSize - MESSAGE_CHARACTERS).toWellFormed(),
     isFinal: fieldOf(thrown, 'retry') === false,
   }
 }
 
 /** Truncates text and replaces any lone surrogate left by the cut, since those can't be stored. */
 export function cut(text: string, characters: number): string {
-  return toWellFormed(text.slice(0, characters))
+  return text.slice(0, characters).toWellFormed()
 }

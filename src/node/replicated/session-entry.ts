@@ -3,7 +3,6 @@
 // commands.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { isCount } from '../../codec/integers.js'
-import { isWellFormed } from '../../codec/plain-value.js'
 import { SharedChunks } from '../../codec/shared-chunks.js'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../base/errors.js'
@@ -65,7 +64,7 @@ const lastRead = { bytes: new Uint8Array(0xff), length: 0, text: '' }
  */
 export function encodeSessionId(id: string): Uint8Array {
   // A malformed string would decode to a different id, and so would one with a byte order mark.
-  if (typeof id === 'string' && id !== '' && isWellFormed(id) && !id.startsWith('\ufeff')) {
+  if (typeof id === 'string' && id !== '' && id.isWellFormed() && !id.startsWith('\ufeff')) {
     const { read, written } = encoder.encodeInto(id, idScratch)
     if (read === id.length) return idScratch.subarray(0, written)
   }

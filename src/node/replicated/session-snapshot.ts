@@ -44,7 +44,6 @@ function* encodeSessions(records: readonly SessionRecord[]): Generator<Uint8Arra
     writeRecord(writer, record)
   }
   yield writer.bytes.subarray(0, writer.offset)
-  return undefined
 }
 
 /** Whether `bytes` matches the session header's magic, as far as it goes. */
@@ -206,8 +205,7 @@ function decodeRecord(bytes: Uint8Array): SessionRecord {
   reader.need(count * ANSWER_BYTES, 'answers')
   const answers = Array.from({ length: count }, () => decodeAnswer(reader))
   reader.end()
-  const bytesOfAnswers = answersBytes(answers)
-  return { id, openedAt, ttlMs, activeAt, acknowledged, lastSequence, answers, answersBytes: bytesOfAnswers }
+  return { id, openedAt, ttlMs, activeAt, acknowledged, lastSequence, answers, answersBytes: answersBytes(answers) }
 }
 
 function decodeAnswer(reader: ByteReader): SessionAnswer {

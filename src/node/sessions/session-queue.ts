@@ -152,7 +152,7 @@ export class SessionQueue implements SessionStepOwner {
   released(step: SessionStep): void {
     if (step.isReserved) this.#unreserve(step)
     else if (this.#sent.length === 0) return
-    else if (this.#sent.every(isSettled) || this.#attempt?.stage === 'waiting') {
+    else if (this.#sent.every((each) => each.isSettled) || this.#attempt?.stage === 'waiting') {
       // Abandon the proposal in progress in two cases. If all of its calls have settled, it shouldn't block later
       // calls. If no leader has seen it, the call that just ended was reported as `rejected`, so the remaining calls
       // must be resent without that call's commands.
@@ -247,7 +247,7 @@ export class SessionQueue implements SessionStepOwner {
 
   /** Takes the next steps, as many as fit into one proposal. */
   #take(): readonly SessionStep[] {
-    if (this.#waiting.some(isSettled)) this.#waiting = this.#waiting.filter((step) => !step.isSettled)
+    this.#waiting = this.#waiting.filter((step) => !step.isSettled)
     const maxBytes = this.#proposalBytes
     const [first] = this.#waiting
     const parts = first !== undefined && first.plan.sizeBytes > maxBytes ? first.split() : null
@@ -341,7 +341,6 @@ export class SessionQueue implements SessionStepOwner {
     this.#attempt = null
     this.#isAbandoned = false
     this.#watchTimer?.cancel()
-    this.#watchTimer = null
     return steps
   }
 
@@ -362,15 +361,10 @@ export class SessionQueue implements SessionStepOwner {
 }
 
 function entriesOf(steps: readonly SessionStep[]): readonly Uint8Array[] {
-  if (steps.length === 1) return (steps[0] as SessionStep).entries()
   // A loop, because `flatMap` takes several times as long.
   const entries: Uint8Array[] = []
   for (const step of steps) for (const entry of step.entries()) entries.push(entry)
   return entries
-}
-
-function isSettled(step: SessionStep): boolean {
-  return step.isSettled
 }
 
 function tracedSpanOf(steps: readonly SessionStep[]): Span | null | undefined {

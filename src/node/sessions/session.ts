@@ -109,7 +109,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
    * The `numberedAt` of the latest `MAX_ANSWERS` calls that ended with an unknown outcome, by sequence, with which a
    * retry recognizes another client's answer.
    */
-  #numberedAt: Map<number, LogIndex> | undefined
+  readonly #numberedAt = new Map<number, LogIndex>()
   #lastSequence: number
   #acknowledged: number
   #isClosed = false
@@ -252,7 +252,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
     }: { readonly call: ResolvedSessionProposeOptions; readonly first: number; readonly what: Method },
   ): Promise<unknown> {
     const { rules, queue, forgetAbandonedCalls } = this.#parts
-    const numberedAt = call.sequence === undefined ? queue.appliedIndex : this.#numberedAt?.get(first)
+    const numberedAt = call.sequence === undefined ? queue.appliedIndex : this.#numberedAt.get(first)
     let sentAcknowledged = 0
     const encodeAt = (command: Uint8Array, at: number, attempt: number): Uint8Array => {
       const sequence = rules.sequenceOfAttempt(first + at, attempt)
@@ -291,7 +291,6 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
   }
 
   #expectRetry(sequence: number, numberedAt: LogIndex): void {
-    this.#numberedAt ??= new Map()
     this.#numberedAt.set(sequence, numberedAt)
     const [oldest] = this.#numberedAt.keys()
     if (this.#numberedAt.size > MAX_ANSWERS) this.#numberedAt.delete(oldest as number)

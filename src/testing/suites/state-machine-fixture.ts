@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { textOf } from '../../base/errors.js'
 import { oneLine } from '../../base/values.js'
-import { withArrayChecks } from '../../state-machines/long-arrays.js'
+import { withArrayChecks } from '../states/array-checks.js'
 import { type Arbitrary, type FastCheck, runProperty } from '../base/fast-check.js'
 import { type Contrast, digestDifferenceOf, type Pair, printPair } from '../states/difference.js'
 import { DIGEST_ADVICE, type TriedMachine } from '../states/find-fault.js'
