@@ -1,7 +1,7 @@
 // Checks from this node whether a member answers at its new address. The result is only a warning, because the member
 // may not have moved yet.
 import type { Member } from '../core/types.js'
-import { unlessAborted } from '../node/platform/abort-watch.js'
+import { unlessAborted } from '../base/abort-watch.js'
 import type { LayerAccess } from '../node/layer-access.js'
 
 /**

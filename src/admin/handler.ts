@@ -3,7 +3,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { finished } from 'node:stream'
 import { RaftError, textOf } from '../base/errors.js'
-import { unlessAborted } from '../node/platform/abort-watch.js'
+import { unlessAborted } from '../base/abort-watch.js'
 import { LogThrottle } from '../node/platform/logger.js'
 import { systemClock } from '../node/platform/system-clock.js'
 import { BackupStream } from './backup-stream.js'

@@ -2,7 +2,7 @@
 // stored data can't start a line or control the terminal.
 import { fstatSync, writeFileSync } from 'node:fs'
 import { Writable } from 'node:stream'
-import { ignore } from '../node/platform/promises.js'
+import { ignore } from '../base/promises.js'
 import { hasCode, oneLine } from '../base/values.js'
 
 /** Interval between progress reports. */

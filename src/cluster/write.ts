@@ -1,6 +1,6 @@
 // `cluster.write`: collects map changes and new jobs, and proposes them as one entry.
 import { RaftError } from '../base/errors.js'
-import { isThenable } from '../node/platform/promises.js'
+import { isThenable } from '../base/promises.js'
 import { checkFunction, refuse } from '../base/option-checks.js'
 import { withCallContext } from './engine/call-errors.js'
 import { deleteCommandOf, fullError as mapsFullError, setCommandOf } from './maps/checks.js'

@@ -9,7 +9,7 @@
 // afterwards.
 import { RaftError } from '../base/errors.js'
 import type { ApplyContext, SnapshotContext, SnapshotMeta } from '../interfaces/state-machine.js'
-import { isThenable } from '../node/platform/promises.js'
+import { isThenable } from '../base/promises.js'
 import { refuse, show } from '../base/option-checks.js'
 import type { PartCommand } from './part-types.js'
 import type { Part } from './part.js'

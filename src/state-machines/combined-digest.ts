@@ -1,7 +1,7 @@
 // The digest of a combined state: each part that has a digest contributes its name and digest, so a mismatch shows which part differs.
 import { hexOf } from '../base/values.js'
 import { Sha256 } from '../codec/sha256.js'
-import { isThenable } from '../node/platform/promises.js'
+import { isThenable } from '../base/promises.js'
 import type { Part } from './part.js'
 
 /** Maximum length of a digest, as documented for `StateMachine.digest`. */

@@ -1,7 +1,7 @@
 // The snapshot of a state with `concurrentSnapshots`, as an ordinary stream. The table begins with its number of rows,
 // so none of it can be streamed before all of it is encoded. Until then each step gives an empty chunk, which shows the
 // node that the snapshot isn't hung.
-import { unwatchAbort, watchAbort } from '../node/platform/abort-watch.js'
+import { unwatchAbort, watchAbort } from '../base/abort-watch.js'
 import { chunksOf } from '../node/application/snapshot-chunks.js'
 import { STEPS_PER_TURN, stepHosts } from '../node/application/steps.js'
 import { ConcurrentEncoding } from './concurrent-encoding.js'

@@ -4,7 +4,7 @@ import { RaftError, textOf } from '../base/errors.js'
 import { checkFunction, isOptions, refuse, show } from '../base/option-checks.js'
 import { isPlainObject, isPromise } from '../base/values.js'
 import type { SnapshotMeta } from '../interfaces/state-machine.js'
-import { ignore } from '../node/platform/promises.js'
+import { ignore } from '../base/promises.js'
 import { FIRST_VERSION } from './version-order.js'
 
 type Migration = (state: never) => unknown

@@ -6,7 +6,7 @@ import type { SnapshotData, SnapshotMeta, StateMachine } from '../interfaces/sta
 import type { ApplyContext } from '../interfaces/state-machine.js'
 import type { DiskState } from '../node/states-on-disk/disk-state.js'
 import { findDisks, type NamedDiskStates } from '../node/states-on-disk/find-disks.js'
-import { isThenable } from '../node/platform/promises.js'
+import { isThenable } from '../base/promises.js'
 import { beforeProposeOf } from '../node/application/before-propose.js'
 import { declaredVersionOf } from '../node/application/declared-version.js'
 import { ORIGIN, type Subtree } from '../node/application/machine-tree.js'

@@ -3,8 +3,8 @@
 // been restored, so that earlier parts can be rolled back.
 import { RaftError, textOf } from '../base/errors.js'
 import type { SnapshotMeta } from '../interfaces/state-machine.js'
-import { ChunkBuffer } from '../node/platform/chunk-buffer.js'
-import { ignore } from '../node/platform/promises.js'
+import { ChunkBuffer } from '../base/chunk-buffer.js'
+import { ignore } from '../base/promises.js'
 import { restoreCompletely } from '../node/application/complete-restore.js'
 import { type StepHost, stepHosts } from '../node/application/steps.js'
 import type { Part } from './part.js'

@@ -2,7 +2,7 @@
 // fixed-size blocks. Equal states therefore produce equal bytes, regardless of how a part splits its chunks.
 import { ByteReader, ByteWriter } from '../codec/binary.js'
 import { RaftError } from '../base/errors.js'
-import type { ChunkBuffer } from '../node/platform/chunk-buffer.js'
+import type { ChunkBuffer } from '../base/chunk-buffer.js'
 import { isBytes, kindOf } from '../base/values.js'
 
 /** Magic number at the start of a combined snapshot: "HRSTPART" in ASCII. */

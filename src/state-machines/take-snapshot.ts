@@ -1,8 +1,8 @@
 // Takes a consistent snapshot of all parts. Each part's snapshot is started, and its first chunk pulled, before
 // anything else is applied. Later chunks are pulled on demand, one part after the other.
 import type { SnapshotContext, SnapshotData } from '../interfaces/state-machine.js'
-import { unwatchAbort, watchAbort } from '../node/platform/abort-watch.js'
-import { ignore, isThenable } from '../node/platform/promises.js'
+import { unwatchAbort, watchAbort } from '../base/abort-watch.js'
+import { ignore, isThenable } from '../base/promises.js'
 import { snapshotChunks } from '../node/application/snapshot-chunks.js'
 import { kindOf } from '../base/values.js'
 import type { Part } from './part.js'

@@ -1,7 +1,7 @@
 // Reads the changes of one database in log order: recent ones from memory, and older ones from its history.
 import type { LogIndex } from '../../core/types.js'
 import { fitsInHeap } from '../../base/heap.js'
-import { Queue } from '../../node/platform/queue.js'
+import { Queue } from '../../base/queue.js'
 import { LevelError, notOpenError } from '../errors.js'
 import { successor } from '../keys.js'
 import { decodeHistoryRecord, type HistoryRecord, type RecordedUpload } from '../state/history.js'

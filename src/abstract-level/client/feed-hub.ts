@@ -2,7 +2,7 @@
 // feeds whose range the change touches. A feed that doesn't keep up is detached, and reads at its own pace until it has
 // caught up again.
 import type { LogIndex } from '../../core/types.js'
-import { Queue } from '../../node/platform/queue.js'
+import { Queue } from '../../base/queue.js'
 import { buildWide } from '../../base/process-wide.js'
 import type { Range } from '../keys.js'
 import { LEVEL_LIMITS, WRITE_OVERHEAD_BYTES } from '../limits.js'

@@ -1,7 +1,7 @@
 // Iterates over a point-in-time view of the database, a page at a time.
 import { AbstractIterator } from 'abstract-level'
 import { withCallerStack } from '../../base/caller-stack.js'
-import { unlessAborted } from '../../node/platform/abort-watch.js'
+import { unlessAborted } from '../../base/abort-watch.js'
 import { copyFor, type FinalEncodings, withStringKeys } from '../encodings.js'
 import { LevelError } from '../errors.js'
 import { type Bounds, isEmpty, type KeySpace, type Range, remainder, startingAt } from '../keys.js'

@@ -1,6 +1,6 @@
 // Spreads the work of many feeds over turns of the event loop. A limit for each feed wouldn't do: a thousand feeds that
 // wake together would still block the node for long enough to cause an election.
-import { Queue } from '../../node/platform/queue.js'
+import { Queue } from '../../base/queue.js'
 import { LEVEL_LIMITS } from '../limits.js'
 
 export class Pacer {

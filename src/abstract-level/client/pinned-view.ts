@@ -1,7 +1,7 @@
 // A point-in-time view of a database that may not be ready yet. `db.iterator()` and `db.snapshot()` must return
 // synchronously, but the view must first wait until the local state is recent enough (the read barrier).
 import { withCallerStack } from '../../base/caller-stack.js'
-import { ignore } from '../../node/platform/promises.js'
+import { ignore } from '../../base/promises.js'
 import { rejectThrottled } from '../../node/platform/retry-throttle.js'
 import type { MergedView } from '../state/merged-view.js'
 import type { Link } from './link.js'

@@ -4,7 +4,7 @@
 // passed its barrier, which takes one round trip.
 import { rejectWithCallerStack } from '../../base/caller-stack.js'
 import type { ReadConsistency } from '../../node/options/call-options.js'
-import { Queue } from '../../node/platform/queue.js'
+import { Queue } from '../../base/queue.js'
 import type { Direction } from '../state/pinned-scan.js'
 import type { Value } from '../state/extended-values.js'
 import type { MergedView } from '../state/merged-view.js'

@@ -13,7 +13,7 @@ import {
   type AbstractSublevelOptions,
 } from 'abstract-level'
 import type { ReadConsistency } from '../../node/options/call-options.js'
-import { ignore } from '../../node/platform/promises.js'
+import { ignore } from '../../base/promises.js'
 import { checkGivenKeys, isOptions, refuse, show } from '../../base/option-checks.js'
 import { asBuffer, coderOf, withFinalEncodings } from '../encodings.js'
 import { LevelError } from '../errors.js'

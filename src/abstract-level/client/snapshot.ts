@@ -2,7 +2,7 @@
 // that a later write can require those values to be unchanged. `update` records its one read in the same way, without a
 // read snapshot.
 import { AbstractSnapshot } from 'abstract-level'
-import { ignore } from '../../node/platform/promises.js'
+import { ignore } from '../../base/promises.js'
 import { refuse, show } from '../../base/option-checks.js'
 import { buildWide } from '../../base/process-wide.js'
 import { LevelError } from '../errors.js'

@@ -1,6 +1,6 @@
 // Sends a write that doesn't fit in one log entry as an upload: in parts, and then a command that commits them (see
 // `state/uploads.ts`).
-import { ignore } from '../../node/platform/promises.js'
+import { ignore } from '../../base/promises.js'
 import { hasCode } from '../../base/values.js'
 import { LevelError } from '../errors.js'
 import { LEVEL_LIMITS } from '../limits.js'

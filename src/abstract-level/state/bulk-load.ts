@@ -2,7 +2,7 @@
 // as long as no two tables overlap. A table with both values and checksum records would overlap every other one. The
 // checksum records are therefore collected in memory, and get tables of their own.
 import { RaftError, textOf } from '../../base/errors.js'
-import { ignore } from '../../node/platform/promises.js'
+import { ignore } from '../../base/promises.js'
 import { LEVEL_LIMITS } from '../limits.js'
 import type { Database, Operation } from './database.js'
 import { checksumRecordOf, CHECKSUMS, NO_KEY, recordOf, type StateFormat, type Summary, VALUES } from './records.js'

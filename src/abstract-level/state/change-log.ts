@@ -1,7 +1,7 @@
 // Keeps the most recent changes of all databases in memory, for change feeds. Writes never wait for a feed. A feed that
 // falls further behind reads its database's history (see `history.ts`).
 import type { LogIndex } from '../../core/types.js'
-import { Queue } from '../../node/platform/queue.js'
+import { Queue } from '../../base/queue.js'
 import { WRITE_OVERHEAD_BYTES } from '../limits.js'
 import { encodeBatch } from '../write-command.js'
 import type { Summary } from './records.js'

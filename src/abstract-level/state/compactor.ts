@@ -4,7 +4,7 @@
 import { textOf } from '../../base/errors.js'
 import { MARGIN_SHARE } from '../../base/volume-shares.js'
 import type { ProgressLog } from '../../node/states-on-disk/open-context.js'
-import { ignore } from '../../node/platform/promises.js'
+import { ignore } from '../../base/promises.js'
 import { Serial } from '../../stores/serial.js'
 import { LevelError, notOpenError } from '../errors.js'
 import { ALL_KEYS, isEmpty, type Range } from '../keys.js'

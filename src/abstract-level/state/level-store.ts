@@ -3,7 +3,7 @@
 // becomes the current one at the next commit.
 import type { StateCommit, StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
 import type { ProgressLog, ReserveOptions } from '../../node/states-on-disk/open-context.js'
-import { ignore } from '../../node/platform/promises.js'
+import { ignore } from '../../base/promises.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { readAhead } from '../../stores/files/read-ahead.js'
 import { lacksFiles } from '../../stores/level/failures.js'

@@ -2,7 +2,7 @@
 // LevelDB snapshot is closed. An iterator retains the memtables and tables that existed when it was created. Commits
 // therefore needn't save overwritten values for the scan, and compactions don't keep old versions of keys for it.
 import type { AbstractSnapshot } from 'abstract-level'
-import { ignore } from '../../node/platform/promises.js'
+import { ignore } from '../../base/promises.js'
 import { ALL_KEYS, contains, type Range } from '../keys.js'
 import type { Reader } from './database.js'
 import { FENCED_KEY } from './records.js'

@@ -2,7 +2,7 @@
 // bytes), key and checksummed value. The summary record comes last, so that truncation is detected. Equal states give
 // equal bytes.
 import { RaftError } from '../../base/errors.js'
-import { ChunkBuffer } from '../../node/platform/chunk-buffer.js'
+import { ChunkBuffer } from '../../base/chunk-buffer.js'
 import { equalBytes } from '../../base/values.js'
 import {
   checksumIn,

@@ -1,7 +1,7 @@
 // The reads and writes of one log entry. The writes take effect atomically at the end, so no read sees a partial
 // result, and the entry can be run again if a read failed for lack of file descriptors.
 import { refuse, show } from '../../base/option-checks.js'
-import { ignore } from '../../node/platform/promises.js'
+import { ignore } from '../../base/promises.js'
 import { buildWide } from '../../base/process-wide.js'
 import { isError } from '../../base/values.js'
 import { type Range, splitKey } from '../keys.js'

@@ -2,7 +2,7 @@
 // are in a scratch database, so memory stays bounded. Each replaced key has a list of undo entries, which is stored and
 // verified like an ordinary value. An undo entry holds a commit's version, and the checksum record (checksum and size)
 // of the key's value before that commit. The old value itself is a separate record.
-import { ignore } from '../../node/platform/promises.js'
+import { ignore } from '../../base/promises.js'
 import { Serial } from '../../stores/serial.js'
 import { ALL_KEYS, isEmpty, lowerBound, type Range, remainder, through } from '../keys.js'
 import { LEVEL_LIMITS } from '../limits.js'

@@ -5,7 +5,7 @@
 // replaced.
 import { textOf } from '../../base/errors.js'
 import type { ProgressLog } from '../../node/states-on-disk/open-context.js'
-import { ignore } from '../../node/platform/promises.js'
+import { ignore } from '../../base/promises.js'
 import { Serial } from '../../stores/serial.js'
 import { LevelError, notOpenError } from '../errors.js'
 import { contains, type Range } from '../keys.js'

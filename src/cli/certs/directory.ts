@@ -19,7 +19,7 @@ import { textOf } from '../../base/errors.js'
 import { hasRootIn } from '../../transports/tcp/security/chain.js'
 import { NOT_PEM, textIn } from '../../transports/tcp/security/credential-text.js'
 import { retryWhileInUse } from '../../stores/files/exhaustion.js'
-import { attempt } from '../../node/platform/thrown.js'
+import { attempt } from '../../base/thrown.js'
 import { UsageError } from '../command.js'
 import {
   clusterOf,

@@ -9,7 +9,7 @@ import { decodeConfiguration } from '../../core/configuration-codec.js'
 import type { LogEntry } from '../../core/types.js'
 import { decodeSessionEntry } from '../../node/replicated/session-entry.js'
 import { isBytes } from '../../base/values.js'
-import { attempt } from '../../node/platform/thrown.js'
+import { attempt } from '../../base/thrown.js'
 import { dateText, membersText } from './summary.js'
 
 export function entryLine(entry: LogEntry, values: boolean): string {

@@ -2,7 +2,7 @@
 import { setImmediate } from 'node:timers/promises'
 import { isRaftError } from '../../base/errors.js'
 import { finishInTurns } from '../../node/application/steps.js'
-import { ignore } from '../../node/platform/promises.js'
+import { ignore } from '../../base/promises.js'
 import { decode } from '../../state-machines/create-state-machine.js'
 import { replaceFields } from '../../state-machines/state-table.js'
 import { CommandError } from '../command.js'

@@ -1,7 +1,7 @@
 // Walks through the content of a snapshot or backup without its state machine. It recognizes the library's own formats
 // by their first bytes, and skips everything else.
 import { takeCheckpointHeader } from '../../node/states-on-disk/checkpoint-header.js'
-import { ChunkBuffer } from '../../node/platform/chunk-buffer.js'
+import { ChunkBuffer } from '../../base/chunk-buffer.js'
 import { takeSessions } from '../../node/replicated/session-snapshot.js'
 import { readTable, SectionReader } from '../../state-machines/sections.js'
 

@@ -1,7 +1,7 @@
 // Makes a call on a member: shows its progress, and repeats it while the cluster is busy with another change.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { AdminStatus } from '../../admin/protocol.js'
-import { ignore } from '../../node/platform/promises.js'
+import { ignore } from '../../base/promises.js'
 import { progressText } from '../../node/reporting/progress-text.js'
 import { monotonicNow } from '../../base/timers.js'
 import { hasCode } from '../../base/values.js'

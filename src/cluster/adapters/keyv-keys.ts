@@ -2,7 +2,7 @@
 // `useKeyPrefix: false`. The store then adds a prefix itself, so that namespaces stay apart and `clear` finds the keys.
 // The prefix of `users:archive` begins with that of `users`, so the colons within a namespace are escaped, from state
 // version 5. Stored keys may have an older form, unescaped or without a prefix ("bare"), and are still read.
-import { BoundedMap } from '../../node/platform/bounded-map.js'
+import { BoundedMap } from '../../base/bounded-map.js'
 import { buildWide } from '../../base/process-wide.js'
 import { MAX_NAME_LENGTH } from '../engine/check-name.js'
 import { keysOf } from '../maps/map.js'

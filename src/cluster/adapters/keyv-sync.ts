@@ -1,6 +1,6 @@
 // Catches up with the leader before a Keyv store reads its map.
 import { textOf } from '../../base/errors.js'
-import { ignore } from '../../node/platform/promises.js'
+import { ignore } from '../../base/promises.js'
 import type { ClusterMap } from '../maps/map.js'
 import type { StoreMap } from '../maps/store-map.js'
 import { CircuitBreaker } from './circuit-breaker.js'

@@ -2,7 +2,7 @@
 // shows the other processes that it is still alive, and then tries to record the run in the task's shared history
 // (`Runs`). The process that succeeds executes the run through `cluster.once`, so that `cluster.runOf` can see it.
 import { isRaftError, RaftError } from '../../base/errors.js'
-import { causeLinesOf, reasonOf } from '../../node/platform/thrown.js'
+import { causeLinesOf, reasonOf } from '../../base/thrown.js'
 import { checkBuild } from '../../node/other-build.js'
 import { checkFunction, checkKeys } from '../../base/option-checks.js'
 import { isMap, oneLine } from '../../base/values.js'

@@ -3,7 +3,7 @@
 import { msgpackCodec } from '../../codec/msgpack.js'
 import type { Channels, Receiver } from '../../node/channels/channels.js'
 import { CHANNEL_LIMITS, weightOf } from '../../node/channels/limits.js'
-import { Queue } from '../../node/platform/queue.js'
+import { Queue } from '../../base/queue.js'
 import { Stream } from '../engine/stream.js'
 import type { Delivery } from './types.js'
 

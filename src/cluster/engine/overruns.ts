@@ -1,6 +1,6 @@
 // Reports tasks that keep running after their signal has aborted. Nothing can stop such a task, and no other process
 // can see that it is still running.
-import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
+import { unwatchAbort, watchAbort } from '../../base/abort-watch.js'
 import { oneLine } from '../../base/values.js'
 import type { Liveness, LivenessOptions } from './liveness.js'
 

@@ -2,7 +2,7 @@
 // would delay every member's heartbeats at once, and cause an election.
 import type { Clock } from '../../interfaces/clock.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
-import { ignore, isThenable } from '../../node/platform/promises.js'
+import { ignore, isThenable } from '../../base/promises.js'
 import { TimeSlices } from '../../node/platform/time-slices.js'
 import type { ClusterAnswer, ClusterCommand, ClusterState } from '../state/cluster-state.js'
 import type { Steps } from '../state/steps.js'

@@ -1,7 +1,7 @@
 // The async iterator behind `map.watch`, `queue.watch` and `channel.listen`: waiting, call order, aborting and ending.
 // A generator wouldn't do, because its `return` waits for the next item.
-import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
-import { isThenable } from '../../node/platform/promises.js'
+import { unwatchAbort, watchAbort } from '../../base/abort-watch.js'
+import { isThenable } from '../../base/promises.js'
 
 const DONE = { done: true, value: undefined } as const
 

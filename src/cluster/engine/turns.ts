@@ -2,7 +2,7 @@
 // names the things that it affects (its subjects, such as map keys), and gets a place in line (a turn) for each. A call
 // delays only the later calls that share one of its subjects.
 import type { CallOptions } from '../../node/options/call-options.js'
-import { Queue } from '../../node/platform/queue.js'
+import { Queue } from '../../base/queue.js'
 import type { Waiters } from './waiters.js'
 
 /**

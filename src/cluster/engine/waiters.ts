@@ -4,7 +4,7 @@ import { rejectWithCallerStack, withCallerStack } from '../../base/caller-stack.
 import { RaftError } from '../../base/errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { CallOptions } from '../../node/options/call-options.js'
-import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
+import { unwatchAbort, watchAbort } from '../../base/abort-watch.js'
 import { rejectThrottled } from '../../node/platform/retry-throttle.js'
 
 export interface WaitOptions {

@@ -6,7 +6,7 @@
 import { isRaftError, RaftError } from '../../base/errors.js'
 import { fitsInHeap } from '../../base/heap.js'
 import type { Timer } from '../../interfaces/clock.js'
-import { BoundedMap } from '../../node/platform/bounded-map.js'
+import { BoundedMap } from '../../base/bounded-map.js'
 import { rejectThrottled } from '../../node/platform/retry-throttle.js'
 import { checkFunction, checkKeys, refuse, show } from '../../base/option-checks.js'
 import { oneLine } from '../../base/values.js'

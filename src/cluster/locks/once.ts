@@ -3,7 +3,7 @@
 import { RaftError } from '../../base/errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { CallOptions } from '../../node/options/call-options.js'
-import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
+import { unwatchAbort, watchAbort } from '../../base/abort-watch.js'
 import { checkCount, checkFunction, checkKeys, refuse, show } from '../../base/option-checks.js'
 import { CALL_TIMEOUT_MS, type Engine } from '../engine/engine.js'
 import { CLOSE_MS } from '../engine/liveness.js'

@@ -1,6 +1,6 @@
 // Decides which roles this process hands over, so that they are spread over the candidates. A handover is an ordinary
 // release: the replicated state grants the role to the candidate that holds the fewest.
-import { BoundedMap } from '../../node/platform/bounded-map.js'
+import { BoundedMap } from '../../base/bounded-map.js'
 import type { Engine } from '../engine/engine.js'
 import type { Incarnation } from '../state/part.js'
 

@@ -2,7 +2,7 @@
 // poll.
 import { RaftError } from '../../base/errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
-import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
+import { unwatchAbort, watchAbort } from '../../base/abort-watch.js'
 import { fullError } from '../maps/checks.js'
 import { CALL_TIMEOUT_MS, type Engine } from '../engine/engine.js'
 import { TASKS_MS } from '../engine/liveness.js'

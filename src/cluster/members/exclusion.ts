@@ -4,7 +4,7 @@
 import { RaftError } from '../../base/errors.js'
 import type { MemberSpec } from '../../core/types.js'
 import type { CallOptions } from '../../node/options/call-options.js'
-import { withAnySignal } from '../../node/platform/any-signal.js'
+import { withAnySignal } from '../../base/any-signal.js'
 import { fullError, setCommandOf } from '../maps/checks.js'
 import { EXCLUDED_KEY, EXCLUDED_MAP, type Exclusion, exclusionsOf } from '../state/excluded.js'
 import type { MemberMonitor } from './monitor.js'

@@ -1,7 +1,7 @@
 // Decides how long a preferred voter must be healthy before it gets leadership back. The wait grows each time that it
 // loses leadership, so that a voter that fails only while it leads doesn't disrupt the cluster repeatedly. Every node
 // keeps its own count, because any node may be the next leader.
-import { BoundedMap } from '../../node/platform/bounded-map.js'
+import { BoundedMap } from '../../base/bounded-map.js'
 import type { Engine } from '../engine/engine.js'
 
 /** Factor by which a preferred voter's wait for leadership grows each time that it fails as leader. */

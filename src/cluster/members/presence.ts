@@ -2,7 +2,7 @@
 // tracks this, so a new leader doesn't start from scratch and a follower knows which processes are alive. None of it is
 // replicated, and safety never depends on it.
 import type { Clock } from '../../interfaces/clock.js'
-import { BoundedMap } from '../../node/platform/bounded-map.js'
+import { BoundedMap } from '../../base/bounded-map.js'
 import type { ClusterState } from '../state/cluster-state.js'
 
 /** Maximum number of ids tracked; far more than any cluster has members. */

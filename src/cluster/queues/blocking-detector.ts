@@ -2,7 +2,7 @@
 // jobs.
 import type { Timer } from '../../interfaces/clock.js'
 import { LogThrottle } from '../../node/platform/logger.js'
-import { isThenable } from '../../node/platform/promises.js'
+import { isThenable } from '../../base/promises.js'
 import type { Engine } from '../engine/engine.js'
 import type { Job } from '../state/queues/job.js'
 import type { RunJob } from './types.js'

@@ -1,5 +1,5 @@
 // The error class for jobs, and the conversion of a thrown value into a stored failure.
-import { fieldOf, reasonOf, traceOf } from '../../node/platform/thrown.js'
+import { fieldOf, reasonOf, traceOf } from '../../base/thrown.js'
 import type { RunEnd } from '../state/queues/commands.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
 

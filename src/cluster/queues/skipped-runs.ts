@@ -1,5 +1,5 @@
 // Counts the skipped runs of schedules. The leader also logs them: each line counts those since the previous one.
-import { BoundedMap } from '../../node/platform/bounded-map.js'
+import { BoundedMap } from '../../base/bounded-map.js'
 import type { Engine } from '../engine/engine.js'
 import type { SkipReason } from '../state/events.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'

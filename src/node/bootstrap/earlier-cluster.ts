@@ -2,7 +2,7 @@
 // definite answer counts as absence: a timeout or a temporary DNS failure leaves the question open.
 import type { Member, NodeId } from '../../core/types.js'
 import { textOf } from '../../base/errors.js'
-import { BoundedMap } from '../platform/bounded-map.js'
+import { BoundedMap } from '../../base/bounded-map.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Identity } from '../identity/identity.js'
 import type { PeerHello } from '../identity/peer-table.js'

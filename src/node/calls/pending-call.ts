@@ -6,8 +6,8 @@ import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { Span } from '../options/spans.js'
 import type { EndReason, NodeRules } from '../rules/node-rules.js'
-import { unwatchAbort, watchAbort } from '../platform/abort-watch.js'
-import { ignore } from '../platform/promises.js'
+import { unwatchAbort, watchAbort } from '../../base/abort-watch.js'
+import { ignore } from '../../base/promises.js'
 import type { ReentrantCalls } from './reentrant-calls.js'
 
 /**

@@ -6,7 +6,7 @@ import { RaftError } from '../../base/errors.js'
 import type { ReadResult, ResolvedReadOptions } from '../options/call-options.js'
 import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'
-import { isThenable } from '../platform/promises.js'
+import { isThenable } from '../../base/promises.js'
 
 /** The operations that a `ReadCall` needs from its owner, `Reads`. */
 export interface ReadOwner {

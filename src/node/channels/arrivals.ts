@@ -2,7 +2,7 @@
 // before it.
 import type { ChannelBatch } from '../../core/channel-messages.js'
 import type { NodeId } from '../../core/types.js'
-import { BoundedMap } from '../platform/bounded-map.js'
+import { BoundedMap } from '../../base/bounded-map.js'
 import { CHANNEL_LIMITS } from './limits.js'
 
 /** Maximum number of senders tracked (LRU): four times the maximum cluster size. */

@@ -2,7 +2,7 @@
 // window, and queues a bounded backlog. Nothing is retransmitted. A message dropped here leaves a gap in the sequence,
 // just like one lost in transit. After too many channels, the counters restart under a new link number.
 import type { ChannelBatch, ChannelReceipt } from '../../core/channel-messages.js'
-import { Queue } from '../platform/queue.js'
+import { Queue } from '../../base/queue.js'
 import { CHANNEL_LIMITS, weightOf } from './limits.js'
 
 /**

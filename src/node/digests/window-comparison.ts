@@ -6,7 +6,7 @@
 // A difference is reported until the next pass has reached its window again. Comparing that window again immediately would
 // hold up the pass, and would miss a wrong record that deletions have moved forward.
 import type { LogIndex, NodeId } from '../../core/types.js'
-import { BoundedMap } from '../platform/bounded-map.js'
+import { BoundedMap } from '../../base/bounded-map.js'
 import { type Divergence, groupsOf, type UncomparedField } from './divergence.js'
 import { type Hashes, MAX_FIELDS, sizeKeyOf, WINDOW, WINDOW_VALUES } from './state-hashes.js'
 import { hashOfText } from './structural-hash.js'

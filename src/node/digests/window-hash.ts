@@ -5,7 +5,7 @@
 import type { DigestRequest } from '../../core/digest-messages.js'
 import { isMap, isObject, isPlainObject, isSet, unguardedMethodsOf } from '../../base/values.js'
 import { hasHiddenKey, sizeOf } from '../application/plain-data.js'
-import { BoundedMap } from '../platform/bounded-map.js'
+import { BoundedMap } from '../../base/bounded-map.js'
 import { fieldOf, isInstance, keysOf, mix, StructuralHash } from './structural-hash.js'
 
 export type HashWindow = NonNullable<DigestRequest['pathWindow']>

@@ -3,7 +3,7 @@
 // so that many refused peers can't evict what is known about accepted ones.
 import type { NodeId } from '../../core/types.js'
 import type { Clock } from '../../interfaces/clock.js'
-import { BoundedMap } from '../platform/bounded-map.js'
+import { BoundedMap } from '../../base/bounded-map.js'
 import type { RefusedHello } from '../runtime/runtime.js'
 import type { PeerTraits } from './store-identity.js'
 

@@ -4,7 +4,7 @@
 // are excluded, because committing them may require the very entries that would be rejected.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { ResolvedLimits } from '../options/limits.js'
-import { Queue } from '../platform/queue.js'
+import { Queue } from '../../base/queue.js'
 
 /**
  * Maximum number of unapplied entries on a leader, regardless of size, since each costs memory and disk beyond its

@@ -1,6 +1,6 @@
 // Estimates the latency to each peer from its shortest recent heartbeat round trip, for the status.
 import type { NodeId } from '../../core/types.js'
-import { BoundedMap } from '../platform/bounded-map.js'
+import { BoundedMap } from '../../base/bounded-map.js'
 
 /** Length of a measurement window, in ms. The minimum is taken over the current and the previous window. */
 const SPAN_MS = 5_000

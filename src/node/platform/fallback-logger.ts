@@ -5,10 +5,10 @@ import { isRaftError } from '../../base/errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
 import { isError } from '../../base/values.js'
-import { BoundedMap } from './bounded-map.js'
+import { BoundedMap } from '../../base/bounded-map.js'
 import { writeLine } from './console-logger.js'
 import { LogThrottle } from './logger.js'
-import { reasonOf, traceOf } from './thrown.js'
+import { reasonOf, traceOf } from '../../base/thrown.js'
 
 export class FallbackLogger implements Logger {
   readonly #throttle: LogThrottle

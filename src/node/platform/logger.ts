@@ -3,7 +3,7 @@
 import type { Clock } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
 import { oneLine } from '../../base/values.js'
-import { BoundedMap } from './bounded-map.js'
+import { BoundedMap } from '../../base/bounded-map.js'
 
 /** Wraps a logger so that messages stay on one line and its exceptions are ignored. Logging must never stop a node. */
 export function guardedLogger(logger: Logger): Logger {

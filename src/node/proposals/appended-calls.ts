@@ -2,7 +2,7 @@
 // term confirms that it belongs to the call: matching by index alone could give a client the result of another client's
 // command.
 import type { LogIndex, Term } from '../../core/types.js'
-import { Queue } from '../platform/queue.js'
+import { Queue } from '../../base/queue.js'
 import type { ProposalCall } from './proposal-call.js'
 
 export class AppendedCalls {

@@ -4,7 +4,7 @@
 import { FORWARD_WINDOW } from '../../core/forward-origins.js'
 import type { Term } from '../../core/types.js'
 import type { Timer } from '../../interfaces/clock.js'
-import { Queue } from '../platform/queue.js'
+import { Queue } from '../../base/queue.js'
 import { PROPOSALS_WAIT, type NodeRuntime } from '../runtime/runtime.js'
 
 /**

@@ -5,7 +5,7 @@ import type { Envelope, Message, ProposeRequest, ProposeResponse, TraceContext }
 import type { Output } from '../../core/output.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import type { Span, Spans } from '../options/spans.js'
-import { BoundedMap } from '../platform/bounded-map.js'
+import { BoundedMap } from '../../base/bounded-map.js'
 import { ProposalTrace } from './proposal-trace.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 

@@ -7,7 +7,7 @@ import {
   PREAMBLE_BYTES,
   RECORD_HEAD_BYTES,
 } from '../../codec/backup-format.js'
-import { ChunkBuffer } from '../platform/chunk-buffer.js'
+import { ChunkBuffer } from '../../base/chunk-buffer.js'
 
 export class BackupReader {
   readonly #buffer: ChunkBuffer

@@ -16,7 +16,7 @@ import { DISK_RULES } from '../rules/disk-rules.js'
 import { makeRecoveredNonce } from '../identity/store-identity.js'
 import { resolveMember } from '../options/member-spec.js'
 import { AGREED_STATE_MARKER, CONFLICT_MARKER, KNOWN_COMMIT_MARKER } from '../failures/markers.js'
-import { ignore } from '../platform/promises.js'
+import { ignore } from '../../base/promises.js'
 import { isCoveredBySnapshot } from '../snapshots/log-repair.js'
 import { checkKeys, checkMethods, refuse, show } from '../../base/option-checks.js'
 import {

@@ -10,7 +10,7 @@ import type { DiskStates } from '../states-on-disk/disk-states.js'
 import type { FixedOptions } from '../options/options.js'
 import { CORRUPTION_ADVICE, damageText } from '../failures/failures.js'
 import { DAMAGED_STATE_MARKER } from '../failures/markers.js'
-import { ChunkBuffer } from '../platform/chunk-buffer.js'
+import { ChunkBuffer } from '../../base/chunk-buffer.js'
 import { holds, positionOf } from './stored-log.js'
 
 /**

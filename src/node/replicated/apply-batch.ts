@@ -1,7 +1,7 @@
 // Applies the commands of one entry in order. A command may be slow, such as one that expires a thousand keys. To keep
 // heartbeats going, a batch yields to the event loop between commands, as happens between separate entries (H16).
 import type { Clock } from '../../interfaces/clock.js'
-import { isThenable } from '../platform/promises.js'
+import { isThenable } from '../../base/promises.js'
 import { sliceClockOf } from '../platform/system-clock.js'
 import { SLICE_MS } from '../platform/time-slices.js'
 

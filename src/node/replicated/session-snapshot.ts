@@ -3,8 +3,8 @@
 // happen to begin like the session header, an empty table is written first.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { RaftError } from '../../base/errors.js'
-import { ChunkBuffer } from '../platform/chunk-buffer.js'
-import { ignore } from '../platform/promises.js'
+import { ChunkBuffer } from '../../base/chunk-buffer.js'
+import { ignore } from '../../base/promises.js'
 import { encodeSessionId, MAX_SESSION_ID_BYTES } from './session-entry.js'
 import { answersBytes, type SessionAnswer, type SessionRecord } from './session-record.js'
 import { isBytes, kindOf } from '../../base/values.js'

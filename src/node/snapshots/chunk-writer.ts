@@ -4,7 +4,7 @@
 import { freeBuffer, freeEnclosingBuffer, isNonRetaining } from '../../base/buffers.js'
 import type { SnapshotSink } from '../../interfaces/snapshot-store.js'
 import { joined } from '../../base/values.js'
-import { ignore } from '../platform/promises.js'
+import { ignore } from '../../base/promises.js'
 
 interface ChunkWriterOptions {
   /** Maximum size of joined chunks. One such batch is written while the next fills. */

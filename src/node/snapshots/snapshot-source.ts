@@ -2,7 +2,7 @@
 // them, so it may be stored only once they are durable at its index. For a full snapshot, committing first means that
 // no uncommitted changes have to be merged in.
 import type { StateMachine } from '../../interfaces/state-machine.js'
-import { ignore } from '../platform/promises.js'
+import { ignore } from '../../base/promises.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { StateCommits } from './state-commits.js'
 

@@ -3,7 +3,7 @@
 // that a reader of full snapshots refuses it instead of restoring an empty state.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { RaftError } from '../../base/errors.js'
-import type { ChunkBuffer } from '../platform/chunk-buffer.js'
+import type { ChunkBuffer } from '../../base/chunk-buffer.js'
 import { equalBytes } from '../../base/values.js'
 
 /** The first bytes of a checkpoint: "HRSTSESS" in ASCII, and the version. */

@@ -13,7 +13,7 @@ import type {
   StateMachine,
 } from '../../interfaces/state-machine.js'
 import { isBytes, kindOf } from '../../base/values.js'
-import { isThenable } from '../platform/promises.js'
+import { isThenable } from '../../base/promises.js'
 import { snapshotChunks } from '../application/snapshot-chunks.js'
 import type { DiskRules } from '../rules/disk-rules.js'
 import { commitError, damagedError, isCorruption, notOpenError, openError, StateCorruption } from './disk-errors.js'

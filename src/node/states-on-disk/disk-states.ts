@@ -3,7 +3,7 @@
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../base/errors.js'
 import type { LogPosition, StateFolders } from '../../interfaces/log-store.js'
-import { ignore } from '../platform/promises.js'
+import { ignore } from '../../base/promises.js'
 import type { DiskRules } from '../rules/disk-rules.js'
 import { foreignStateError, lostDiskError, misplacedStateError, StateCorruption } from './disk-errors.js'
 import type { DiskOwner, DiskState } from './disk-state.js'

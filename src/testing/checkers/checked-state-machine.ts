@@ -11,7 +11,7 @@ import type {
   StateMachine,
 } from '../../interfaces/state-machine.js'
 import { diskOfParts, type NamedDiskStates } from '../../node/states-on-disk/find-disks.js'
-import { isThenable } from '../../node/platform/promises.js'
+import { isThenable } from '../../base/promises.js'
 import { partVersionsOf } from '../../node/replicated/part-versions.js'
 import { print } from '../states/difference.js'
 import type { Invariants } from './invariants.js'

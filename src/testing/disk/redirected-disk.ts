@@ -3,7 +3,7 @@
 import type { Databases, LevelOpenContext } from '../../abstract-level/state/database.js'
 import { RaftError } from '../../base/errors.js'
 import type { StateCommit, StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
-import { ignore, isThenable } from '../../node/platform/promises.js'
+import { ignore, isThenable } from '../../base/promises.js'
 import { type Files, StateFolder } from './state-folder.js'
 
 interface RedirectedDiskOptions {

@@ -4,7 +4,7 @@
 import type { Codec } from '../../interfaces/codec.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { DEFAULTS } from '../../node/options/options.js'
-import { ignore } from '../../node/platform/promises.js'
+import { ignore } from '../../base/promises.js'
 import type { SimulationRandom } from '../base/prng.js'
 import { Cluster } from '../cluster/cluster.js'
 import type { ClusterShape } from '../cluster/fault-plan.js'

@@ -4,7 +4,7 @@
 import { inspect, isDeepStrictEqual } from 'node:util'
 import { textOf } from '../../base/errors.js'
 import { copyResult } from '../../node/application/copy-result.js'
-import { isThenable } from '../../node/platform/promises.js'
+import { isThenable } from '../../base/promises.js'
 import { isSet } from '../../base/values.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import {

@@ -1,6 +1,6 @@
 // Marks a snapshot as taken by a test tool, whose errors name the full path of a value that a snapshot would lose.
 import { type StepHost, stepHosts } from '../../node/application/steps.js'
-import { ignore } from '../../node/platform/promises.js'
+import { ignore } from '../../base/promises.js'
 
 type Listeners = Partial<Pick<StepHost, 'onSnapshot' | 'onOneStep' | 'onMigrations'>>
 

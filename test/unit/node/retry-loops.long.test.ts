@@ -3,7 +3,7 @@
 import { type Clock, isRaftError, RaftError, type RaftNodeOptions } from 'helios-raft'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Pacer } from '../../../src/cluster/engine/pacer.js'
-import { ignore } from '../../../src/node/platform/promises.js'
+import { ignore } from '../../../src/base/promises.js'
 import { systemClock } from '../../../src/node/platform/system-clock.js'
 import { Driver, lower } from '../../support/level-driver.js'
 import { bytes, errorOf, settle, TestClock, TestCluster, type TestNode } from '../../support/test-cluster.js'

@@ -2,7 +2,7 @@
 // replicated form is the bytes; the value is decoded from them on demand.
 import { portableCrc32 } from '../../../codec/portable-crc32.js'
 import { finishHash, HASH_SEED, withNumber, withText } from '../fingerprint.js'
-import { Queue } from '../../../node/platform/queue.js'
+import { Queue } from '../../../base/queue.js'
 import { bytesOfKept, decodedBytesOf, copyOfKept, type KeptBytes, keptBytes, storedValue } from '../stored-value.js'
 import type { Incarnation } from '../part.js'
 

@@ -5,7 +5,7 @@ import { BackupEncoder, PREAMBLE_BYTES, RECORD_HEAD_BYTES } from '../../../../di
 import { crc32 } from '../../../../dist/codec/crc32.js'
 import { configurationProblem } from '../../../../dist/core/index.js'
 import { RaftError } from '../../../../dist/base/errors.js'
-import { ChunkBuffer } from '../../../../dist/node/platform/chunk-buffer.js'
+import { ChunkBuffer } from '../../../../dist/base/chunk-buffer.js'
 import { BackupReader } from '../../../../dist/node/recovery/backup-reader.js'
 import type { SessionRecord } from '../../../../dist/node/replicated/session-record.js'
 import { prependSessions, takeSessions } from '../../../../dist/node/replicated/session-snapshot.js'

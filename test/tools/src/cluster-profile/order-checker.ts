@@ -3,7 +3,7 @@
 // are retried.
 import type { Engine } from '../../../../dist/cluster/engine/engine.js'
 import type { ReplicatedMap } from '../../../../dist/cluster/types.js'
-import { ignore } from '../../../../dist/node/platform/promises.js'
+import { ignore } from '../../../../dist/base/promises.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Invariants } from '../../../../dist/testing/checkers/invariants.js'
 import type { AppliedEntry } from './layer-machine.js'

@@ -10,7 +10,7 @@ import type {
   StateMachine,
 } from '../../../../dist/interfaces/state-machine.js'
 import { ENTRY_COST_BYTES } from '../../../../dist/node/options/snapshot-policy.js'
-import { isThenable } from '../../../../dist/node/platform/promises.js'
+import { isThenable } from '../../../../dist/base/promises.js'
 import type { Check } from '../../../../dist/testing/checkers/checks.js'
 import type { Invariants } from '../../../../dist/testing/checkers/invariants.js'
 import type { MachineHost } from '../../../../dist/testing/world/machine-host.js'

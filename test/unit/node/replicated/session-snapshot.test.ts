@@ -1,7 +1,7 @@
 // The session table in a snapshot: stored in full next to the state, or not at all (H51).
 import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
-import { ChunkBuffer } from '../../../../src/node/platform/chunk-buffer.js'
+import { ChunkBuffer } from '../../../../src/base/chunk-buffer.js'
 import { answersBytes, type SessionAnswer, type SessionRecord } from '../../../../src/node/replicated/session-record.js'
 import { prependSessions, takeSessions, withoutSessions } from '../../../../src/node/replicated/session-snapshot.js'
 

@@ -1,6 +1,6 @@
 // Describes what the application threw, for a log line or a stored failure. It never copies a whole object, because
 // errors often carry a request or a configuration with credentials, and it never throws.
-import { isPlainObject } from '../../base/values.js'
+import { isPlainObject } from './values.js'
 
 /** How many causes are listed at most, and the length of each one's line, in characters. */
 const MAX_CAUSES = 16

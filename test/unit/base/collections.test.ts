@@ -1,7 +1,7 @@
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { BoundedMap } from '../../../../src/node/platform/bounded-map.js'
-import { Queue } from '../../../../src/node/platform/queue.js'
+import { BoundedMap } from '../../../src/base/bounded-map.js'
+import { Queue } from '../../../src/base/queue.js'
 
 describe('Queue', () => {
   test('Queue behaves like an array under random pushes, shifts and pops', async () => {

@@ -1,7 +1,7 @@
 // Reads a stream with chunks of any size, in pieces of the size that the caller needs. Holds the bytes that aren't used yet, and copies
 // them only if they came in several chunks.
-import { RaftError } from '../../base/errors.js'
-import { isBytes, joined, kindOf } from '../../base/values.js'
+import { RaftError } from './errors.js'
+import { isBytes, joined, kindOf } from './values.js'
 
 /** The bytes of a stream that have arrived but aren't consumed yet. */
 export class ChunkBuffer {

@@ -1,9 +1,9 @@
 // Tests how waits on a long-lived AbortSignal settle, and that they leave nothing attached to the signal (H61).
 import { getEventListeners } from 'node:events'
 import { describe, expect, it } from 'vitest'
-import { unlessAborted } from '../../../../src/node/platform/abort-watch.js'
-import { withAnySignal } from '../../../../src/node/platform/any-signal.js'
-import { LiveBuffers } from '../../../support/live-buffers.js'
+import { unlessAborted } from '../../../src/base/abort-watch.js'
+import { withAnySignal } from '../../../src/base/any-signal.js'
+import { LiveBuffers } from '../../support/live-buffers.js'
 
 const never = (): Promise<never> => new Promise(() => undefined)
 const listenersOf = ({ signal }: AbortController): number => getEventListeners(signal, 'abort').length
