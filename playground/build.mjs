@@ -23,7 +23,7 @@ const REPLACED = {
 
 /** The description of each check of the simulator, by name, from the tables in the docs. */
 function checks() {
-  const tables = read('docs/reference/simulator-checks.md') + read('test/tools/checks.md')
+  const tables = read('test/tools/simulator-checks.md') + read('test/tools/checks.md')
   const rows = [...tables.matchAll(/^\| `([a-z-]+)` \| (.+) \|$/gm)]
   const plain = (text) => text.replace(/\[([^\]]+)\]\([^)]*\)/g, '$1').replaceAll('`', '')
   return Object.fromEntries(rows.map(([, name, text]) => [name, plain(text)]))

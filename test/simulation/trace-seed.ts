@@ -2,7 +2,7 @@
 import type { Message } from '../../src/core/messages.js'
 import { runSeed, type SeedOptions, type SeedResult } from '../tools/src/sim/run-seed.js'
 
-/** The fields of a trace line that the tests read. See docs/reference/trace-format.md. */
+/** The fields of a trace line that the tests read. See test/tools/trace-format.md. */
 interface Step {
   readonly atMs: number
   readonly node: string

@@ -1,5 +1,5 @@
 // Groups the simulator's trace lines into the steps of the timeline (moments): one per fault, and one per input to the
-// Raft core together with its effects. The trace has all the information needed (docs/reference/trace-format.md), so no
+// Raft core together with its effects. The trace has all the information needed (test/tools/trace-format.md), so no
 // Raft logic is duplicated here.
 import type { CoreView, NodeId } from 'helios-raft/core'
 import type { StateView, StepBody } from '../../../dist/testing/trace/format.js'

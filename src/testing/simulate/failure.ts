@@ -6,7 +6,10 @@ const MAX_SHOWN = { lineCount: 40, lineLength: 400 }
 
 /** The error thrown when a simulation violates an invariant. */
 export class SimulationFailure extends Error {
-  /** A description of the violation. */
+  /**
+   * What went wrong. A bug in your state machine usually shows as results or states that differ between nodes, a failed
+   * `invariant`, or a history that isn't linearizable. Most other violations concern the library itself.
+   */
   declare readonly violation: string
   /** The seed that reproduces the run. */
   readonly seed: bigint

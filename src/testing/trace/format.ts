@@ -1,5 +1,5 @@
-// The line format of a trace (docs/reference/trace-format.md): the header, which identifies the writer, and the shape
-// of the other lines. Any change here, or to the content of a step, requires a new version.
+// The line format of a trace (test/tools/trace-format.md in a clone): the header, which identifies the writer, and the
+// shape of the other lines. Any change here, or to the content of a step, requires a new version.
 import type { LogIndex, NodeId, Role, Term } from '../../core/types.js'
 import { LIBRARY_VERSION } from './library-version.js'
 

@@ -110,7 +110,7 @@ describe('reference pages', () => {
 
   it('the two pages of checks together have one row for each simulator check, and no others', () => {
     const checks = unionOf('testing/checkers/checks.ts', 'type Check =')
-    const rows = ['docs/reference/simulator-checks.md', 'test/tools/checks.md'].flatMap(rowsOf)
+    const rows = ['test/tools/simulator-checks.md', 'test/tools/checks.md'].flatMap(rowsOf)
     expect(rows.sort()).toEqual(checks.toSorted())
   })
 

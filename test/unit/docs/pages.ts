@@ -15,6 +15,7 @@ export const pages: readonly string[] = [
   'scripts/compat/README.md',
   'src/core/README.md',
   'src/node/README.md',
+  'src/stores/formats.md',
   'src/testing/README.md',
   'src/testing/linearizability/README.md',
   'src/testing/model-checker/README.md',
@@ -26,7 +27,9 @@ export const pages: readonly string[] = [
   'test/tools/excuses.md',
   'test/tools/porcupine.md',
   'test/tools/seeded-bugs.md',
+  'test/tools/simulator-checks.md',
   'test/tools/soak.md',
+  'test/tools/trace-format.md',
   ...['atlas-kv', 'guides', 'leader-election', 'ledger', 'lock', 'shop', 'state-on-disk'].map(
     (name) => `examples/${name}/README.md`,
   ),

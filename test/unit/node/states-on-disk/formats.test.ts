@@ -1,5 +1,5 @@
 // Tests the stored bytes of receipts (records of disk commits) and checkpoints (snapshots that omit the states on disk)
-// against docs/reference/on-disk-format.md. These formats must not change.
+// against src/stores/formats.md. These formats must not change.
 import { buffer } from 'node:stream/consumers'
 import { crc32 } from 'node:zlib'
 import { expect, it } from 'vitest'
