@@ -32,8 +32,10 @@ const PIGGYBACK_WAIT_MS = 5
  */
 export function recordAppend(state: CoreState): void {
   const { lastIndex } = state.log
-  if (state.commitIndex === lastIndex && state.now - state.committedAt >= BURST_GAP_MS) state.burstAfter = lastIndex
-  state.newsDeadline = Number.POSITIVE_INFINITY
+  if (state.commitIndex === lastIndex && state.now - state.committedAt >= BURST_GAP_MS) {
+    state.indexBeforeBurst = lastIndex
+  }
+  state.commitBroadcastDeadline = Number.POSITIVE_INFINITY
 }
 
 /**
@@ -43,12 +45,13 @@ export function recordAppend(state: CoreState): void {
  */
 export function announceCommit(core: Core): void {
   const { state } = core
-  const mayWait = state.commitIndex - state.burstAfter > EAGER_COMMIT_ENTRIES && state.now < state.newsDeadline
+  const mayWait =
+    state.commitIndex - state.indexBeforeBurst > EAGER_COMMIT_ENTRIES && state.now < state.commitBroadcastDeadline
   for (const [peer, progress] of state.progress) {
     announceAwaitedCommit(core, peer, progress)
     if (!hasUnsentCommit(state, progress) || !isQuiet(state, progress)) continue
     if (!mayWait) sendCommitNotice(core, peer, progress)
-    else state.newsDeadline = Math.min(state.newsDeadline, state.now + PIGGYBACK_WAIT_MS)
+    else state.commitBroadcastDeadline = Math.min(state.commitBroadcastDeadline, state.now + PIGGYBACK_WAIT_MS)
   }
 }
 
@@ -69,9 +72,9 @@ export function announceAwaitedCommit(core: Core, peer: NodeId, progress: Progre
 
 /** Leader only, on each tick: sends the commit announcements that no append carried before their deadline. */
 export function announceOverdueCommit(core: Core): void {
-  if (core.state.now < core.state.newsDeadline) return
+  if (core.state.now < core.state.commitBroadcastDeadline) return
   announceCommit(core)
-  core.state.newsDeadline = Number.POSITIVE_INFINITY
+  core.state.commitBroadcastDeadline = Number.POSITIVE_INFINITY
 }
 
 function hasUnsentCommit({ commitIndex }: CoreState, { matchIndex, toldCommit }: Progress): boolean {

@@ -78,8 +78,8 @@ export function deniesMatch({ state, rules }: Core, peer: NodeId, answer: Heartb
  * Returns whether the peer still has the store that acknowledged the entries. A different store means a lost disk,
  * which is never repaired in place (H19).
  */
-function isSameStore({ stores }: CoreView, peer: NodeId, { storeId }: Progress): boolean {
-  return stores.get(peer) === storeId
+function isSameStore({ peerStoreIds }: CoreView, peer: NodeId, { storeId }: Progress): boolean {
+  return peerStoreIds.get(peer) === storeId
 }
 
 /**
@@ -89,8 +89,8 @@ function isSameStore({ stores }: CoreView, peer: NodeId, { storeId }: Progress):
  */
 export function resetMatch(core: Core, progress: Progress): void {
   const { state } = core
-  state.lastRepair += 1
-  progress.session = FIRST_REPAIR_SESSION + state.lastRepair
+  state.matchResetCount += 1
+  progress.session = FIRST_REPAIR_SESSION + state.matchResetCount
   progress.deniedIndex = progress.matchIndex
   progress.matchIndex = 0
   progress.toldCommit = 0

@@ -46,7 +46,7 @@ function dropSilentLeader(core: Core): void {
 function campaign(core: Core): void {
   const { state, rules } = core
   becomePreCandidate(core)
-  if (rules.hasWon(state.quorum, state.votes) && mayLead(core)) {
+  if (rules.hasWon(state.quorum, state.roundVotes) && mayLead(core)) {
     requestVotes(core, false)
     return
   }
@@ -121,8 +121,8 @@ export function handlePreVoteResponse(core: Core, from: NodeId, message: PreVote
     }
     return
   }
-  state.votes.add(from)
-  if (rules.hasWon(state.quorum, state.votes) && isPromotable(core) && mayLead(core)) requestVotes(core, false)
+  state.roundVotes.add(from)
+  if (rules.hasWon(state.quorum, state.roundVotes) && isPromotable(core) && mayLead(core)) requestVotes(core, false)
 }
 
 /**
@@ -211,10 +211,11 @@ function countVote(core: Core, from: NodeId): void {
   const { state, options, rules } = core
   if (state.role !== 'candidate' && state.role !== 'preCandidate') return
   if (state.votedFor !== options.id || state.currentTerm <= Math.max(state.ledTerm, state.forgottenTerm)) return
-  // `grants` decides the election. A pre-candidate's `votes` holds pre-votes for the next term, so it stays as it is.
-  state.grants.add(from)
-  if (state.role === 'candidate') state.votes.add(from)
-  if (rules.hasWon(state.quorum, state.grants) && isTermDurable(state)) becomeLeader(core)
+  // `termVotes` decides the election. A pre-candidate's `roundVotes` holds pre-votes for the next term, so it stays
+  // as it is.
+  state.termVotes.add(from)
+  if (state.role === 'candidate') state.roundVotes.add(from)
+  if (rules.hasWon(state.quorum, state.termVotes) && isTermDurable(state)) becomeLeader(core)
 }
 
 function votersExcept({ state }: Core, excludedId: NodeId): readonly NodeId[] {

@@ -29,7 +29,7 @@ export function originOf({ state }: Core, from: NodeId, boot: number): ForwardOr
     return null
   }
   const fresh = (): ForwardOrigin => ({ boot, highestAccepted: 0, highestSeen: 0, silentUpTo: 0, answers: new Map() })
-  const origin = recordOf(held, { boot, storeId: state.stores.get(from) }, fresh)
+  const origin = recordOf(held, { boot, storeId: state.peerStoreIds.get(from) }, fresh)
   if (origin === null) return null
   // Drop the responses cached for the sender's earlier runs (incarnations), to bound memory.
   for (const other of origin.earlier ?? []) dropResponses(other)

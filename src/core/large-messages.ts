@@ -65,16 +65,16 @@ export function checkLargeMessages(core: Core): void {
     if (isWaitedFor && isResponsive(core, progress)) progress.stuckSince ??= state.now
     else clearStuck(progress)
   }
-  const sinceMs = state.now - (state.escape?.at ?? Number.NEGATIVE_INFINITY)
-  const grownMs = sinceMs < BACKOFF_RESET_MS ? (state.escape?.patienceMs ?? 0) : 0
+  const sinceMs = state.now - (state.lostEntriesTransfer?.at ?? Number.NEGATIVE_INFINITY)
+  const grownMs = sinceMs < BACKOFF_RESET_MS ? (state.lostEntriesTransfer?.patienceMs ?? 0) : 0
   const patienceMs = Math.max(STUCK_TIMEOUTS * options.electionTimeoutMs, grownMs)
   const peers = peersWhere(state, (progress) => rules.isCutOffFromEntries(lostAfterMs(state, progress), patienceMs))
   if (peers.length === 0 || state.transfer !== null || sinceMs < patienceMs) return
   const to = commitsWithout(core, peers) ? null : successorOf(core)
   if (to === null) return
   const nextMs = Math.max(patienceMs, Math.min(BACKOFF_FACTOR * patienceMs, MAX_STALL_PATIENCE_MS))
-  state.escape = { at: state.now, to, peers, patienceMs: nextMs }
-  beginTransfer(core, 0, to, 'escape')
+  state.lostEntriesTransfer = { at: state.now, to, peers, patienceMs: nextMs }
+  beginTransfer(core, 0, to, 'immediate')
 }
 
 /** Returns the peers that respond to this leader's heartbeats but don't receive its entries. */
@@ -129,8 +129,8 @@ export function handleUnansweredForward(core: Core, from: NodeId, { term, sizeBy
   if (progress === undefined || term !== state.currentTerm || state.transfer !== null || state.founding !== null) return
   // Skip the large test no-op if no other node could take over as leader, because it would only block the small entries
   // that still get through.
-  if (progress.lostAt !== null || state.now - state.testedAt < TEST_EVERY_MS || successorOf(core) === null) return
-  state.testedAt = state.now
+  if (progress.lostAt !== null || state.now - state.largeNoopAt < TEST_EVERY_MS || successorOf(core) === null) return
+  state.largeNoopAt = state.now
   const { entryBytes = MAX_TEST_BYTES } = options
   appendToOwnLog(core, 'noop', [new Uint8Array(Math.min(sizeBytes, entryBytes, MAX_TEST_BYTES))])
   broadcastAppends(core)
@@ -150,7 +150,7 @@ function successorOf(context: Context): NodeId | null {
   const longest = Math.max(...voters.map(matchOf))
   const equals = voters.filter((id) => matchOf(id) === longest)
   // Avoid the target of the previous leadership transfer, which may also be unable to send large messages.
-  const others = equals.filter((id) => id !== state.escape?.to)
+  const others = equals.filter((id) => id !== state.lostEntriesTransfer?.to)
   return mostUpToDate(context, others.length > 0 ? others : equals)
 }
 

@@ -38,20 +38,21 @@ export function adoptConfiguration(core: Core): void {
  * one opens.
  */
 export function recordStoreId({ state }: Core, peer: NodeId, storeId: string): void {
-  const { stores } = state
+  const { peerStoreIds } = state
   // Always record the latest id, even if the map is full. A member without a store id could lose its disk and vote
   // again unnoticed (H19).
-  if (!stores.has(peer) && stores.size >= MAX_STORES) evictNonMemberStore(state)
+  if (!peerStoreIds.has(peer) && peerStoreIds.size >= MAX_STORES) evictNonMemberStore(state)
   const progress = state.progress.get(peer)
   // Clear the peer's recorded boot number (which identifies its current run) when it connects with a new store, because
   // boot numbers of different stores aren't comparable.
-  if (progress !== undefined && (stores.get(peer) ?? storeId) !== storeId) progress.peerBoot = 0
-  stores.set(peer, storeId)
+  if (progress !== undefined && (peerStoreIds.get(peer) ?? storeId) !== storeId) progress.peerBoot = 0
+  peerStoreIds.set(peer, storeId)
 }
 
 function evictNonMemberStore(state: Core['state']): void {
   const configuration = currentConfiguration(state)
-  for (const id of state.stores.keys()) if (findMember(configuration, id) === null) return void state.stores.delete(id)
+  for (const id of state.peerStoreIds.keys())
+    if (findMember(configuration, id) === null) return void state.peerStoreIds.delete(id)
 }
 
 /**
@@ -123,8 +124,8 @@ export function dropRemovedPeers(core: Core): void {
   const { state, options } = core
   const held = state.log.configurations.at(-1)
   assert(held !== undefined, 'the leader has no configuration')
-  if (held.index !== state.settledIndex) state.departingSince = state.now
-  state.settledIndex = held.index
+  if (held.index !== state.committedConfigurationIndex) state.departingSince = state.now
+  state.committedConfigurationIndex = held.index
   if (state.departingSince === null) return
   const isOver = state.now - state.departingSince >= options.electionTimeoutMs
   const peers = new Set(peersOf(held.configuration, options.id))

@@ -96,7 +96,7 @@ export function handleMembershipRequest(core: Core, from: NodeId, message: Membe
   const held = state.changeOrigins.get(from)
   if (held === undefined && state.changeOrigins.size >= MAX_CHANGE_ORIGINS && !evictFormerOrigin(core)) return
   const fresh = (): ChangeOrigin => ({ boot, number: -1, answer: null })
-  const known = recordOf(held, { boot, storeId: state.stores.get(from) }, fresh)
+  const known = recordOf(held, { boot, storeId: state.peerStoreIds.get(from) }, fresh)
   if (known === null || number < known.number) return
   if (known.number === number) {
     // Ignore a request from before the sender's restart, which must not cancel or answer a membership change that the

@@ -45,7 +45,7 @@ export function becomePreCandidate(core: Core): void {
   state.preVoteRound += 1
   state.quorumCheckSince = state.now
   changeRole(core, 'preCandidate', 'election timeout')
-  state.votes.add(options.id)
+  state.roundVotes.add(options.id)
   resetElectionTimer(core)
 }
 
@@ -55,7 +55,7 @@ export function becomePreCandidate(core: Core): void {
  */
 export function becomeCandidate(core: Core, isTransfer: boolean): void {
   const { state, options, rules } = core
-  const hasPreVotes = state.role === 'preCandidate' && rules.hasWon(state.quorum, state.votes)
+  const hasPreVotes = state.role === 'preCandidate' && rules.hasWon(state.quorum, state.roundVotes)
   assert(
     isTransfer || hasPreVotes,
     'a %1 is starting an election without winning the pre-vote; expected: a quorum would vote for this node',
@@ -79,7 +79,7 @@ export function becomeCandidate(core: Core, isTransfer: boolean): void {
 export function becomeLeader(core: Core): void {
   const { state, options, rules } = core
   assert(
-    (state.role === 'candidate' || state.role === 'preCandidate') && rules.hasWon(state.quorum, state.grants),
+    (state.role === 'candidate' || state.role === 'preCandidate') && rules.hasWon(state.quorum, state.termVotes),
     'a %1 is becoming leader without winning term %2; expected: a quorum voted for this node in this term',
     state.role,
     state.currentTerm,
@@ -96,7 +96,7 @@ export function becomeLeader(core: Core): void {
     state.progress.set(peer, newProgress(state.log.lastIndex, findMember(configuration, peer)?.addedAt ?? 0))
   }
   state.quorumCheckSince = state.now
-  state.burstAfter = state.log.lastIndex
+  state.indexBeforeBurst = state.log.lastIndex
   state.learnerBatch = null
   restartWallClockTrial(state)
   resetForwardOrigins(core)
@@ -121,7 +121,7 @@ function setTermAndVote(core: Core, term: Term, votedFor: NodeId | null): void {
   assert(term > state.currentTerm, "the new term %1 isn't above currentTerm %2", term, state.currentTerm)
   state.currentTerm = term
   state.votedFor = votedFor
-  state.grants.clear()
+  state.termVotes.clear()
   output.setHardState({ currentTerm: term, votedFor })
   output.endsBatch = true
   setLeader(core, null)
@@ -133,12 +133,12 @@ function changeRole(core: Core, role: Role, reason: string): void {
   const previous = state.role
   if (previous === 'leader') keepLeaderFreshness(core)
   state.role = role
-  state.votes.clear()
+  state.roundVotes.clear()
   state.progress.clear()
   state.termFirstIndex = 0
   state.leaseWantedUntil = Number.NEGATIVE_INFINITY
   state.hasEndedLease = false
-  state.settledIndex = -1
+  state.committedConfigurationIndex = -1
   state.departingSince = null
   state.changeOrigins.clear()
   endTransfer(core, 'steppedDown')

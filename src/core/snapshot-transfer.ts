@@ -22,8 +22,8 @@ export function continueSnapshot(core: Core, peer: NodeId, progress: Progress): 
     return
   }
   if (progress.transfer !== 0 || state.now < progress.transferAt) return
-  state.lastTransfer += 1
-  progress.transfer = state.lastTransfer
+  state.snapshotTransferCount += 1
+  progress.transfer = state.snapshotTransferCount
   progress.transferIndex = state.snapshotIndex
   const { currentTerm: term } = state
   output.sendSnapshots.push({ to: peer, term, addedAt: progress.session, transfer: progress.transfer })

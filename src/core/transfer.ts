@@ -39,10 +39,10 @@ export function beginTransfer(core: Core, id: number, to: NodeId, kind: Transfer
     state.role,
     to,
   )
-  state.transfer = { id, to, kind, startedAt: state.now, toldAt: null }
+  state.transfer = { id, to, kind, startedAt: state.now, timeoutNowAt: null }
   output.transfers.push({ type: 'begun', id, to })
   // No append will carry a pending commit now, and this node may be about to stop.
-  if (state.newsDeadline !== Number.POSITIVE_INFINITY) state.newsDeadline = state.now
+  if (state.commitBroadcastDeadline !== Number.POSITIVE_INFINITY) state.commitBroadcastDeadline = state.now
   continueTransfer(core)
 }
 
@@ -57,14 +57,14 @@ export function continueTransfer(core: Core): void {
     endTransfer(core, 'notVoter')
     return
   }
-  const isEscape = transfer.kind === 'escape'
-  if (!isEscape && !rules.isCaughtUp(progress.matchIndex, state.log.lastIndex)) return
+  const isImmediate = transfer.kind === 'immediate'
+  if (!isImmediate && !rules.isCaughtUp(progress.matchIndex, state.log.lastIndex)) return
   // A leader that has been removed commits all its entries before it hands over. Its clients are waiting for them, and
   // it would never learn of a commit by the next leader.
-  if (!isEscape && !isVoter(state.quorum, options.id) && state.commitIndex < state.log.lastIndex) return
-  if (transfer.toldAt !== null && transfer.kind === 'offer') return
-  if (transfer.toldAt !== null && state.now - transfer.toldAt < options.heartbeatIntervalMs) return
-  state.transfer = { ...transfer, toldAt: state.now }
+  if (!isImmediate && !isVoter(state.quorum, options.id) && state.commitIndex < state.log.lastIndex) return
+  if (transfer.timeoutNowAt !== null && transfer.kind === 'offer') return
+  if (transfer.timeoutNowAt !== null && state.now - transfer.timeoutNowAt < options.heartbeatIntervalMs) return
+  state.transfer = { ...transfer, timeoutNowAt: state.now }
   endLease(core)
   send(core, transfer.to, { type: 'timeoutNow', term: state.currentTerm })
 }
@@ -83,7 +83,7 @@ export function transferBeforeLeaving(core: Core): boolean {
     if (best === null) return true
     beginTransfer(core, 0, best)
   } else continueTransfer(core)
-  return state.transfer !== null && state.transfer.toldAt !== null
+  return state.transfer !== null && state.transfer.timeoutNowAt !== null
 }
 
 /** Aborts a transfer after one election timeout, so that clients aren't blocked any longer (thesis §3.10). */
@@ -103,8 +103,8 @@ export function checkTransferTimer(core: Core): void {
  */
 export function checkOfferDeclined({ state, output }: Core): void {
   if (state.transfer?.kind !== 'offer') return
-  const { id, to, toldAt } = state.transfer
-  if (toldAt === null || (state.progress.get(to)?.confirmedAt ?? toldAt) <= toldAt) return
+  const { id, to, timeoutNowAt } = state.transfer
+  if (timeoutNowAt === null || (state.progress.get(to)?.confirmedAt ?? timeoutNowAt) <= timeoutNowAt) return
   state.transfer = null
   output.transfers.push({ type: 'ended', id, to, reason: 'timeout', wasTold: true, wasDeclined: true })
 }
@@ -121,9 +121,9 @@ export function onTargetReset(core: Core, peer: NodeId): void {
 export function endTransfer(core: Core, reason: TransferEndReason): void {
   const { state, output } = core
   if (state.transfer === null) return
-  const { id, to, toldAt } = state.transfer
+  const { id, to, timeoutNowAt } = state.transfer
   state.transfer = null
-  output.transfers.push({ type: 'ended', id, to, reason, wasTold: toldAt !== null })
+  output.transfers.push({ type: 'ended', id, to, reason, wasTold: timeoutNowAt !== null })
 }
 
 /** Returns the time at which the transfer times out, in ms; Infinity if there is no transfer. */
@@ -162,7 +162,7 @@ export function mostUpToDate(
     .filter(({ heardAt: at }) => state.now - at < options.electionTimeoutMs)
   heard.sort((one, other) => {
     const laterMs = Number.isFinite(one.confirmedAt) ? one.heardAt - other.heardAt : other.heardAt - one.heardAt
-    const byVote = Number(state.grants.has(other.id)) - Number(state.grants.has(one.id))
+    const byVote = Number(state.termVotes.has(other.id)) - Number(state.termVotes.has(one.id))
     return other.matchIndex - one.matchIndex || other.confirmedAt - one.confirmedAt || laterMs || byVote
   })
   return heard[0]?.id ?? null

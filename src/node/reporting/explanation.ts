@@ -84,14 +84,14 @@ function explainLeaderless(state: CoreView, facts: StatusFacts, hint: string): s
   // votes are normal at the start of an election, and a full candidate has already won the pre-vote.
   const askedMs = state.role === 'preCandidate' ? facts.now - (facts.leaderlessSince ?? facts.now) : 0
   const asked = askedMs >= VOTE_RESPONSE_TIMEOUTS * facts.settings.electionTimeoutMs ? facts.longConnected : []
-  const deaf = asked.filter((id) => state.quorum.incoming.includes(id) && !state.votes.has(id))
+  const deaf = asked.filter((id) => state.quorum.incoming.includes(id) && !state.roundVotes.has(id))
   const others = deaf.map((id) => `'${id}'`).join(', ')
   const removed =
     deaf.length === 0
       ? ''
       : ` ${others} can be reached and did not agree: this node may have been removed from the cluster, ask ${deaf.length === 1 ? 'it' : 'them'} for the members. If it is still a member, it may lack committed entries. Diagnose the cluster before you restart any node.`
   const away = explainUnreached(state, facts)
-  const votes = `${state.votes.size} of ${state.quorum.incoming.length} voters agreed so far`
+  const votes = `${state.roundVotes.size} of ${state.quorum.incoming.length} voters agreed so far`
   return state.role === 'preCandidate'
     ? `No leader is known: this node asks whether it could win an election of term ${state.currentTerm + 1}; ${votes}.${away}${removed}${hint}`
     : `No leader is known: this node is a candidate in term ${state.currentTerm}; ${votes}.${away}${hint}`

@@ -146,7 +146,7 @@ export class NodeLogger implements StorageLogger, PeerLogger {
         this.#logger.info({ node, term }, 'Starting election')
         return
       case 'leader':
-        this.#logger.info({ node, votes: state.grants.size, term }, wonElectionText(state))
+        this.#logger.info({ node, votes: state.termVotes.size, term }, wonElectionText(state))
         this.#logger.info({ node, term }, 'Became leader')
         this.#logger.info({ term }, `Node ${node} is the LEADER`)
         return
@@ -270,8 +270,8 @@ export class NodeLogger implements StorageLogger, PeerLogger {
  * The node that creates a cluster wins its election as the only voter, but logs the win only after the other initial
  * members have become voters. Without an explanation, its single vote would look like a win without a majority.
  */
-function wonElectionText({ quorum, grants }: CoreView): string {
-  if (hasQuorum(quorum, grants)) return 'Won election'
+function wonElectionText({ quorum, termVotes }: CoreView): string {
+  if (hasQuorum(quorum, termVotes)) return 'Won election'
   return 'Won election as the only voter of the new cluster, then made the other initial members voters'
 }
 

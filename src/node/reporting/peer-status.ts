@@ -110,8 +110,8 @@ export function peersOf(state: CoreView, facts: PeerStatusFacts): readonly PeerS
 
 /** Returns the peers to which this node's large messages are known to get lost. */
 export function largeMessagesLostTo(state: CoreView, electionTimeoutMs: number): readonly NodeId[] {
-  const { escape, now } = state
-  const remembered = escape !== null && now - escape.at < REMEMBERED_MS ? escape.peers : []
+  const { lostEntriesTransfer: transfer, now } = state
+  const remembered = transfer !== null && now - transfer.at < REMEMBERED_MS ? transfer.peers : []
   // Drop the peers that have caught up since their messages were lost. Only a leader can see that.
   const open = remembered.filter((id) => (state.progress.get(id)?.matchIndex ?? -1) < state.log.lastIndex)
   return [...new Set([...peersWithoutEntries(state, electionTimeoutMs), ...open])]

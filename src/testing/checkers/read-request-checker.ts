@@ -35,7 +35,7 @@ export class ReadRequestChecker {
       return `a readIndexRequest of ${from} confirmed its read, although the two are no quorum` // H62
     }
     const expected = findMember(state.log.configurations.at(-1)?.configuration ?? null, from)?.storeId
-    if (expected === undefined || expected === state.stores.get(from)) return null
+    if (expected === undefined || expected === state.peerStoreIds.get(from)) return null
     return `a readIndexRequest of ${from} counted, although it doesn't have the store '${expected}'` // H19
   }
 }

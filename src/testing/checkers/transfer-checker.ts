@@ -50,9 +50,9 @@ export class TransferChecker {
     }
     if (message.type !== 'timeoutNow' || this.#state === null || this.#state.transfer === null) return null
     const matchIndex = this.#state.progress.get(to)?.matchIndex ?? 0
-    // The target must be fully caught up, except in an `escape` transfer, which the leader starts because its entries
-    // can't reach its peers (H132).
-    if (matchIndex === this.#state.log.lastIndex || this.#state.transfer.kind === 'escape') return null
+    // The target must be fully caught up, except in an `immediate` transfer, which the leader starts because its
+    // entries can't reach its peers (H132).
+    if (matchIndex === this.#state.log.lastIndex || this.#state.transfer.kind === 'immediate') return null
     return `it told ${to} to campaign, which has ${matchIndex} of ${this.#state.log.lastIndex} entries` // H20
   }
 

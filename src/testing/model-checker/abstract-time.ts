@@ -54,11 +54,11 @@ export function normalizeTime(state: CoreState, keeps: KeptTimes): void {
   state.heartbeatDeadline = now + HEARTBEAT_INTERVAL_MS
   // Make the leader always announce a new commit index with its next heartbeat, never in a separate message. The search
   // can fire that heartbeat at any time.
-  state.burstAfter = Number.NEGATIVE_INFINITY
+  state.indexBeforeBurst = Number.NEGATIVE_INFINITY
   state.committedAt = now
-  state.newsDeadline = Number.POSITIVE_INFINITY
+  state.commitBroadcastDeadline = Number.POSITIVE_INFINITY
   state.quorumCheckSince = now
-  state.delayedAt = Number.NEGATIVE_INFINITY
+  state.lateTickAt = Number.NEGATIVE_INFINITY
   state.preVoteMs = 0
   state.rejectedRivalTerm = NO_TERM
   const isContact = keeps.contact && Number.isFinite(state.leaderContactAt)
@@ -66,8 +66,8 @@ export function normalizeTime(state: CoreState, keeps: KeptTimes): void {
   state.freshAt = Number.NEGATIVE_INFINITY
   state.freshPending = null
   if (state.transfer !== null) {
-    const toldAt = state.transfer.toldAt === null ? null : now
-    state.transfer = { ...state.transfer, startedAt: now, toldAt }
+    const timeoutNowAt = state.transfer.timeoutNowAt === null ? null : now
+    state.transfer = { ...state.transfer, startedAt: now, timeoutNowAt }
   }
   for (const id of state.forwardedReads.keys()) state.forwardedReads.set(id, now)
   for (const progress of state.progress.values()) {

@@ -32,8 +32,8 @@ export function cloneCore(state: CoreState): CoreState {
   return {
     ...state,
     log: { ...log, runs: log.runs.slice(), configurations: log.configurations.slice() },
-    votes: new Set(state.votes),
-    grants: new Set(state.grants),
+    roundVotes: new Set(state.roundVotes),
+    termVotes: new Set(state.termVotes),
     progress: cloneProgress(state.progress),
     forwardOrigins: new Map(
       [...state.forwardOrigins].map(([id, origin]) => [id, { ...origin, answers: new Map(origin.answers) }]),
@@ -41,7 +41,7 @@ export function cloneCore(state: CoreState): CoreState {
     reads: state.reads.map((read) => ({ ...read })),
     forwardedReads: new Map(state.forwardedReads),
     changeOrigins: new Map(state.changeOrigins),
-    stores: new Map(state.stores),
+    peerStoreIds: new Map(state.peerStoreIds),
   }
 }
 
@@ -64,9 +64,9 @@ export function nodeText({ node, boot, core, disk, reported, ghost }: NodeState,
     `${role} ${currentTerm}${name(votedFor)} ${name(leaderId)} ${core.leaderContactAt > 0 ? 'led' : ''}`,
     `${core.log.baseIndex} ${termsHeld(core, disk).join(',')} ${configurationsText(core.log.configurations, name)} ${commitIndex} ${lastApplied}`,
     `${hardState(core.persistedHardState)} ${persistedIndex} ${epoch}`,
-    `${names(core.votes)}|${names(core.grants)}`,
+    `${names(core.roundVotes)}|${names(core.termVotes)}`,
     `${core.termFirstIndex} ${core.ledTerm} ${core.forgottenTerm}`,
-    `${core.knownCommitIndex}:${core.knownCommitTerm} ${core.lastRepair}`,
+    `${core.knownCommitIndex}:${core.knownCommitTerm} ${core.matchResetCount}`,
     [...core.progress]
       .map(([id, held]) => `${name(id)}${progressText(held)}`)
       .sort()
@@ -105,13 +105,13 @@ function repairText(progress: Pick<Progress, 'session' | 'deniedIndex' | 'lostEn
 
 /** Formats the snapshot state; empty if there is none. */
 function snapshotsText(core: CoreState, disk: Disk, name: (id: NodeId | null) => string): string {
-  const { snapshotIndex, compactableIndex, installing, lastTransfer } = core
-  if (disk.snapshot === null && installing === null && lastTransfer === 0) return ''
+  const { snapshotIndex, compactableIndex, installing, snapshotTransferCount } = core
+  if (disk.snapshot === null && installing === null && snapshotTransferCount === 0) return ''
   const parts = [disk.snapshot, disk.installing].map((each) => (each === null ? '' : snapshotText(each, name)))
   const { from = null, term = 0, addedAt = 0, transfer = 0 } = installing?.source ?? {}
   const source = `${name(from)}${term}.${addedAt}.${transfer}`
   const isCommitted = disk.installing !== null && disk.installing === disk.snapshot
-  return `${disk.baseIndex} ${snapshotIndex} ${compactableIndex} ${lastTransfer} ${parts.join('|')} ${isCommitted} ${source}`
+  return `${disk.baseIndex} ${snapshotIndex} ${compactableIndex} ${snapshotTransferCount} ${parts.join('|')} ${isCommitted} ${source}`
 }
 
 /** Formats the clock and the unexpired lease promises; empty without leases. */
@@ -126,10 +126,11 @@ function leasesText(core: CoreState, disk: Disk, name: (id: NodeId | null) => st
 
 /** Formats any in-progress leadership transfer and membership change. */
 function leadingText(core: CoreState, name: (id: NodeId | null) => string): string {
-  const { transfer, change, settledIndex, departingSince, founding } = core
-  const handed = transfer === null ? '' : `${transfer.id}${name(transfer.to)}${transfer.toldAt === null ? '' : ' told'}`
-  if (settledIndex === -1 && change === null && founding === null) return handed
-  return `${handed}|${founding === null ? '' : 'founding'}|${changeText(change, name)}|${settledIndex} ${departingSince === null ? '' : 'departing'}`
+  const { transfer, change, committedConfigurationIndex, departingSince, founding } = core
+  const handed =
+    transfer === null ? '' : `${transfer.id}${name(transfer.to)}${transfer.timeoutNowAt === null ? '' : ' told'}`
+  if (committedConfigurationIndex === -1 && change === null && founding === null) return handed
+  return `${handed}|${founding === null ? '' : 'founding'}|${changeText(change, name)}|${committedConfigurationIndex} ${departingSince === null ? '' : 'departing'}`
 }
 
 function changeText(change: CoreState['change'], name: (id: NodeId | null) => string): string {

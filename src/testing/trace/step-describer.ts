@@ -133,8 +133,8 @@ export class StepDescriber {
       persisted: { ...persistedHardState, index: state.persistedIndex },
       voters: quorum.incoming.slice(),
       votersOutgoing: quorum.outgoing.slice(),
-      grants: [...state.grants],
-      preVotes: role === 'preCandidate' ? [...state.votes] : [],
+      grants: [...state.termVotes],
+      preVotes: role === 'preCandidate' ? [...state.roundVotes] : [],
       peers: Object.fromEntries(peers),
     }
     return this.#state

@@ -189,7 +189,7 @@ describe('internal preconditions', () => {
   it('a node fails an assertion if it becomes leader of a term that it has already led, or that began before its last restart', () => {
     for (const led of [{ ledTerm: 1 }, { forgottenTerm: 1 }]) {
       const node = candidate()
-      for (const id of ['a', 'b']) node.state.grants.add(id)
+      for (const id of ['a', 'b']) node.state.termVotes.add(id)
       const core = coreOf(node)
       expect(() => becomeLeader({ ...core, state: { ...core.state, ...led } })).toThrow('a term is led once')
     }

@@ -63,7 +63,7 @@ describe('votes', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'] })
     node.becomeCandidate(['b', 'c'])
     node.receive('d', vote(1))
-    expect(node.state).toMatchObject({ role: 'candidate', votes: new Set(['a', 'd']) })
+    expect(node.state).toMatchObject({ role: 'candidate', roundVotes: new Set(['a', 'd']) })
   })
 
   it('a candidate that timed out and began a new pre-vote round still wins its election when late votes arrive, and does not count them as pre-votes', () => {
@@ -71,7 +71,7 @@ describe('votes', () => {
     node.becomeCandidate(['b', 'c'])
     node.timeOut()
     node.receive('d', vote(1))
-    expect(node.state).toMatchObject({ role: 'preCandidate', votes: new Set(['a']) })
+    expect(node.state).toMatchObject({ role: 'preCandidate', roundVotes: new Set(['a']) })
     node.receive('e', vote(1))
     expect(node.state).toMatchObject({ role: 'leader', currentTerm: 1 })
   })
@@ -96,9 +96,9 @@ describe('votes on a slow disk', () => {
     node.becomeCandidate()
     node.receive('b', timeoutNow(2))
     node.persist(1)
-    expect(node.state).toMatchObject({ role: 'candidate', currentTerm: 3, votes: new Set() })
+    expect(node.state).toMatchObject({ role: 'candidate', currentTerm: 3, roundVotes: new Set() })
     node.persist()
-    expect(node.state.votes).toEqual(new Set(['a']))
+    expect(node.state.roundVotes).toEqual(new Set(['a']))
   })
 
   it('H1: a vote in a term that is already durable is sent only once the vote is durable too', () => {

@@ -50,7 +50,7 @@ describe('checkState', () => {
       () => ({
         role: 'follower',
         progress: new Map(),
-        transfer: { id: 1, to: 'b', kind: 'order', startedAt: 0, toldAt: null },
+        transfer: { id: 1, to: 'b', kind: 'order', startedAt: 0, timeoutNowAt: null },
       }),
     ],
   ])('the invariant checker for Raft state detects a violation of "%s"', (message, broken) => {

@@ -43,8 +43,9 @@ export async function expectWritesDespiteSmallMtu<Result, SM extends StateMachin
   const others = soundIds.filter((id) => id !== narrow.id)
   if (!canMakeProgress(cluster, others)) return
   const writer = narrow === leader && random.chance(0.5) ? random.pick(followers) : leader
-  const { escape = null, testedAt = 0 } = leader.current?.observer.coreState ?? {}
-  const boundMs = SMALL_MTU_TIMEOUTS * electionTimeoutMs + (escape !== null || testedAt > 0 ? 2 * COOLDOWN_MS : 0)
+  const { lostEntriesTransfer = null, largeNoopAt = 0 } = leader.current?.observer.coreState ?? {}
+  const boundMs =
+    SMALL_MTU_TIMEOUTS * electionTimeoutMs + (lostEntriesTransfer !== null || largeNoopAt > 0 ? 2 * COOLDOWN_MS : 0)
   const changes = invariants.leaderChanges
   const untilMs = cluster.nowMs + boundMs
   cluster.coverage.count('point.narrowPort')

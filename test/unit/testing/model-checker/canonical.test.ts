@@ -51,8 +51,8 @@ describe('cloneCore', () => {
     clone.log.runs.push({ first: 2, term: 2 })
     clone.log.configurations.pop()
     clone.log.lastIndex += 1
-    clone.votes.add('e')
-    clone.grants.clear()
+    clone.roundVotes.add('e')
+    clone.termVotes.clear()
     for (const progress of clone.progress.values()) {
       progress.inflight.push(7)
       progress.matchIndex += 1
@@ -119,7 +119,7 @@ describe('nodeText', () => {
 
   it('normalizeTime clears the delays that would keep a leader without a quorum from stepping down', () => {
     const [{ core }] = elected(0, 1)
-    const delayed = { ...cloneCore(core), delayedAt: core.now, preVoteMs: 1, rejectedRivalTerm: 1 }
+    const delayed = { ...cloneCore(core), lateTickAt: core.now, preVoteMs: 1, rejectedRivalTerm: 1 }
     normalizeTime(delayed, { contact: false, leases: false, boots: false, echoes: false })
     expect(delayed).toEqual(core)
   })
@@ -142,7 +142,7 @@ describe('nodeText', () => {
     expect(new Set(texts).size).toBe(3)
   })
 
-  it.each<Partial<CoreState>>([{ knownCommitIndex: 1 }, { knownCommitTerm: 1 }, { lastRepair: 1 }])(
+  it.each<Partial<CoreState>>([{ knownCommitIndex: 1 }, { knownCommitTerm: 1 }, { matchResetCount: 1 }])(
     'the model checker treats node states as distinct if they differ only in the Raft core field %o',
     (change) => {
       const [state] = elected(0, 1)
