@@ -1,18 +1,21 @@
-// The README's cluster and test, and the custom state machine that it links to, unmodified except for the ports
+// The README's test, and the cluster and the custom state machine that it links to, unmodified except for the ports
 // and a seed.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterEach, expect, it } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
 import { read } from '../../unit/docs/references.js'
-import { cleanUp, freePorts, killOnCleanUp, run } from './samples.js'
+import { cleanUp, freePorts, killOnCleanUp, root, run } from './samples.js'
 import { typedSamplesIn } from './typed-samples.js'
 
 afterEach(cleanUp)
 
 const page = read('README.md').replace('command: fc.nat(),', '$& seed: 1,')
 
-/** Starts the README's server, and resolves once it has printed its count. */
+/** Starts a process of the counter on LevelDB, and resolves once it has printed its count. */
 async function startServer(cwd: string, id: string) {
   const child = spawn(process.execPath, ['server.mjs', id], { cwd, stdio: ['ignore', 'pipe', 'inherit'] })
   killOnCleanUp(child)
@@ -22,9 +25,12 @@ async function startServer(cwd: string, id: string) {
   throw new Error(`${id} ended without a count`)
 }
 
-it("the README's server counts on three processes with LevelDB and TCP, and counts on after each is killed", async () => {
+it('the counter that the README links to counts on three processes with LevelDB and TCP, and counts on after each is killed', async () => {
   const ports = await freePorts(3)
-  const cwd = typedSamplesIn(page.replaceAll(/\b710([1-3])\b/g, (_, at: string) => String(ports[Number(at) - 1])))
+  const cwd = tempDirectory('docs-', { parent: join(root, 'data') })
+  const source = read('examples/guides/embed/level-counter.mjs')
+  const onFreePorts = source.replaceAll(/\b710([1-3])\b/g, (_, at: string) => String(ports[Number(at) - 1]))
+  writeFileSync(join(cwd, 'server.mjs'), onFreePorts)
   const servers = await Promise.all(['a', 'b', 'c'].map((id) => startServer(cwd, id)))
   expect(Math.max(...servers.map(({ count }) => count))).toBe(3)
   const counts: number[] = []
@@ -44,11 +50,11 @@ it("the README's test fails with the README's message if the counter reads the c
   const edit = /`([^`\n]+)`[^`]+`([^`\n]*Date\.now[^`\n]*)`[^]*?```text\n([^]*?)```/
   const [, from = '', to = '', message = ''] = edit.exec(page) ?? []
   const { code, printed } = await run(typedSamplesIn(page.replace(from, to)), ['counter.test.mjs'])
-  // Times and seeds differ between runs, and the README wraps long lines.
+  // Times differ between runs, and the README wraps long lines.
   const shapeOf = (text: string) => text.replaceAll(/\d+/g, '0').replaceAll(/\s+/g, ' ').trim()
   expect(code).toBe(1)
   expect(message).toContain('Date.now')
-  expect(shapeOf(printed.replace(/file:\S*\//g, ''))).toContain(shapeOf(message.replace('.mts', '.mjs')))
+  expect(shapeOf(printed)).toContain(shapeOf(message))
 }, 180_000)
 
 it("the guide's custom state machine counts on from its snapshot in LevelDB at each run", async () => {

@@ -13,6 +13,6 @@ it("the README's first sample replicates a counter on three nodes", async () => 
 })
 
 // `npx` fetches a missing program from the registry, where an unrelated package may have its name.
-it("the README's npx commands can download no package", () => {
-  expect(page.match(/\bnpx (?!--no )\S+/g)).toBeNull()
+it.each(['README.md', 'examples/README.md'])('the npx commands of %s can download no package', (path) => {
+  expect(read(path).match(/\bnpx (?!--no )\S+/g)).toBeNull()
 })

@@ -41,6 +41,7 @@ const COMMANDS: Readonly<Record<string, readonly fc.Arbitrary<unknown>[]>> = {
   'docs/tutorial/learn-raft/4-in-practice.md': [record({ type: oneOf('set', 'delete'), key: name, value: amount })],
   'examples/guides/combine/combined.mjs': [record({ by: amount })],
   'examples/guides/embed/counter.mjs': [amount],
+  'examples/guides/embed/level-counter.mjs': [amount],
   'examples/guides/expiry/offers.mjs': [record({ type: oneOf('offer', 'tick'), name, forMs: fc.nat(10_000) })],
   'examples/guides/level/stock.mjs': [record({ item: name, count: small })],
   'examples/guides/lock/locks.mjs': [

@@ -39,8 +39,8 @@ describe('the demo', () => {
 })
 
 describe('raft-example', () => {
-  it("the README's three raft-example commands elect a leader, which writes the sample keys once, also across a restart", async () => {
-    const readme = readFileSync(new URL('../../../../README.md', import.meta.url), 'utf8')
+  it('the three documented raft-example commands elect a leader, which writes the sample keys once, also across a restart', async () => {
+    const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8')
     const commands = [...readme.matchAll(/^npx --no -- raft-example (.+)$/gm)].map(([, args = '']) => args.split(' '))
     expect(commands).toHaveLength(3)
     const cwd = tempDirectory()
