@@ -1,6 +1,10 @@
 // On-disk record of several consecutive log entries, because LevelDB's work for a small entry is mostly per key. Each
 // entry has the header fields of entry-codec.ts, with version 2, followed by its payload. One CRC-32 of all that ends the
 // record. A lone entry keeps the record of entry-codec.ts.
+//
+// A record's key is its last index, so deleting the keys up to an index never affects a later entry. A log's format is
+// fixed when it is created, so an upgrade never rewrites it. An application's own database keeps one record per entry,
+// because its code may read them.
 import type { LogEntry, LogIndex } from '../core/types.js'
 import { crc32 } from './crc32.js'
 import {

@@ -1,6 +1,10 @@
 // Encodes a state as it was at one moment, while commands continue to change it (H52). Everything outside the large
 // Maps is saved at that moment, and a record in one when it is first handed out, each time up to the next large Maps. So whatever
 // `apply` can reach is either saved or inside a guarded Map.
+//
+// The guards stay for the whole encoding, not only during `apply`, which a wrapper may replace. What can't be guarded
+// is saved however large it is, because finishing the snapshot first would cost the whole state. Commands don't wait
+// for the encoding, because beside a busy application they would time out.
 import { sizeOf } from '../node/application/plain-data.js'
 import type { Steps } from '../node/application/steps.js'
 import { isBytes, isObject } from '../base/values.js'

@@ -1,5 +1,9 @@
 // Runs each migration of a plain state once. How far the state is migrated isn't stored: a snapshot is taken only after
 // the migrations of its version, so its metadata tells.
+//
+// A lone state is migrated at the entry that activates its version. At the next command, a member that has taken a
+// snapshot meanwhile would hash differently. A migration gets no timestamp, because behind a wrapper it runs at a later
+// call, which differs between members.
 import { RaftError, textOf } from '../base/errors.js'
 import { checkFunction, isOptions, refuse, show } from '../base/option-checks.js'
 import { isPlainObject, isPromise } from '../base/values.js'

@@ -1,5 +1,8 @@
 // Machine-local facilities for directory-lock.ts: clocks, process liveness, and a marker file in shared memory that
 // records what a local owner last wrote to its heartbeat file.
+//
+// The marker spares a restart after `kill -9` the wait for the old heartbeat to expire. It is lost in a new container,
+// and under systemd's `RemoveIPC=yes` or `DynamicUser=yes`.
 import { closeSync, constants, fstatSync, openSync, readFileSync } from 'node:fs'
 import { stat, statfs, unlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -2,6 +2,9 @@
 // writes. LevelDB notices none of this, and keeps writing to its descriptor. The check reads the file, because sizes
 // and inode numbers prove nothing: a truncated journal regains its size with the next write, and some file systems
 // change inode numbers.
+//
+// If a truncation removes only the last second of a journal, and a write follows before the next check, only the next
+// start finds it.
 import type { Level } from 'level'
 import { hasCode } from '../../base/values.js'
 import { readSome } from '../files/file-calls.js'

@@ -1,5 +1,7 @@
 // Parses LevelDB's manifest, which lists the database's current tables and journals. LevelDB mistakes an unreadable
 // last edit for a torn write, and then doesn't notice if the files that the edit named are missing.
+//
+// The file grows by about 150 KiB per GiB of entries until the next open, which needs several times its size in memory.
 import { LevelReader } from './binary-reader.js'
 
 /** The database as the manifest describes it. */

@@ -1,5 +1,8 @@
 // Protected mode, as in Redis: a server without a password serves only loopback clients. RESP and HTTP share this
 // decision, which rests on the socket's peer address alone, because a client can write anything into a header.
+//
+// The server still starts, so that `--listen :6379` works on one machine. `--insecure` doesn't lift protected mode,
+// because it also weakens Raft.
 import type { Socket } from 'node:net'
 import { isLoopback } from '../config/values.js'
 import type { ClientFaults } from './client-faults.js'
