@@ -1,6 +1,7 @@
-// Runs each tick of a node-cron 4 task on only one server. Try it with `npx helios-raft try node-cron.mjs`, then type
-// `kill a`. The task needs a `name` and `distributed: true`. `runCoordinator` enforces node-cron's `noOverlap` across
-// servers and detects missed runs. It is safe for a run to last longer than node-cron's `distributedLease`.
+// Runs each tick of a node-cron 4 task on only one server. Try it with `npx --no -- helios-raft try node-cron.mjs`,
+// then type `kill a`. The task needs a `name` and `distributed: true`. `runCoordinator` enforces node-cron's
+// `noOverlap` across servers and detects missed runs. It is safe for a run to last longer than node-cron's
+// `distributedLease`.
 import { runCoordinator } from 'helios-raft/cluster'
 import cron from 'node-cron'
 import { cluster } from './cluster.mjs'

@@ -1,6 +1,6 @@
 // Serves the status page of an `openCluster` application from every process. The processes share their page addresses
 // in a map. Put the cluster-options.mjs of docs/reference/cluster.md next to this file, run
-// `npx helios-raft try web.mjs`, open a printed address, and type `kill a`.
+// `npx --no -- helios-raft try web.mjs`, open a printed address, and type `kill a`.
 import { createServer } from 'node:http'
 import { openCluster } from 'helios-raft/cluster'
 import { statusPage } from 'helios-raft/status-page'

@@ -62,7 +62,7 @@ class UsersCluster {
   /** Runs the page's `dump` command. */
   async dump({ member, index }: Failure): Promise<string> {
     const command = commandsOf(PAGE)[0]!.trim().replace('./data', member.id).replaceAll(INDEX_ON_PAGE, String(index))
-    const args = command.replace('npx helios-raft ', '').split(' ')
+    const args = command.replace('npx --no -- helios-raft ', '').split(' ')
     return (await run(this.#disks, [join(root, 'dist/try-out/try-main.js'), ...args])).printed
   }
 

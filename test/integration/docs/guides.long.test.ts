@@ -125,7 +125,7 @@ describe('documentation samples', () => {
   })
 
   it('the import sample stores what the export command of the backup guide prints', async () => {
-    const directory = samplesOf('docs/how-to/back-up-and-restore.md')
+    const directory = copyOfExamples('level', { into: samplesOf('docs/how-to/back-up-and-restore.md') })
     writeFileSync(join(directory, 'main.mjs'), EXPORT)
     expect(await run(directory, ['main.mjs'])).toEqual({ code: 0, printed: '300 keys, the last of 1000 bytes\n' })
   })
@@ -228,7 +228,7 @@ console.log((await copy.keys().all()).length + ' keys, the last of ' + (await co
 /** Returns a command line of the backup guide, with the built program in place of `npx`. */
 function backupCommand(name: string): string {
   const page = readFileSync(join(root, 'docs/how-to/back-up-and-restore.md'), 'utf8')
-  const [, args] = new RegExp(`npx helios-raft (${name} [^\`\n]+)`).exec(page) ?? []
+  const [, args] = new RegExp(`npx --no -- helios-raft (${name} [^\`\n]+)`).exec(page) ?? []
   return `"${process.execPath}" "${join(root, 'dist/try-out/try-main.js')}" ${args}`
 }
 

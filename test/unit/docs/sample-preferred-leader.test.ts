@@ -1,15 +1,12 @@
 // Tests the manual's recipe for a preferred leader, and its advice on noticing a silent follower.
-import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { createStateMachine } from 'helios-raft'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { samplesOf } from '../../integration/docs/samples.js'
+import { importExample } from '../../integration/docs/guide-examples.js'
 import { GuideCluster, IDS } from './guide-cluster.js'
 
 /** Starts a cluster that `a` leads and that prefers `c`. The `apply` of `c` takes `delay.ms`. */
 async function start(delay = { ms: 0 }): Promise<GuideCluster<any>> {
-  const sample = join(samplesOf('docs/how-to/change-the-members.md'), 'prefer-leader.mjs')
-  const { preferLeader } = await import(pathToFileURL(sample).href)
+  const { preferLeader } = (await importExample('operations/prefer-leader.mjs')) as any
   const cluster = new GuideCluster((id) => ({
     ...createStateMachine({ initialState: {}, apply() {} }),
     apply: () => (id === 'c' && delay.ms > 0 ? new Promise((resolve) => setTimeout(resolve, delay.ms)) : undefined),

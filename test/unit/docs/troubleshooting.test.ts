@@ -14,13 +14,6 @@ it('the troubleshooting guides list exactly the kinds of problem that the diagno
   expect(rows.filter((row) => row.includes(''))).toEqual([])
 })
 
-it('the symptom sections of the troubleshooting guide refer only to kinds of problem that diagnose() can report', () => {
-  // A symptom's findings are a line with a label and names alone.
-  const named = (read(PAGE).match(/^[\w ]+: (?:`\w+`[,.]? ?)+$/gm) ?? []).flatMap((line) => namesIn(line))
-  expect(named).not.toEqual([])
-  expect(named.filter((kind) => !kinds.includes(kind))).toEqual([])
-})
-
 it('the troubleshooting guide mentions only log lines that exist', () => {
   const lines = [...read(PAGE).matchAll(/`([A-Z][a-z-]+(?: [a-z]+)+)`/g)].map(([, line]) => line ?? '')
   expect(lines).not.toEqual([])

@@ -44,7 +44,7 @@ it("the server accepts the security guide's flags for systemd and Kubernetes", {
 it("the security guide's commands to renew and replace certificates succeed", { timeout: 180_000 }, async () => {
   const directory = tempDirectory('helios-docs-')
   const text = [LIBRARY_PAGE, PAGE].map((page) => readFileSync(join(root, page), 'utf8')).join('\n')
-  const within = [...text.matchAll(/`((?:npx helios-certs|npx helios-raft certs|openssl) [^`\n]+)`/g)]
+  const within = [...text.matchAll(/`((?:npx helios-certs|npx --no -- helios-raft certs|openssl) [^`\n]+)`/g)]
   expect(within.length).toBeGreaterThan(2)
   for (const command of [commandsOf(PAGE)[0] ?? '', ...within.map(([, line = '']) => line)]) {
     expect([command, await once(runShell(command, directory), 'exit')]).toEqual([command, [0, null]])

@@ -13,7 +13,7 @@ class Page {
   }
 }
 
-/** `Page` after the steps in docs/how-to/implement-a-state-machine.md. */
+/** `Page` after the upgrade step in CHANGELOG.md. */
 class RepairedPage {
   readonly version = 1_000_000
   revision = 1
