@@ -36,6 +36,28 @@ export type AdminResponse = ServerResponse | { readonly raw: ServerResponse; hij
  * leadership, and take snapshots and backups. It works with node:http, Express and Fastify, under any path. Every
  * request needs a token, and every call but `status` is logged with the caller's address. Beyond loopback, serve it
  * over HTTPS.
+ *
+ * Send the header `Authorization: Bearer TOKEN`. These are the routes, with the fields of their JSON bodies:
+ *
+ * - `GET status` answers with the node's status; with `openCluster`, also with `excluded`.
+ * - `POST members/add` takes `id` and `address`, and optionally `suffrage` and `metadata`. Like all routes under
+ *   `members`, it answers with the configuration.
+ * - `POST members/update` takes `id`, and `address` or `metadata`. It adds a `warning` if the member doesn't answer there.
+ * - `POST members/remove` and `members/demote` take `id`, and optionally `force`.
+ * - `POST members/promote`, `members/exclude` and `members/readmit` take `id`.
+ * - `POST transfer-leader` optionally takes `to`, and answers with `leader`.
+ * - `POST snapshot` optionally takes `compact`, and answers with `id`, `index`, `term` and the log's `firstIndex`.
+ * - `POST backup` streams one backup at a time. If it fails midway, the connection breaks.
+ *
+ * A body may have 64 KiB, and take 5 s to arrive. Its `timeoutMs` works like `--timeout`, up to a day. A call ends when
+ * its caller disconnects, but may have taken effect.
+ *
+ * A failure answers with `{ error: { message, outcome } }`. An error of the node also has `code`, `retryable` and
+ * `leader`. The status is 400 for bad input, 401 for a wrong token, 404 for an unknown id, 409 for a conflict, 429 for
+ * overload, 503 without a leader, 504 for a timeout, and 507 for a full disk.
+ *
+ * The header `Helios-Node` names the node that answers. A request whose `Helios-Node` names another node gets 421, so
+ * that a load balancer can't misdirect a call.
  * @param source - a node, or the object that `openCluster` returns, whose members can only be excluded and readmitted
  * @throws RaftError RAFT_INVALID_OPTION
  */

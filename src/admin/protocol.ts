@@ -1,4 +1,4 @@
-// What the admin handler and the commands that call it agree on. docs/reference/command-line.md has the routes.
+// What the admin handler and the commands that call it agree on. The comment of `adminHandler` lists the routes.
 import type { Configuration } from '../core/types.js'
 import type { RaftStatus } from '../node/reporting/status.js'
 

@@ -1,5 +1,9 @@
 // Writes plain data as canonical JSON: the text depends on neither insertion order nor sharing, and what JSON lacks is
 // tagged, as in `{"$bigint":"1"}`. An object that is too large for one line gets a hash of its contents instead. Pure.
+//
+// The tags of values are `$undefined`, `$bigint`, `$number` (NaN, the infinities and -0), `$Date` and `$bytes` (base64).
+// Those of collections are `$Map`, `$Set` and `$KeyedArray` (an array with holes or named properties), whose entries are
+// sorted. `$Object` wraps a user's object that looks like a tag.
 import { createHash } from 'node:crypto'
 import { asBuffer } from '../../abstract-level/encodings.js'
 import { isBytes, isDate } from '../../base/values.js'

@@ -1,5 +1,9 @@
 // Divides a plain state into JSON lines for `diff`, one for each record, in an order that depends only on the contents.
 // It goes breadth first, so that a record which others refer to is printed in its own Map, not below one of them. Pure.
+//
+// Lines are sorted by depth and path, and an array keeps its order. In a path, `$key` and `$valueOf` stand for a key that
+// is too large or cyclic and for its value, `$duplicate` for a further key with the same contents, and `$id` for the long
+// path of the line with that `id`. In a value, `$ref` is the path at which an object has been printed.
 import { type Collection, collectionOf, entriesOf, hashOf, leafText, PlainJson } from './plain-json.js'
 
 /**
