@@ -1,5 +1,6 @@
-// Generates the figures in the README and the manual, from the results that `npm run bench:results` has published.
-// Don't edit them by hand: run `node scripts/readme-figures.mjs`. A row that wasn't measured is left out.
+// Generates the figures in the README and the manual, and the further summaries in benchmarks/measurements.md, from the
+// results that `npm run bench:results` has published. A row that wasn't measured is left out.
+// Don't edit the figures by hand: run `node scripts/readme-figures.mjs`.
 // With `--check`, it writes nothing and exits with 1 on any difference.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,23 +17,22 @@ const DEFAULT_CODEC = {
   'helios-level-msgpack': '`levelStorage`',
   'helios-wal-heap': '`walStorage` beside 250 MiB of live heap',
 }
-const WRITERS = {
-  ...DEFAULT_CODEC,
+const OTHER_WRITERS = {
   'helios-wal': '`walStorage`, `bytesCodec`',
   dragonboat: 'dragonboat, Tan',
   'hashicorp-wal': 'hashicorp/raft, raft-wal',
 }
 const SLOW_SYNC_WRITERS = {
   'helios-wal-slow-sync': '`walStorage`',
-  'hashicorp-wal-slow-sync': WRITERS['hashicorp-wal'],
+  'hashicorp-wal-slow-sync': OTHER_WRITERS['hashicorp-wal'],
 }
 
 /** Each row: the label of the load, that of the other system, and the key in the results (our system, theirs, load). */
 const COMPARISONS = [
-  ['Atlas KV `GET`, `walStorage`', 'etcd', 'atlas etcd get-at-64'],
-  ['Atlas KV `SET`, `walStorage`', 'etcd', 'atlas etcd set-at-64'],
-  ['Atlas KV `SET`, `walStorage`', 'Redis, which waits for no replica', 'atlas redis set-at-64'],
-  ['Atlas KV `SET` in pipelines of 16, `walStorage`', 'Redis, likewise', 'atlas redis set-at-64x16'],
+  ['`GET`', 'etcd', 'atlas etcd get-at-64'],
+  ['`SET`', 'etcd', 'atlas etcd set-at-64'],
+  ['`SET`', 'Redis', 'atlas redis set-at-64'],
+  ['`SET` in pipelines of 16', 'Redis', 'atlas redis set-at-64x16'],
 ]
 
 const KILLED = 'SIGKILL of the leader'
@@ -63,6 +63,7 @@ const PAGES = {
   'README.md': headlines,
   'docs/reference/benchmark-results.md': summary,
   'docs/reference/state-machine.md': pauses,
+  'benchmarks/measurements.md': furtherSummaries,
 }
 
 /** Returns the page with the latest measured figures. */
@@ -124,57 +125,47 @@ function describeWorstLoss(peers) {
 }
 
 function summary(reports) {
-  const { peers, cost, failover, restart } = reports
+  const { peers, failover, restart } = reports
   const comparisons = COMPARISONS.flatMap(([label, other, text]) => {
     const key = text.split(' ')
     const [ours, theirs, load] = key
     if (findRow(peers, key, 'throughput') === undefined) return []
     return [[label, other, ratesOf(peers, [ours, load]), ratesOf(peers, [theirs, load]), ratioCell(peers, key)]]
   })
-  const coldRate = (seconds) => rounded(rowIn(cost, ['wal', seconds], 'proposals/s')['proposals/s'])
   const times = TIMES.flatMap((time) => timeRows(reports, time))
   return [
     '## Which is faster',
+    "A ratio divides helios-raft's rate by the other system's in the same round. Bold means that helios-raft usually loses.\n" +
+      describeRanges(peers, 'With at least 64 callers, the rates, latencies and ratios to dragonboat'),
+    writesTable(peers, DEFAULT_CODEC),
+    'These are the operations per second of [Atlas KV](../../examples/atlas-kv/README.md), on `walStorage` with 64 callers, in one run. Redis waits for no replica.',
+    table(['load', 'other system', 'Atlas KV', 'other', 'ratio'], comparisons),
     `Measured by \`npm run bench:peers\` on ${conditionsOf([peers])}.`,
-    'Rows that begin with a store are helios-raft, with the default codec unless they name another. Latencies are medians over the rounds.\n' +
-      "A ratio divides helios-raft's rate by the other system's in the same round; bold means that helios-raft usually loses.\n" +
-      describeRanges(peers, 'with at least 64 callers, those of dragonboat and of the default codec'),
-    writesTable(peers, WRITERS),
-    ...slowSyncs(peers),
-    'These comparisons have 64 callers, and count operations per second:',
-    table(['load', 'other system', 'helios-raft', 'other', 'ratio'], comparisons),
-    ...writePaths(reports['plain-cluster']),
     '## How long things take',
-    `Measured by \`npm run bench -- NAME\` with \`bytesCodec\`, on ${conditionsOf([failover, restart, cost])}.\n` +
-      describeRanges(failover, 'those of failover'),
-    table(['operation', 'store', 'time', 'benchmark'], times),
-    `A new cluster is slower while V8 compiles its code. In the benchmark \`cost\`, 64 callers with \`walStorage\` reach ${coldRate('0 to 5')} writes a second ` +
+    table(['operation', 'store', 'time'], times),
+    `Measured by \`npm run bench -- failover\` and \`restart\`, with \`bytesCodec\`, on ${conditionsOf([failover, restart])}.\n` +
+      describeRanges(failover, 'Those of failover'),
+  ].join('\n\n')
+}
+
+/** Summarizes the runs that the manual's page leaves out. Their conditions are in the sections of the same page. */
+function furtherSummaries({ peers, cost }) {
+  const coldRate = (seconds) => rounded(rowIn(cost, ['wal', seconds], 'proposals/s')['proposals/s'])
+  return [
+    '## Further summaries',
+    "These rows come from the same runs of [`peers`](#peers) as [the manual's table](../docs/reference/benchmark-results.md#which-is-faster).\n" +
+      describeRanges(peers, "With at least 64 callers, those in dragonboat's rows"),
+    writesTable(peers, OTHER_WRITERS),
+    ...slowSyncs(peers),
+    `A new cluster is slower while V8 compiles its code. In [\`cost\`](#cost), 64 callers with \`walStorage\` reach ${coldRate('0 to 5')} writes a second ` +
       `in the first 5 seconds, and ${coldRate('20 to 25')} after 20.`,
   ].join('\n\n')
 }
 
 /** @param repeated - names the ranges that the further runs measure too */
 function describeRanges({ furtherRuns = [] }, repeated) {
-  const exception = furtherRuns.length === 0 ? '' : `, but ${repeated} span ${describeSpan(furtherRuns.length + 1)}`
-  return `Ranges span ${describeSpan(1)}${exception}.`
-}
-
-function writePaths(report) {
-  if (report === undefined) return []
-  const columns = ['writes/s', 'CPU µs per write', 'full collections per 100,000']
-  const rows = report.tables.flatMap((each) => {
-    const cells = columns.map((column) => findRow({ tables: [each] }, [`64 in flight: ${column}`], 'helios')?.helios)
-    if (cells.includes(undefined)) return []
-    // A cell reads "median (lowest..highest)".
-    const extremes = cells.map((cell) => /\((.+)\)/.exec(cell)[1].replaceAll(',', '').split('..').map(Number))
-    return [[each.title.split(':')[0], ...extremes.map(rangeOf)]]
-  })
-  return [
-    '## Objects and sessions',
-    'The state is from `createStateMachine`, commands and results have five fields, and 64 callers are spread over all three members, with `walStorage`.\n' +
-      `CPU time and V8's full garbage collections cover all members. Measured by \`npm run bench -- plain-cluster\` on ${conditionsOf([report])}.`,
-    table(['path', ...columns], rows),
-  ]
+  const exception = furtherRuns.length === 0 ? '' : ` ${repeated} span ${describeSpan(furtherRuns.length + 1)} instead.`
+  return `Ranges span ${describeSpan(1)}.${exception}`
 }
 
 function pauses({ 'plain-pauses': report }) {
@@ -278,11 +269,10 @@ function timeRows(reports, [label, benchmark, cell, column, unit]) {
   if (rowsIn(report, column).length === 0) throw missing(report, column)
   return ['wal', 'level']
     .filter((store) => findRow(report, [store, cell], column) !== undefined)
-    .map((store) => [
-      label,
+    .map((store, at) => [
+      at === 0 ? label : '',
       `\`${store}Storage\``,
       `${timesOf(report, [store, cell], column)} ${unit}`,
-      `\`${benchmark}\``,
     ])
 }
 

@@ -91,7 +91,7 @@ export function reportLines(report: Published, folder: string, charts: Map<strin
   const lines = ['', `### ${benchmark}`, '', `${commandOf(benchmark)}  `, describeConditions(conditions)]
   lines.push(...notes.map((note) => `${note}  `))
   const summarized = tables.filter(({ shownIn }) => shownIn === 'summary').map(({ title }) => title)
-  if (summarized.length > 0) lines.push(`Summarized in "Benchmark results": ${summarized.join('; ')}.`)
+  if (summarized.length > 0) lines.push(`Summarized above or in the manual: ${summarized.join('; ')}.`)
   for (const [position, table] of tables.entries()) {
     if (table.shownIn !== undefined) continue
     lines.push(...tableLines(table))

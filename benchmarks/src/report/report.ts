@@ -25,7 +25,7 @@ export interface Table {
   readonly rows: readonly (readonly Cell[])[]
   readonly chart?: Chart | undefined
   /**
-   * Keeps the table off the page of measurements. `summary`: the users' page of results shows its figures instead.
+   * Keeps the table off the page of measurements. `summary`: scripts/readme-figures.mjs summarizes its figures instead.
    * `run`: it is only in the output of a run, like every profile.
    */
   readonly shownIn?: 'summary' | 'run'
