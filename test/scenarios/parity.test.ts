@@ -1,98 +1,87 @@
-// Checks that PARITY.md is complete: every scenario in scenario-names.txt has one row, and every cited test exists.
-import { readFileSync } from 'node:fs'
+// Checks that every scenario in scenario-names.txt has a test, or a reason in PARITY.md why it doesn't apply.
+import { existsSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { complaintAbout, parseNames, parseTable, type Verdict } from './parity-table.js'
+import { pathsBelow } from '../support/paths.js'
+import { taggedNames } from '../support/test-tags.js'
+
+interface Scenario {
+  readonly name: string
+  /** The indented lines below the name: a golden script's path, or a conformance case as `PATH: NAME`. */
+  readonly citations: readonly string[]
+}
+
+const TEST_FOLDERS = ['test', 'examples/atlas-kv/test']
 
 const root = new URL('../../', import.meta.url)
-const read = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8')
-const rows = parseTable(read('PARITY.md'))
-const names = parseNames(read('scenario-names.txt'))
+const read = (path: string): string => readFileSync(new URL(path, root), 'utf8')
 
-describe('scenario parity', () => {
-  it("PARITY.md, which maps other Raft libraries' test scenarios to our tests, has exactly one row per listed scenario, in the right group", () => {
+const scenarios = scenariosIn(read('test/scenarios/scenario-names.txt'))
+const names = scenarios.map(({ name }) => name)
+const tagged = TEST_FOLDERS.flatMap(testFilesIn).flatMap((file) => taggedNames(read(file), 'Parity'))
+const different = namesInSection('Different behaviour')
+const excluded = namesInSection('Not applicable')
+
+describe("the scenarios of other Raft projects' suites", () => {
+  it('the list has more than 500 scenarios, each once', () => {
     expect(names.length).toBeGreaterThan(500)
     expect(new Set(names).size).toBe(names.length)
-    const found = rows.map(({ group, name }) => `${group}: ${name}`)
-    expect(found.toSorted()).toEqual(names.toSorted())
   })
 
-  it('every row of the scenario coverage table (PARITY.md) says what its scenario asserts and cites a test or a reason why it is not applicable', () => {
-    const unsaid = rows.filter(({ asserts, verdict }) => asserts.trim() === '' || verdict.type === 'unreadable')
-    expect(unsaid.map(({ name }) => name)).toEqual([])
+  it('the scenarios without a test are exactly those that PARITY.md gives a reason for', () => {
+    const untested = scenarios.filter(({ name, citations }) => citations.length === 0 && !tagged.includes(name))
+    expect(untested.map(({ name }) => name).toSorted()).toEqual(excluded.toSorted())
   })
 
-  it('every test cited in the scenario coverage table (PARITY.md) exists', () => {
-    const complaints = rows.flatMap(({ name, verdict }) => {
-      const found = verdict.type === 'tests' ? verdict.tests.map((test) => complaintAbout(test, name, root)) : []
-      return found.filter((complaint) => complaint !== null).map((complaint) => `${name}: ${complaint}`)
-    })
-    expect(complaints).toEqual([])
-  })
-})
-
-describe('the PARITY.md parser', () => {
-  const verdictOf = (cell: string): Verdict | undefined =>
-    parseTable(`## G\n| E | Name | asserts | ${cell} |`)[0]?.verdict
-
-  it.each([
-    ['not applicable: a reason', { type: 'notApplicable', reason: 'a reason' }],
-    ['open', { type: 'unreadable' }],
-    ['waits for: a feature', { type: 'unreadable' }],
-    ['', { type: 'unreadable' }],
-    ['not applicable:', { type: 'unreadable' }],
-    ['a test without a file', { type: 'unreadable' }],
-    ['`a.test.ts` one<br>and more', { type: 'unreadable' }],
-  ])(
-    'the parser of the scenario coverage table (PARITY.md) classifies the status cell "%s" correctly',
-    (cell, verdict) => {
-      expect(verdictOf(cell)).toEqual(verdict)
-    },
-  )
-
-  it('the parser of the scenario coverage table (PARITY.md) reads several test citations from one cell, with their numbers of tests and names of cases', () => {
-    const tests = [
-      { file: 'a.ts', testCount: 1, caseName: 'one, and `another`' },
-      { file: 'b.txt', testCount: 1, caseName: '' },
-      { file: 'c.test.ts', testCount: 2, caseName: '' },
-    ]
-    expect(verdictOf('`a.ts` one, and `another`<br>`b.txt`<br>`c.test.ts` (2 tests)')).toEqual({ type: 'tests', tests })
+  it('every Parity tag and every note on a difference names a listed scenario', () => {
+    expect([...tagged, ...different].filter((name) => !names.includes(name))).toEqual([])
   })
 
-  it('"as above" in the scenario coverage table (PARITY.md) repeats the previous row, but only within a group', () => {
-    const repeated = '| E | Second | asserts | as above |'
-    const table = ['## G', '| E | First | asserts | `a.txt` |', repeated, '## H', repeated].join('\n')
-    const cited = { type: 'tests', tests: [{ file: 'a.txt', testCount: 1, caseName: '' }] }
-    expect(parseTable(table).map(({ verdict }) => verdict)).toEqual([cited, cited, { type: 'unreadable' }])
+  it('every golden script and conformance case that the list cites exists', () => {
+    const citations = scenarios.flatMap((scenario) => scenario.citations)
+    expect(citations.filter((citation) => !isTest(citation))).toEqual([])
   })
 
   it.each([
-    { file: 'test/scenarios/election.txt', caseName: '', complaint: null },
-    {
-      file: 'test/scenarios/no-such-story.txt',
-      caseName: '',
-      complaint: 'there is no test/scenarios/no-such-story.txt',
-    },
-    {
-      file: 'test/scenarios/election.txt',
-      caseName: 'x',
-      complaint: 'test/scenarios/election.txt is cited with a title',
-    },
-    { file: 'test/paper/section-5.2.test.ts', caseName: '', complaint: null },
-    {
-      file: 'test/paper/section-5.1.test.ts',
-      caseName: '',
-      complaint: 'test/paper/section-5.1.test.ts has 0 tests below "// Parity: E LeaderCycle", not 1',
-    },
-    { file: 'src/testing/suites/log-store-cases.ts', caseName: 'close is idempotent', complaint: null },
-    {
-      file: 'src/testing/suites/log-store-cases.ts',
-      caseName: 'close is',
-      complaint: "src/testing/suites/log-store-cases.ts has no case 'close is'",
-    },
-  ])(
-    'the check that tests cited in PARITY.md exist returns $complaint for $file and the case "$caseName" (null means no problem)',
-    ({ complaint, ...reference }) => {
-      expect(complaintAbout({ ...reference, testCount: 1 }, 'E LeaderCycle', root)).toBe(complaint)
-    },
-  )
+    ['test/scenarios/election.txt', true],
+    ['test/scenarios/no-such-story.txt', false],
+    ['test/paper/section-5.2.test.ts', false],
+    ['src/testing/suites/log-store-cases.ts: close is idempotent', true],
+    ['src/testing/suites/log-store-cases.ts: close is', false],
+  ])('whether the citation "%s" counts as a test is %s', (citation, counts) => {
+    expect(isTest(citation)).toBe(counts)
+  })
 })
+
+function scenariosIn(list: string): readonly Scenario[] {
+  return Array.from(list.matchAll(/^([^#\s].*)((?:\n {2}.+)*)/gm), ([, name = '', indented = '']) => ({
+    name,
+    citations: indented.split('\n  ').slice(1),
+  }))
+}
+
+function testFilesIn(folder: string): readonly string[] {
+  return pathsBelow(new URL(folder, root))
+    .filter((path) => path.endsWith('.test.ts'))
+    .map((path) => `${folder}/${path}`)
+}
+
+/** Returns the names in the first column of a table of PARITY.md. A row with an empty cell doesn't count. */
+function namesInSection(heading: string): readonly string[] {
+  const section = read('test/scenarios/PARITY.md')
+    .split(/^## /m)
+    .find((text) => text.startsWith(`${heading}\n`))
+  if (section === undefined) throw new Error(`PARITY.md has no section '${heading}'`)
+  const rows = [...section.matchAll(/^\| `([^|]+)` \| [^|]+ \| [^|]+ \|$/gm)]
+  return rows.flatMap(([, cell = '']) => cell.split('`, `'))
+}
+
+function isTest(citation: string): boolean {
+  if (/^test\/scenarios\/[\w-]+\.txt$/.test(citation)) return existsSync(new URL(citation, root))
+  const [, file, caseName = ''] = /^(src\/testing\/suites\/[\w-]+-cases\.ts): (.+)$/.exec(citation) ?? []
+  return file !== undefined && caseNamesIn(read(file)).includes(caseName)
+}
+
+function caseNamesIn(source: string): readonly string[] {
+  const found = source.matchAll(/\bname: (['"`])((?:\\.|(?!\1).)*)\1/g)
+  return Array.from(found, ([, , name = '']) => name.replaceAll(/\\(.)/g, '$1'))
+}

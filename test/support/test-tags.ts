@@ -20,10 +20,15 @@ export function citationsIn(cell: string): readonly Citation[] {
   return Array.from(found, ([, file = '', count = '1']) => ({ file, testCount: Number(count) }))
 }
 
-/** Counts the tests and `describe` blocks that have the tag. A tag whose test was deleted doesn't count. */
-export function countTagged(source: string, { label, name }: Tag): number {
+/** Returns the names in the tags of tests and `describe` blocks. A tag whose test was deleted doesn't count. */
+export function taggedNames(source: string, label: string): readonly string[] {
   const tagLine = new RegExp(`^ *// ${label}: (.+)\\n(?=(?: *//.*\\n)* *(?:it|test|describe)[.(])`, 'gm')
-  return [...source.matchAll(tagLine)].filter(([, names = '']) => names.split('; ').includes(name)).length
+  return [...source.matchAll(tagLine)].flatMap(([, names = '']) => names.split('; '))
+}
+
+/** Counts the tests and `describe` blocks that have the tag. */
+export function countTagged(source: string, { label, name }: Tag): number {
+  return taggedNames(source, label).filter((each) => each === name).length
 }
 
 /** Returns an error message unless exactly the cited number of tests in `source` have the tag, or else null. */
