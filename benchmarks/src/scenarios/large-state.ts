@@ -1,6 +1,20 @@
 // Measures a state in LevelDB that is far larger than the heap: loading it, restarting after SIGKILL, and adding a
 // follower under write load. It compares a state machine that persists across restarts (it has the `disk` property)
-// with one that is rebuilt at each start. benchmarks/README.md describes the method. Linux only.
+// with one that is rebuilt at each start. Linux only.
+//
+// Each node is a process with `walStorage`, TCP, a heap of 256 MB and a `LevelState` with default options. Keys are
+// hashes, values are 8 KiB of incompressible bytes, and a command holds 16 values. Smaller values cost more CPU time
+// for the same state.
+//
+// - Loading: a single voter proposes with 16 commands in flight. Its CPU time includes generating the values.
+// - Restart: at each size, the node takes a snapshot, overwrites 16 MiB and is killed, so every restart replays the
+//   same amount of log. The time runs from spawning the process until a linearizable read returns. It is the median of
+//   seven kills; `no-disk` gets only one above the smallest size. A kill leaves the page cache intact.
+// - Join: at the largest size, an empty learner receives a snapshot while the leader writes 2 MiB/s. It has caught up
+//   once it has applied what was committed 250 ms earlier. Then 1,000 of its records are verified.
+//
+// Anonymous memory is `RssAnon`, sampled every 10 ms. It excludes LevelDB's mapped tables, which the kernel can evict.
+// A node's folder holds its log, snapshots and database.
 import { type StatsFs, statfsSync } from 'node:fs'
 import { setTimeout as wait } from 'node:timers/promises'
 import { freePorts } from '../../../test/support/free-addresses.js'

@@ -1,5 +1,15 @@
 // Measures three members with a small state from `createStateMachine`, in turns with those of other checkouts: the CPU
 // time of a write by each path, the time until a restarted member is ready, and failover.
+//
+// The members use `walStorage`, TCP and the default codec. The state is a `Map` of 100 accounts. A command has five
+// fields, and returns its account, which has five too. Each row has new clusters, which warm up with its kind of write.
+//
+// - `plain`, `session`, `date` and `key` write with `node.propose`, through one session for each member, with a `Date`
+//   in each result, and with an idempotency key. Keys expire after 3 s so that the session table doesn't fill up, and
+//   their removal counts too.
+// - `restarts` runs from a follower's `start()` until its `ready()` resolves. It has a snapshot and 1,000 later
+//   entries.
+// - `failover` runs from SIGKILL of the leader until a write through another member is acknowledged.
 import { WRITE_PATHS, type WritePath } from '../cluster/accounts.js'
 import { buildsOf } from '../cluster/checkouts.js'
 import { type Cluster, WARM } from '../cluster/cluster.js'

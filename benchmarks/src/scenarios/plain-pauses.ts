@@ -1,5 +1,13 @@
 // Measures the pauses and the memory of a snapshot and a restore of `createStateMachine` by size, with and without
 // `concurrentSnapshots`, and those of a snapshot by the state's shape. Each measurement has a new process.
+//
+// The state is a `Map` of five-field records, which take about 105 B each in a snapshot and are changed in place. A
+// single voter with `levelStorage` takes two snapshots beside a write every 20 ms, and a new process then restores the
+// second. A block is the longest gap between two ticks of a 2 ms timer. It is also given in the main thread's CPU time,
+// which other programs hardly affect.
+//
+// The row `shapes` groups the records in four ways, and adds a query every 20 ms that lists 100 records of one of 250
+// tenants. Its baseline is the flat `Map` without queries, in the last of the checkouts.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { buildsOf, THIS_CHECKOUT } from '../cluster/checkouts.js'

@@ -1,5 +1,13 @@
 // Measures what a service sees of a large state with `concurrentSnapshots`: three processes take writes on a schedule
 // while each takes snapshots and a fourth joins. Separately, a running follower of `openCluster` installs a snapshot.
+//
+// The records are those of plain-pauses.ts. The log keeps only 10,000 entries after a snapshot, so that a member needs
+// a snapshot to catch up.
+//
+// - `idle`: a latency counts from when the write was due. The members take a snapshot in turn, and another after 30 s,
+//   besides those of the policy.
+// - `busy`: the same, while the leader's process spins for 6 of every 10 ms.
+// - `install`: a follower is frozen until the leader's log has left it behind.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'

@@ -1,5 +1,14 @@
 // Measures what a filled state from `createStateMachine` costs: a snapshot, a restore, a first start, and a run of
 // `testStateMachine`. Each measurement has a new process, so that no build collects another's garbage.
+//
+// The rows:
+// - `records`: a `Map` of records, each with a string, a number and an array of two strings.
+// - `numbers`: an array of two million numbers.
+// - `bytes`: a `Map` of 200,000 `Buffer`s of 100 B.
+// - `harness`: `testStateMachine` with its defaults and a fixed seed, on 1,000 records of two fields.
+//
+// During the first snapshot or restore of a process, V8 still compiles the code. A later one is the median of the next
+// three. The first start is that of a single voter whose state was filled before, which keeps that state for a reset.
 import { buildsOf } from '../cluster/checkouts.js'
 import { Child } from '../cluster/child.js'
 import type { PlainStateCalls, PlainStateSetup, Timed } from '../cluster/plain-state-process.js'

@@ -1,6 +1,14 @@
 // Measures the effect of `kill -9` on a queue: jobs lost, jobs run twice, and recovery time. Process a adds and runs
 // jobs and is never killed. Process b only runs jobs. Process c only stores jobs: it is the Raft leader, Redis or
 // PostgreSQL.
+//
+// Up to 200 jobs are added a second. A job takes 50 ms, and each system has its default timeouts. The rows `worker` and
+// `leader` kill b or c and restart it immediately. In `gone`, b isn't restarted; on Redis and PostgreSQL, BullMQ then
+// needs 30 to 60 s to recover its jobs.
+//
+// A job is lost if its `add` resolved and it never finished. It has run twice if it started twice, even if the cause
+// was a retried `add`. A kill leaves the page cache intact, so it doesn't show what `everysec` loses when the power
+// fails.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'

@@ -1,5 +1,13 @@
 // Compares `cluster.queue` with BullMQ on this library, on Redis and on PostgreSQL. Every system gets the same numbers
 // of calls in the same order: a cold pass, a warm-up, and a warm pass.
+//
+// Each round starts new processes, and has these steps:
+// - cold: 600 adds by one caller and 4,000 by 64 callers; then a worker runs the jobs.
+// - warm-up: 3,000 jobs one at a time, and 20,000 by 64 callers.
+// - warm: 1,000 adds by one caller and 20,000 by 64 callers; then a worker runs the jobs.
+// - start: 500 jobs with pauses of 4 ms, each timed from `add` until it starts.
+// - idle: 5 s with a waiting worker.
+// - memory: 100,000 waiting jobs, in new processes. PostgreSQL keeps them on disk.
 import { setTimeout as wait } from 'node:timers/promises'
 import type { QueueCalls } from '../applications/queue-process.js'
 import { QUEUE_PACKAGES } from '../applications/queues.js'

@@ -1,4 +1,17 @@
 // `npm run bench:peers -- --regions`: members that are far apart, next to etcd on the same kind of links.
+//
+// Each system has three members with durable logs: the leader a, and b and c. By default, a round trip takes 2 ms
+// between a and b, and 150 ms from either to c.
+//
+// - Loads: on each member in turn, a single caller writes 256 B or makes a linearizable read, with pauses of 20 ms.
+//   Then 256 callers on a, and later on c, write 256 B or 16 kB while the single caller writes too. etcd's callers are
+//   in a fourth process, with no delay to their member.
+// - Links: a relay process holds all bytes for half the round trip, and buffers up to 8 MiB in each direction of a
+//   connection. There is no loss, jitter or slow start. Under load, the relay competes with the members for CPU time.
+// - Minimum: a write needs the member's round trip to the leader, plus the leader's to its nearest follower.
+// - Timeouts: the election timeout is ten times the longest round trip, and at least 1 s. The heartbeat interval is a
+//   fifth of it.
+// - Rounds: other clusters are idle, but not paused. Before each measurement, all members catch up and a leads again.
 import { progress } from '../../base/command-line.js'
 import { machineConditions } from '../../measure/machine.js'
 import { markdown, type Report, type Table, tableLines, writeJson } from '../../report/report.js'
