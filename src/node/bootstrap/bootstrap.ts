@@ -109,9 +109,14 @@ export class Bootstrap {
   begin(): void {
     const { clock, transport } = this.#runtime.options
     this.#isClosed = false
-    this.#listensUntil = clock.now() + this.#runtime.rules.bootstrapDelayMs(mayBeDialled(transport) ? LISTEN_MS : 0)
+    this.#listensUntil = clock.now() + (mayBeDialled(transport) ? LISTEN_MS : 0)
     this.#nextRecheckAt = clock.now() + RECHECK_INTERVAL_MS
     this.#poll()
+  }
+
+  /** Whether this node still waits to be dialled by an existing cluster, before it may create one (H49). */
+  isListening(): boolean {
+    return this.#runtime.clock.now() < this.#listensUntil
   }
 
   /**
@@ -119,8 +124,7 @@ export class Bootstrap {
    * isn't such a member, or isn't waiting. Call it once, after `begin`.
    */
   untilListeningEnds(): Promise<void> | null {
-    const isListening = !this.#isClosed && this.#runtime.clock.now() < this.#listensUntil
-    if (!isListening || this.#awaitedMembers?.length !== 1) return null
+    if (this.#isClosed || !this.isListening() || this.#awaitedMembers?.length !== 1) return null
     return new Promise((resolve) => (this.#onListeningEnd = resolve))
   }
 
@@ -283,7 +287,7 @@ export class Bootstrap {
     if (clock.now() >= this.#nextProbeAt) void this.#probeJoinAddresses()
     if (clock.now() >= this.#nextRecheckAt) this.#recheck(list)
     const nextAt = clock.now() + settings.heartbeatIntervalMs
-    const isListening = clock.now() < this.#listensUntil
+    const isListening = this.isListening()
     this.#timer = clock.schedule(isListening ? Math.min(nextAt, this.#listensUntil) : nextAt, () => this.#poll())
     this.#bootstrapOrWait()
     if (!isListening) this.#onListeningEnd()
@@ -338,8 +342,7 @@ export class Bootstrap {
   /** Whether all checks for an earlier cluster have finished without finding one. */
   get #isFirstCluster(): boolean {
     const { earlier } = this.#context
-    const hasListened = this.#runtime.clock.now() >= this.#listensUntil
-    if (!hasListened || this.#findings === null || earlier.isKnown) return false
+    if (this.isListening() || this.#findings === null || earlier.isKnown) return false
     return earlier.peersWithLostData.length === 0 && this.#forbiddingFinding() === undefined
   }
 

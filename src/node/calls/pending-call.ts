@@ -5,7 +5,7 @@ import { RaftError, type RaftErrorCode, textOf } from '../../base/errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { Span } from '../options/spans.js'
-import type { EndReason, NodeRules } from '../rules/node-rules.js'
+import type { EndReason } from '../rules/node-rules.js'
 import { unwatchAbort, watchAbort } from '../../base/abort-watch.js'
 import { ignore } from '../../base/promises.js'
 import type { ReentrantCalls } from './reentrant-calls.js'
@@ -190,7 +190,6 @@ export function endText(text: string, reason: EndReason, cause: unknown): string
 /** Tracks all unsettled calls of a node by deadline, using a single timer. */
 export class PendingCalls {
   readonly #clock: Clock
-  readonly #rules: NodeRules
   readonly #reentrant: ReentrantCalls | null
   readonly #explain: () => string | null
   readonly #isHeldUp: () => boolean
@@ -213,13 +212,11 @@ export class PendingCalls {
    */
   constructor(
     clock: Clock,
-    rules: NodeRules,
     reentrant: ReentrantCalls | null = null,
     explain: () => string | null = () => null,
     isHeldUp: () => boolean = () => false,
   ) {
     this.#clock = clock
-    this.#rules = rules
     this.#reentrant = reentrant
     this.#explain = explain
     this.#isHeldUp = isHeldUp
@@ -292,7 +289,6 @@ export class PendingCalls {
     this.#timer?.cancel()
     this.#timer = undefined
     this.#armedFor = Number.POSITIVE_INFINITY
-    if (!this.#rules.ends('stopped')) return
     for (const bucket of [...this.#buckets.values()]) {
       for (const call of bucket.toArray()) call.end('stopped', cause)
     }
@@ -332,9 +328,7 @@ export class PendingCalls {
       if (bucket.endsAt <= now) for (const call of bucket.toArray()) due.push(call)
       else if (!bucket.isEmpty) next = Math.min(next, bucket.endsAt)
     }
-    if (this.#rules.ends('timeout')) {
-      for (const call of due) call.end(this.#reentrant?.has(call) === true ? 'innerCall' : 'timeout', undefined)
-    }
+    for (const call of due) call.end(this.#reentrant?.has(call) === true ? 'innerCall' : 'timeout', undefined)
     if (next < this.#armedFor) this.#arm(next)
   }
 }

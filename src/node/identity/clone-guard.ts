@@ -51,9 +51,8 @@ export class CloneGuard {
    * @throws RaftError RAFT_IDENTITY while the peer's `earlier` process may still be alive
    */
   check(peer: NodeId, { earlier, comes }: { readonly earlier: Run; readonly comes: Run }): void {
-    const { configuration, options, clock, settings, rules } = this.#runtime
+    const { configuration, options, clock, settings } = this.#runtime
     if (isSame(earlier, comes)) return this.heard(peer)
-    if (!rules.refusesClones()) return
     const address = findMember(configuration, peer)?.address
     const canAsk = address !== undefined && options.transport.answersAt !== undefined
     if (!canAsk || earlier.storeId !== comes.storeId || !this.#table.isConnected(peer)) return

@@ -40,13 +40,12 @@ export class ForwardWindow {
    * the window is too full. An empty window accepts a call of any size.
    */
   capacityFor(firstBytes: number, submittedCount: number): number | null {
-    const { settings, rules } = this.#runtime
-    const { inflightBytes, appendBytes } = settings.limits
+    const { inflightBytes, appendBytes } = this.#runtime.settings.limits
     const usedBytes = this.#unansweredBytes + this.#submittedBytes
     // The leader tracks only `FORWARD_WINDOW` forward numbers.
     if (this.#unanswered.size + submittedCount < FORWARD_WINDOW) {
       if (usedBytes === 0) return Math.max(firstBytes, Math.min(appendBytes, this.#sizeBytes))
-      const freeBytes = rules.forwardWindowBytes(Math.min(inflightBytes, this.#sizeBytes)) - usedBytes
+      const freeBytes = Math.min(inflightBytes, this.#sizeBytes) - usedBytes
       if (firstBytes <= freeBytes) return Math.max(firstBytes, Math.min(appendBytes, freeBytes))
     }
     this.#scheduleProbe()

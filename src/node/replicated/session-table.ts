@@ -53,7 +53,7 @@ type Command = Extract<SessionEntry, { readonly type: 'command' }>
 /** The session table's decision on a command: run it, or reply with a stored result or a refusal. */
 export type CommandVerdict = { readonly type: 'run'; readonly session: LiveSession } | SessionReply
 
-type SessionTableRules = Pick<NodeRules, 'isSessionExpired' | 'isSessionAnswerKept'>
+type SessionTableRules = Pick<NodeRules, 'isSessionExpired'>
 
 export class SessionTable {
   readonly #rules: SessionTableRules
@@ -152,11 +152,11 @@ export class SessionTable {
     return { type: 'run', session }
   }
 
-  /** Keeps the result of a command that ran. */
+  /** Keeps the result of a command that ran, until the client acknowledges it (§8). */
   answered(session: LiveSession, answer: SessionAnswer): SessionReply {
     const editable = this.#sessions.editable(session)
     editable.lastSequence = answer.sequence
-    if (this.#rules.isSessionAnswerKept()) this.#bytes += editable.keep(answer)
+    this.#bytes += editable.keep(answer)
     return new EncodedReply(answer)
   }
 

@@ -19,6 +19,12 @@ export const MAX_REPLAYABLE_ENTRIES = 100_000
  * log.
  */
 export const MAX_RESULT_BYTES_IN_RECEIPTS: number = 32 * 1024 * 1024
+/**
+ * Maximum payload kept for lagging peers, in bytes; raised to twice the state's size if that is more. A peer needs the
+ * entries written since the snapshot that it receives, plus those written during the transfer. Each part is at most
+ * about as large as the snapshot, unless the peer is too slow ever to catch up (H58).
+ */
+export const MAX_BYTES_KEPT_FOR_PEERS: number = 128 * 1024 * 1024
 
 /** How much has been applied since the last commit of the states on disk began. */
 interface Uncommitted {
@@ -44,17 +50,10 @@ export interface DiskRules {
    */
   holdsSnapshot(snapshotIndex: LogIndex, stateIndex: LogIndex): boolean
   /**
-   * Whether session results are stored with each state commit, in its receipt. A restart can't recompute them, because
-   * it skips the commands that the state already contains.
-   */
-  keepsResultsInReceipts(): boolean
-  /**
    * The index up to which the records of past state commits (receipts) may be deleted. Startup needs those after the
    * snapshot that it restores.
    */
   receiptsKeptAfter(bounds: ReceiptBounds): LogIndex
-  /** The index that a commit of the states on disk records, which must be exactly the last applied entry. */
-  indexOfCommit(appliedIndex: LogIndex): LogIndex
   /** Whether the states on disk should begin a commit now. */
   isCommitDue(uncommitted: Uncommitted): boolean
   /**
@@ -62,29 +61,17 @@ export interface DiskRules {
    */
   awaitsCommit(uncommitted: Uncommitted): boolean
   /**
-   * Whether a failed commit stops the node. Retrying is unsafe: a retry could report success although the failed sync
-   * has dropped data (H78).
-   */
-  stopsAfterFailedCommit(): boolean
-  /**
-   * Whether storing a checkpoint (a snapshot without the states on disk) waits until those states are durable at the
-   * checkpoint's index.
-   */
-  checkpointAwaitsCommit(): boolean
-  /**
    * Whether a snapshot may begin. It may not while a state on disk is ahead of the applied index, because the snapshot
    * would mix data from different indexes.
    */
   maySnapshotAt(appliedIndex: LogIndex, stateIndex: LogIndex): boolean
-  /** Whether the snapshot for a transfer or a backup must include the states on disk. */
-  needsFullSnapshot(purpose: 'transfer' | 'backup'): boolean
   /**
    * The snapshot size that limits how much log is retained for lagging peers. It is the size of the full snapshot,
    * including the states on disk, because a lagging peer would receive that snapshot.
    */
   snapshotBytesForPeers(sizes: { readonly latestBytes: number; readonly fullBytes: number }): number
-  /** The minimum amount of log retained for lagging peers, in bytes. The simulator lowers it. */
-  leastBytesForPeers(defaultBytes: number): number
+  /** The most payload that the log retains for lagging peers, given the size of the snapshot that they would get. */
+  bytesKeptForPeers(snapshotBytes: number): number
   /**
    * The commit index at startup. It is at least the index of each state on disk, which holds only committed entries.
    * Reads therefore wait until the rest of the state machine has caught up with that index.
@@ -92,31 +79,20 @@ export interface DiskRules {
   commitIndexAtStart(recordedIndex: LogIndex, stateIndex: LogIndex): LogIndex
   /** Whether the record of a state commit (a receipt) was written by a node with this log store. */
   isOwnReceipt(receiptStoreId: string, storeId: string | null): boolean
-  /**
-   * Whether startup verifies that a state on disk has a record (a receipt) of every commit between the snapshot and its
-   * last commit.
-   */
-  checksReceiptChain(): boolean
 }
 
 export const DISK_RULES: DiskRules = {
   holdsCommand: (index, stateIndex) => index <= stateIndex,
   holdsSnapshot: (snapshotIndex, stateIndex) => snapshotIndex <= stateIndex,
-  keepsResultsInReceipts: () => true,
   receiptsKeptAfter: ({ snapshotIndex, isLogComplete, resultBytes }) =>
     isLogComplete && snapshotIndex <= MAX_REPLAYABLE_ENTRIES && resultBytes < MAX_RESULT_BYTES_IN_RECEIPTS
       ? 0
       : snapshotIndex,
-  indexOfCommit: (appliedIndex) => appliedIndex,
   isCommitDue: ({ ms, bytes }) => ms >= COMMIT_INTERVAL_MS || bytes >= COMMIT_BYTES,
   awaitsCommit: ({ bytes }) => bytes >= COMMIT_BYTES,
-  stopsAfterFailedCommit: () => true,
-  checkpointAwaitsCommit: () => true,
   maySnapshotAt: (appliedIndex, stateIndex) => appliedIndex >= stateIndex,
-  needsFullSnapshot: () => true,
   snapshotBytesForPeers: ({ latestBytes, fullBytes }) => Math.max(latestBytes, fullBytes),
-  leastBytesForPeers: (defaultBytes) => defaultBytes,
+  bytesKeptForPeers: (snapshotBytes) => Math.max(MAX_BYTES_KEPT_FOR_PEERS, 2 * snapshotBytes),
   commitIndexAtStart: (recordedIndex, stateIndex) => Math.max(recordedIndex, stateIndex),
   isOwnReceipt: (receiptStoreId, storeId) => receiptStoreId === storeId,
-  checksReceiptChain: () => true,
 }

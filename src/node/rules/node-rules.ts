@@ -1,7 +1,7 @@
 // The node's decisions outside the core, as a table of pure functions like `core/rules.ts`: how a call ends, when a
 // query or an entry may run, what may still be sent. Only tests override a rule, to prove that they detect the
-// resulting bug. Add no constant rule (`() => true`, `() => false`): it makes a reader look up a decision that doesn't
-// exist. To inject a bug that would need such a rule, use a wrapper (`src/testing/cluster/process-wrappers.ts`).
+// resulting bug. Add no rule that returns a constant, its argument or the negation: it makes a reader look up a
+// decision that doesn't exist. Seed such a bug from outside, as `test/tools/seeded-bugs.md` in a clone describes.
 import { decodeConfiguration } from '../../core/configuration-codec.js'
 import { stateVersionOf } from '../../core/state-version.js'
 import type { Configuration, LogEntry, LogIndex, Term } from '../../core/types.js'
@@ -51,22 +51,10 @@ export interface NodeRules extends DiskRules {
   /** Outcome of a proposal that ends before its result is known: `rejected` only if no leader has seen it (H36). */
   outcomeOfEnded(stage: ProposalStage): 'rejected' | 'unknown'
   /**
-   * Whether a pending call is rejected when `reason` (such as a timeout or shutdown) occurs. Always true outside tests,
-   * so that no promise stays pending forever (H101).
-   */
-  ends(reason: EndReason): boolean
-  /**
    * Whether to keep the results of applied entries, because one may belong to a forwarded proposal that the leader
    * hasn't answered yet (H116).
    */
   keepsResults(openForwards: number): boolean
-  /**
-   * The maximum size of the proposals that are forwarded to the leader and still unanswered, given the configured limit
-   * (H93).
-   */
-  forwardWindowBytes(limitBytes: number): number
-  /** Whether a session resends an unanswered proposal. One that may still be on its way is only slow, not lost. */
-  isForwardLost(isInFlight: boolean): boolean
   /** The index that a read waits for: the higher of its `minIndex` and the index that the leader gave (H67). */
   readIndexOf(wanted: LogIndex, given: LogIndex): LogIndex
   /** The last index that may be applied: committed, and durable here. */
@@ -86,33 +74,16 @@ export interface NodeRules extends DiskRules {
   /** The last index that may be compacted after a snapshot. The log keeps no more than either limit allows (H86). */
   compactableIndex(allowed: { readonly byEntries: LogIndex; readonly byBytes: LogIndex }): LogIndex
   /**
-   * Whether the node repairs damaged entries by replacing them with a snapshot, instead of stopping. A snapshot can
-   * replace only committed entries.
-   */
-  repairsLog(isCommitted: boolean): boolean
-  /**
-   * Whether a queued range of entries may still be sent to a peer. `isCurrent` means that the leader's term and its
-   * replication session with that peer haven't changed since the range was requested (H98, H128).
-   */
-  maySendRange(isCurrent: boolean): boolean
-  /**
    * Whether an AppendEntries message with `entryCount` entries is full. An empty message is never full, so that even an
    * oversized entry gets sent (H124).
    */
   endsMessage(entryCount: number, isOverLimits: boolean): boolean
-  /**
-   * Whether to probe a peer before sending entries speculatively or resending them. `isCostly` means that they are
-   * large, or may still be on their way (H93).
-   */
-  asksFirst(isCostly: boolean): boolean
   /** Whether the store id that a peer presents is the one recorded when that member was added (H19, H112). */
   isMembersStore(expected: string, said: string): boolean
   /**
    * Whether a peer's store belongs to no cluster yet, judging by the cluster nonce (random id) in the peer's handshake.
    */
   isEmptyStore(nonce: string): boolean
-  /** How long a node with an empty store waits to be dialled by an existing cluster before it creates one (H49). */
-  bootstrapDelayMs(configuredMs: number): number
   /** Whether a failed attempt to contact a `join` address proves that no cluster is there (H49). */
   showsAbsence(finding: 'absent' | 'refused' | 'unknown'): boolean
   /**
@@ -135,19 +106,8 @@ export interface NodeRules extends DiskRules {
    * stale data after a restart (H120).
    */
   isSuccessor(store: { readonly wasMember: boolean; readonly isLater: boolean }): boolean
-  /** Whether a starting member probes its own address for a running original before announcing itself (H19). */
-  checksForOriginal(): boolean
-  /**
-   * Whether to refuse a second process that uses a member's store while the first process is still connected and
-   * responding (H19).
-   */
-  refusesClones(): boolean
   /** Whether a session that has been unused for `idleMs`, measured by log entry timestamps, has expired (H72). */
   isSessionExpired(idleMs: number, ttlMs: number): boolean
-  /** Whether the result of a session's command is kept until the client acknowledges it (§8). */
-  isSessionAnswerKept(): boolean
-  /** Whether a snapshot holds the sessions too (H51). */
-  keepsSessionsInSnapshots(): boolean
   /**
    * Returns the state machine version that is active once this configuration entry is applied. Every node switches at
    * the same entry, and an uncommitted entry never causes a switch.
@@ -158,10 +118,6 @@ export interface NodeRules extends DiskRules {
    * configuration, because the entry that set the version is never applied on this node.
    */
   versionOfSnapshot(configuration: Configuration): number
-  /** The sequence of a session's command on a given attempt. It is the same on every attempt (H114). */
-  sequenceOfAttempt(sequence: number, attempt: number): number
-  /** Whether shutdown waits for the write in progress before closing the stores (H109). */
-  awaitsWrites(): boolean
 }
 
 export const NODE_RULES: NodeRules = Object.freeze({
@@ -169,10 +125,7 @@ export const NODE_RULES: NodeRules = Object.freeze({
   keepEncoded: (encoded: Uint8Array, copy = (bytes: Uint8Array) => new Uint8Array(bytes)) => copy(encoded),
   isOwnEntry: (callTerm: Term, entryTerm: Term) => callTerm === entryTerm,
   outcomeOfEnded: (stage: ProposalStage) => (stage === 'waiting' ? 'rejected' : 'unknown'),
-  ends: () => true,
   keepsResults: (openForwards: number) => openForwards > 0,
-  forwardWindowBytes: (limitBytes: number) => limitBytes,
-  isForwardLost: (isInFlight: boolean) => !isInFlight,
   readIndexOf: (wanted: LogIndex, given: LogIndex) => Math.max(wanted, given),
   applicable: (commitIndex: LogIndex, persistedIndex: LogIndex) => Math.min(commitIndex, persistedIndex),
   isSnapshotHung: (waitedMs: number, patienceMs: number) => waitedMs >= patienceMs,
@@ -184,27 +137,17 @@ export const NODE_RULES: NodeRules = Object.freeze({
   },
   compactableIndex: ({ byEntries, byBytes }: { byEntries: LogIndex; byBytes: LogIndex }) =>
     Math.max(byEntries, byBytes),
-  repairsLog: (isCommitted: boolean) => isCommitted,
-  maySendRange: (isCurrent: boolean) => isCurrent,
   endsMessage: (entryCount: number, isOverLimits: boolean) => entryCount > 0 && isOverLimits,
-  asksFirst: (isCostly: boolean) => isCostly,
   isMembersStore: (expected: string, said: string) => expected === said,
   isEmptyStore: (nonce: string) => nonce === '',
-  bootstrapDelayMs: (configuredMs: number) => configuredMs,
   showsAbsence: (finding: string) => finding === 'absent',
   isNewCluster: (ageMs: number | null) => ageMs !== null && ageMs < NEW_CLUSTER_MS,
   abandonsCluster: ({ isNew, isAlone }: { isNew: boolean; isAlone: boolean }) => isNew && isAlone,
   losesTieBreak: ({ own, other }: { own: string; other: string }) => own > other,
   isSuccessor: ({ wasMember, isLater }: { wasMember: boolean; isLater: boolean }) => wasMember || isLater,
-  checksForOriginal: () => true,
-  refusesClones: () => true,
   isSessionExpired: (idleMs: number, ttlMs: number) => idleMs > ttlMs,
-  isSessionAnswerKept: () => true,
-  keepsSessionsInSnapshots: () => true,
   versionAfter: ({ data }: Pick<LogEntry, 'data'>) => stateVersionOf(decodeConfiguration(data)),
   versionOfSnapshot: stateVersionOf,
-  sequenceOfAttempt: (sequence: number) => sequence,
-  awaitsWrites: () => true,
 })
 
 /** Returns the node's rules, with any overrides from the internals applied. */

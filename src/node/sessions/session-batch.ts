@@ -32,7 +32,7 @@ interface BatchOwner {
    * cluster can stop caching it.
    */
   acknowledgedBefore(sequence: number): number
-  entryOf(sequence: number, attempt: number, commands: readonly Uint8Array[]): Uint8Array
+  entryOf(sequence: number, commands: readonly Uint8Array[]): Uint8Array
   /** Extracts the result from a session reply: a list if the entry had several commands. */
   resultOf(reply: SessionReply): unknown
   /** Called when the results for these sequence numbers no longer need to be cached. */
@@ -160,13 +160,13 @@ class SessionBatch implements SessionStepPlan {
     return (this.#calls.find(({ span }) => span?.carrier !== undefined) ?? this.#calls[0])?.span ?? null
   }
 
-  entries(attempt: number, isInDoubt: boolean): readonly Uint8Array[] {
+  entries(isInDoubt: boolean): readonly Uint8Array[] {
     // Drop the calls that have ended, unless an earlier attempt may have been applied: that attempt's results are
     // cached by position in the batch, so the positions must not change.
     if (this.#sent === null || !isInDoubt) this.#sent = this.#calls.filter((call) => !call.isSettled)
     this.#sentAcknowledged = this.owner.acknowledgedBefore(this.sequence)
     const commands = this.#sent.map(({ command }) => command)
-    return [this.owner.entryOf(this.sequence, attempt, commands)]
+    return [this.owner.entryOf(this.sequence, commands)]
   }
 
   split(): readonly SessionStep[] | null {

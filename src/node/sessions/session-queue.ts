@@ -231,9 +231,10 @@ export class SessionQueue implements SessionStepOwner {
 
   #abandonIfLost(attempt: ProposalCall): boolean {
     if (attempt.isSettled || attempt.stage !== 'forwarded') return false
-    const isLost = this.#runtime.rules.isForwardLost(this.#proposals.isInFlight(attempt))
-    if (isLost) this.#abandon()
-    return isLost
+    // A proposal that may still be on its way is only slow, not lost.
+    if (this.#proposals.isInFlight(attempt)) return false
+    this.#abandon()
+    return true
   }
 
   /**

@@ -54,7 +54,7 @@ export interface SessionStepPlan {
    * results.
    * @param isInDoubt - whether an earlier attempt may have been applied
    */
-  entries(attempt: number, isInDoubt: boolean): readonly Uint8Array[]
+  entries(isInDoubt: boolean): readonly Uint8Array[]
   /** For a batch, returns the tracing span of one of its calls, because the batch has no span of its own. */
   span?(): Span | null
   /** Replaces a batch with one step per call; returns null if it has only one call. */
@@ -89,7 +89,6 @@ export class SessionStep extends PendingCall<unknown> {
   /** The earlier attempts that may have been applied; null if there is none. */
   #earlier: EarlierAttempts | null = null
   #attempt: ProposalCall | null = null
-  #attempts = 0
   /** Why the last attempt failed. */
   #lastFailure: RaftError | null = null
 
@@ -100,10 +99,9 @@ export class SessionStep extends PendingCall<unknown> {
     this.plan = plan
   }
 
-  /** Counts a new attempt to propose this call, and returns its encoded log entries. */
+  /** Returns the log entries for a new attempt. Every attempt has the same sequence numbers (H114). */
   entries(): readonly Uint8Array[] {
-    this.#attempts += 1
-    return this.plan.entries(this.#attempts, this.#mayHaveRun)
+    return this.plan.entries(this.#mayHaveRun)
   }
 
   /** The tracing span of this step or, for a batch, of one of its calls. */

@@ -14,7 +14,6 @@ import {
   type SessionProposeOptions,
   DEFAULT_CALL_TIMEOUT_MS,
 } from '../options/call-options.js'
-import type { NodeRules } from '../rules/node-rules.js'
 import { refuse, show } from '../../base/option-checks.js'
 import { withArticle } from '../../base/values.js'
 import { throwIfAborted } from '../calls/pending-call.js'
@@ -93,7 +92,6 @@ interface ClientSessionParts<Command, Result> {
   readonly opened: Extract<SessionReply, { readonly type: 'opened' }>
   readonly clock: Clock
   readonly queue: SessionQueue
-  readonly rules: NodeRules
   readonly encode: (commands: readonly Command[], timeoutMs: number, isRetry?: boolean) => Uint8Array[]
   readonly resultCodec: Codec<Result>
   readonly forgetAbandonedCalls: boolean
@@ -251,11 +249,11 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
       what,
     }: { readonly call: ResolvedSessionProposeOptions; readonly first: number; readonly what: Method },
   ): Promise<unknown> {
-    const { rules, queue, forgetAbandonedCalls } = this.#parts
+    const { queue, forgetAbandonedCalls } = this.#parts
     const numberedAt = call.sequence === undefined ? queue.appliedIndex : this.#numberedAt.get(first)
     let sentAcknowledged = 0
-    const encodeAt = (command: Uint8Array, at: number, attempt: number): Uint8Array => {
-      const sequence = rules.sequenceOfAttempt(first + at, attempt)
+    const encodeAt = (command: Uint8Array, at: number): Uint8Array => {
+      const sequence = first + at
       const openedAt = this.openedAt
       // Acknowledge only sequence numbers below this command's own. Otherwise a retry would make the cluster discard
       // the very result that it asks for.
@@ -273,7 +271,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
         sizeBytes: sizeOf(encoded),
         ifTerm: call.ifTerm,
         isForgotten: forgetAbandonedCalls,
-        entries: (attempt) => encoded.map((command, at) => encodeAt(command, at, attempt)),
+        entries: () => encoded.map(encodeAt),
         hasNewAcknowledgement: () => Math.min(this.#acknowledged, first - 1) > sentAcknowledged,
         resultOf: (replies) =>
           what === 'propose'
@@ -298,7 +296,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
 
   #createBatcher(): Batcher {
     const { id, openedAt } = this
-    const { queue, rules, resultCodec } = this.#parts
+    const { queue, resultCodec } = this.#parts
     const acknowledgedBefore = (sequence: number): number => Math.min(this.#acknowledged, sequence - 1)
     return new Batcher({
       queue,
@@ -306,8 +304,7 @@ export class ClientSession<Command, Result> implements BatchingSession<Command, 
       headerBytes: SESSION_COMMAND_OVERHEAD_BYTES + encodeSessionId(id).length,
       canShare: carriesLists(resultCodec as Codec<unknown>),
       acknowledgedBefore,
-      entryOf: (first, attempt, batch) => {
-        const sequence = rules.sequenceOfAttempt(first, attempt)
+      entryOf: (sequence, batch) => {
         const acknowledged = acknowledgedBefore(sequence)
         const command = batch[0] as Uint8Array
         const entry = { type: 'command', id, openedAt, sequence, acknowledged, command } as const

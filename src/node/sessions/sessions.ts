@@ -36,11 +36,11 @@ export class Sessions {
     // Encoded now, so that the call itself rejects an invalid id.
     const entry = encodeSessionEntry({ type: 'open', id, openedAt, ttlMs })
     queue.checkCapacity(entry.length, call.timeoutMs)
-    const { clock, rules, options } = this.#runtime
+    const { clock, options } = this.#runtime
     const { resultCodec } = options
     const sessionOf = ([reply]: readonly SessionReply[]): Session<unknown, unknown> => {
       const opened = reply as Extract<SessionReply, { readonly type: 'opened' }>
-      return new ClientSession({ id, clock, queue, encode, resultCodec, rules, forgetAbandonedCalls, opened })
+      return new ClientSession({ id, clock, queue, encode, resultCodec, forgetAbandonedCalls, opened })
     }
     return queue.add(
       {

@@ -47,7 +47,8 @@ export class LogRepair {
   async #repair(first: LogIndex, damage: RaftError): Promise<void> {
     const runtime = this.#runtime
     if (first <= runtime.state.log.baseIndex) return
-    if (!runtime.rules.repairsLog(first <= runtime.state.commitIndex)) throw damage
+    // A snapshot can replace only committed entries.
+    if (first > runtime.state.commitIndex) throw damage
     if (runtime.clock.now() < this.#postponedUntil) return
     const index = await this.#coveredIndex(first).catch((error: unknown) => {
       if (isRaftError(error, 'RAFT_NO_SPACE')) return this.#postpone(damage)

@@ -12,12 +12,6 @@ import { LogCosts } from './log-costs.js'
 const MIB = 1024 * 1024
 
 /**
- * Maximum payload kept for lagging peers, in bytes; raised to twice the state's size if that is more. A peer needs the
- * entries written since the snapshot that it receives, plus those written during the transfer. Each part is at most
- * about as large as the snapshot, unless the peer is too slow ever to catch up (H58).
- */
-export const MAX_BYTES_KEPT_FOR_PEERS: number = 128 * MIB
-/**
  * The log that is kept even on a full disk, in bytes: by every node, and for a peer that needs it. Without it, a
  * follower that is only a moment behind would need a snapshot, for which there is no space.
  */
@@ -47,7 +41,7 @@ interface Applied {
 interface RetentionRuntime {
   /** The settings are read on every use, because they can be reconfigured. */
   readonly settings: { readonly snapshot: ResolvedSnapshotPolicy }
-  readonly rules: Pick<NodeRules, 'compactableIndex' | 'leastBytesForPeers'>
+  readonly rules: Pick<NodeRules, 'compactableIndex' | 'bytesKeptForPeers'>
   readonly state: { readonly log: { readonly baseIndex: LogIndex; readonly lastIndex: LogIndex } }
   readonly diskSpace: Pick<DiskSpace, 'spareBytes' | 'spareBesideSnapshotBytes' | 'reserveBytes'>
 }
@@ -129,9 +123,8 @@ export class LogRetention {
     // By default, `#limits` accounts for the state's size at each compaction, so that the log shrinks with the state.
     const scaleBytes = settings.snapshot.isGiven.trailingEntries ? stateBytes : 0
     this.#trailing.extend(applied, trailingBytesOf(settings.snapshot, scaleBytes))
-    const leastBytes = rules.leastBytesForPeers(MAX_BYTES_KEPT_FOR_PEERS)
-    const limitBytes = Math.max(leastBytes, 2 * stateBytes, 2 * this.bytesForPeers)
-    this.#forPeers.extend(applied, limitBytes, Number.isFinite(limitBytes) ? limitBytes : leastBytes)
+    const limitBytes = rules.bytesKeptForPeers(Math.max(stateBytes, this.bytesForPeers))
+    this.#forPeers.extend(applied, limitBytes, Number.isFinite(limitBytes) ? limitBytes : rules.bytesKeptForPeers(0))
     const { appliedIndex: index, appliedWeight: weight = index } = applied
     if (weight !== index) this.#sampleWeight(index, weight)
     this.#costs.extend(index, costOf(applied))

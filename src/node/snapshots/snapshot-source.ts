@@ -11,7 +11,7 @@ import type { StateCommits } from './state-commits.js'
  * applied.
  */
 export function snapshotSource(
-  { options, rules }: NodeRuntime,
+  { options }: NodeRuntime,
   commits: StateCommits | null,
   isFull: boolean,
 ): Pick<StateMachine, 'snapshot'> {
@@ -30,7 +30,7 @@ export function snapshotSource(
       }
       // Capture the in-memory state now, so that applying needn't wait for the commit to disk.
       committed.catch(ignore)
-      return state.checkpoint(context, rules.checkpointAwaitsCommit() ? committed : Promise.resolve())
+      return state.checkpoint(context, committed)
     },
   }
 }

@@ -250,7 +250,8 @@ export class DiskState implements Machine {
     if (this.#addressedAt !== result.index) return result
     const { rules } = this.#requireOwner()
     if (!rules.holdsCommand(result.index, this.#index)) {
-      if (rules.keepsResultsInReceipts()) this.#results.push(result)
+      // The receipt stores the result, because a restart skips this command and so can't recompute it.
+      this.#results.push(result)
       this.#resultBytes += result.data.length
       return result
     }

@@ -149,7 +149,7 @@ export class DiskStates implements DiskOwner {
         if (receipt.index <= snapshotIndex || receipt.index === previous) continue
         if (!holds(receipt)) throw new StateCorruption(name, aheadText(receipt, lastIndex))
         const follows = previous === null ? receipt.after <= snapshotIndex : receipt.after === previous
-        if (!follows && this.rules.checksReceiptChain()) {
+        if (!follows) {
           throw new StateCorruption(name, `has lost the commit of index ${receipt.after}, or its receipt`)
         }
         previous = receipt.index
@@ -238,10 +238,9 @@ export class DiskStates implements DiskOwner {
       )
     }
     if (this.#failure !== null) return Promise.resolve()
-    const plan = { index: this.rules.indexOfCommit(index), term, storeId: this.storeId, keepAfter: this.keepAfter }
-    const onFailed = (error: RaftError): void => {
-      if (this.rules.stopsAfterFailedCommit()) this.fail(error)
-    }
+    const plan = { index, term, storeId: this.storeId, keepAfter: this.keepAfter }
+    // Never retry: a second commit could report success although the failed sync has dropped data (H78).
+    const onFailed = (error: RaftError): void => this.fail(error)
     const due = this.#all.filter((state) => isDue(state) && state.isAt(index))
     this.#committing = Promise.all(due.map((state) => state.commit(plan).catch(onFailed))).then(() => {
       this.#committing = null

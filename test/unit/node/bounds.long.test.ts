@@ -13,7 +13,6 @@ import { LogWriter, MAX_WAITING_RESPONSES } from '../../../src/node/log/log-writ
 import { StorageWatch } from '../../../src/node/log/storage-watch.js'
 import { Outbound } from '../../../src/node/peers/outbound.js'
 import { PendingCall, PendingCalls } from '../../../src/node/calls/pending-call.js'
-import { NODE_RULES } from '../../../src/node/rules/node-rules.js'
 import { MAX_PENDING_PROPOSALS } from '../../../src/node/proposals/proposal-admission.js'
 import { proposeRequest, SoloCore } from '../../support/solo-core.js'
 import { TestClock, settle, TestLogStore } from '../../support/test-cluster.js'
@@ -30,7 +29,7 @@ class Call extends PendingCall<void> {
 describe('PendingCalls', () => {
   test('the maximum number of pending calls (MAX_PENDING_PROPOSALS) all time out when they share the same deadline (H108)', async () => {
     const clock = new TestClock()
-    const calls = new PendingCalls(clock, NODE_RULES)
+    const calls = new PendingCalls(clock)
     let ended = 0
     for (let count = 0; count < MAX_PENDING_PROPOSALS; count++) {
       new Call(calls, { timeoutMs: 5, signal: undefined }).promise.catch(() => void (ended += 1))
@@ -106,7 +105,7 @@ describe('unapplied entries on a leader', () => {
   })
 
   test('a node stops tracking an appended proposal once its log entries are applied, even if leadership changed in between', async () => {
-    const calls = new PendingCalls(new TestClock(), NODE_RULES)
+    const calls = new PendingCalls(new TestClock())
     const owner: ProposalOwner = {
       runtime: new FakeRuntime(),
       calls,

@@ -1,5 +1,7 @@
 // Seeded bugs that only show between far members or on slow links: an answer that is merely late counts as lost.
 import type { Transport } from '../../../../dist/interfaces/transport.js'
+import { Proposals } from '../../../../dist/node/proposals/proposals.js'
+import { patch } from './patches.js'
 import type { BugTable } from './seeded-bug.js'
 import { received, tampered } from './tampered-core.js'
 
@@ -8,7 +10,8 @@ export const DISTANCE_BUGS: BugTable = {
     description: 'a session resends a proposal that is still crossing a slow link, and ignores the late answer',
     hazard: 'H93',
     profile: 'regions',
-    internals: { nodeRules: { isForwardLost: () => true } },
+    internals: {},
+    patches: [patch(Proposals, 'isInFlight', () => () => false)],
   },
   'late-read-answer-discarded': {
     description: "a follower discards the leader's answer to a read that is older than an election timeout",

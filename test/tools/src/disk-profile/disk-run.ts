@@ -1,7 +1,7 @@
 // Makes a run keep application state on disk, and provides the state machines, commit thresholds, faults and checks for
 // that.
 import type { LogIndex, NodeId } from '../../../../dist/core/types.js'
-import type { DiskRules } from '../../../../dist/node/rules/disk-rules.js'
+import { DISK_RULES, type DiskRules } from '../../../../dist/node/rules/disk-rules.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
 import type { MachineProcess } from '../../../../dist/testing/cluster/process-options.js'
@@ -37,7 +37,8 @@ export class DiskRun {
     this.rules = {
       isCommitDue: ({ ms, bytes }) => ms >= commitIntervalMs || bytes >= commitBytes,
       awaitsCommit: ({ bytes }) => bytes >= commitBytes,
-      leastBytesForPeers: (defaultBytes) => (limitsLogForPeers && this.faults.isActive ? 0 : defaultBytes),
+      bytesKeptForPeers: (snapshotBytes) =>
+        limitsLogForPeers && this.faults.isActive ? 2 * snapshotBytes : DISK_RULES.bytesKeptForPeers(snapshotBytes),
     }
   }
 

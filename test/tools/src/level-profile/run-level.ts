@@ -77,7 +77,7 @@ class LevelRun {
       isCommitDue: ({ ms, bytes }) => ms >= commitIntervalMs || bytes >= commitBytes,
       awaitsCommit: ({ bytes }) => bytes >= commitBytes,
       // Keep no log entries for lagging peers during the faults. Otherwise those peers would rarely need a snapshot.
-      leastBytesForPeers: (defaultBytes) => (this.#phase === 'faults' ? 0 : defaultBytes),
+      bytesKeptForPeers: (bytes) => (this.#phase === 'faults' ? 2 * bytes : DISK_RULES.bytesKeptForPeers(bytes)),
       snapshotBytesForPeers: (sizes) => (this.#phase === 'faults' ? 0 : DISK_RULES.snapshotBytesForPeers(sizes)),
     }
     this.#random = random

@@ -17,7 +17,7 @@ function follower(told: string, known: string, now: () => number, change: Member
   })
   runtime.configuration = bootstrapConfiguration([{ id: 'a', address: known }])
   runtime.state.leaderId = 'b'
-  return new OwnAddress(runtime, { isIdle: true, change }, new PendingCalls(runtime.clock, runtime.rules))
+  return new OwnAddress(runtime, { isIdle: true, change }, new PendingCalls(runtime.clock))
 }
 
 /** Returns whether the follower requests an address change. */

@@ -1,7 +1,7 @@
 import { getEventListeners } from 'node:events'
 import { RaftError } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
-import { type EndReason, NODE_RULES } from '../../../../src/node/rules/node-rules.js'
+import type { EndReason } from '../../../../src/node/rules/node-rules.js'
 import { endText, PendingCall, PendingCalls } from '../../../../src/node/calls/pending-call.js'
 import { errorOf, TestClock } from '../../../support/test-cluster.js'
 
@@ -21,7 +21,7 @@ const forever = Number.POSITIVE_INFINITY
 
 describe('PendingCall', () => {
   test('a PendingCall settles once, with the first outcome', async () => {
-    const calls = new PendingCalls(new TestClock(), NODE_RULES)
+    const calls = new PendingCalls(new TestClock())
     const call = new Call(calls, { signal: undefined, timeoutMs: 100 })
     call.resolve('value')
     call.resolve('another')
@@ -33,7 +33,7 @@ describe('PendingCall', () => {
 
   test('a PendingCall times out at its deadline and not earlier, and never if the timeout is infinite', async () => {
     const clock = new TestClock(0)
-    const calls = new PendingCalls(clock, NODE_RULES)
+    const calls = new PendingCalls(clock)
     const short = new Call(calls, { signal: undefined, timeoutMs: 100 })
     const long = new Call(calls, { signal: undefined, timeoutMs: 300 })
     const endless = new Call(calls, { signal: undefined, timeoutMs: forever })
@@ -53,7 +53,7 @@ describe('PendingCall', () => {
 
   test('100,000 settled calls on one AbortSignal leak no listener or timer (H108)', { tags: 'slow' }, async () => {
     const clock = new TestClock()
-    const calls = new PendingCalls(clock, NODE_RULES)
+    const calls = new PendingCalls(clock)
     const controller = new AbortController()
     let listeners = 0
     const { addEventListener, removeEventListener } = controller.signal
@@ -83,7 +83,7 @@ describe('PendingCall', () => {
     const controller = new AbortController()
     const { signal } = controller
     const made = [1, 2].flatMap(() => {
-      const calls = new PendingCalls(new TestClock(), NODE_RULES)
+      const calls = new PendingCalls(new TestClock())
       return Array.from({ length: 50 }, () => new Call(calls, { signal, timeoutMs: forever }))
     })
     expect(getEventListeners(signal, 'abort')).toHaveLength(1)
@@ -107,7 +107,7 @@ describe('PendingCall', () => {
     'after the pending calls numbered %j have resolved, the remaining calls time out in the order in which they were created',
     async (settled, left) => {
       const clock = new TestClock(0)
-      const calls = new PendingCalls(clock, NODE_RULES)
+      const calls = new PendingCalls(clock)
       const made = Array.from({ length: 4 }, () => new Call(calls, { signal: undefined, timeoutMs: 100 }))
       let ended = ''
       for (const [number, { promise }] of made.entries()) promise.catch(() => (ended += number))
@@ -121,7 +121,7 @@ describe('PendingCall', () => {
 
   test('PendingCalls uses a single timer for all deadlines', () => {
     const clock = new TestClock()
-    const calls = new PendingCalls(clock, NODE_RULES)
+    const calls = new PendingCalls(clock)
     for (let count = 0; count < 100; count++) {
       new Call(calls, { signal: undefined, timeoutMs: 1_000 - count }).promise.catch(() => undefined)
     }

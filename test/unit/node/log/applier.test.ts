@@ -7,7 +7,6 @@ import { LogBudget } from '../../../../src/node/log/log-budget.js'
 import { EntryCache } from '../../../../src/node/log/entry-cache.js'
 import { LogReader } from '../../../../src/node/log/log-reader.js'
 import { PendingCalls } from '../../../../src/node/calls/pending-call.js'
-import { NODE_RULES } from '../../../../src/node/rules/node-rules.js'
 import { Reads } from '../../../../src/node/calls/reads.js'
 import { TestClock, settle, TestLogStore } from '../../../support/test-cluster.js'
 import { FakeRuntime } from '../../../support/fake-runtime.js'
@@ -25,7 +24,7 @@ async function makeApplier(apply: (value: number) => unknown, cachedFrom = 1, ap
   cache.append(store.entries.slice(cachedFrom - 1))
   const log: string[] = []
   const runtime = new FakeRuntime({ clock })
-  const reads = new Reads(runtime, new PendingCalls(clock, NODE_RULES))
+  const reads = new Reads(runtime, new PendingCalls(clock))
   runtime.state.lastApplied = appliedIndex
   runtime.reads = reads
   runtime.options.stateMachine.applyEntry = ({ index, timestamp, data }) => {

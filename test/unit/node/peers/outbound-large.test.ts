@@ -1,7 +1,7 @@
 // Large entries are never sent speculatively, and are resent only when known to be lost, because the link may be slow
 // (H93).
 import { describe, expect, test } from 'vitest'
-import { CHEAP_BYTES } from '../../../../src/node/peers/outbound.js'
+import { CHEAP_BYTES } from '../../../../src/node/peers/lane.js'
 import { entry, leader, range } from './outbound-leader.js'
 
 const QUESTION = [20, undefined, undefined]

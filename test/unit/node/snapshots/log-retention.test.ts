@@ -4,12 +4,9 @@ import {
   resolveSnapshotPolicy,
   type SnapshotPolicy,
 } from '../../../../src/node/options/snapshot-policy.js'
+import { MAX_BYTES_KEPT_FOR_PEERS } from '../../../../src/node/rules/disk-rules.js'
 import { NODE_RULES } from '../../../../src/node/rules/node-rules.js'
-import {
-  KEPT_ON_FULL_DISK,
-  LogRetention,
-  MAX_BYTES_KEPT_FOR_PEERS,
-} from '../../../../src/node/snapshots/log-retention.js'
+import { KEPT_ON_FULL_DISK, LogRetention } from '../../../../src/node/snapshots/log-retention.js'
 
 const MIB = 1024 * 1024
 
