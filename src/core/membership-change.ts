@@ -20,18 +20,14 @@ export interface MembershipChange {
 type Wanted = { readonly members: readonly Member[] } | { readonly problem: string }
 
 /** Returns the members that result from applying `change` to `current`, which must not be joint. */
-export function wantedMembers(current: Configuration, { type, members: asked }: MembershipChange): Wanted {
-  if (type === 'set') return checked(asked.map((member) => merged(find(current.members, member.id), member)))
-  let members = current.members
-  for (const member of asked) {
-    const held = find(members, member.id)
-    const changed = applied(type, held, member)
-    if (changed === undefined) {
-      return { problem: `'${member.id}' is not a member: add it first, or name one of ${idsOf(members)}` }
-    }
-    if (typeof changed === 'string') return { problem: changed }
-    members = members.filter(({ id }) => id !== member.id)
-    if (changed !== null) members = [...members, changed]
+export function wantedMembers(current: Configuration, change: MembershipChange): Wanted {
+  const { type } = change
+  let { members } = current
+  if (type === 'set') return sortAndValidate(change.members.map((each) => mergeMember(find(members, each.id), each)))
+  for (const requested of change.members) {
+    const result = changeOneMember(members, type, requested)
+    if ('problem' in result) return result
+    members = result.members
   }
   const voters = votersOf(current.members)
   if (voters.length > 0 && votersOf(members).length === 0) {
@@ -39,48 +35,53 @@ export function wantedMembers(current: Configuration, { type, members: asked }: 
     const are = voters.length === 1 ? 'is the last voter' : 'are the last voters'
     return { problem: `${names} ${are}: add another one first` }
   }
-  return checked(members)
+  return sortAndValidate(members)
 }
 
-/**
- * Applies a membership change to one member and returns the updated member. Returns null if the member is removed, a
- * description of the problem if the change is invalid, and undefined if there is no such member.
- */
-function applied(
-  type: MembershipChange['type'],
-  held: Member | null,
-  asked: Member,
-): Member | null | string | undefined {
-  if (type === 'remove') return null
-  if (type === 'add') return held === null ? merged(null, asked) : added(held, asked)
-  if (held === null) return undefined
+/** Returns `members` after a change to one of them, unsorted. */
+function changeOneMember(
+  members: readonly Member[],
+  type: Exclude<MembershipChange['type'], 'set'>,
+  requested: Member,
+): Wanted {
+  const existing = find(members, requested.id)
+  const others = members.filter(({ id }) => id !== requested.id)
+  if (type === 'remove') return { members: others }
+  if (type === 'add') {
+    const problem = existing === null ? null : problemOfAddingAgain(existing, requested)
+    return problem === null ? { members: [...others, mergeMember(existing, requested)] } : { problem }
+  }
+  if (existing === null) {
+    return { problem: `'${requested.id}' is not a member: add it first, or name one of ${idsOf(members)}` }
+  }
   if (type === 'update') {
-    return merged(held, { ...asked, address: asked.address || held.address, suffrage: held.suffrage })
+    const update = { ...requested, address: requested.address || existing.address, suffrage: existing.suffrage }
+    return { members: [...others, mergeMember(existing, update)] }
   }
-  return { ...held, suffrage: type === 'promote' ? 'voter' : 'learner' }
+  return { members: [...others, { ...existing, suffrage: type === 'promote' ? 'voter' : 'learner' }] }
 }
 
-function added(held: Member, asked: Member): Member | string {
-  const { id, suffrage } = held
-  if (asked.address !== held.address) {
-    return `'${id}' is already a member at ${held.address}: change its address with updateMember, or remove it`
+/** Adding a member again is allowed, so that a retry succeeds, but it must not move or demote the member. */
+function problemOfAddingAgain({ id, address, suffrage }: Member, requested: Member): string | null {
+  if (requested.address !== address) {
+    return `'${id}' is already a member at ${address}: change its address with updateMember, or remove it`
   }
-  if (suffrage === 'voter' && asked.suffrage === 'learner') return `'${id}' is already a voter: demote it`
-  return merged(held, asked)
+  if (suffrage === 'voter' && requested.suffrage === 'learner') return `'${id}' is already a voter: demote it`
+  return null
 }
 
 /**
  * Merges a requested member into the existing one. Keeps the library-managed fields, and the old metadata if none is
  * given.
  */
-function merged(held: Member | null, asked: Member): Member {
-  const { storeId: _storeId, addedAt: _addedAt, metadata, ...own } = asked
-  const metadataFields = metadata === undefined ? held?.metadata : withReservedKeys(metadata, held?.metadata)
+function mergeMember(existing: Member | null, requested: Member): Member {
+  const { storeId: _storeId, addedAt: _addedAt, metadata, ...own } = requested
+  const metadataFields = metadata === undefined ? existing?.metadata : withReservedKeys(metadata, existing?.metadata)
   return {
     ...own,
     ...(metadataFields === undefined ? {} : { metadata: metadataFields }),
-    ...(held?.storeId === undefined ? {} : { storeId: held.storeId }),
-    ...(held?.addedAt === undefined ? {} : { addedAt: held.addedAt }),
+    ...(existing?.storeId === undefined ? {} : { storeId: existing.storeId }),
+    ...(existing?.addedAt === undefined ? {} : { addedAt: existing.addedAt }),
   }
 }
 
@@ -88,16 +89,19 @@ function merged(held: Member | null, asked: Member): Member {
  * Replaces metadata but keeps the tags, which belong to the library and are unknown to the application. An empty value
  * removes a `helios.` key.
  */
-function withReservedKeys(given: NonNullable<Member['metadata']>, held: Member['metadata'] = {}): Member['metadata'] {
-  const all = { ...held, ...given }
+function withReservedKeys(given: NonNullable<Member['metadata']>, old: Member['metadata'] = {}): Member['metadata'] {
+  const all = { ...old, ...given }
   for (const [name, text] of Object.entries(all)) {
+    // This tag has no prefix, and its value is always empty.
     if (name === OVERFLOW_KEY && text === '') continue
-    if (name.startsWith('helios.') ? text === '' : !Object.keys(given).includes(name)) delete all[name]
+    const isReserved = name.startsWith('helios.')
+    if (isReserved && text === '') delete all[name]
+    if (!isReserved && !Object.keys(given).includes(name)) delete all[name]
   }
   return all
 }
 
-function checked(unsorted: readonly Member[]): Wanted {
+function sortAndValidate(unsorted: readonly Member[]): Wanted {
   const members = unsorted.toSorted((a, b) => (a.id < b.id ? -1 : 1))
   const problem = configurationProblem({ members, votersOutgoing: [] })
   return problem === null ? { members } : { problem }
@@ -161,13 +165,13 @@ export function nextConfiguration(
   { wanted, index, isJoint }: { wanted: readonly Member[]; index: LogIndex; isJoint: boolean },
 ): Configuration {
   const members = wanted.map((member): Member => {
-    const held = find(current.members, member.id)
+    const existing = find(current.members, member.id)
     // Record the index of the entry that adds a new member, which identifies its replication session. Members without
     // `addedAt` count as added at index 0.
-    if (held === null) return { ...member, addedAt: index }
+    if (existing === null) return { ...member, addedAt: index }
     // `member.metadata` already includes the old metadata. Merging the old metadata in again would restore a key that
     // the membership change removes.
-    return merged({ ...held, metadata: member.metadata ?? held.metadata }, member)
+    return mergeMember({ ...existing, metadata: member.metadata ?? existing.metadata }, member)
   })
   return { members, votersOutgoing: isJoint ? current.members.filter(({ suffrage }) => suffrage === 'voter') : [] }
 }
