@@ -2,7 +2,7 @@
 // node forwards them. `replication.ts` commits them once a majority has answered.
 import type { Core } from './core.js'
 import type { ProposeEvent } from './event.js'
-import { forwardProposal, isHeldUp } from './forwarding.js'
+import { forwardProposal } from './forwarding.js'
 import { appendToOwnLog } from './replication.js'
 import { broadcastAppends } from './send-entries.js'
 
@@ -13,7 +13,7 @@ export function onPropose(core: Core, event: Omit<ProposeEvent, 'type'>): void {
   if (state.role !== 'leader') {
     if (state.leaderId === null) output.results.push({ type: 'noLeader', id })
     else forwardProposal(core, state.leaderId, event)
-  } else if (rules.takesProposals(isHeldUp(state))) {
+  } else if (rules.takesProposals(state)) {
     const firstIndex = appendToOwnLog(core, entryType, commands)
     broadcastAppends(core)
     output.results.push({ type: 'appended', id, firstIndex, term: state.currentTerm })

@@ -2,6 +2,7 @@
 // source. Only test harnesses replace a rule, to prove that they detect the resulting bug.
 import { hasEntry, lastTerm, type LogTrail, termAt } from './log-trail.js'
 import { hasQuorum, type Quorum, quorumValue } from './quorum.js'
+import type { CoreState } from './state.js'
 import type { LogEntry, LogIndex, NodeId, SnapshotMeta, Term } from './types.js'
 
 /** Maximum backoff between leadership transfers caused by slow writes, in ms; `storageStallMs` if that is longer. */
@@ -55,9 +56,10 @@ export interface Rules {
   isCaughtUp(matchIndex: LogIndex, lastIndex: LogIndex): boolean
   /**
    * Thesis §3.10: a leader accepts no proposals during a leadership transfer, or the target would never catch up. The
-   * bootstrap node accepts none until the other initial members have been added.
+   * bootstrap node accepts none until the other initial members have been added, because a commit would rest on one
+   * disk, which is less durable than the user expects from the member list.
    */
-  takesProposals(isHeldUp: boolean): boolean
+  takesProposals(leader: Pick<CoreState, 'transfer' | 'founding'>): boolean
   /** Thesis §3.10: a leadership transfer is aborted after an election timeout. */
   isTransferOver(sinceStartMs: number, electionTimeoutMs: number): boolean
   /**
@@ -158,7 +160,8 @@ export const RULES: Rules = Object.freeze({
   },
   overrulesStickiness: (leadershipTransfer: boolean) => leadershipTransfer,
   isCaughtUp: (matchIndex: LogIndex, lastIndex: LogIndex) => matchIndex === lastIndex,
-  takesProposals: (isHeldUp: boolean) => !isHeldUp,
+  takesProposals: ({ transfer, founding }: Pick<CoreState, 'transfer' | 'founding'>) =>
+    transfer === null && founding === null,
   isTransferOver: (sinceStartMs: number, electionTimeoutMs: number) => sinceStartMs >= electionTimeoutMs,
   isAheadOfStall: (matchIndex: LogIndex, persistedIndex: LogIndex) => matchIndex > persistedIndex,
   nextStallPatience: (patienceMs: number) => Math.max(patienceMs, Math.min(2 * patienceMs, MAX_STALL_PATIENCE_MS)),
