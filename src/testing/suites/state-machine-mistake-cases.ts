@@ -46,11 +46,11 @@ async function warnOfDecodedForm(fixture: Fixture): Promise<void> {
       if (!isPreserved(original, decoded)) change = `${print(original)} reaches apply as ${print(decoded)}`
       const result = await replica.applyProposal(proposal)
       const [outcome] = await Promise.allSettled([twin.applyProposal(proposal, original)])
-      // An `apply` that only takes the decoded form was written for it.
+      // If `apply` throws for the original form, it was written for the decoded one, which is no mistake.
       if (outcome.status === 'rejected') return
       if (!change) continue
       const [content] = await Promise.allSettled([contentOf(twin)])
-      // So was a `snapshot` that can't hold the original form.
+      // The same holds if `snapshot` throws for a state that contains the original form.
       if (content.status === 'rejected') return
       if (isAlike(result, outcome.value) && isAlike(await contentOf(replica), content.value)) continue
       warnings.push(
@@ -77,26 +77,28 @@ function contentOf(replica: Replica): unknown {
   return parts.every((part) => ORIGIN in part) ? parts.map(stateOf) : replica.state()
 }
 
+/** Warns of an `apply` that is written like a Redux reducer. */
 async function warnOfReducer(fixture: Fixture): Promise<void> {
   for (const path of (await fixture.traits()).pathsInMemory) {
-    const found = { isCleared: false, returnsState: false }
+    const found = { mayChangeState: false, returnsNewState: false }
     await fixture.check(CHECK, fixture.longLog(), async (log) => {
-      if (found.isCleared) return
+      if (found.mayChangeState) return
       const replica = await fixture.create()
       const part = partsByPath(replica.instance.stateMachine).get(path)
       const initial = new Printed(stateOf(part))
       for (const command of log) {
         const result = partsOf(await replica.apply(command))
         const state = partsOf(stateOf(part))
+        // A state that has changed, or that can't be inspected, rules out the warning.
         if (state === null || new Printed(stateOf(part)).text !== initial.text) {
-          found.isCleared = true
+          found.mayChangeState = true
           return
         }
-        const isAddressed = path === '' || path.split('/')[0] === partsOf(command)?.get('part')
-        if (isAddressed && result && isSuccessor(result, [...state])) found.returnsState = true
+        const isForThisPart = path === '' || path.split('/')[0] === partsOf(command)?.get('part')
+        if (isForThisPart && result && looksLikeNewState(result, [...state])) found.returnsNewState = true
       }
     })
-    if (found.returnsState && !found.isCleared) {
+    if (found.returnsNewState && !found.mayChangeState) {
       warnOnce([
         `the apply of ${nameOfPart(path)} seems to return a new state, and never changed the real one: change \`state\` in place, because the returned value is only the command's result`,
       ])
@@ -105,7 +107,7 @@ async function warnOfReducer(fixture: Fixture): Promise<void> {
 }
 
 /** Whether a result has all fields of the state, and another value in one. Any field counts if the state has none yet. */
-function isSuccessor(result: ReadonlyMap<unknown, unknown>, fields: readonly Pair[]): boolean {
+function looksLikeNewState(result: ReadonlyMap<unknown, unknown>, fields: readonly Pair[]): boolean {
   if (fields.length === 0) return result.size > 0
   return fields.every(([key]) => result.has(key)) && fields.some(([key, value]) => !isAlike(result.get(key), value))
 }
