@@ -36,14 +36,14 @@ function isBullmqSandbox(): boolean {
 /** Waits for the previous process during one startup. */
 export class Predecessor {
   readonly #options: Pick<ResolvedClusterOptions, 'id' | 'aliveMs'>
-  readonly #disk: Quarantine | null
+  readonly #quarantine: Quarantine | null
   readonly #logger: Logger
   /** Deadline of the wait; null until the wait has begun. */
   #until: number | null = null
 
-  constructor(options: ResolvedClusterOptions, disk: Quarantine | null, logger: Logger) {
+  constructor(options: ResolvedClusterOptions, quarantine: Quarantine | null, logger: Logger) {
     this.#options = options
-    this.#disk = disk
+    this.#quarantine = quarantine
     this.#logger = logger
   }
 
@@ -66,7 +66,7 @@ export class Predecessor {
    * created from `directory` is left unchanged.
    */
   retryOpenOf(logStore: LogStore): void {
-    if (this.#disk === null) return
+    if (this.#quarantine === null) return
     const open = logStore.open.bind(logStore)
     logStore.open = (options) => this.retryWhileBusy(() => open(options))
   }
@@ -77,7 +77,7 @@ export class Predecessor {
    * instead of failing.
    */
   markFolderOpen(node: AnyRaftNode, over: AbortSignal): void {
-    const folder = this.#disk?.folder
+    const folder = this.#quarantine?.folder
     if (folder === undefined || over.aborted) return
     // Check the status on demand. Subscribing with `waitFor` would make the node recompute its status continually.
     const isOpen = (): boolean => node.status().role !== 'stopped'
@@ -90,7 +90,7 @@ export class Predecessor {
   async #waitAfter(error: unknown): Promise<void> {
     const { id, aliveMs } = this.#options
     const owner = ownerIn(error)
-    const folder = this.#disk?.folder
+    const folder = this.#quarantine?.folder
     if (owner === undefined && !(isRaftError(error) && hasCode(error.cause, 'EADDRINUSE'))) throw error
     if (folder !== undefined && openFolders.get(folder)?.() === true) throw alreadyOpenError(folder)
     const taken =
@@ -108,7 +108,7 @@ export class Predecessor {
     // Stop waiting if another process has quarantined the folder as corrupt. That process is starting up, so it won't
     // release the folder. Also, this process computed its options before the quarantine, and might wrongly bootstrap a
     // new cluster (H88).
-    if (performance.now() < this.#until && (await this.#disk?.hasChanged()) !== true) return
+    if (performance.now() < this.#until && (await this.#quarantine?.hasChanged()) !== true) return
     if (owner === undefined) throw error
     throw new RaftError(
       'RAFT_LOCKED',
