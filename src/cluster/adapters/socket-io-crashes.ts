@@ -29,7 +29,7 @@ export class CrashDetector {
   /** Call it before a message is handled, so that a restarted process's new server isn't removed with its old one. */
   heard(process: string): void {
     const run = this.#peers.runOf(process)
-    this.#compare(process, run)
+    this.#reportIfRestarted(process, run)
     this.#runs.set(process, run ?? this.#runs.get(process) ?? null)
   }
 
@@ -41,14 +41,15 @@ export class CrashDetector {
   #checkAll(): void {
     for (const process of this.#runs.keys()) {
       const run = this.#peers.runOf(process)
-      if (run !== null) this.#compare(process, run)
+      if (run !== null) this.#reportIfRestarted(process, run)
       else if (this.#servers.isPresent(process)) void this.#probe(process)
       else this.#runs.delete(process)
     }
   }
 
-  #compare(process: string, run: string | null): void {
-    if (run !== null && run !== (this.#runs.get(process) ?? run)) this.#report(process)
+  #reportIfRestarted(process: string, run: string | null): void {
+    const heardRun = this.#runs.get(process) ?? null
+    if (run !== null && heardRun !== null && run !== heardRun) this.#report(process)
   }
 
   async #probe(process: string): Promise<void> {
