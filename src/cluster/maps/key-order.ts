@@ -11,13 +11,13 @@ interface MapKey {
 /** Describes the earlier calls that a map change waits for, in its timeout error. */
 export const EARLIER_CHANGES = 'an earlier update or write of a map in this process'
 
-/** Returns the string that identifies a map key in `Turns`, which orders the calls on that key. */
+/** Returns the string that identifies a map key in `SubjectOrder`, which orders the calls on that key. */
 export function subjectOfKey({ map, key }: MapKey): string {
   return `${map.length}:${map}${key}`
 }
 
 /**
- * The ordering key (`Turns` subject) shared by all delayed sets and deletes. Later sets and deletes of any map key wait
+ * The subject (see `SubjectOrder`) that all delayed sets and deletes share. Later sets and deletes of any map key wait
  * on it, to stay in call order.
  */
 const HELD_CHANGES = 'held changes'
@@ -27,24 +27,26 @@ const HELD_CHANGES = 'held changes'
  * @throws RaftError, the same as `Engine.propose`
  */
 export function proposeChange(engine: Engine, command: MapCommand): Promise<MapAnswer> {
-  if (engine.turns.isIdle) return engine.propose('maps', command)
+  if (engine.subjectOrder.isIdle) return engine.propose('maps', command)
   return proposeAfter([subjectOfKey(command), HELD_CHANGES], engine, command)
 }
 
 /** Like `proposeChange`, for a session store or cache, whose keys are independent and must not wait for each other. */
 export function proposeStoreChange(engine: Engine, command: MapCommand): Promise<MapAnswer> {
-  if (engine.turns.isIdle) return engine.propose('maps', command)
+  if (engine.subjectOrder.isIdle) return engine.propose('maps', command)
   return proposeAfter([subjectOfKey(command)], engine, command)
 }
 
 async function proposeAfter(subjects: readonly string[], engine: Engine, command: MapCommand): Promise<MapAnswer> {
-  if (subjects.every((subject) => engine.turns.lastOf(subject) === undefined)) return engine.propose('maps', command)
-  const turn = engine.turns.take(subjects)
+  if (subjects.every((subject) => engine.subjectOrder.lastOf(subject) === undefined)) {
+    return engine.propose('maps', command)
+  }
+  const ticket = engine.subjectOrder.take(subjects)
   try {
-    await engine.turns.wait(turn, EARLIER_CHANGES)
+    await engine.subjectOrder.wait(ticket, EARLIER_CHANGES)
     // Don't await the proposal: later calls may continue as soon as the engine has the command.
     return engine.propose('maps', command)
   } finally {
-    engine.turns.end(turn)
+    engine.subjectOrder.end(ticket)
   }
 }

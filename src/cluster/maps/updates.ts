@@ -4,7 +4,7 @@
 import { isRaftError, RaftError } from '../../base/errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { Engine } from '../engine/engine.js'
-import type { Turn } from '../engine/turns.js'
+import type { Ticket } from '../engine/subject-order.js'
 import { bytesOfValue, storedValue } from '../state/stored-value.js'
 import { checkValueBytes } from './checks.js'
 import { EARLIER_CHANGES, subjectOfKey } from './key-order.js'
@@ -42,10 +42,10 @@ export class MapUpdates {
    * The batches of updates that haven't started yet. A new update joins a batch only if no other change to its key was
    * requested after the batch was created.
    */
-  readonly #waiting = new Map<Turn | undefined, Update[]>()
-  readonly #engine: Pick<Engine, 'clock' | 'turns'>
+  readonly #waiting = new Map<Ticket | undefined, Update[]>()
+  readonly #engine: Pick<Engine, 'clock' | 'subjectOrder'>
 
-  constructor(engine: Pick<Engine, 'clock' | 'turns'>) {
+  constructor(engine: Pick<Engine, 'clock' | 'subjectOrder'>) {
     this.#engine = engine
   }
 
@@ -54,12 +54,12 @@ export class MapUpdates {
    * @throws ThrownByChange if `change` throws; RaftError RAFT_TIMEOUT if it keeps conflicting; the errors of `write`
    */
   update(target: UpdatedKey, change: ValueChange): Promise<unknown> {
-    const { clock, turns } = this.#engine
+    const { clock, subjectOrder } = this.#engine
     const subject = subjectOfKey(target)
     return new Promise((resolve, reject) => {
       const update = { change, retryUntil: clock.now() + RETRY_TIMEOUT_MS, resolve, reject }
-      const waiting = this.#waiting.get(turns.lastOf(subject))
-      if (waiting === undefined) void this.#run(turns.take([subject]), target, [update])
+      const waiting = this.#waiting.get(subjectOrder.lastOf(subject))
+      if (waiting === undefined) void this.#run(subjectOrder.take([subject]), target, [update])
       else waiting.push(update)
     })
   }
@@ -68,18 +68,18 @@ export class MapUpdates {
    * Writes a batch of updates. Later changes to the key wait through all retries, or a retry would overwrite them.
    * Never rejects.
    */
-  async #run(turn: Turn, target: UpdatedKey, updates: Update[]): Promise<void> {
-    const { clock, turns } = this.#engine
+  async #run(ticket: Ticket, target: UpdatedKey, updates: Update[]): Promise<void> {
+    const { clock, subjectOrder } = this.#engine
     try {
-      if (turns.isHeld(turn)) {
-        this.#waiting.set(turn, updates)
-        await turns.wait(turn, EARLIER_CHANGES).finally(() => this.#waiting.delete(turn))
+      if (subjectOrder.isWaiting(ticket)) {
+        this.#waiting.set(ticket, updates)
+        await subjectOrder.wait(ticket, EARLIER_CHANGES).finally(() => this.#waiting.delete(ticket))
       }
       await writeAll(target, updates, clock)
     } catch (error) {
       for (const { reject } of updates) reject(error)
     }
-    turns.end(turn)
+    subjectOrder.end(ticket)
   }
 }
 

@@ -177,7 +177,7 @@ describe('calls that wait', () => {
     const results = await sim.settled(Promise.all([...calls, append('z')]))
     expect(results.filter((result) => typeof result === 'string')).toEqual(['ab', 'abc', 'xy', 'z'])
     expect(map.get('text')).toBe('z')
-    expect(own.engine.turns.isIdle).toBe(true)
+    expect(own.engine.subjectOrder.isIdle).toBe(true)
   })
 
   it("map.set waits for an earlier update of its key, even if that update's retries take longer than the call timeout", {
@@ -221,7 +221,7 @@ describe('calls that wait', () => {
     const written = own.cluster.write((writes) => writes.map('status').set('step', 'older'))
     await sim.settled(Promise.all([...burst, written, map.set('step', 'newer')]))
     expect(map.get('step')).toBe('newer')
-    expect(own.engine.turns.isIdle).toBe(true)
+    expect(own.engine.subjectOrder.isIdle).toBe(true)
   })
 
   it('cluster.write waits for an earlier update of its key, and later jobs wait for that write', async () => {
