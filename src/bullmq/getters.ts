@@ -110,7 +110,7 @@ export class Getters extends Connection {
 
   getRateLimitTtl(maxJobs?: number): Promise<number> {
     return this.#read((table) => {
-      const max = maxJobs || table.maxOr(0)
+      const max = maxJobs || table.jobsPerWindow(0)
       const { logTime } = this.link
       // -2 is what Redis returns for a missing key.
       return max > 0 ? table.limitedMs(max, logTime) : table.limitedMs(1, logTime) || -2

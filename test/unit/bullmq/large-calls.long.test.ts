@@ -12,7 +12,7 @@ const childrenOf = (length: number, data: unknown) =>
 const addFlow = (children: ReturnType<typeof childrenOf>, process = a) =>
   new FlowProducer(OPTIONS, factoryOf(process)).add({ name: 'whole', queueName: 'mails', children })
 const stagedIn = ({ state }: typeof a) => state.parts.maps.table('')?.entries.size ?? 0
-const jobsIn = ({ state }: typeof a) => state.parts.bullmq.store.held.jobs
+const jobsIn = ({ state }: typeof a) => state.parts.bullmq.store.unevictable.jobs
 
 it.each([
   ['in one command', 1],

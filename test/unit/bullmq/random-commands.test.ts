@@ -104,7 +104,7 @@ function violationsOf({ store, state }: Replica): string[] {
   for (const table of store.tables.values()) {
     const staged = Object.values(table.stages).reduce((sum, { size }) => sum + size, 0)
     check(staged === table.jobs.size, 'each job is in one stage')
-    check(table.held.jobs === staged - table.stages.completed.size, 'unfinished and failed jobs are counted')
+    check(table.unevictable.jobs === staged - table.stages.completed.size, 'unfinished and failed jobs are counted')
     check(!table.free.first || !table.next, 'no job waits beside a worker with room')
     for (const { process } of table.clients) check(state.processes.get(process), 'a client has a living process')
     for (const key of table.keys.values()) check(key.until > 0 || table.jobs.has(key.jobId), 'no key stays for ever')

@@ -59,9 +59,9 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
   }
 
   usage({ jobs, jobBytes, doneJobBytes }: StateLimits): readonly BudgetUsage[] {
-    const { held, completed } = this.store
+    const { unevictable, completed } = this.store
     return [
-      { name: 'bullmqJobs', bytes: held.size, maxBytes: jobBytes, items: held.jobs, maxItems: jobs },
+      { name: 'bullmqJobs', bytes: unevictable.size, maxBytes: jobBytes, items: unevictable.jobs, maxItems: jobs },
       {
         name: 'bullmqDoneJobs',
         bytes: completed.size,

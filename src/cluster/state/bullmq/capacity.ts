@@ -39,10 +39,12 @@ export function limitOf(store: Store, ...growths: readonly Growth[]): BullLimit 
   const { limits } = store
   for (const { queue, jobs = 0, size, heap = 2 * size } of growths) {
     const table = store.tables.get(queue)
-    const held = table?.held ?? { jobs: 0, size: 0, heap: 0 }
-    if (jobs > 0 && !fits(store, 'jobs', { own: held.jobs + jobs, more: sum.jobs }, limits.jobs)) return 'jobs'
-    if (size > 0 && !fits(store, 'size', { own: held.size + size, more: sum.size }, limits.jobBytes)) return 'jobBytes'
-    const kept = held.heap + (store.keepsIds ? (table?.ids.heap ?? 0) : 0)
+    const unevictable = table?.unevictable ?? { jobs: 0, size: 0, heap: 0 }
+    if (jobs > 0 && !fits(store, 'jobs', { own: unevictable.jobs + jobs, more: sum.jobs }, limits.jobs)) return 'jobs'
+    if (size > 0 && !fits(store, 'size', { own: unevictable.size + size, more: sum.size }, limits.jobBytes)) {
+      return 'jobBytes'
+    }
+    const kept = unevictable.heap + (store.keepsIds ? (table?.ids.heap ?? 0) : 0)
     if (heap > 0 && !fitsInMemory(store, sum.heap + reservedMemory(store, kept))) return 'memory'
   }
   return null
@@ -70,7 +72,9 @@ export function limitOfRunning(store: Store, growth: Growth): BullLimit | null {
   const limit = limitOf(store, growth)
   if (limit === null || !store.hasBudgets) return limit
   const { size, heap = 2 * size } = growth
-  if (limit !== 'memory' && store.held.size + size > store.limits.jobBytes * (1 + QUEUE_RESERVE / 2)) return limit
+  if (limit !== 'memory' && store.unevictable.size + size > store.limits.jobBytes * (1 + QUEUE_RESERVE / 2)) {
+    return limit
+  }
   return fitsInHalfOfReserve(store, heap) ? null : 'memory'
 }
 
@@ -79,7 +83,7 @@ export function limitOfResult(store: Store, value: string): BullLimit | null {
   if (!store.hasBudgets) return store.open.size + value.length > BULL_LIMITS.openSizeWithResults ? 'openSize' : null
   // Always accept a result that is at most as long as the placeholder that would be stored instead.
   if (value.length <= RESULT_NOT_STORED.length) return null
-  if (store.held.size + value.length > 2 * store.limits.jobBytes) return 'jobBytes'
+  if (store.unevictable.size + value.length > 2 * store.limits.jobBytes) return 'jobBytes'
   return fitsInHalfOfReserve(store, 2 * value.length) ? null : 'memory'
 }
 
@@ -97,7 +101,7 @@ export function growthOf(
  */
 export function limitOfSchedulers(store: Store, queue: string): BullLimit | null {
   const table = store.tables.get(queue)
-  if (!store.hasBudgets || table === undefined || table.failedHeap <= table.held.heap * FAILED_SHARE) return null
+  if (!store.hasBudgets || table === undefined || table.failedHeap <= table.unevictable.heap * FAILED_SHARE) return null
   return limitOf(store, { queue, jobs: 1, size: 1 })
 }
 
@@ -121,7 +125,7 @@ function limitOfCompleted(store: Store): 'doneJobBytes' | 'memory' | null {
   const { completed, limits } = store
   if (completed.jobs.size === 0) return null
   if (completed.size > limits.doneJobBytes && !isInReserve(store)) return 'doneJobBytes'
-  return store.fitsInMemory(reservedMemory(store, store.held.heap + completed.heap)) ? null : 'memory'
+  return store.fitsInMemory(reservedMemory(store, store.unevictable.heap + completed.heap)) ? null : 'memory'
 }
 
 function isInReserve({ keepsIds, completed, ids, byEvictableSize, limits }: Store): boolean {
@@ -154,10 +158,10 @@ function fits(
 ): boolean {
   const largest = (): number => {
     let most = 0
-    for (const { held } of store.tables.values()) most = Math.max(most, held[unit])
+    for (const { unevictable } of store.tables.values()) most = Math.max(most, unevictable[unit])
     return most
   }
-  return fitsWithReserve({ total: store.held[unit], more, own, largest }, limit)
+  return fitsWithReserve({ total: store.unevictable[unit], more, own, largest }, limit)
 }
 
 /**
@@ -169,7 +173,7 @@ function reservedMemory({ limits: { memoryBytes }, eventHeap }: Store, heap: num
 }
 
 function fitsInHalfOfReserve(store: Store, heap: number): boolean {
-  return fitsInMemory(store, heap + Math.floor(reservedMemory(store, store.held.heap) / 2))
+  return fitsInMemory(store, heap + Math.floor(reservedMemory(store, store.unevictable.heap) / 2))
 }
 
 /**

@@ -144,7 +144,7 @@ function assign(store: Store, job: BullJob, client: Client): void {
  * allows one job.
  */
 function maxOf(store: Store, { table, max }: Client): number {
-  return Math.max(table.maxOr(max), store.hasFixes && table.head.meta.has('max') ? 1 : 0)
+  return Math.max(table.jobsPerWindow(max), store.hasFixes && table.head.meta.has('max') ? 1 : 0)
 }
 
 function countInWindow(store: Store, { table, durationMs }: Client): void {

@@ -27,10 +27,10 @@ export function makeSpaceForQueues(store: Store, names: readonly string[]): bool
 }
 
 /** Returns whether a queue holds nothing but its id counter and as many completed jobs as one log entry may evict. */
-function isUnused({ logTime, keepsIds }: Store, { held, ids, clients, jobs, head }: BullTable): boolean {
+function isUnused({ logTime, keepsIds }: Store, { unevictable, ids, clients, jobs, head }: BullTable): boolean {
   if (keepsIds && ids.size > 0) return false
-  // `held.size` also covers schedulers, deduplication keys and the data points of metrics.
-  if (held.jobs + held.size + clients.size > 0 || jobs.size > BULL_LIMITS.atOnce) return false
+  // `unevictable.size` also covers schedulers, deduplication keys and the data points of metrics.
+  if (unevictable.jobs + unevictable.size + clients.size > 0 || jobs.size > BULL_LIMITS.atOnce) return false
   return head.windowEnd <= logTime && [...head.meta.keys()].every((name) => AUTOMATIC_SETTINGS.includes(name))
 }
 

@@ -1,5 +1,6 @@
 // One BullMQ queue: its jobs, sorted per stage, its clients, schedulers and deduplication keys, and its queue-wide
-// settings.
+// settings. Snapshots contain clients, schedulers, keys, children and `Head` under the names of their fields
+// (records.ts), so those names can't change.
 import type { Incarnation } from '../part.js'
 import { SortedBlocks } from '../queues/sorted-blocks.js'
 import { type ClientPlan, type EndStage, type JobName, type Stage, STAGES } from './commands.js'
@@ -8,7 +9,7 @@ import type { BullJob } from './job.js'
 export interface Client extends ClientPlan {
   readonly table: BullTable
   readonly process: Incarnation
-  /** Capacity: the client is assigned jobs while it has fewer than this. */
+  /** The client's capacity: it is assigned jobs while it has fewer than this. */
   room: number
   /** Sequence number of the client's registration or latest assignment, for round-robin dispatch. */
   turn: number
@@ -21,6 +22,7 @@ export interface Client extends ClientPlan {
 export interface Scheduler extends JobName {
   readonly name: string
   readonly data: string
+  /** The fields that `getJobScheduler` displays, such as `pattern` and `tz`, as JSON. */
   readonly shown: string
   /** The scheduler's repeat interval in ms. 0 for a cron pattern, whose due times the workers compute and supply. */
   readonly everyMs: number
@@ -76,17 +78,14 @@ export interface Head extends Readonly<Record<EndStage, Metrics | null>> {
   readonly windowEnd: number
 }
 
-/**
- * The totals of a queue's data that can't be evicted: unfinished and failed jobs. `size` and `heap` also include
- * schedulers, deduplication keys and metrics.
- */
-export interface Held {
+/** A number of jobs, their size as the budgets count it, and their estimated heap usage in bytes. */
+export interface Totals {
   jobs: number
   size: number
   heap: number
 }
 
-export type Ids = Omit<Held, 'jobs'>
+export type Ids = Omit<Totals, 'jobs'>
 
 export const NEW_HEAD: Head = { lastId: 0, meta: new Map(), begun: 0, windowEnd: 0, completed: null, failed: null }
 
@@ -111,7 +110,8 @@ export class BullTable {
   readonly schedulers: Map<string, Scheduler> = new Map()
   readonly schedulersByDate: SortedBlocks<Scheduler> = new SortedBlocks(byDate)
   readonly keys: Map<string, Key> = new Map()
-  readonly held: Held = { jobs: 0, size: 0, heap: 0 }
+  /** The unfinished and failed jobs. `size` and `heap` also include schedulers, deduplication keys and metrics. */
+  readonly unevictable: Totals = { jobs: 0, size: 0, heap: 0 }
   /** The completed jobs with generated ids. */
   readonly completedWithoutOwnId: SortedBlocks<BullJob> = new SortedBlocks(inOrder)
   /** The completed jobs with their own ids that have more than those to lose. */
@@ -147,14 +147,13 @@ export class BullTable {
   /** Whether the table holds no state and can be dropped. */
   get isEmpty(): boolean {
     const { lastId, meta, windowEnd } = this.head
-    return (
-      this.jobs.size + this.clients.size + this.schedulers.size + this.keys.size + lastId + meta.size + windowEnd === 0
-    )
+    const hasRecords = this.jobs.size > 0 || this.clients.size > 0 || this.schedulers.size > 0 || this.keys.size > 0
+    return !hasRecords && lastId === 0 && meta.size === 0 && windowEnd === 0
   }
 
   /** Returns how many jobs may start per window: the queue's limit if set, otherwise the worker's. 0 means no limit. */
-  maxOr(own: number): number {
-    return Number(this.head.meta.get('max') ?? own) || 0
+  jobsPerWindow(workerLimit: number): number {
+    return Number(this.head.meta.get('max') ?? workerLimit) || 0
   }
 
   /** Returns the time until a job may start under the limit `max`, in ms. */

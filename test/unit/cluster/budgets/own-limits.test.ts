@@ -44,9 +44,9 @@ it('the default limits for a 2 GiB heap allow a million jobs of 200 bytes in one
   ]
   for (const add of adds) {
     replica.apply(add)
-    const before = replica.state.parts.queues.heapBytes + replica.state.parts.bullmq.store.held.heap
+    const before = replica.state.parts.queues.heapBytes + replica.state.parts.bullmq.store.unevictable.heap
     replica.apply(add)
-    const jobBytes = replica.state.parts.queues.heapBytes + replica.state.parts.bullmq.store.held.heap - before
+    const jobBytes = replica.state.parts.queues.heapBytes + replica.state.parts.bullmq.store.unevictable.heap - before
     expect(jobBytes * 1_000_000).toBeLessThan(0.85 * limitsFor(2048).memoryBytes)
   }
 })

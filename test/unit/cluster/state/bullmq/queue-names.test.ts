@@ -74,6 +74,6 @@ it('ten times the limit of BullMQ schedulers can be declared and removed', () =>
       q.do('schedule', { ...SCHEDULER, id: `s${at}`, startAt: q.now + 9 })
       expect(q.do('unschedule', { id: `s${at}` })).toBe(1)
     }
-    expect(q.store.held).toEqual({ jobs: 0, size: 0, heap: 0 })
+    expect(q.store.unevictable).toEqual({ jobs: 0, size: 0, heap: 0 })
   })
 })
