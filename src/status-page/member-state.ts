@@ -54,6 +54,10 @@ export interface MemberStateFacts {
   readonly isAsked: boolean
 }
 
+/**
+ * A member that the leader doesn't hear is `Cut off` if it still reports its status, `Down` if its connection is refused,
+ * and otherwise `Silent`. It is `Empty` if it runs without data, and there is no leader to refuse it.
+ */
 export function memberStateOf(facts: MemberStateFacts): MemberState {
   const { id, isMember, own, peer, leaderId } = facts
   if (hasStoppedForDivergence(own)) return memberState('down', 'Stopped: state differs')

@@ -89,7 +89,8 @@ const DECIDED = new Error('another process has decided the run')
 /**
  * Creates a coordinator for node-cron 4's `cron.setRunCoordinator(...)`. A task with a `name` and `distributed: true`
  * then runs in one process each time it is due. With `noOverlap: true`, a run is skipped while an earlier one is in
- * progress in any process.
+ * progress in any process. If you stop such a task in a process that has claimed a run, the others may skip its runs for
+ * up to node-cron's `distributedLease` (30 s).
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function runCoordinator(

@@ -1,6 +1,9 @@
 // Chooses the voters, as a pure function. It scores every set that differs from the current one by at most two removals
 // and two additions, or by replacing all voters that are gone, and picks the best. Only a strictly better set causes a
 // change, so the choice can't oscillate.
+//
+// A voter is replaced in one step, because a crash between a promotion and a demotion would leave four voters, which
+// tolerate no more failures than three.
 import { failureTolerance } from '../../node/reporting/failure-tolerance.js'
 import type { MemberHealth } from './member-health.js'
 import { hasResigned, MIN_VOTERS, requestedVoters } from './shrinking.js'

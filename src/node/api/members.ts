@@ -30,6 +30,9 @@ export interface Members {
 
   /**
    * Changes the address or the metadata of a member. The member keeps its store and its vote.
+   *
+   * The leader usually records a member's new address by itself. It doesn't while that member leads or still answers at the old address,
+   * nor if the change would replace a host name with an IP address, or a network address with a loopback address.
    * @throws RaftError as `addMember`
    * @example
    * const { members } = await node.updateMember('b', { metadata: { zone: 'north' } })

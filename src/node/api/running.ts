@@ -32,6 +32,9 @@ export interface Running {
    * Opens the stores and starts listening. It doesn't wait for an election: `ready` does. If it rejects, everything that it opened is
    * closed again, and you need a new RaftNode for the next attempt. The only member of a new cluster, on a fixed port, first
    * waits 1.5 s to be dialled by an existing one.
+   *
+   * `apply` and event listeners run in the async context of this call, because they serve all requests. So start the node outside any
+   * request. A function that you pass to another call, such as a query or a task, sees that caller's `AsyncLocalStorage`.
    * @throws RaftError RAFT_IDENTITY (the stores belong to another node or cluster), RAFT_LOCKED (another process is using them),
    *   RAFT_CORRUPTION, RAFT_STORAGE, RAFT_VERSION (a later release wrote them), RAFT_STATE_MACHINE (it can't restore its snapshot),
    *   RAFT_DIVERGED (its state differed from the majority's), RAFT_INVALID_OPTION (the transport can't listen), RAFT_STOPPED
@@ -135,7 +138,9 @@ export interface Running {
 
   /**
    * Changes this node's timings, limits or snapshot policy, with immediate effect. Omitted keys keep their values. Either all changes have
-   * taken effect when this returns, or it throws and none has. Also works before `start`.
+   * taken effect when this returns, or it throws and none has. Also works before `start`. `trailingEntries` and `trailingBytes` apply from the
+   * next snapshot. Before you raise `commandBytes` or `snapshotChunkBytes` beyond what the transports carry, restart every node with a
+   * larger `maxFrameBytes`.
    *
    * Changes are not persisted: a new RaftNode starts with its own options. Timings must be compatible with those of the other nodes, so
    * change the nodes one at a time, in the order described in the guide to changing a running node.

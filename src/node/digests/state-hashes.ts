@@ -1,6 +1,9 @@
 // Hashes each top-level field of the states from `createStateMachine` that have no `digest`, and limits the work of one
 // comparison. A hash is sent under a key that is derived from its field's name, so members compare only the fields that
 // both have hashed. Of a field that is too large, the leader asks for one window at a time.
+//
+// The work is limited by counts, because a time limit would make a busy machine skip fields. Windows go by position,
+// because choosing records by their keys would mean reading every key each time.
 import { LIBRARY_PART } from '../../base/library-part.js'
 import { ORIGIN, type Subtree } from '../application/machine-tree.js'
 import { sizeOf } from '../application/plain-data.js'

@@ -1,6 +1,10 @@
 // Keeps commands from filling the disk. Refuses those that add data near the reserve, before they are in any log and
 // never in `apply`, so that replicas stay equal when their disks differ. A node that is short of space also hands
 // over leadership, and warns.
+//
+// Additions also pause while the next snapshot needs the space, or the log would take the space of the snapshot that
+// frees it. That holds only if two snapshots and the reserve fit: a larger state would be rewritten for every few
+// entries.
 import type { Message } from '../../core/messages.js'
 import { hasQuorum } from '../../core/quorum.js'
 import { mostUpToDate } from '../../core/transfer.js'

@@ -141,7 +141,12 @@ export interface MembershipOptions extends CallOptions {
         readonly snapshotOffset?: number
       }) => void)
     | undefined
-  /** Skips the check that enough voters can be reached after the change. @defaultValue false */
+  /**
+   * Skips the check that a majority of the future voters responds and has the committed entries, and cancels a change that
+   * is waiting for that check. The check fails if a needed voter makes no progress for two election timeouts, or keeps
+   * falling behind. A follower whose disk is full doesn't count.
+   * @defaultValue false
+   */
   force?: boolean | undefined
 }
 

@@ -22,7 +22,9 @@ export interface Limits {
   inflightMessages?: number | undefined
   /**
    * Total size of the entries in unanswered messages to one follower, in bytes. The same value, capped at 8 MiB, limits
-   * the commands that this node has forwarded and the leader hasn't answered; further commands wait.
+   * the commands that this node has forwarded and the leader hasn't answered; further commands wait. Sessions,
+   * `openCluster` and `ReplicatedLevel` send at most 2 MiB per round trip, whatever this value. On a link slower than
+   * about 10 Mbit/s, bursts of megabytes time out.
    * @defaultValue 8 MiB
    */
   inflightBytes?: number | undefined

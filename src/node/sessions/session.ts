@@ -38,7 +38,8 @@ const MAX_SETTLED_SEQUENCES = 65_536
  * `forgetAbandonedCalls`.
  *
  * A session is a single queue: commands take effect in sequence order. RAFT_SESSION_EXPIRED means that the session has ended, the
- * sequence was acknowledged, or another client uses the session; the command did not run a second time.
+ * sequence was acknowledged, or another client uses the session; the command did not run a second time. When you pass `sequence`
+ * yourself, even a call that the node refuses has the outcome `unknown`, because an earlier attempt may have run.
  */
 export interface Session<Command, Result> {
   /** Identifies the session across the cluster. */

@@ -2,6 +2,9 @@
 // full snapshot may leave the node. A full snapshot is a second copy of the state, so it is written when a transfer or
 // a backup waits for it, and replaced by a checkpoint soon afterwards, or before the next one. While no state on disk
 // is in use, every snapshot is full.
+//
+// A peer gets a file, not a stream from the live database. The transfer can then announce its size and digest, resume
+// at any offset, and end the database's read transaction early.
 import { heardAt, type Progress } from '../../core/progress.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import { isDiskShort } from './log-retention.js'

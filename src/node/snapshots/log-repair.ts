@@ -1,6 +1,9 @@
 // Repairs a log whose old entries can't be read, by compacting them once a snapshot covers them. Peers that need them
 // then get the snapshot. The snapshot is read in full first, so that entries are never discarded in favour of a damaged
 // snapshot. If the snapshot is damaged or too old, a new one is taken; a checkpoint is enough.
+//
+// Uncommitted entries can't be repaired, nor those that this node must still read from disk to apply them. The snapshot
+// must cover the whole damaged record, which in `levelStorage` holds up to 256 entries.
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../base/errors.js'
 import type { SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'

@@ -4,6 +4,9 @@
 //
 // Commits are never queued, so that none carries a stale index. A snapshot that is due waits for the running commit,
 // and then starts its own.
+//
+// A state also commits whenever its buffered writes grow old or large, because beside a large state in memory,
+// snapshots are rare. Every commit is synced: LevelDB can lose an earlier unsynced write and keep a later one.
 import { termAt } from '../../core/log-trail.js'
 import type { LogIndex } from '../../core/types.js'
 import type { LogPosition } from '../../interfaces/log-store.js'

@@ -38,6 +38,7 @@ export interface StateMachineTest<SM extends AnyStateMachine> {
   /**
    * Creates the state machine of the release that is deployed now. At that release's `version`, both must give the same
    * results and digests, and restore each other's snapshots. Their `migrations` up to that version must have the same effect.
+   * Commands for which only that release throws are left out, with a warning.
    */
   previous?: ((context: { readonly folder: string }) => AnyStateMachine | Promise<AnyStateMachine>) | undefined
   /** Seed for reproducing a failure. @defaultValue random; each failure prints it */
@@ -61,7 +62,13 @@ const MAX_SEED = 0x7fff_ffff
 /**
  * Tests your own StateMachine against the contract that RaftNode relies on: one test for each rule. A failure reports
  * the rule, the observed behaviour, the smallest log that reproduces it, and the seed. If the state machine has a
- * `version`, half of the runs begin at an older one and upgrade midway.
+ * `version`, half of the runs begin at an older one and upgrade midway. Each part of `combine` jumps straight to its
+ * newest version, so test a part alone to cover the versions between.
+ *
+ * To find what a snapshot omits, it compares the fields that `apply` changed, including #private ones. It ignores
+ * closure variables, the order of collections, and fields whose names contain cache, memo, metric, statistic, stats or
+ * logger. With `concurrentSnapshots`, it misses an outside reference to a record that the state also holds outside its
+ * `Map`, as in a list of recent orders: generate more keys than such a list holds.
  *
  * @param factory - creates a new state machine, and may be asynchronous; instances must share nothing. It may read a
  * temporary `folder` from its argument during the call. The folder is either empty or, to simulate a restart, holds the
