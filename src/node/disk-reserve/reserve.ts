@@ -131,7 +131,7 @@ export class Reserve {
     const { snapshotter, facts } = this.#context.snapshots
     const { diskSpace, options, state } = this.#runtime
     const { stateBytes, refusedSnapshotBytes } = diskSpace
-    const writtenBytes = snapshotter.full.holdsCopy
+    const writtenBytes = snapshotter.full.duplicatesStates
       ? stateBytes - facts.snapshotBytes
       : stateBytes + facts.snapshotBytes
     // A received snapshot is stored, and then restored beside the old states. The log is compacted to fit it.

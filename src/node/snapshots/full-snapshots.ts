@@ -30,9 +30,9 @@ export interface FullSnapshotUse {
 export class FullSnapshots {
   readonly #runtime: NodeRuntime
   readonly #calls: Pick<SnapshotCalls, 'fullCount'>
-  #isLatestFull: boolean
-  /** Whether the last snapshot that is known to be stored is full. */
-  #isStoredFull: boolean
+  #isAvailable: boolean
+  /** Whether the store holds a full snapshot. Unlike `isAvailable`, it stays true while a checkpoint is being written. */
+  #isStored: boolean
   #fullBytes = 0
   /** The transfers and backups that have yet to get their snapshot from the store. */
   readonly #unopened = new Set<FullSnapshotUse>()
@@ -43,13 +43,13 @@ export class FullSnapshots {
   constructor(runtime: NodeRuntime, calls: Pick<SnapshotCalls, 'fullCount'>, hasSnapshot: boolean) {
     this.#runtime = runtime
     this.#calls = calls
-    this.#isLatestFull = !runtime.options.stateMachine.hasRestoredCheckpoint
-    this.#isStoredFull = hasSnapshot && this.#isLatestFull
+    this.#isAvailable = !runtime.options.stateMachine.hasRestoredCheckpoint
+    this.#isStored = hasSnapshot && this.#isAvailable
   }
 
-  /** Whether the latest snapshot is full, and no checkpoint is being written to replace it. */
-  get isLatestFull(): boolean {
-    return this.#isLatestFull
+  /** Whether the latest snapshot may leave the node: it is full, and no checkpoint has begun to replace it. */
+  get isAvailable(): boolean {
+    return this.#isAvailable
   }
 
   /** Size of the last full snapshot since startup; 0 if there was none. */
@@ -64,18 +64,18 @@ export class FullSnapshots {
 
   /** Whether a snapshot that began now would be full. */
   get isNextFull(): boolean {
-    return !this.hasDiskStates || (this.#unopened.size > 0 && !this.#isCopyOutdated)
+    return !this.hasDiskStates || (this.#unopened.size > 0 && !this.#isOutdated)
   }
 
-  /** Whether the latest snapshot duplicates the states on disk. */
-  get holdsCopy(): boolean {
-    return this.#isStoredFull && this.hasDiskStates
+  /** Whether the store holds a full snapshot that repeats the states on disk, so that a checkpoint would free space. */
+  get duplicatesStates(): boolean {
+    return this.#isStored && this.hasDiskStates
   }
 
   /** Whether a peer or a backup may still need the stored full snapshot. On a full disk, only a current use counts. */
-  get isCopyNeeded(): boolean {
+  get isNeeded(): boolean {
     const { state, diskSpace } = this.#runtime
-    if (this.#unopened.size + this.#readers.size > 0) return !this.#isCopyOutdated
+    if (this.#unopened.size + this.#readers.size > 0) return !this.#isOutdated
     return !isDiskShort(diskSpace) && (state.now < this.#keptUntil || this.#isPeerWaiting)
   }
 
@@ -106,17 +106,17 @@ export class FullSnapshots {
   }
 
   /**
-   * Called when a local snapshot begins. From the start of a checkpoint, the latest snapshot no longer counts as full,
+   * Called when a local snapshot begins. From the start of a checkpoint, the full snapshot is no longer available,
    * because even a checkpoint that fails may end up stored.
    */
   began(isFull: boolean): void {
-    if (!isFull) this.#isLatestFull = false
+    if (!isFull) this.#isAvailable = false
   }
 
   /** Called when a full snapshot has been stored. A snapshot from the leader needn't be kept once it is restored. */
   stored(sizeBytes: number, origin: 'local' | 'leader'): void {
-    this.#isLatestFull = true
-    this.#isStoredFull = true
+    this.#isAvailable = true
+    this.#isStored = true
     this.#fullBytes = sizeBytes
     this.#readers.clear()
     if (origin === 'local' && this.hasDiskStates) this.#keep()
@@ -124,7 +124,7 @@ export class FullSnapshots {
 
   /** Called when a checkpoint has been stored. */
   replaced(): void {
-    this.#isStoredFull = false
+    this.#isStored = false
     this.#readers.clear()
   }
 
@@ -132,8 +132,10 @@ export class FullSnapshots {
    * Whether all transfers and backups wait for a newer snapshot than the stored full one. A checkpoint is then taken
    * first, or the disk would have to hold two full snapshots.
    */
-  get #isCopyOutdated(): boolean {
-    return this.holdsCopy && this.#readers.size === 0 && this.#calls.fullCount === this.#unopened.size
+  get #isOutdated(): boolean {
+    // A transfer or backup has one pending call while it waits for a snapshot. Without one, it takes the stored one.
+    const aboutToOpenCount = this.#unopened.size - this.#calls.fullCount
+    return this.duplicatesStates && this.#readers.size === 0 && aboutToOpenCount === 0
   }
 
   /** Whether a live peer needs a snapshot, as it does between a failed transfer and the next attempt. */

@@ -39,7 +39,7 @@ export class LostFiles {
     const place: NodeStorePlace | undefined = runtime.options.logStore.storePlace
     this.#place = place
     if (place !== undefined && 'onFileLost' in place) {
-      place.onFileLost = (file, lostIndex = 0) => this.#onLogFileLost(file, lostIndex)
+      place.onFileLost = (file, lostIndex) => this.#onLogFileLost(file, lostIndex)
     }
   }
 
@@ -83,16 +83,17 @@ export class LostFiles {
     this.#rescue.replace()
   }
 
-  #onLogFileLost(file: string, lostIndex: LogIndex): void {
+  /** @param lostIndex - the last entry that a snapshot must cover; undefined if the store saves the entries itself */
+  #onLogFileLost(file: string, lostIndex: LogIndex | undefined): void {
     const { id: node, logger } = this.#runtime.options
     const rescue =
-      lostIndex === 0
+      lostIndex === undefined
         ? 'The node is saving its entries by a flush of LevelDB'
         : `The node can start again only once it has a snapshot of index ${lostIndex}, so keep it running until it has taken that`
     const text = `Another program deleted, rotated or truncated the current log file. ${rescue}. ${ADVICE}`
     const loss = `${file} ${lostIndex}`
     if (loss !== this.#reportedLoss) reportMistake(logger, { node, file }, text)
     this.#reportedLoss = loss
-    this.#rescue.cover(lostIndex)
+    if (lostIndex !== undefined) this.#rescue.cover(lostIndex)
   }
 }
