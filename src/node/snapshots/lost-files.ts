@@ -86,14 +86,16 @@ export class LostFiles {
   /** @param lostIndex - the last entry that a snapshot must cover; undefined if the store saves the entries itself */
   #onLogFileLost(file: string, lostIndex: LogIndex | undefined): void {
     const { id: node, logger } = this.#runtime.options
-    const rescue =
-      lostIndex === undefined
-        ? 'The node is saving its entries by a flush of LevelDB'
-        : `The node can start again only once it has a snapshot of index ${lostIndex}, so keep it running until it has taken that`
-    const text = `Another program deleted, rotated or truncated the current log file. ${rescue}. ${ADVICE}`
+    const text = `Another program deleted, rotated or truncated the current log file. ${rescueText(lostIndex)}. ${ADVICE}`
     const loss = `${file} ${lostIndex}`
     if (loss !== this.#reportedLoss) reportMistake(logger, { node, file }, text)
     this.#reportedLoss = loss
     if (lostIndex !== undefined) this.#rescue.cover(lostIndex)
   }
+}
+
+function rescueText(lostIndex: LogIndex | undefined): string {
+  if (lostIndex === undefined) return 'The node is saving its entries by a flush of LevelDB'
+  if (lostIndex === 0) return 'The log has no entries yet'
+  return `The node can start again only once it has a snapshot of index ${lostIndex}, so keep it running until it has taken that`
 }
