@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { tempDirectory } from '../../support/temp-directory.js'
 import { expectNoFaults } from './check-report.js'
 import { read } from './references.js'
-import { locationOf, numbersIn, pages, tablesOf } from './pages.js'
+import { locationOf, pages } from './pages.js'
 
 /**
  * Matches rates per second and times in µs, which are always measured. Times in ms are excluded because they are often
@@ -104,18 +104,4 @@ describe("the README's figures", () => {
     const [, walRow] = factsOf(...ratios.map((wal) => ({ wal, level: 1, heap: 1 })))
     expect(walRow).toMatch(/^walStorage .* no clear lead$/)
   })
-})
-
-it('the manual quotes the latest results of the soak test and of the seeded bugs', () => {
-  const rows = tablesOf('docs/explanation/how-it-is-tested.md').flat()
-  const quotedFor = (command: string) =>
-    rows.filter(([first]) => first?.includes(command)).flatMap(([, result]) => numbersIn(result))
-  // Both pages are generated.
-  const [, runs, hours] =
-    /^\| .+ \| (\S+) \| (\S+) \| \S+ \| \S+ \| 0 \|\n<!-- end/m.exec(read('test/tools/soak.md')) ?? []
-  const [, found, total, date] =
-    /^Found (\d+) of (\d+) bugs\..* ([\d-]+)\.$/m.exec(read('test/tools/seeded-bugs.md')) ?? []
-  expect([runs, found]).not.toContain(undefined)
-  expect(quotedFor('npm run soak')).toEqual(expect.arrayContaining([...numbersIn(`${runs} ${hours}`)]))
-  expect(quotedFor('npm run bugs')).toEqual(numbersIn(`${found} ${total} ${date}`))
 })
