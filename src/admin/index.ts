@@ -1,4 +1,4 @@
-// helios-raft/admin: the routes through which `npx helios-raft` operates a running node, for any HTTP server.
+// helios-raft/admin: the routes through which the `helios-raft` program operates a running node, for any HTTP server.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { layerAccess } from '../node/layer-access.js'
 import { isForeignNode, OTHER_BUILD_ADVICE } from '../node/other-build.js'
@@ -32,7 +32,7 @@ export type AdminRequest = (IncomingMessage | { readonly raw: IncomingMessage })
 export type AdminResponse = ServerResponse | { readonly raw: ServerResponse; hijack(): unknown }
 
 /**
- * Creates a request handler for the commands of `npx helios-raft`, which show the status, change the members, transfer
+ * Creates a request handler for the commands of `helios-raft`, which show the status, change the members, transfer
  * leadership, and take snapshots and backups. It works with node:http, Express and Fastify, under any path. Every
  * request needs a token, and every call but `status` is logged with the caller's address. Beyond loopback, serve it
  * over HTTPS.

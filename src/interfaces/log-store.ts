@@ -172,9 +172,10 @@ export interface LogStore {
   /** Information about the store's location, valid while it is open. Omitted if there is nothing to report. */
   readonly storePlace?: StorePlace | undefined
   /**
-   * Stores two facts across restarts. One is that the cluster has lost committed entries, which keeps this node from
-   * starting. The other is a commit index beyond this node's log, which keeps it from voting for a candidate without
-   * those entries. If omitted, a restart loses both.
+   * Stores a few facts across restarts. One is that the cluster has lost committed entries, which keeps this node from
+   * starting. Another is a commit index beyond this node's log, which keeps it from voting for a candidate without
+   * those entries. A third is the state that the majority last agreed on, against which a starting node checks its
+   * replay. If omitted, a restart loses them all.
    */
   readonly markers?: LogMarkers | undefined
   /** Folders for states on disk, guarded by the log's lock. If omitted, such a state must choose its own location. */

@@ -26,7 +26,7 @@ const UNRECORDED: { end(): void } = Object.freeze({ end: () => undefined })
  * Creates OpenTelemetry spans for each proposal and its stages across all nodes that work on it, and for elections,
  * snapshots and membership changes. Add it to the `instrumentation` of one or more nodes. A client's call becomes a
  * child of the span that is active at the call site. docs/how-to/watch-a-cluster.md lists the spans. The SDK's sampler decides
- * which are recorded.
+ * which are recorded. Nodes pass on only the `traceparent` of a W3C trace context, not its `tracestate`.
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function openTelemetryInstrumentation(options: OpenTelemetryOptions = {}): Instrumentation {

@@ -1,7 +1,7 @@
 // Applies a request once per idempotency key, with one session for each key. Each command carries a fingerprint of its
 // content, to detect a key that is reused for a different request. The state machine's `apply` must return that
 // fingerprint with every result, including refusals. The order of fields affects the fingerprint, so build the command
-// yourself instead of passing on what a client sent.
+// yourself instead of passing on what a client sent. A key may have 124 bytes, because a session's id has at most 128.
 import { createHash } from 'node:crypto'
 import { createStateMachine, msgpackCodec, RaftError } from 'helios-raft'
 
