@@ -1,11 +1,5 @@
 // Reads the roles, locks, queues and budgets for the status page from the local state. It never reads a job's data.
-import type {
-  ApplicationStatus,
-  Excerpt,
-  HolderStatus,
-  JobFailure,
-  QueueStatus,
-} from '../node/reporting/application-status.js'
+import type { ApplicationStatus, Excerpt, HolderStatus, JobFailure, QueueStatus } from '../node/layer-access.js'
 import { ClusterBudgets } from './budgets/cluster-budgets.js'
 import type { Engine } from './engine/engine.js'
 import type { BullTable } from './state/bullmq/table.js'

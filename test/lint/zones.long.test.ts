@@ -124,6 +124,24 @@ const ELSEWHERE: readonly Case[] = [
     text: "import { TcpTransport } from '../transports/tcp/index.js'",
     by: 'helios/layers: node/*.ts must not import transports/tcp/index.ts',
   },
+  ...['cluster', 'cluster/budgets', 'cluster/state', 'bullmq', 'abstract-level', 'admin'].flatMap((layer) => {
+    const node = `${'../'.repeat(layer.split('/').length)}node`
+    const file = `src/${layer}/bad.ts`
+    return [
+      {
+        what: `a hook of the node that ${layer} doesn't take from layer-access.ts`,
+        file,
+        text: `import { relocationOf } from '${node}/platform/relocation.js'`,
+        by: `helios/layers: ${layer} must not import node/platform/relocation.ts`,
+      },
+      {
+        what: `an internal type of the node that ${layer} doesn't take from layer-access.ts`,
+        file,
+        text: `import type { BatchingSession } from '${node}/sessions/session.js'`,
+        by: `helios/layers: ${layer} must not import node/sessions/session.ts`,
+      },
+    ]
+  }),
   {
     what: 'a driver that imports the test tools',
     file: 'src/node/bad.ts',

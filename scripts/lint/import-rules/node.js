@@ -17,7 +17,7 @@ export const node = [
     types: ['interfaces'],
   }),
   folder('states-on-disk', {
-    values: ['codec', 'base/option-checks.ts', 'node/platform', 'node/application', 'node/rules', 'node/failures'],
+    values: ['codec', 'base/option-checks.ts', 'node/application', 'node/rules', 'node/failures'],
     types: ['core', 'interfaces'],
   }),
   folder('replicated', {
@@ -42,16 +42,7 @@ export const node = [
     types: ['interfaces', 'node/options'],
   }),
   folder('proposals', {
-    values: [
-      'core',
-      'codec',
-      'node/platform',
-      'node/application',
-      'node/rules',
-      'node/runtime',
-      'node/calls',
-      'node/replicated',
-    ],
+    values: ['core', 'codec', 'node/application', 'node/rules', 'node/runtime', 'node/calls', 'node/replicated'],
     types: ['interfaces', 'node/options', 'node/log', 'node/peers'],
   }),
   folder('identity', {
@@ -99,7 +90,7 @@ export const node = [
     types: ['interfaces', 'node/runtime', 'node/free-space'],
   }),
   folder('disk-reserve', {
-    values: ['core', 'codec', 'node/platform', 'node/application', 'node/free-space'],
+    values: ['core', 'codec', 'node/application', 'node/free-space'],
     types: ['interfaces', 'node/runtime', 'node/log', 'node/calls', 'node/proposals', 'node/snapshots'],
   }),
   folder('recovery', {

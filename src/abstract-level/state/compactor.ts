@@ -3,7 +3,7 @@
 // at most one thread of libuv's pool and `close` waits for at most one piece. Writes wait only until a piece has begun.
 import { textOf } from '../../base/errors.js'
 import { MARGIN_SHARE } from '../../base/volume-shares.js'
-import type { ProgressLog } from '../../node/states-on-disk/open-context.js'
+import type { ProgressLog } from '../../node/layer-access.js'
 import { ignore } from '../../base/promises.js'
 import { Serial } from '../../stores/serial.js'
 import { LevelError, notOpenError } from '../errors.js'

@@ -1,6 +1,6 @@
 // What a LevelStore needs from the disk. `level-databases.ts` implements it with LevelDB, and the simulator in memory.
 import type { AbstractIterator, AbstractIteratorOptions, AbstractLevel } from 'abstract-level'
-import type { NodeOpenContext, ProgressLog } from '../../node/states-on-disk/open-context.js'
+import type { NodeOpenContext, ProgressLog } from '../../node/layer-access.js'
 
 /** The read methods of an abstract-level database with the key encoding `utf8` and the value encoding `buffer`. */
 export interface Reader extends Pick<AbstractLevel<unknown, string, Buffer>, 'getSync' | 'getMany' | 'snapshot'> {

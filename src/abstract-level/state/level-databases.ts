@@ -3,7 +3,7 @@
 import { readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { RaftError } from '../../base/errors.js'
-import type { ProgressLog } from '../../node/states-on-disk/open-context.js'
+import type { ProgressLog } from '../../node/layer-access.js'
 import { refuse } from '../../base/option-checks.js'
 import { syncDirectory } from '../../stores/files/directory.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'

@@ -2,13 +2,17 @@
 import { RaftError } from '../../base/errors.js'
 import type { StateDisk } from '../../interfaces/state-disk.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
-import type { NodeOpenContext, ReserveOptions } from '../../node/states-on-disk/open-context.js'
-import { hostListeners, statesOfThisBuild } from '../../node/layer-access.js'
+import {
+  hostListeners,
+  memoized,
+  type NodeOpenContext,
+  type ReserveOptions,
+  statesOfThisBuild,
+  warnerOf,
+} from '../../node/layer-access.js'
 import { checkBuild } from '../../node/other-build.js'
 import { BoundedMap } from '../../base/bounded-map.js'
-import { memoized } from '../../node/application/hook-memo.js'
 import { ignore, isThenable } from '../../base/promises.js'
-import { warnerOf } from '../../node/application/machine-tree.js'
 import { checkCount, checkGivenKeys, refuse, show } from '../../base/option-checks.js'
 import { buildWide } from '../../base/process-wide.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'

@@ -2,7 +2,7 @@
 // in one batch, together with the node's record of that commit (the receipt). A restore fills a new database, which
 // becomes the current one at the next commit.
 import type { StateCommit, StateDisk, StateOpenContext } from '../../interfaces/state-disk.js'
-import type { ProgressLog, ReserveOptions } from '../../node/states-on-disk/open-context.js'
+import type { ProgressLog, ReserveOptions } from '../../node/layer-access.js'
 import { ignore } from '../../base/promises.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { readAhead } from '../../stores/files/read-ahead.js'

@@ -1,7 +1,7 @@
 // The reads of `LevelState.database`. They pass through the node, because the caller may be another part's `apply`,
 // which must see the values as of its own log index even when it is replayed after a restart.
 import type { StateDisk } from '../../interfaces/state-disk.js'
-import type { KeyReader, NodeOpenContext } from '../../node/states-on-disk/open-context.js'
+import type { KeyReader, NodeOpenContext } from '../../node/layer-access.js'
 import { asBuffer } from '../encodings.js'
 import { Draft } from './draft.js'
 import { bytesOf } from './extended-values.js'

@@ -3,7 +3,7 @@
 // iterators are correct. If LevelDB has already undone a deletion, only one of the key's two records (the value and the
 // checksum record) is back, which is reported as corruption. The last step marks the database as repaired, so the next
 // start repeats an interrupted repair.
-import type { ProgressLog } from '../../node/states-on-disk/open-context.js'
+import type { ProgressLog } from '../../node/layer-access.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { lacksFiles } from '../../stores/level/failures.js'
 import { operationsIn } from '../../stores/level/journal-content.js'

@@ -1,7 +1,7 @@
 // A LevelDB for data that no restart needs. Its writes aren't synced, and its files are never opened a second time.
 // It is optional work, so it refuses writes that would use the node's disk reserve.
 import { rm } from 'node:fs/promises'
-import type { ReserveOptions } from '../../node/states-on-disk/open-context.js'
+import type { ReserveOptions } from '../../node/layer-access.js'
 import { retryOnExhaustion } from '../../stores/files/exhaustion.js'
 import { lacksFiles } from '../../stores/level/failures.js'
 import { loadLevel } from '../../stores/level/load-level.js'

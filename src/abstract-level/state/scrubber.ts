@@ -2,7 +2,7 @@
 // another member needs them. The scrubber uses the same verified reads as a Raft snapshot. That also finds damage that
 // a compaction has copied into a table with valid checksums, and it is unaffected by compactions that remove tables.
 import { textOf } from '../../base/errors.js'
-import type { ProgressLog } from '../../node/states-on-disk/open-context.js'
+import type { ProgressLog } from '../../node/layer-access.js'
 import { hasCode } from '../../base/values.js'
 import { ALL_KEYS, isEmpty, type Range, remainder } from '../keys.js'
 import type { Table } from './database.js'

@@ -4,7 +4,7 @@
 // the limit. For all other views, each commit first saves in an `UndoStore` the values that the previous commit
 // replaced.
 import { textOf } from '../../base/errors.js'
-import type { ProgressLog } from '../../node/states-on-disk/open-context.js'
+import type { ProgressLog } from '../../node/layer-access.js'
 import { ignore } from '../../base/promises.js'
 import { Serial } from '../../stores/serial.js'
 import { LevelError, notOpenError } from '../errors.js'

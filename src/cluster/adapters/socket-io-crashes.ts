@@ -1,7 +1,7 @@
 // Detects that the process of another Socket.IO server has exited, so that requests needn't wait `heartbeatTimeout` for
 // it. Silence proves nothing, because the process may only be slow. The proof is that nothing listens at its address
 // any more, or that a new process has connected under its id.
-import type { Channels } from '../../node/channels/channels.js'
+import type { Channels } from '../../node/layer-access.js'
 
 /** How often the connections are checked, in ms. A check sends nothing while they are up. */
 const CHECK_MS = 100

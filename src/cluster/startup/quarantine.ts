@@ -8,7 +8,7 @@ import { RaftError, textOf } from '../../base/errors.js'
 import type { AnyRaftNode, RaftNodeOptions } from '../../node/raft-node.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
-import { SELF_REPAIR, type SelfRepair } from '../../node/options/self-repair.js'
+import { SELF_REPAIR, type SelfRepair } from '../../node/layer-access.js'
 import { fileFailure } from '../../stores/files/directory.js'
 import { type Folders, systemFolders } from './folders.js'
 

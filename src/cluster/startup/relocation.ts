@@ -4,7 +4,7 @@
 // `secret` stays on loopback, and logs why it can't be reached.
 import { isRaftError, textOf } from '../../base/errors.js'
 import type { Logger } from '../../interfaces/logger.js'
-import type { Relocation } from '../../node/platform/relocation.js'
+import type { Relocation } from '../../node/layer-access.js'
 import { type Route, routeToOtherMachine } from '../../transports/tcp/own-address.js'
 import { formatHostPort } from '../../transports/tcp/options.js'
 import { listenAlsoOf } from '../../transports/tcp/second-listener.js'
