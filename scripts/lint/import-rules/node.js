@@ -86,6 +86,7 @@ export const node = [
       'node/calls',
       'node/peers',
       'node/states-on-disk',
+      'node/free-space/disk-thresholds.ts',
     ],
     types: ['interfaces', 'node/runtime', 'node/free-space'],
   }),

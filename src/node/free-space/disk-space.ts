@@ -4,14 +4,13 @@ import type { Clock } from '../../interfaces/clock.js'
 import type { LogStore } from '../../interfaces/log-store.js'
 import {
   compactionBytes,
-  compactionHeadroomBytes,
   DELETIONS_SHARE,
   type LevelUse,
   lowestReserveBytes,
   SMALL_COPY_SHARE,
   stateCompactionBytes,
-} from '../../base/disk-thresholds.js'
-import { defaultReserveBytes, FLOOR_SHARE, MARGIN_SHARE } from '../../base/volume-shares.js'
+} from './disk-thresholds.js'
+import { compactionHeadroomBytes, defaultReserveBytes, FLOOR_SHARE, MARGIN_SHARE } from '../../base/volume-shares.js'
 import type { VolumeSpace } from '../../interfaces/volume-space.js'
 import type { Settings } from '../options/settings.js'
 
@@ -253,7 +252,7 @@ export class DiskSpace {
     this.#defaultReserveBytes = defaultReserveBytes(volume)
     this.lowestReserveBytes = lowestReserveBytes(volume, use)
     if (use === undefined) return
-    this.#defaultHeadroomBytes = compactionHeadroomBytes(volume, use)
+    this.#defaultHeadroomBytes = compactionHeadroomBytes(volume, compactionBytes(volume, use))
     if (!use.hasLevelState || use.logBufferBytes === 0) return
     // The buffer is sized for a compaction of 12 buffers. The usual one takes 4, so half of that space suffices, and
     // lowering the reserve still lets a full node resume.

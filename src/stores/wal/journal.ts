@@ -3,8 +3,7 @@
 // fills. Doesn't interpret the content of batches.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
-import { compactionHeadroomBytes, SEGMENT_SHARE } from '../../base/disk-thresholds.js'
-import { defaultReserveBytes } from '../../base/volume-shares.js'
+import { compactionHeadroomBytes, defaultReserveBytes, MIN_COMPACTION_BYTES } from '../../base/volume-shares.js'
 import type { VolumeSpace } from '../../interfaces/volume-space.js'
 import { hasCode } from '../../base/values.js'
 import { isExhaustion } from '../files/exhaustion.js'
@@ -24,6 +23,8 @@ const SEAL_METADATA = encodeMetadata({ isSealed: true })
 const MAX_SPARES = 8
 /** Near the reserve, a new segment takes about the free space divided by this, in whole pages. */
 const SMALL_SEGMENT_DIVISOR = 32
+/** A segment takes at most this share of the default reserve, or allocating one could take a snapshot's space. */
+const SEGMENT_SHARE = 1 / 8
 const PAGE_BYTES = 4096
 
 /** Returns whether a batch is a seal, which only marks that the log continues in the next segment. */
@@ -324,7 +325,8 @@ export class Journal {
 /** Returns the size for a new segment. Near the reserve it is small, because a whole one could fill the disk. */
 function affordableBytes(wantedBytes: number, space: VolumeSpace): number {
   // A LevelState may share the volume. Only on a small one does a segment take much of its headroom.
-  if (space.freeBytes - wantedBytes >= defaultReserveBytes(space) + compactionHeadroomBytes(space)) return wantedBytes
+  const keptBytes = defaultReserveBytes(space) + compactionHeadroomBytes(space, MIN_COMPACTION_BYTES)
+  if (space.freeBytes - wantedBytes >= keptBytes) return wantedBytes
   return Math.min(wantedBytes, inPages(space.freeBytes / SMALL_SEGMENT_DIVISOR))
 }
 

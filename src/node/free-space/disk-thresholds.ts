@@ -2,12 +2,12 @@
 // its databases and write buffers. docs/reference/disk-space.md explains the rule.
 import {
   COMPACTION_VOLUME_SHARE,
-  defaultReserveBytes,
   FLOOR_SHARE,
   MARGIN_SHARE,
+  MIN_COMPACTION_BYTES,
   TABLES_PER_COMPACTION,
-} from './volume-shares.js'
-import type { VolumeSpace } from '../interfaces/volume-space.js'
+} from '../../base/volume-shares.js'
+import type { VolumeSpace } from '../../interfaces/volume-space.js'
 
 /** What a node keeps in LevelDB. */
 export interface LevelUse {
@@ -26,24 +26,15 @@ export const STEP_SHARE: number = 1 / 8
 export const DELETIONS_SHARE: number = 1 / 16
 /** The share of the reserve that every snapshot leaves free, so that the node keeps accepting entries. */
 export const SNAPSHOT_FLOOR_SHARE: number = FLOOR_SHARE + DELETIONS_SHARE
-/** A WAL segment takes at most this share of the default reserve, or allocating one could take a snapshot's space. */
-export const SEGMENT_SHARE: number = 1 / 8
 /** A backup that takes at most this share of the free space may use the reserve. */
 export const SMALL_COPY_SHARE: number = 1 / 16
 
-/**
- * The free space that LevelDB needs with its smallest tables, of 1 MiB. A compaction of level 0 rewrites that level and
- * level 1 before it deletes anything. That is usually 15 MiB, but under load they grow to 12 tables and about 30 MiB.
- */
-const COMPACTION_BYTES = 48 * MIB
 /** A compaction of level 0 usually takes 4 flushed write buffers. With level 1, that is less than this many. */
 const BUFFERS_PER_COMPACTION = 6
 /** The free space that a `LevelState` needs with its largest tables: 25 of 16 MiB. */
 const MAX_STATE_COMPACTION_BYTES = 400 * MIB
 /** Allows for the databases' growth between two measurements. */
 const GROWTH_FACTOR = 1.25
-/** A smaller volume can't spare the headroom. One of 128 MiB is still above this after its file system's overhead. */
-const MIN_VOLUME_BYTES = 100 * MIB
 /** Without LevelDB, only checkpoints and small WAL segments need the reserve's last quarter. */
 const LOWEST_RESERVE_BYTES = 16 * MIB
 
@@ -54,22 +45,11 @@ export function stateCompactionBytes({ totalBytes }: VolumeSpace): number {
 
 /** Returns the free space that LevelDB needs for a compaction, which never writes more than the databases hold. */
 export function compactionBytes(volume: VolumeSpace, use?: LevelUse): number {
-  if (!use?.hasLevelState) return Math.max(COMPACTION_BYTES, BUFFERS_PER_COMPACTION * (use?.logBufferBytes ?? 0))
+  if (!use?.hasLevelState) return Math.max(MIN_COMPACTION_BYTES, BUFFERS_PER_COMPACTION * (use?.logBufferBytes ?? 0))
   const mostBytes = stateCompactionBytes(volume)
   // A state's write buffer is as large as a table. Each database fills one buffer while it flushes another.
   const bufferBytes = 2 * (mostBytes / TABLES_PER_COMPACTION + use.logBufferBytes)
-  return Math.max(COMPACTION_BYTES, Math.min(mostBytes, Math.ceil(use.databaseBytes * GROWTH_FACTOR + bufferBytes)))
-}
-
-/**
- * Returns the space to leave free in addition to the default reserve, so that a LevelDB compaction still fits once the
- * node accepts no entries. The cap keeps a volume writable while half of it is free.
- */
-export function compactionHeadroomBytes(volume: VolumeSpace, use?: LevelUse): number {
-  if (volume.totalBytes < MIN_VOLUME_BYTES) return 0
-  const reserveBytes = defaultReserveBytes(volume)
-  const missingBytes = compactionBytes(volume, use) - Math.floor(reserveBytes * FLOOR_SHARE)
-  return Math.min(Math.max(0, missingBytes), reserveBytes)
+  return Math.max(MIN_COMPACTION_BYTES, Math.min(mostBytes, Math.ceil(use.databaseBytes * GROWTH_FACTOR + bufferBytes)))
 }
 
 /**
