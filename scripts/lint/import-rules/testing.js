@@ -1,15 +1,11 @@
 // The import rules of src/testing, from the bottom up: see src/testing/README.md.
 import { NODE_ONLY } from './builtins.js'
+import { GROUND } from './library.js'
 
 const LIBRARY = [
   'core',
   'interfaces',
-  'base/errors.ts',
-  'base/values.ts',
-  'base/process-wide.ts',
-  'base/async-context.ts',
-  'base/store-traits.ts',
-  'base/transport-warnings.ts',
+  ...GROUND,
   'base/option-checks.ts',
   'codec',
   'stores',
