@@ -1,6 +1,7 @@
 // The scenes that explain Raft's subtler rules: figures 7 and 8 of the paper, and a vote that isn't saved.
 import { type Disk, diskOf } from '../world/disk.js'
-import { after, leads, type Scene } from './scene.js'
+import type { Flight } from '../world/network.js'
+import { after, committedEverywhere, leads, type Scene } from './scene.js'
 
 /** Figure 7: logs that differ after a series of leader crashes. n1 is the next leader. */
 const FIGURE_7: Readonly<Record<string, Disk>> = {
@@ -46,6 +47,11 @@ export const FIGURE_8: Scene = {
     bug: 'commit-old-term',
     text: 'A leader commits by counting copies only for entries from its own term.',
     isBroken: false,
+    conclusion: {
+      when: (world) => committedEverywhere(3)(world) && world.machine('n1').disk.log[1]?.term === 3,
+      says: 'Entry 2 from term 2 has been overwritten, but n1 never committed it. Nothing that was committed is lost.',
+      deeds: () => [],
+    },
     otherwise: {
       about:
         'Figure 8 of the Raft paper, without the rule. n1, the leader of term 4, copies entry 2 from term 2 to a majority and commits it. Then n5 is elected without that entry and overwrites it: a committed write is lost.',
@@ -89,6 +95,12 @@ export const FIGURE_8: Scene = {
   ],
 }
 
+function isRefusalByN3({ from, to, message }: Flight): boolean {
+  return (
+    from === 'n3' && to === 'n2' && message.type === 'requestVoteResponse' && message.term === 1 && !message.voteGranted
+  )
+}
+
 export const FORGOTTEN_VOTE: Scene = {
   name: 'forgotten-vote',
   title: 'A forgotten vote',
@@ -101,6 +113,11 @@ export const FORGOTTEN_VOTE: Scene = {
     bug: 'vote-forgotten-at-restart',
     text: 'A node saves its vote on disk and remembers it after a restart.',
     isBroken: true,
+    conclusion: {
+      when: ({ network }) => network.packets.some(({ flight }) => isRefusalByN3(flight)),
+      says: 'n3 remembers that it voted for n1, and refuses n2. Term 1 has only one leader.',
+      deeds: () => [],
+    },
     otherwise: {
       about:
         'n3 votes for n1 and restarts. It reads its vote back from disk, so it refuses to vote for n2 in the same term. The term has only one leader.',

@@ -18,6 +18,8 @@ interface BreakableRule {
   readonly text: string
   /** Whether the rule is off by default. */
   readonly isBroken: boolean
+  /** The scene's last cue while the rule is on, which says what the rule has prevented. */
+  readonly conclusion: Cue
   /** Replaces the text of the scene when the user has flipped the switch. */
   readonly otherwise: SceneText
 }

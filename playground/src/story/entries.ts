@@ -1,26 +1,38 @@
 // Reconstructs the log of a node from the lines of a trace.
 import type { StepBody } from '../../../dist/testing/trace/format.js'
 import type { EntryView, NodeView } from './moment.js'
-
-type Fields = Readonly<Record<string, unknown>>
+import type { Fields } from './step-context.js'
 
 /** The longest log that the page accepts. The simulator's logs have a few hundred entries. */
 const MAX_ENTRIES = 100_000
 /** Maximum number of bytes of an entry that are kept for display. */
 const MAX_TEXT = 60
+/** Control and other invisible characters, except the joiners that some scripts and emoji need. */
+const UNPRINTABLE = /[\p{C}--\p{Join_Control}]/v
 
-/** Returns the log after an `append` step. */
-export function entriesOf({ log, baseIndex }: NodeView, body: StepBody): readonly EntryView[] {
-  const entries = (body['entries'] as readonly Fields[]).map(viewOf)
+/** Returns the entries that a step adds to its node's log. */
+export function addedEntries(body: StepBody): readonly EntryView[] {
+  if (body.step === 'append') return (body['entries'] as readonly Fields[]).map(viewOf)
+  if (body.step !== 'initialEntry') return []
+  return [{ index: Number(body['index']), term: Number(body['term']), type: 'command', text: String(body['command']) }]
+}
+
+/** Returns the log with the entries appended, in place of any that have their indexes. */
+export function logWith({ log, baseIndex }: NodeView, entries: readonly EntryView[]): readonly EntryView[] {
   const first = entries[0]?.index ?? 1
   return [...log.slice(0, Math.max(0, first - baseIndex - 1)), ...entries]
 }
 
+export const keyOf = ({ index, term }: Pick<EntryView, 'index' | 'term'>): string => `${index} ${term}`
+
 /**
- * Returns the log that a node restored from disk. The trace has only the terms, so the texts are taken from before the
- * restart.
+ * Returns the log that a node restored from disk.
+ * @param known - the entries seen so far, by `keyOf`. They supply the commands, because the step has only the terms.
  */
-export function restoredEntries(body: StepBody, known: readonly EntryView[]): Pick<NodeView, 'log' | 'baseIndex'> {
+export function restoredEntries(
+  body: StepBody,
+  known: ReadonlyMap<string, EntryView>,
+): Pick<NodeView, 'log' | 'baseIndex'> {
   const restored = body['restored'] as Fields
   const first = Number(restored['firstIndex'])
   const last = Number(restored['lastIndex'])
@@ -31,8 +43,7 @@ export function restoredEntries(body: StepBody, known: readonly EntryView[]): Pi
   }
   for (let index = first; index <= last; index++) {
     const term = runs.findLast((run) => run.first <= index)?.term ?? 0
-    const held = known.find((entry) => entry.index === index && entry.term === term)
-    log.push(held ?? { index, term, type: 'command', text: '' })
+    log.push(known.get(keyOf({ index, term })) ?? { index, term, type: 'command', text: '' })
   }
   return { log, baseIndex: first - 1 }
 }
@@ -51,11 +62,12 @@ export const textOf = (base64: string): string =>
   plainText(Uint8Array.from(atob(base64), (character) => character.charCodeAt(0)))
 
 /** Shows bytes as text if possible, otherwise as a number or in hexadecimal. */
-export function plainText(data: Uint8Array): string {
+function plainText(data: Uint8Array): string {
   const bytes = data.subarray(0, MAX_TEXT)
   try {
-    const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
-    if (!/\p{C}/u.test(text)) return text
+    // The cut may fall inside a character, which a streaming decoder leaves out.
+    const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes, { stream: data.length > MAX_TEXT })
+    if (!UNPRINTABLE.test(text)) return text
   } catch {
     // Not text.
   }

@@ -1,29 +1,23 @@
 // Describes the faults of the playground and the simulator in plain sentences.
-type Fields = Readonly<Record<string, unknown>>
+import type { Cuts, Narration } from './moment.js'
+import { detail as minor, type Fields, major } from './step-context.js'
 
-interface FaultText {
-  readonly text: string
-  readonly tone: 'plain' | 'trouble'
-  readonly isMinor: boolean
-}
-
-export function faultText(fault: Fields): FaultText | null {
+/** @param cuts - the links that are cut after the fault */
+export function faultText(fault: Fields, cuts: Cuts): Narration | null {
   const { type, node, from, to, nodes, latencyMs } = fault
-  const trouble = (text: string): FaultText => ({ text, tone: 'trouble', isMinor: false })
-  const detail = (text: string): FaultText => ({ text, tone: 'plain', isMinor: true })
+  const trouble = (text: string): Narration => major('trouble', text)
+  const detail = (text: string): Narration => minor('plain', text)
   switch (type) {
     case 'heal':
-      return { text: 'All links work again.', tone: 'plain', isMinor: false }
+      return major('plain', 'All links work again.')
     case 'cut':
       return trouble(`The link from ${from} to ${to} is cut.`)
-    case 'partition': {
-      const groups = (fault['groups'] as readonly (readonly string[])[]).map((group) => group.join(', '))
-      return trouble(`The network is partitioned: ${groups.join(' | ')}.`)
-    }
+    case 'partition':
+      return trouble(partitionText(fault['groups'] as readonly (readonly string[])[], cuts))
     case 'slow':
-      return detail(`Messages to and from ${node} now take ${latencyMs} ms.`)
+      return major('plain', `Messages to and from ${node} now take ${latencyMs} ms.`)
     case 'slowLink':
-      return detail(`Messages between ${(nodes as readonly string[]).join(' and ')} now take ${latencyMs} ms.`)
+      return major('plain', `Messages between ${(nodes as readonly string[]).join(' and ')} now take ${latencyMs} ms.`)
     case 'clog':
       return trouble(`Messages from ${from} to ${to} are held back for a while.`)
     case 'slowLine':
@@ -49,4 +43,10 @@ export function faultText(fault: Fields): FaultText | null {
     default:
       return null
   }
+}
+
+function partitionText(groups: readonly (readonly string[])[], cuts: Cuts): string {
+  const text = `The network is partitioned: ${groups.map((group) => group.join(', ')).join(' | ')}.`
+  const hasCutWithin = groups.some((group) => group.some((from) => group.some((to) => cuts.has(`${from} ${to}`))))
+  return hasCutWithin ? `${text} Earlier cuts remain.` : text
 }

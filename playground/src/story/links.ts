@@ -5,11 +5,12 @@ import type { Cuts } from './moment.js'
 
 export function cutsAfter(cuts: Cuts, { step, fault }: StepBody, nodes: readonly NodeId[]): Cuts {
   if (step !== 'fault') return cuts
-  const { type, from, to, groups } = fault as {
+  const { type, from, to, groups, replacesCuts } = fault as {
     readonly type: string
     readonly from?: NodeId
     readonly to?: NodeId
     readonly groups?: readonly (readonly NodeId[])[]
+    readonly replacesCuts?: boolean
   }
   if (type === 'heal') return new Set()
   if (type === 'cut') return new Set([...cuts, `${from} ${to}`])
@@ -17,5 +18,6 @@ export function cutsAfter(cuts: Cuts, { step, fault }: StepBody, nodes: readonly
   const isTogether = (one: NodeId, other: NodeId): boolean =>
     groups.some((group) => group.includes(one) && group.includes(other))
   const all = nodes.flatMap((one) => nodes.filter((other) => other !== one).map((other) => [one, other] as const))
-  return new Set([...cuts, ...all.filter(([one, other]) => !isTogether(one, other)).map((link) => link.join(' '))])
+  const kept = replacesCuts === true ? [] : cuts
+  return new Set([...kept, ...all.filter(([one, other]) => !isTogether(one, other)).map((link) => link.join(' '))])
 }

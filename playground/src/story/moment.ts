@@ -46,6 +46,8 @@ export interface SafetyViolation {
 export interface Moment {
   /** Number of the moment's first trace line. */
   readonly line: number
+  /** Number of its last trace line. */
+  readonly lastLine: number
   readonly atMs: number
   /** The affected node, if any. */
   readonly node: NodeId | null

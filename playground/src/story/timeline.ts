@@ -4,14 +4,16 @@
 import type { CoreView, NodeId } from 'helios-raft/core'
 import type { StateView, StepBody } from '../../../dist/testing/trace/format.js'
 import type { TraceLine } from '../../../dist/testing/trace/trace-lines.js'
-import { dropOldEntries, entriesOf, restoredEntries } from './entries.js'
+import { addedEntries, dropOldEntries, keyOf, logWith, restoredEntries } from './entries.js'
 import { cutsAfter } from './links.js'
-import type { SafetyViolation, Cuts, EntryView, Moment, NodeView, Narration } from './moment.js'
+import type { SafetyViolation, Cuts, EntryView, Moment, NodeView } from './moment.js'
 import { SafetyChecker } from './safety-checker.js'
 import { narrate } from './narration.js'
+import type { Fields } from './step-context.js'
 
 /** Steps that are consequences of the preceding event. */
 const FOLLOWING: ReadonlySet<string> = new Set([
+  'init',
   'becomeFollower',
   'becomePreCandidate',
   'becomeCandidate',
@@ -22,25 +24,25 @@ const FOLLOWING: ReadonlySet<string> = new Set([
   'compact',
   'configuration',
   'send',
+  'forwardLost',
   'durable',
   'stateMachineApplied',
   'violation',
 ])
+/** Steps that set up a scene. They share a moment, because a node that hasn't started yet would look dead. */
+const OPENING: ReadonlySet<string> = new Set(['initialEntry', 'start', 'init', 'configuration'])
 const FROM_LEADER: ReadonlySet<string> = new Set(['appendEntries', 'heartbeat', 'installSnapshot'])
-
-type Fields = Readonly<Record<string, unknown>>
 
 interface TimelineOptions {
   /** The nodes to show before they start. */
   readonly nodes: readonly NodeId[]
-  /** The initial entries on each node's disk. A trace records only their terms. */
-  readonly texts?: ReadonlyMap<NodeId, readonly EntryView[]> | undefined
   /** How many moments are kept. @defaultValue all */
   readonly mostMoments?: number
   /**
-   * Whether to check the safety rules here. The simulator runs stricter checks, and records their result in the trace.
+   * Whether the playground simulated the run. If so, the safety rules are checked here. The library's simulator runs
+   * stricter checks, and records their result in the trace.
    */
-  readonly judges: boolean
+  readonly isFromPlayground: boolean
   /** Whether a rule is switched off, so that Raft's guarantees don't apply. */
   readonly hasBug: boolean
 }
@@ -51,19 +53,25 @@ export class Timeline {
   readonly tellings: Moment[] = []
   /** How many earlier moments have been dropped. */
   forgotten = 0
+  /** The moment of the first violation. It is kept when the moments around it are dropped. */
+  firstViolation: Moment | null = null
   readonly #rules = new SafetyChecker()
   #nodes: ReadonlyMap<NodeId, NodeView> = new Map()
   #cuts: Cuts = new Set()
+  /** Every entry of the run, by `keyOf`. A node's disk may still hold one that its memory has dropped. */
+  readonly #entries = new Map<string, EntryView>()
+  /** The first step of the latest moment. */
+  #cause: StepBody = { step: '' }
 
   readonly #maxMoments: number
-  readonly #checksSafety: boolean
+  readonly #isFromPlayground: boolean
   readonly #hasBug: boolean
 
-  constructor({ nodes, texts = new Map(), mostMoments = Number.POSITIVE_INFINITY, judges, hasBug }: TimelineOptions) {
+  constructor({ nodes, mostMoments = Number.POSITIVE_INFINITY, isFromPlayground, hasBug }: TimelineOptions) {
     this.#hasBug = hasBug
     this.#maxMoments = mostMoments
-    this.#checksSafety = judges
-    this.#nodes = new Map(nodes.map((id) => [id, { ...UNKNOWN, id, log: texts.get(id) ?? [] }]))
+    this.#isFromPlayground = isFromPlayground
+    this.#nodes = new Map(nodes.map((id) => [id, { ...UNKNOWN, id }]))
   }
 
   /**
@@ -71,42 +79,54 @@ export class Timeline {
    * @param core - the node's current core, for its election timer; null if there is none
    * @param steps - the number of simulation steps so far
    */
-  take({ number, atMs, node: id, body }: TraceLine, core: CoreView | null = null, steps: number = 0): void {
+  take(line: TraceLine, core: CoreView | null = null, steps: number = 0): void {
+    const { number, atMs, node: id, body } = line
+    const earlier = this.#continuesMoment(line) ? this.moments.pop() : undefined
+    if (earlier === undefined) this.#cause = body
     const before = this.#nodes.get(id) ?? { ...UNKNOWN, id }
     if (id !== 'world') {
-      const after = { ...changed(before, atMs, body), patience: electionTimerOf(before, atMs, core) }
+      const after = { ...this.#changed(before, line), patience: electionTimerOf(before, atMs, core) }
       this.#nodes = new Map(this.#nodes).set(id, after)
     }
     this.#cuts = cutsAfter(this.#cuts, body, [...this.#nodes.keys()])
-    const told = narrate({ id, atMs, body, before, nodes: this.#nodes, hasBug: this.#hasBug })
+    const committedBefore = this.#rules.committed
     const breach = this.#rules.take(id, body, this.#nodes.get(id))
-    const broken = violationIn(body) ?? (this.#checksSafety ? breach : null)
-    const { committed } = this.#rules
-    const last = this.moments.at(-1)
-    const node = id === 'world' ? null : id
-    const continues =
-      last !== undefined && FOLLOWING.has(body.step) && last.atMs === atMs && (node === null || last.node === node)
-    if (continues) {
-      this.moments[this.moments.length - 1] = this.#joined(last, told, broken)
-    } else {
-      this.moments.push({
-        line: number,
-        atMs,
-        node,
-        nodes: this.#nodes,
-        cuts: this.#cuts,
-        told,
-        broken,
-        committed,
-        steps,
-      })
-    }
-    this.#recordNarration()
+    const cluster = { nodes: this.#nodes, cuts: this.#cuts, committed: this.#rules.committed }
+    const run = { hasBug: this.#hasBug, isFromPlayground: this.#isFromPlayground }
+    const told = narrate({ id, atMs, body, cause: this.#cause, before, committedBefore, ...cluster, ...run })
+    this.#add({
+      ...cluster,
+      line: earlier?.line ?? number,
+      lastLine: number,
+      atMs,
+      node: earlier?.node ?? (id === 'world' ? null : id),
+      told: [...(earlier?.told ?? []), ...told],
+      broken: earlier?.broken ?? violationIn(body) ?? (this.#isFromPlayground ? breach : null),
+      steps,
+    })
     this.#dropOldMoments()
   }
 
-  #recordNarration(): void {
-    const moment = this.moments.at(-1) as Moment
+  /** Returns whether a line belongs to the latest moment. An action is one moment, so that one Back undoes it. */
+  #continuesMoment({ atMs, node, body: { step } }: TraceLine): boolean {
+    const last = this.moments.at(-1)
+    if (last?.atMs !== atMs) return false
+    if (OPENING.has(step) && OPENING.has(this.#cause.step)) return true
+    if (node !== 'world' && node !== last.node) return false
+    return FOLLOWING.has(step) || (this.#cause.step === 'impatience' && (step === 'tick' || step === 'timeout'))
+  }
+
+  #changed(node: NodeView, { atMs, body }: TraceLine): NodeView {
+    const after = changed(node, atMs, body)
+    if (body.step === 'init') return { ...after, ...restoredEntries(body, this.#entries) }
+    const entries = addedEntries(body)
+    for (const entry of entries) this.#entries.set(keyOf(entry), entry)
+    return entries.length === 0 ? after : { ...after, log: logWith(node, entries) }
+  }
+
+  #add(moment: Moment): void {
+    this.moments.push(moment)
+    if (moment.broken !== null && (this.firstViolation ?? moment).line === moment.line) this.firstViolation = moment
     if (moment.told.length === 0 && moment.broken === null) return
     if (this.tellings.at(-1)?.line === moment.line) this.tellings.pop()
     this.tellings.push(moment)
@@ -126,16 +146,6 @@ export class Timeline {
       ),
     )
     this.forgotten += dropped
-  }
-
-  #joined(last: Moment, told: readonly Narration[], broken: SafetyViolation | null): Moment {
-    return {
-      ...last,
-      nodes: this.#nodes,
-      committed: this.#rules.committed,
-      told: [...last.told, ...told],
-      broken: last.broken ?? broken,
-    }
   }
 }
 
@@ -158,11 +168,10 @@ function changed(node: NodeView, atMs: number, body: StepBody): NodeView {
   if (step === 'start' || step === 'restart') return { ...node, isUp: true, heardAt: atMs }
   if (step === 'crash' || step === 'stopped' || step === 'fatal') return { ...saved(node), isUp: false, state: null }
   const state = (body['state'] as StateView | null | undefined) ?? null
-  if (step === 'init') return { ...node, state, heardAt: atMs, ...restoredEntries(body, node.log) }
+  if (step === 'init') return { ...node, state, heardAt: atMs }
   const message = ((body['event'] as Fields | undefined)?.['message'] ?? {}) as Fields
   const isLeader = FROM_LEADER.has(String(message['type'])) && message['term'] === state?.currentTerm
   const heardAt = isLeader || state?.role === 'leader' ? atMs : node.heardAt
-  if (step === 'append') return { ...node, state, heardAt, log: entriesOf(node, body) }
   const isInstalled = (body['event'] as Fields | undefined)?.['outcome'] === 'installed'
   if (isInstalled && state !== null) return { ...node, state, heardAt, log: [], baseIndex: state.lastIndex }
   if (step === 'compact') return { ...node, state, heardAt, ...dropOldEntries(node, Number(body['last'])) }

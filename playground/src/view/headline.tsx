@@ -1,7 +1,8 @@
 // The summary above the ring: who leads and why, or which rule is broken, and how much is committed.
 import type { VNode } from 'preact'
 import type { SafetyViolation, Moment, NodeView } from '../story/moment.js'
-import { list } from '../story/narration.js'
+import { list } from '../story/step-context.js'
+import { uncommittedEntries } from '../story/uncommitted.js'
 
 export function Headline({
   moment,
@@ -13,8 +14,6 @@ export function Headline({
   const nodes = [...moment.nodes.values()]
   const { title, why } =
     broken === null ? leadershipSummary(nodes) : { title: 'A rule is broken', why: `${broken.problem}.` }
-  const committed = moment.committed.length
-  const last = Math.max(0, ...nodes.map(({ log, baseIndex }) => baseIndex + log.length))
   return (
     <div class={broken === null ? 'headline' : 'headline broken'}>
       <div>
@@ -22,10 +21,17 @@ export function Headline({
         <p>{why}</p>
       </div>
       <p class="committed" title="The leader commits an entry once a majority has it on disk.">
-        {committed === 0 ? 'Nothing' : committed === last ? 'All' : `${committed} of ${last}`} committed
+        {commitSummary(moment)}
       </p>
     </div>
   )
+}
+
+function commitSummary(moment: Moment): string {
+  const committedCount = moment.committed.length
+  const uncommittedCount = uncommittedEntries(moment).length
+  if (uncommittedCount > 0) return `${committedCount} committed, ${uncommittedCount} uncommitted`
+  return committedCount === 0 ? 'Nothing committed' : `${committedCount} committed`
 }
 
 function leadershipSummary(nodes: readonly NodeView[]): { readonly title: string; readonly why: string } {

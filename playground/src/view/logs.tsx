@@ -5,6 +5,7 @@ import { termClass } from './packet.js'
 
 /** How many of the latest entries are shown. */
 const MAX_COLUMNS = 40
+const graphemes = new Intl.Segmenter()
 
 export function Logs({ moment, hasBug }: { readonly moment: Moment; readonly hasBug: boolean }): VNode {
   const nodes = [...moment.nodes.values()]
@@ -112,4 +113,7 @@ function Entry({ entry, standing }: EntryProps): VNode | null {
 }
 
 /** Truncates a command. The tooltip shows it in full. */
-const short = (text: string): string => (text.length <= 10 ? text : `${text.slice(0, 9)}…`)
+function short(text: string): string {
+  const characters = Array.from(graphemes.segment(text), ({ segment }) => segment)
+  return characters.length <= 10 ? text : `${characters.slice(0, 9).join('')}…`
+}

@@ -8,10 +8,10 @@ export type ClusterAction =
   | { readonly type: 'kill'; readonly node: NodeId; readonly takesMessages?: boolean }
   /** A client sends a command to this node, or to the current leader. */
   | { readonly type: 'propose'; readonly command: string; readonly node: NodeId | 'leader' }
-  /** Only nodes in the same group can reach each other. */
-  | { readonly type: 'partition'; readonly groups: readonly (readonly NodeId[])[] }
+  /** Cuts the links between the groups. Earlier cuts remain, as in the simulator, unless `replacesCuts` is set. */
+  | { readonly type: 'partition'; readonly groups: readonly (readonly NodeId[])[]; readonly replacesCuts?: boolean }
   | { readonly type: 'cut'; readonly from: NodeId; readonly to: NodeId }
-  /** Ends every partition and cut. */
+  /** Ends every partition, cut and slowdown. */
   | { readonly type: 'heal' }
   /** Sets the latency of messages to and from this node, in ms. */
   | { readonly type: 'slow'; readonly node: NodeId; readonly latencyMs: number }

@@ -130,13 +130,14 @@ export class Machine {
     this.step({ type: 'propose', now: this.clock, wallTime: this.wallTime, id, entryType: 'command', commands })
   }
 
-  /** Replaces the applied entries with a snapshot. */
-  takeSnapshot(): void {
+  /** Replaces the applied entries with a snapshot. Returns false if there are none. */
+  takeSnapshot(): boolean {
     const { core, disk } = this
     const index = core?.state.lastApplied ?? 0
-    if (core === null || index <= disk.baseIndex) return
+    if (core === null || index <= (disk.snapshot?.lastIncludedIndex ?? disk.baseIndex)) return false
     this.disk = { ...disk, snapshot: this.#snapshotAt(core, index) }
     this.step({ type: 'snapshotTaken', now: this.clock, lastIncludedIndex: index, compactableIndex: index })
+    return true
   }
 
   step(event: CoreEvent): void {

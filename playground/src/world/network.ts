@@ -25,12 +25,15 @@ export class Network {
   /** Packets in flight, sorted by arrival time. */
   readonly packets: Packet[] = []
   readonly #random: () => number
+  readonly #onLost: (flight: Flight) => void
   readonly #cuts = new Set<string>()
   readonly #slow = new Map<string, number>()
   readonly #lastArrival = new Map<string, number>()
 
-  constructor(random: () => number) {
+  /** @param onLost - called for a message that is lost while in flight */
+  constructor(random: () => number, onLost: (flight: Flight) => void) {
     this.#random = random
+    this.#onLost = onLost
   }
 
   /** Sends a message and returns its flight. A message on a cut link is lost halfway. */
@@ -53,8 +56,13 @@ export class Network {
     this.lose(now, (flight) => flight.from === from && flight.to === to)
   }
 
-  heal(): void {
+  clearCuts(): void {
     this.#cuts.clear()
+  }
+
+  heal(): void {
+    this.clearCuts()
+    this.#slow.clear()
   }
 
   slow(from: NodeId, to: NodeId, latencyMs: number): void {
@@ -66,6 +74,7 @@ export class Network {
       this.packets.splice(this.packets.indexOf(packet), 1)
       packet.flight.endsAt = now
       packet.flight.isLost = true
+      this.#onLost(packet.flight)
     }
   }
 }

@@ -12,6 +12,7 @@ import { Machine, type Environment } from './machine.js'
 import { type Flight, Network } from './network.js'
 
 const TIMINGS = { electionTimeoutMs: 150, heartbeatIntervalMs: 50 } as const
+const decoder = new TextDecoder()
 
 /** A scripted event of a scene. It happens once, as soon as `when` is true. */
 export interface Cue {
@@ -51,14 +52,19 @@ export class World {
   readonly #writer: TraceWriter
   readonly #observer: RunObserver
   readonly #cues: Cue[]
+  readonly #initiallyDown: readonly NodeId[]
   #calls = 0
 
   constructor(setup: Setup, observer: RunObserver) {
     const { nodes, seed, disks = {}, appendEntries = 4, down = [], cues = [], bug = null } = setup
     const random = new SimulationRandom(BigInt(seed))
-    this.network = new Network(() => random.next())
+    this.network = new Network(
+      () => random.next(),
+      (flight) => this.#recordLoss(flight),
+    )
     this.#observer = observer
     this.#cues = [...cues]
+    this.#initiallyDown = down
     const described = { source: 'playground', seed: String(seed), bug: bug?.name ?? null } as const
     const cluster = { voters: nodes.length, options: TIMINGS }
     const header = traceHeader({ ...described, cluster, epochMs: SIMULATION_EPOCH_MS })
@@ -72,6 +78,7 @@ export class World {
         return [id, new Machine(options, disks[id] ?? EMPTY_DISK, around)]
       }),
     )
+    for (const machine of this.machines.values()) this.#recordInitialLog(machine)
     for (const id of nodes) if (!down.includes(id)) this.#start(this.machine(id))
     this.#playCues()
   }
@@ -106,17 +113,21 @@ export class World {
       this.network.packets.shift()
       const { from, to } = packet.flight
       const receiver = this.machine(to)
-      if (receiver.core === null) packet.flight.isLost = true
-      else receiver.receive(from, packet.message)
+      if (receiver.core === null) {
+        packet.flight.isLost = true
+        this.#recordLoss(packet.flight)
+      } else {
+        receiver.receive(from, packet.message)
+      }
     } else {
       ;[...this.machines.values()].find(({ nextAt }) => nextAt <= at)?.wake()
     }
     this.#playCues()
   }
 
-  /** Runs until `steps` events have happened, then advances to `atMs`. No event may be due before that. */
+  /** Runs until `steps` events have happened, and any others that are due before `atMs`, then advances to `atMs`. */
   runTo(steps: number, atMs: number): void {
-    while (this.steps < steps) this.step()
+    while (this.steps < steps || this.nextAt < atMs) this.step()
     this.now = Math.max(this.now, atMs)
   }
 
@@ -131,7 +142,7 @@ export class World {
         this.#writer.record(this.now, action.node, 'impatience', {})
         return this.machine(action.node).timeOut()
       case 'snapshot':
-        return this.machine(action.node).takeSnapshot()
+        return this.#takeSnapshot(this.machine(action.node))
       case 'propose':
         return this.#propose(action.node === 'leader' ? this.leader : this.machine(action.node), action.command)
       default:
@@ -152,10 +163,31 @@ export class World {
     }
   }
 
+  /** Records the commands that are on a disk from the beginning, because `init` has only their terms. */
+  #recordInitialLog({ id, disk }: Machine): void {
+    for (const { index, term, data } of disk.log) {
+      this.#writer.record(this.now, id, 'initialEntry', { index, term, command: decoder.decode(data) })
+    }
+  }
+
+  /** Records the loss of a forwarded command. Raft sends its other messages again, but not this one. */
+  #recordLoss({ from, to, message }: Flight): void {
+    if (message.type !== 'proposeRequest') return
+    for (const data of message.commands) {
+      this.#writer.record(this.now, 'world', 'forwardLost', { from, to, command: decoder.decode(data) })
+    }
+  }
+
   #start(machine: Machine): void {
     if (machine.core !== null) return
-    this.#writer.record(this.now, machine.id, 'start', { incarnation: machine.boot + 1 })
+    // A node that is down at the beginning has run before the scene.
+    const incarnation = machine.boot + (this.#initiallyDown.includes(machine.id) ? 2 : 1)
+    this.#writer.record(this.now, machine.id, 'start', { incarnation })
     machine.start()
+  }
+
+  #takeSnapshot(machine: Machine): void {
+    if (!machine.takeSnapshot()) this.#writer.record(this.now, machine.id, 'snapshotSkipped', {})
   }
 
   #kill(machine: Machine): void {
@@ -182,6 +214,7 @@ export class World {
       network.slow(one, other, action.latencyMs)
       return network.slow(other, one, action.latencyMs)
     }
+    if (action.type === 'partition' && action.replacesCuts === true) network.clearCuts()
     for (const from of ids) {
       for (const to of ids) {
         if (action.type === 'slow') {
@@ -203,6 +236,7 @@ export class World {
         const flight = world.network.send(world.now, from, to, message)
         world.#writer.send(world.now, from, to, message)
         world.#observer.flight(flight)
+        if (flight.isLost) world.#recordLoss(flight)
       },
       started: (machine: Machine, start) => {
         if (machine.core !== null) world.#writer.init(world.now, machine.id, start, machine.core.state)

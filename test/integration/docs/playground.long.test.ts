@@ -115,10 +115,10 @@ describe.runIf(has('chromium'))('the playground in Chromium', { timeout: 360_000
 
   it('the playground shows a command being replicated and committed', async () => {
     const { page, complaints } = await playground('#scene=election')
-    await stepUntil(page, /Entry 1 is committed/)
+    await stepUntil(page, /Entry 1 \(empty\) is committed/)
     await page.getByRole('textbox', { name: 'Command' }).fill('<b>7</b>')
     await press(page, 'Send to the leader')
-    await stepUntil(page, /Entry 2 is committed/)
+    await stepUntil(page, /Entry 2 \(“<b>7<\/b>”\) is committed/)
     expect(await page.locator('.logs tbody').innerText()).toContain('<b>7</b>')
     expect(await page.locator('.logs .known', { hasText: '<b>7</b>' }).count()).toBe(1)
     expect(complaints).toEqual([])
@@ -126,7 +126,7 @@ describe.runIf(has('chromium'))('the playground in Chromium', { timeout: 360_000
 
   it('the playground disables sending to a node that is down', async () => {
     const { page } = await playground('#scene=election')
-    await stepUntil(page, /Entry 1 is committed/)
+    await stepUntil(page, /Entry 1 \(empty\) is committed/)
     await press(page, 'n1: ')
     await press(page, 'Kill n1')
     expect(await page.getByRole('button', { name: 'Can’t send: n1 is down' }).isDisabled()).toBe(true)

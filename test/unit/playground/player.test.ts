@@ -56,7 +56,7 @@ describe('Player', () => {
   }, () => {
     const stepped = playerOf('replication')
     const played = playerOf('replication')
-    stepTo(stepped, /^Entry 2 is committed/)
+    stepTo(stepped, /^Entry 2 \(“x=1”\) is committed/)
     played.play(true)
     while (played.atMs < stepped.atMs) played.advance(0.01)
     played.jump(stepped.atMs)
