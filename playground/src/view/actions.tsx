@@ -5,8 +5,6 @@ import type { NodeView } from '../story/moment.js'
 import type { PageState } from './page-state.js'
 
 const SLOW_MS = 80
-const USUAL_MS = 12
-let commands = 0
 
 export function Actions({ desk }: { readonly desk: PageState }): VNode {
   const { chosen, player } = desk
@@ -27,18 +25,27 @@ export function Actions({ desk }: { readonly desk: PageState }): VNode {
 function Client({ desk }: { readonly desk: PageState }): VNode {
   const { chosen, player } = desk
   const isDown = chosen !== null && player.moment.nodes.get(chosen)?.isUp !== true
-  const [command, setCommand] = useState(`z=${commands + 1}`)
+  const [sentCount, setSentCount] = useState(0)
+  /** What the user has typed in place of the suggested command. */
+  const [typed, setTyped] = useState<string | null>(null)
+  const command = typed ?? `z=${sentCount + 1}`
   const send = (event: Event): void => {
     event.preventDefault()
-    commands += 1
-    desk.do({ type: 'propose', command: command.slice(0, 20) || 'x', node: chosen ?? 'leader' })
-    setCommand(`z=${commands + 1}`)
+    desk.do({ type: 'propose', command, node: chosen ?? 'leader' })
+    setSentCount(sentCount + 1)
+    setTyped(null)
   }
   return (
     <form onSubmit={send}>
       <label>
         <span class="unseen">Command</span>
-        <input value={command} maxLength={20} size={6} onInput={(event) => setCommand(event.currentTarget.value)} />
+        <input
+          value={command}
+          required
+          maxLength={20}
+          size={6}
+          onInput={(event) => setTyped(event.currentTarget.value)}
+        />
       </label>
       <button type="submit" disabled={isDown}>
         {isDown ? `Can’t send: ${chosen} is down` : `Send to ${chosen ?? 'the leader'}`}
@@ -82,55 +89,74 @@ function NodeActions({ desk, node }: { readonly desk: PageState; readonly node: 
   )
 }
 
+interface NetworkProps {
+  readonly desk: PageState
+  readonly ids: readonly string[]
+}
+
 function Network({ desk }: { readonly desk: PageState }): VNode {
   const ids = [...desk.player.moment.nodes.keys()]
-  const [side, setSide] = useState<ReadonlySet<string>>(new Set(ids.slice(0, Math.floor(ids.length / 2))))
-  const [link, setLink] = useState<readonly [string, string]>([ids[0] ?? '', ids[1] ?? ''])
-  const turn = (id: string): void =>
-    setSide(new Set(side.has(id) ? [...side].filter((other) => other !== id) : [...side, id]))
-  const split = (): void =>
-    desk.do({ type: 'partition', groups: [ids.filter((id) => side.has(id)), ids.filter((id) => !side.has(id))] })
-  const [one, other] = link
-  const heal = (): void => {
-    desk.do({ type: 'heal' })
-    for (const id of ids) desk.do({ type: 'slow', node: id, latencyMs: USUAL_MS })
-  }
   return (
     <details>
       <summary>Network</summary>
-      <div class="network">
-        <button type="button" onClick={heal}>
+      {/* The key resets the choices when the cluster changes its size, because a chosen node may be gone. */}
+      <div class="network" key={ids.length}>
+        <button type="button" onClick={() => desk.do({ type: 'heal' })}>
           Heal everything
         </button>
-        <fieldset>
-          <legend>One side of a partition</legend>
-          {ids.map((id) => (
-            <label key={id}>
-              <input type="checkbox" checked={side.has(id)} onChange={() => turn(id)} />
-              {id}
-            </label>
-          ))}
-          <button type="button" onClick={split}>
-            Split
-          </button>
-        </fieldset>
-        <fieldset>
-          <legend>One link</legend>
-          <Pick label="From" value={one} ids={ids} onPick={(id) => setLink([id, other])} />
-          <Pick label="to" value={other} ids={ids} onPick={(id) => setLink([one, id])} />
-          <button type="button" disabled={one === other} onClick={() => desk.do({ type: 'cut', from: one, to: other })}>
-            Cut
-          </button>
-          <button
-            type="button"
-            disabled={one === other}
-            onClick={() => desk.do({ type: 'slowLink', nodes: link, latencyMs: SLOW_MS })}
-          >
-            Slow down
-          </button>
-        </fieldset>
+        <Partition desk={desk} ids={ids} />
+        <Link desk={desk} ids={ids} />
       </div>
     </details>
+  )
+}
+
+function Partition({ desk, ids }: NetworkProps): VNode {
+  const [side, setSide] = useState<ReadonlySet<string>>(new Set(ids.slice(0, Math.floor(ids.length / 2))))
+  const groups = [ids.filter((id) => side.has(id)), ids.filter((id) => !side.has(id))]
+  return (
+    <fieldset>
+      <legend>One side of a partition</legend>
+      {ids.map((id) => (
+        <label key={id}>
+          <input
+            type="checkbox"
+            checked={side.has(id)}
+            onChange={() => setSide(side.symmetricDifference(new Set([id])))}
+          />
+          {id}
+        </label>
+      ))}
+      <button
+        type="button"
+        disabled={groups.some((group) => group.length === 0)}
+        onClick={() => desk.do({ type: 'partition', groups, replacesCuts: true })}
+      >
+        Split
+      </button>
+    </fieldset>
+  )
+}
+
+function Link({ desk, ids }: NetworkProps): VNode {
+  const [link, setLink] = useState<readonly [string, string]>([ids[0] ?? '', ids[1] ?? ''])
+  const [one, other] = link
+  return (
+    <fieldset>
+      <legend>One link</legend>
+      <Pick label="From" value={one} ids={ids} onPick={(id) => setLink([id, other])} />
+      <Pick label="to" value={other} ids={ids} onPick={(id) => setLink([one, id])} />
+      <button type="button" disabled={one === other} onClick={() => desk.do({ type: 'cut', from: one, to: other })}>
+        Cut
+      </button>
+      <button
+        type="button"
+        disabled={one === other}
+        onClick={() => desk.do({ type: 'slowLink', nodes: link, latencyMs: SLOW_MS })}
+      >
+        Slow down
+      </button>
+    </fieldset>
   )
 }
 

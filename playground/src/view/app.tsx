@@ -15,7 +15,7 @@ import { Transport } from './transport.js'
 const legend = <Legend />
 
 export function App({ desk }: { readonly desk: PageState }): VNode {
-  const { player, opened, notice, chosen, isDetailed } = desk
+  const { player, opened, notice, isDetailed } = desk
   const { moment } = player
   const hasBug = opened === null ? desk.live.settings.isRuleBroken : typeof opened.run.header.bug === 'string'
   // Memoized, because these change only with the moment, which can last for a hundred frames.
@@ -45,7 +45,7 @@ export function App({ desk }: { readonly desk: PageState }): VNode {
               <Stage desk={desk} />
               <div class="controls">
                 <Transport desk={desk} />
-                {opened === null ? <Actions desk={desk} key={chosen} /> : null}
+                {opened === null ? <Actions desk={desk} /> : null}
                 {legend}
               </div>
             </div>
