@@ -1,9 +1,7 @@
 // Loads a recorded run from a file or a URL. Failures are reported as one-sentence messages for the user.
 import { isRaftError } from '../../../dist/base/errors.js'
 import { openRun, type RecordedRun } from './recorded-run.js'
-
-/** Size limit for a trace. A typical simulator run is a few MB. */
-const MAX_BYTES = 64 * 1024 * 1024
+import { MAX_TRACE_BYTES, TRACE_LIMIT } from './run.js'
 
 /** An error whose message is shown to the user. */
 export class OpenError extends Error {}
@@ -12,7 +10,7 @@ export type Progress = (lines: number) => void
 
 /** @throws OpenError */
 export async function runOfFile(file: File, progress: Progress): Promise<RecordedRun> {
-  if (file.size > MAX_BYTES) throw tooLarge(`'${file.name}'`)
+  if (file.size > MAX_TRACE_BYTES) throw tooLarge(`'${file.name}'`)
   return readRun(`'${file.name}'`, chunksOf(file.stream()), progress)
 }
 
@@ -45,7 +43,7 @@ async function readRun(name: string, chunks: AsyncIterable<Uint8Array>, progress
     await new Promise((resolve) => setTimeout(resolve))
   }
   try {
-    return await openRun(bounded(name, chunks), yieldToBrowser)
+    return await openRun(await boundedText(name, chunks), yieldToBrowser)
   } catch (error) {
     if (error instanceof OpenError) throw error
     throw new OpenError(`${name} can’t be played: ${describeError(error)}`, { cause: error })
@@ -64,19 +62,20 @@ function describeError(error: unknown): string {
   return `${error.message}.`
 }
 
-async function* bounded(name: string, chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function boundedText(name: string, chunks: AsyncIterable<Uint8Array>): Promise<string> {
+  const decoder = new TextDecoder()
+  let text = ''
   let bytes = 0
   for await (const chunk of chunks) {
     bytes += chunk.length
-    if (bytes > MAX_BYTES) throw tooLarge(name)
-    yield chunk
+    if (bytes > MAX_TRACE_BYTES) throw tooLarge(name)
+    text += decoder.decode(chunk, { stream: true })
   }
+  return text + decoder.decode()
 }
 
 const tooLarge = (name: string): OpenError =>
-  new OpenError(
-    `${name} is larger than this page’s limit of ${MAX_BYTES / 1024 / 1024} MB. Read it with \`npm run replay -- FILE\`.`,
-  )
+  new OpenError(`${name} is larger than this page’s limit of ${TRACE_LIMIT}. Read it with \`npm run replay -- FILE\`.`)
 
 /** Iterates over a stream, because not every browser supports async iteration of streams. */
 async function* chunksOf(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {

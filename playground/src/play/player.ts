@@ -9,6 +9,16 @@ const STEP_S = 0.45
 /** How far one step may advance, in simulated ms. */
 const MAX_STEP_MS = 3_000
 
+/** A step that is being animated. */
+interface Animation {
+  /** The moment at which it ends. */
+  readonly index: number
+  readonly fromMs: number
+  readonly toMs: number
+  /** Real time so far, in seconds. It decides the end, because adding up tiny simulated times may never reach it. */
+  elapsedS: number
+}
+
 export class Player {
   run: Run
   /** Current position, in simulated ms. */
@@ -20,8 +30,7 @@ export class Player {
   reducedMotion = false
   /** Index of the current moment from the start of the run, including dropped moments. */
   #index: number
-  /** The step that is being animated. */
-  #animation: { readonly index: number; readonly atMs: number; readonly speed: number } | null = null
+  #animation: Animation | null = null
   readonly #onChange: () => void
 
   constructor(run: Run, onChange: () => void) {
@@ -54,17 +63,15 @@ export class Player {
 
   /** The first rule that was violated up to this moment; null if none was. */
   get broken(): SafetyViolation | null {
-    const { line } = this.moment
-    return this.run.tellings.find((moment) => moment.line <= line && moment.broken !== null)?.broken ?? null
+    const { firstViolation } = this.run
+    return firstViolation !== null && firstViolation.line <= this.moment.line ? firstViolation.broken : null
   }
 
   /** Advances playback by `seconds` of real time. */
   advance(seconds: number): void {
     const animation = this.#animation
     if (animation !== null) {
-      this.atMs = Math.min(animation.atMs, this.atMs + animation.speed * seconds)
-      if (this.atMs >= animation.atMs) this.#arrive(animation.index)
-      else this.#index = Math.min(animation.index, momentAt(this.run, this.atMs))
+      this.#animate(animation, seconds)
     } else if (this.isPlaying) {
       this.#play(seconds)
     }
@@ -90,17 +97,26 @@ export class Player {
     const index = this.#next(isListed)
     const atMs = this.run.moments[index - this.run.forgotten]?.atMs ?? this.atMs
     if (this.reducedMotion || atMs <= this.atMs) this.#arrive(index)
-    else this.#animation = { index, atMs, speed: (atMs - this.atMs) / STEP_S }
+    else this.#animation = { index, fromMs: this.atMs, toMs: atMs, elapsedS: 0 }
     this.#onChange()
   }
 
+  /** Returns to the previous event that the page lists. */
   back(isListed: (told: Narration) => boolean): void {
     const { moments, forgotten } = this.run
     this.isPlaying = false
     let at = this.#index - forgotten - 1
-    while (at > 0 && !(moments[at] as Moment).told.some(isListed)) at -= 1
-    // The nodes start one by one at time 0. Before the last of these moments, some would look dead.
-    this.#arrive(Math.max(forgotten + at, momentAt(this.run, 0)))
+    while (at > 0 && !isStop(moments[at] as Moment, isListed)) at -= 1
+    this.#arrive(forgotten + Math.max(0, at))
+    this.#onChange()
+  }
+
+  /** Pauses at the moment that has this trace line. */
+  pauseAt(line: number): void {
+    const { moments, forgotten } = this.run
+    const at = moments.findLastIndex((moment) => moment.line <= line)
+    this.isPlaying = false
+    this.#arrive(forgotten + Math.max(0, at))
     this.#onChange()
   }
 
@@ -111,10 +127,12 @@ export class Player {
     this.#onChange()
   }
 
-  /** Switches to another run, at the same position. */
-  change(run: Run): void {
-    this.run = run
-    this.jump(this.atMs)
+  #animate(animation: Animation, seconds: number): void {
+    const { index, fromMs, toMs } = animation
+    animation.elapsedS += seconds
+    if (animation.elapsedS >= STEP_S) return this.#arrive(index)
+    this.atMs = fromMs + ((toMs - fromMs) * animation.elapsedS) / STEP_S
+    this.#index = Math.min(index, momentAt(this.run, this.atMs))
   }
 
   #arrive(index: number): void {
@@ -156,7 +174,11 @@ export class Player {
       }
       const moment = run.moments[index - run.forgotten]
       if (moment === undefined) return index - 1
-      if (moment.broken !== null || moment.told.some(isListed)) return index
+      if (isStop(moment, isListed)) return index
     }
   }
 }
+
+/** Returns whether Step and Back stop at a moment. */
+const isStop = ({ broken, told }: Moment, isListed: (told: Narration) => boolean): boolean =>
+  broken !== null || told.some(isListed)

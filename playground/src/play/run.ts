@@ -3,10 +3,17 @@ import type { NodeId } from 'helios-raft/core'
 import type { Moment } from '../story/moment.js'
 import type { Flight } from '../world/network.js'
 
+/** Size limit for a trace that the page saves or opens. A typical simulator run is a few MiB. */
+export const MAX_TRACE_BYTES = 64 * 1024 * 1024
+/** The limit as the page states it. */
+export const TRACE_LIMIT = `${MAX_TRACE_BYTES / 1024 / 1024} MiB`
+
 export interface Run {
   readonly moments: readonly Moment[]
   /** The moments that have narration. */
   readonly tellings: readonly Moment[]
+  /** The moment of the first violation, even if it has been dropped from `moments`; null if there is none. */
+  readonly firstViolation: Moment | null
   /** How many earlier moments have been dropped. */
   readonly forgotten: number
   /** Sorted by `sentAt`. */

@@ -4,6 +4,7 @@ import { OpenError, runOfFile, runOfUrl } from '../play/fetch-run.js'
 import { LiveRun, type LiveSettings } from '../play/live-run.js'
 import { Player } from '../play/player.js'
 import type { RecordedRun } from '../play/recorded-run.js'
+import { TRACE_LIMIT } from '../play/run.js'
 import type { Narration } from '../story/moment.js'
 import type { ClusterAction } from '../world/cluster-action.js'
 import { fragmentOf, parseFragment } from './fragment.js'
@@ -15,31 +16,40 @@ export interface Opened {
 }
 
 export class PageState {
+  /** The player of the run that is shown. */
   player: Player
-  live: LiveRun
   /** The open recording; null while a live run is shown. */
   opened: Opened | null = null
-  /** The progress or the error of opening a run. */
+  /** The progress of opening a run, or why it can't be opened or saved. */
   notice: { readonly text: string; readonly isProblem: boolean } | null = null
   chosen: NodeId | null = null
   /** Whether minor events are listed too. */
   isDetailed = false
   readonly #onChange: () => void
   readonly #reducedMotion: boolean
+  /** The player of the live run. It keeps its position while a recording is open. */
+  #livePlayer: Player
   #openings = 0
 
   constructor(onChange: () => void, reducedMotion: boolean) {
     this.#onChange = onChange
     this.#reducedMotion = reducedMotion
     const route = parseFragment('')
-    this.live = new LiveRun((route as { readonly settings: LiveSettings }).settings)
-    this.player = this.#playerOf(this.live)
+    this.#livePlayer = this.#playerOf(new LiveRun((route as { readonly settings: LiveSettings }).settings))
+    this.player = this.#livePlayer
+  }
+
+  get live(): LiveRun {
+    return this.#livePlayer.run as LiveRun
   }
 
   /** Shows the scene or run that the URL fragment specifies. */
   navigate(hash: string): void {
     const route = parseFragment(hash)
-    if (route.type === 'run') return void this.openUrl(route.url)
+    if (route.type === 'run') {
+      void this.#open(route.url, (progress) => runOfUrl(route.url, location.href, progress))
+      return
+    }
     this.#openings += 1
     this.opened = null
     this.chosen = null
@@ -47,26 +57,65 @@ export class PageState {
       route.unknown === null
         ? null
         : { text: `There is no scene called '${route.unknown}'. Showing the first scene instead.`, isProblem: true }
-    this.live = new LiveRun(route.settings)
-    this.#show(this.#playerOf(this.live))
+    this.#livePlayer = this.#playerOf(new LiveRun(route.settings))
+    this.#show(this.#livePlayer)
   }
 
   /** Starts a scene and puts it into the URL. */
   begin(settings: LiveSettings): void {
-    const address = fragmentOf(settings)
-    if (location.hash === address) this.navigate(address)
-    else location.hash = address
+    this.#goTo(fragmentOf(settings))
   }
 
+  /** Acts on the run as it is shown. Whatever had been simulated beyond that is discarded. */
   do(deed: ClusterAction): void {
     const { player } = this
     player.settle()
-    if (this.live.now > player.atMs) {
-      this.live = this.live.upTo(player.moment)
-      this.live.extendTo(player.atMs)
-    }
+    player.run = this.live.upTo(player.moment, player.atMs)
     this.live.do(deed)
-    player.change(this.live)
+    player.jump(player.atMs)
+  }
+
+  /** Undoes the action that is shown, or else returns to the previous event. */
+  back(): void {
+    const { player } = this
+    const isLive = this.opened === null
+    player.settle()
+    if (isLive && this.live.isAction(player.moment)) {
+      const { line, atMs } = player.moment
+      player.pauseAt(line - 1)
+      player.atMs = atMs
+    } else {
+      player.back(this.isListed)
+    }
+    const { moment, atMs } = player
+    if (isLive && this.live.hasActionAfter(moment)) player.run = this.live.upTo(moment, atMs)
+  }
+
+  /** Returns the live run up to the moment that is shown. If that is too long, returns null and shows why. */
+  save(): Blob | null {
+    this.player.settle()
+    const file = this.live.traceUpTo(this.player.moment)
+    if (file === null) {
+      const seconds = Math.floor((this.live.fullAtMs ?? this.player.atMs) / 1_000)
+      this.#notify(`This run is too long to save: after ${seconds} s, it exceeds the limit of ${TRACE_LIMIT}.`, true)
+    } else {
+      this.dismissNotice()
+    }
+    return file
+  }
+
+  /** Closes the recording, and shows the live run where it was paused. */
+  close(): void {
+    this.opened = null
+    this.player = this.#livePlayer
+    // Assigning to `location.hash` would restart the scene.
+    history.replaceState(null, '', fragmentOf(this.live.settings))
+    this.#onChange()
+  }
+
+  dismissNotice(): void {
+    this.notice = null
+    this.#onChange()
   }
 
   choose(node: NodeId | null): void {
@@ -85,8 +134,14 @@ export class PageState {
     return this.#open(file.name, (progress) => runOfFile(file, progress))
   }
 
-  openUrl(url: string): Promise<void> {
-    return this.#open(url, (progress) => runOfUrl(url, location.href, progress))
+  openUrl(url: string): void {
+    this.#goTo(`#${new URLSearchParams({ run: url })}`)
+  }
+
+  #goTo(fragment: string): void {
+    // The browser reports no change if the fragment is the same.
+    if (location.hash === fragment) this.navigate(fragment)
+    else location.hash = fragment
   }
 
   async #open(name: string, read: (progress: (lines: number) => void) => Promise<RecordedRun>): Promise<void> {
@@ -101,7 +156,6 @@ export class PageState {
       if (!isCurrent()) return
       this.notice = null
       this.opened = { name, run }
-      this.chosen = null
       const player = this.#playerOf(run)
       player.speed = speedOf(run)
       this.#show(player)

@@ -35,7 +35,7 @@ export function Stage({ desk }: { readonly desk: PageState }): VNode {
           node={node}
           place={places.get(node.id) as Position}
           atMs={atMs}
-          isChosen={chosen === node.id}
+          isChosen={opened === null && chosen === node.id}
           onChoose={opened === null ? () => desk.choose(chosen === node.id ? null : node.id) : null}
           key={node.id}
         />

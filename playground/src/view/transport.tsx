@@ -16,7 +16,7 @@ export function Transport({ desk }: { readonly desk: PageState }): VNode {
   const isListed = SPEEDS.some(([each]) => each === speed)
   return (
     <div class="transport" role="group" aria-label="Time">
-      <button type="button" onClick={() => player.back(isWorthIt)}>
+      <button type="button" onClick={() => desk.back()}>
         ◂ Back
       </button>
       <button type="button" class="main" onClick={() => player.play(!isPlaying)}>
@@ -41,13 +41,14 @@ export function Transport({ desk }: { readonly desk: PageState }): VNode {
         <input
           type="range"
           aria-label="Position in the run"
-          min={opened.run.moments[0]?.atMs ?? 0}
-          max={opened.run.endsAt}
+          // Whole numbers, because the browser rounds the value, which could then fall short of the last moment.
+          min={Math.floor(opened.run.moments[0]?.atMs ?? 0)}
+          max={Math.ceil(opened.run.endsAt)}
           step="any"
           value={atMs}
           onInput={(event) => {
             player.play(false)
-            player.jump(Number(event.currentTarget.value))
+            player.jump(Math.min(opened.run.endsAt, Number(event.currentTarget.value)))
           }}
         />
       )}

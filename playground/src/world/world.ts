@@ -150,11 +150,6 @@ export class World {
     }
   }
 
-  /** Ends the trace. */
-  end(violation: string | null): void {
-    this.#writer.end(this.now, { violation, traceHash: '' })
-  }
-
   #playCues(): void {
     for (let [cue] = this.#cues; cue?.when(this) === true; [cue] = this.#cues) {
       this.#cues.shift()

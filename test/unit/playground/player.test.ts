@@ -99,6 +99,20 @@ describe('Player', () => {
   })
 })
 
+describe('Player.step', () => {
+  it("the playground's player completes a step that covers too little simulated time to divide among frames", () => {
+    const player = playerOf('election')
+    player.step(isMajor)
+    const { moment } = player
+    player.jump(moment.atMs * (1 - Number.EPSILON))
+    player.reducedMotion = false
+    player.step(isMajor)
+    for (let frames = 0; frames < 40; frames++) player.advance(0.016)
+    expect(player.isMoving).toBe(false)
+    expect(player.moment).toBe(moment)
+  })
+})
+
 describe('LiveRun.upTo', () => {
   it('a playground simulation can be copied up to an earlier moment, and killing the leader in the copy does not affect the original', {
     tags: 'slow',

@@ -79,9 +79,9 @@ describe('invalid input', () => {
     )
   })
 
-  it('the playground rejects a trace file over 64 MB before reading it', async () => {
+  it('the playground rejects a trace file over 64 MiB before reading it', async () => {
     const file = { name: 'big', size: 65 * 1024 * 1024, stream: () => expect.unreachable() } as unknown as File
-    expect(await refusalOf(runOfFile(file, nothing))).toMatch(/limit of 64 MB/)
+    expect(await refusalOf(runOfFile(file, nothing))).toMatch(/limit of 64 MiB/)
   })
 
   it('the playground refuses a simulator trace that declares a Raft log too long to display', async () => {
