@@ -1,6 +1,6 @@
 // Mounts the page and runs its animation loop.
 import { render } from 'preact'
-import { App } from './app.js'
+import { App, ONE_COLUMN } from './app.js'
 import { PageState } from './page-state.js'
 
 /** Cap on the time per frame, in seconds, so that the run doesn't jump after the browser has paused the tab. */
@@ -24,5 +24,6 @@ function draw(at: number): void {
   render(<App desk={desk} />, root)
 }
 
+ONE_COLUMN.addEventListener('change', show)
 addEventListener('hashchange', () => desk.navigate(location.hash))
 desk.navigate(location.hash)

@@ -1,9 +1,11 @@
 // The scene picker, and the card that says what to look for and what to try.
 import type { VNode } from 'preact'
+import type { LiveSettings } from '../play/live-run.js'
 import { SCENES } from '../scenes/index.js'
 import { textOf } from '../scenes/scene.js'
 import { FEWEST_NODES, MOST_NODES } from './fragment.js'
 import type { PageState } from './page-state.js'
+import { revealCluster } from './reveal.js'
 
 export function ScenePicker({ desk }: { readonly desk: PageState }): VNode {
   const { opened, live } = desk
@@ -56,6 +58,10 @@ export function SceneCard({ desk }: { readonly desk: PageState }): VNode {
   const { settings } = desk.live
   const { scene, isRuleBroken, seed } = settings
   const { about, tries } = textOf(scene, isRuleBroken)
+  const restart = (changes: Partial<LiveSettings>): void => {
+    desk.begin({ ...settings, ...changes })
+    revealCluster()
+  }
   return (
     <section class="about">
       <h2>{scene.title}</h2>
@@ -65,7 +71,7 @@ export function SceneCard({ desk }: { readonly desk: PageState }): VNode {
           <input
             type="checkbox"
             checked={!isRuleBroken}
-            onChange={(event) => desk.begin({ ...settings, isRuleBroken: !event.currentTarget.checked })}
+            onChange={(event) => restart({ isRuleBroken: !event.currentTarget.checked })}
           />
           <span>
             <b>Rule {isRuleBroken ? 'off' : 'on'}:</b> <span>{scene.rule.text}</span>
@@ -78,10 +84,10 @@ export function SceneCard({ desk }: { readonly desk: PageState }): VNode {
         ))}
       </ul>
       <div class="again">
-        <button type="button" onClick={() => desk.begin(settings)}>
+        <button type="button" onClick={() => restart({})}>
           Start again
         </button>
-        <button type="button" onClick={() => desk.begin({ ...settings, seed: seed + 1 })}>
+        <button type="button" onClick={() => restart({ seed: seed + 1 })}>
           Try another seed
         </button>
       </div>
