@@ -2,25 +2,32 @@
 // Running this file with `UPDATE_SCREENSHOTS=1 npx vitest run` retakes the screenshots of
 // docs/how-to/use-the-playground.md.
 import { execFile } from 'node:child_process'
-import { readFile, writeFile } from 'node:fs/promises'
-import { createServer, type Server } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
+import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import type { Page } from 'playwright-core'
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { closeBrowser, closePages, open, type OpenPage } from '../support/browser.js'
+import { describe, expect, it } from 'vitest'
+import { open } from '../support/browser.js'
 import { hiddenParts, obscuredLabels } from '../support/playground-geometry.js'
+import {
+  DESK,
+  headline,
+  openFile,
+  PHONE,
+  press,
+  save,
+  stepUntil,
+  STILL,
+  story,
+  usePlayground,
+} from '../support/playground-page.js'
 import { SCENES } from '../../../playground/src/scenes/index.js'
 import { has } from '../../support/facilities.js'
-import { tempDirectory } from '../../support/temp-directory.js'
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const PICTURES = new URL('../../../docs/images/', import.meta.url)
 const TAKES_PICTURES = process.env['UPDATE_SCREENSHOTS'] !== undefined
-const DESK = { width: 1280, height: 800 }
-const PHONE = { width: 360, height: 740 }
 /** The URL fragment for each combination of a playground scene and a cluster size that the scene allows. */
 const LAYOUTS = SCENES.flatMap(({ name, nodes, isFixed }) =>
   (isFixed === true ? [nodes] : [3, 4, 5, 6, 7]).map((count) => `#scene=${name}&nodes=${count}`),
@@ -28,52 +35,7 @@ const LAYOUTS = SCENES.flatMap(({ name, nodes, isFixed }) =>
 /** Enough steps to elect a leader and fill the logs. */
 const LAYOUT_STEPS = 30
 
-let directory = ''
-let server: Server | undefined
-let site = ''
-const asked: string[] = []
-
-beforeAll(async () => {
-  if (!has('chromium')) return
-  directory = tempDirectory('playground-')
-  await promisify(execFile)(process.execPath, [join(ROOT, 'playground/build.mjs'), join(directory, 'playground.html')])
-  server = createServer((request, response) => {
-    const name = (request.url ?? '').slice(1)
-    asked.push(name)
-    readFile(join(directory, name)).then(
-      (content) => response.setHeader('Content-Type', name.endsWith('.html') ? 'text/html' : 'text/plain').end(content),
-      () => response.writeHead(404).end(),
-    )
-  })
-  await new Promise<void>((resolve) => server?.listen(0, '127.0.0.1', resolve))
-  site = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
-})
-afterEach(closePages)
-afterAll(async () => {
-  await closeBrowser()
-  await new Promise((resolve) => (server === undefined ? resolve(null) : server.close(resolve)))
-})
-
-/** With reduced motion, the simulation advances only when stepped. */
-const STILL = { reducedMotion: 'reduce', viewport: DESK } as const
-
-const playground = (hash: string, options: Parameters<typeof open>[1] = STILL): Promise<OpenPage> =>
-  open(`${pathToFileURL(join(directory, 'playground.html')).href}${hash}`, options)
-
-/** Clicks a button, and waits for the next frame, in which the result is drawn. */
-async function press(page: Page, name: string): Promise<void> {
-  await page.getByRole('button', { name }).click()
-  await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))))
-}
-
-const headline = (page: Page): Promise<string> => page.locator('.headline').innerText()
-
-async function stepUntil(page: Page, text: RegExp): Promise<void> {
-  for (let steps = 0; !text.test(await page.locator('.story').innerText()); steps++) {
-    expect(steps, `steps until ${text}`).toBeLessThan(80)
-    await press(page, 'Step')
-  }
-}
+const { playground, site } = usePlayground()
 
 async function take(page: Page, name: string): Promise<void> {
   if (!TAKES_PICTURES) return
@@ -158,13 +120,12 @@ describe.runIf(has('chromium'))('the playground in Chromium', { timeout: 360_000
   })
 
   it('the playground loads the trace of a seeded bug from a URL, and jumps to the violation', async () => {
-    await tracedBug('any-log-may-lead', join(directory, 'run.ndjson'))
+    await tracedBug('any-log-may-lead', join(site.directory, 'run.ndjson'))
     for (const colorScheme of ['light', 'dark'] as const) {
-      const { page, complaints } = await open(`${site}playground.html#run=run.ndjson`, { ...STILL, colorScheme })
+      const { page, complaints } = await open(`${site.url}playground.html#run=run.ndjson`, { ...STILL, colorScheme })
       await press(page, 'Go to the broken rule')
-      const story = await page.locator('.story').innerText()
-      expect(story).toMatch(/A rule is broken: n\d: it leads term \d+ without entry \d+/)
-      expect(story).toContain('The rule: a new leader holds all that was committed in earlier terms.')
+      expect(await story(page)).toMatch(/A rule is broken: n\d: it leads term \d+ without entry \d+/)
+      expect(await story(page)).toContain('The rule: a new leader holds all that was committed in earlier terms.')
       expect(await page.locator('.side').innerText()).toMatch(
         /The core in this page replayed the events and took the same \d+ steps/,
       )
@@ -176,10 +137,7 @@ describe.runIf(has('chromium'))('the playground in Chromium', { timeout: 360_000
   it('the playground opens a run that it saved, and shows an error for an invalid file', async () => {
     const { page, complaints } = await playground('#scene=forgotten-vote')
     await stepUntil(page, /A rule is broken/)
-    const [download] = await Promise.all([
-      page.waitForEvent('download'),
-      page.getByRole('button', { name: 'Save this run' }).click(),
-    ])
+    const saved = await save(page)
     const file = page.locator('input[type=file]')
     await file.setInputFiles({
       name: '<img src=x>',
@@ -189,22 +147,37 @@ describe.runIf(has('chromium'))('the playground in Chromium', { timeout: 360_000
     expect(await page.getByRole('alert').innerText()).toMatch(
       /^'<img src=x>' can’t be played: it is not a trace of the simulator/,
     )
-    await file.setInputFiles(await download.path())
-    await page.getByRole('heading', { name: 'A recorded run' }).waitFor()
+    await openFile(page, saved)
     expect(await page.locator('.side').innerText()).toMatch(/n1 and n2 both lead term 1/)
     expect(complaints).toEqual([])
   })
 
+  it('the playground saves a long run with its early violation, and refuses to save more than it can open', async () => {
+    const { page, complaints } = await playground('#scene=figure-8&rule=broken')
+    // By then, the page has dropped its oldest moments, including that of the violation.
+    await stepToTime(page, 127)
+    expect(await headline(page)).toMatch(/^A rule is broken/)
+    await openFile(page, await save(page))
+    expect(await page.locator('.about').innerText()).toMatch(/A rule is broken: n5 leads term \d without entry 2/)
+    await press(page, 'Close')
+    await stepToTime(page, 300)
+    const downloads: unknown[] = []
+    page.on('download', (download) => downloads.push(download))
+    await press(page, 'Save this run')
+    expect(await page.getByRole('alert').allInnerTexts()).toEqual([expect.stringMatching(/too long to save.* 64 MiB/)])
+    expect([downloads, complaints]).toEqual([[], []])
+  })
+
   it('the playground fetches only URLs that the user entered', async () => {
-    asked.length = 0
-    const { page } = await open(`${site}playground.html#scene=nowhere`, STILL)
+    site.requests.length = 0
+    const { page } = await open(`${site.url}playground.html#scene=nowhere`, STILL)
     expect(await page.getByRole('alert').innerText()).toContain(`no scene called 'nowhere'`)
     await press(page, 'Step')
-    expect(asked).toEqual(['playground.html'])
+    expect(site.requests).toEqual(['playground.html'])
     await page.getByLabel('URL of a run').fill('missing.ndjson')
     await page.getByRole('button', { name: 'Open a URL' }).click()
     await page.getByText('returned 404').waitFor()
-    expect(asked).toEqual(['playground.html', 'missing.ndjson'])
+    expect(site.requests).toEqual(['playground.html', 'missing.ndjson'])
   })
 
   it('the playground fits a phone screen and follows the dark color scheme', async () => {
@@ -274,6 +247,15 @@ describe.runIf(has('chromium'))('the playground in Chromium', { timeout: 360_000
     })
   }
 })
+
+/** Clicks Step until the clock shows this time. A step advances a quiet run by 3 s. */
+async function stepToTime(page: Page, seconds: number): Promise<void> {
+  const secondsNow = async (): Promise<number> => {
+    const clock = await page.locator('.clock').innerText()
+    return Number.parseFloat(clock) / (clock.endsWith('ms') ? 1_000 : 1)
+  }
+  while ((await secondsNow()) < seconds) await press(page, 'Step')
+}
 
 /** Writes the trace of the first seed that finds the bug, using the simulator's command line. */
 async function tracedBug(bug: string, file: string): Promise<void> {
