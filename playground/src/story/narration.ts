@@ -28,6 +28,7 @@ const DESCRIBERS: Readonly<Record<string, StepDescriber>> = {
   pause: ({ id }) => major('trouble', `${id} is frozen and processes nothing.`),
   resume: ({ id }) => major('plain', `${id} resumes.`),
   impatience: ({ id }) => detail('scene', `The clock of ${id} jumps ahead to its election timeout.`),
+  timeoutSkipped: ({ id }) => major('plain', `${id} can’t time out yet: it is still writing its own vote to disk.`),
   becomePreCandidate: preCandidate,
   becomeCandidate: ({ id, body }) =>
     major(

@@ -110,6 +110,12 @@ export class Machine {
     else this.step({ type: 'tick', now: this.clock })
   }
 
+  /** Whether the node is a candidate whose own vote isn't on its disk yet. Its election timer waits for that. */
+  get isSavingCandidacy(): boolean {
+    const state = this.core?.state
+    return state?.role === 'candidate' && state.currentTerm > this.disk.hardState.currentTerm
+  }
+
   /** Advances the node's clock until its election timeout fires. */
   timeOut(): void {
     for (let tries = 0; tries < 20 && this.core !== null && this.core.state.role !== 'leader'; tries++) {

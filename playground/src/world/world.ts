@@ -139,8 +139,7 @@ export class World {
       case 'restart':
         return this.#start(this.machine(action.node))
       case 'timeout':
-        this.#writer.record(this.now, action.node, 'impatience', {})
-        return this.machine(action.node).timeOut()
+        return this.#timeOut(this.machine(action.node))
       case 'snapshot':
         return this.#takeSnapshot(this.machine(action.node))
       case 'propose':
@@ -179,6 +178,12 @@ export class World {
     const incarnation = machine.boot + (this.#initiallyDown.includes(machine.id) ? 2 : 1)
     this.#writer.record(this.now, machine.id, 'start', { incarnation })
     machine.start()
+  }
+
+  #timeOut(machine: Machine): void {
+    if (machine.isSavingCandidacy) return this.#writer.record(this.now, machine.id, 'timeoutSkipped', {})
+    this.#writer.record(this.now, machine.id, 'impatience', {})
+    machine.timeOut()
   }
 
   #takeSnapshot(machine: Machine): void {
