@@ -51,8 +51,9 @@ export function recordStoreId({ state }: Core, peer: NodeId, storeId: string): v
 
 function evictNonMemberStore(state: Core['state']): void {
   const configuration = currentConfiguration(state)
-  for (const id of state.peerStoreIds.keys())
+  for (const id of state.peerStoreIds.keys()) {
     if (findMember(configuration, id) === null) return void state.peerStoreIds.delete(id)
+  }
 }
 
 /**
