@@ -7,46 +7,18 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { runChecks } from '../lint/run-checks.mjs'
+import { fullSizeOnlyFiles } from '../test/full-size-only.mjs'
 import { blocksNotRun, blocksOf } from './docs-check/blocks.mjs'
+import { docsTestsIn } from './docs-check/tests.mjs'
 import { GENERATED_PAGES } from './generated-pages.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const TESTS = [
-  'test/unit/docs/',
-  ...[
-    'api-examples',
-    'apply-throws',
-    'bullmq-guide',
-    'cluster-guides',
-    'commands',
-    'embedded-service',
-    'fragments',
-    'guides',
-    'learn-raft-chapters',
-    'level-guide',
-    'migration',
-    'nest-guide',
-    'new-version',
-    'programs',
-    'readme',
-    'registry',
-    'security',
-    'shortest-program',
-    'simulations',
-    'state-machine-guides',
-    'state-machines',
-    'types',
-    'without-redis',
-  ].map((name) => `test/integration/docs/${name}.`),
-  'examples/atlas-kv/test/unit/raft-atlas.test.ts',
-  'examples/atlas-kv/test/unit/settings-page.test.ts',
-  'examples/atlas-kv/test/unit/library-pages.test.ts',
-  'examples/atlas-kv/test/integration/security-guide.long.test.ts',
-]
 
-/** Runs the documentation tests. Resolves with the exit code and the output. */
+/** Runs the documentation tests of the standard size. Resolves with the exit code and the output. */
 function runTests(notes) {
-  const args = [join(root, 'node_modules/vitest/vitest.mjs'), 'run', ...TESTS]
+  const fullSizeOnly = fullSizeOnlyFiles()
+  const tests = docsTestsIn(root).filter((file) => !fullSizeOnly.includes(file))
+  const args = [join(root, 'node_modules/vitest/vitest.mjs'), 'run', ...tests]
   const env = { ...process.env, DOCS_CHECK_NOTES: notes, NO_COLOR: '1' }
   const child = spawn(process.execPath, args, { cwd: root, env, stdio: ['ignore', 'pipe', 'pipe'] })
   let printed = ''

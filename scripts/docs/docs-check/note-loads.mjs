@@ -1,4 +1,10 @@
 // Preloaded before a documentation sample, to record each of the sample's modules that Node loads.
-import { register } from 'node:module'
+import { registerHooks } from 'node:module'
+import { recordLoad } from './loaded-samples.mjs'
 
-register('./load-hooks.mjs', import.meta.url)
+registerHooks({
+  load(url, context, nextLoad) {
+    recordLoad(url)
+    return nextLoad(url, context)
+  },
+})
