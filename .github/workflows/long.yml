@@ -20,6 +20,7 @@ jobs:
           - tests --shard=3/4
           - tests --shard=4/4
           - mutation
+          - docs
           - verify
           - bugs
           - fresh-seeds

@@ -57,6 +57,10 @@ describe.runIf(has('unixShell'))('.ci/run', () => {
     expect(summary).toContain('FRESH_SEED=4711 .ci/run fresh-seeds')
   })
 
+  it('.ci/run --long checks the documentation', () => {
+    expect(ciRun(['--long']).commands).toContain('npm run --silent docs:check')
+  })
+
   it.each([
     [[], '--smoke --sample 10 --concurrency 1'],
     [['--long'], '--sample 5'],
