@@ -6,6 +6,7 @@ import { PassThrough } from 'node:stream'
 import { MinimalReporter } from 'vitest/node'
 import { LONGEST_FROM_SECONDS, writeDurations } from './durations.mjs'
 import { FULL_SIZE_ONLY, fullSizeOnlyFiles } from './full-size-only.mjs'
+import { slowFiles } from './slow-files.mjs'
 import { groupOf, pathOf } from './test-groups.mjs'
 
 const isQuick = process.env.TEST_SIZE === 'quick'
@@ -61,9 +62,12 @@ export default class GroupReporter extends MinimalReporter {
   }
 
   #logHowToRunSlow(files) {
-    const slowCount = this.#statesOf(files).filter((state) => state === 'slow').length
-    if (slowCount === 0) return
-    this.log(`Skipped as slow: ${slowCount}. To run the rest:`)
+    if (!this.#skipsSlow) return
+    const testCount = this.#statesOf(files).filter((state) => state === 'slow').length
+    const fileCount = slowFiles().length
+    if (testCount + fileCount === 0) return
+    const counts = [counted(testCount, 'test'), counted(fileCount, 'whole file')].map((text) => text.trim())
+    this.log(`Skipped as slow: ${counts.join(' and ')}. To run the rest:`)
     this.log('  npm test -- --tagsFilter=slow   the slow tests')
     this.log('  npm test -- PATH                every test in a file or folder')
     this.log('  npm run test:all                every test, including the long ones')
@@ -88,9 +92,12 @@ export default class GroupReporter extends MinimalReporter {
 
   /** Returns the state of each test. Vitest doesn't tell one that was left out as slow from one that can't run here. */
   #statesOf(files) {
-    const skipsSlow = this.ctx.config.tagsFilter?.includes('!slow')
     const tests = files.flatMap((file) => [...file.children.allTests()])
-    return tests.map((test) => (skipsSlow && test.tags.includes('slow') ? 'slow' : test.result().state))
+    return tests.map((test) => (this.#skipsSlow && test.tags.includes('slow') ? 'slow' : test.result().state))
+  }
+
+  get #skipsSlow() {
+    return this.ctx.config.tagsFilter?.includes('!slow') ?? false
   }
 }
 

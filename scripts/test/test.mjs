@@ -4,6 +4,7 @@
 import { fileURLToPath } from 'node:url'
 import { parseCLI } from 'vitest/node'
 import { fullSizeOnlyFiles } from './full-size-only.mjs'
+import { slowFiles } from './slow-files.mjs'
 
 const SIZE_OPTION = /^--size(?:=|$)/
 
@@ -14,7 +15,8 @@ const size = givenSize || (isChosen || options.tagsFilter !== undefined ? 'stand
 process.env.TEST_SIZE = size
 // `--changed` follows the imports of the sources.
 if (options.changed === undefined) process.env.TEST_COMPILED ??= '1'
-const tags = size === 'quick' && options.tagsFilter === undefined ? ['--tagsFilter=!slow'] : []
+const skipsSlow = size === 'quick' && options.tagsFilter === undefined
+const tags = skipsSlow ? ['--tagsFilter=!slow'] : []
 process.argv.splice(
   2,
   Number.POSITIVE_INFINITY,
@@ -38,8 +40,13 @@ function takeSize(words) {
 
 /** Returns the arguments that leave out the files which this size doesn't run. */
 function files() {
+  if (skipsSlow) return ['--project=!long*', ...slowFiles().map(exclusionOf)]
   if (!givenSize || size === 'quick') return ['--project=!long*']
-  return size === 'standard' ? fullSizeOnlyFiles().map((file) => `--exclude=${file}`) : []
+  return size === 'standard' ? fullSizeOnlyFiles().map(exclusionOf) : []
+}
+
+function exclusionOf(file) {
+  return `--exclude=${file}`
 }
 
 function reporters() {

@@ -14,6 +14,12 @@ const TEST_SIZE = fileURLToPath(new URL('../../support/test-size.ts', import.met
 const WITH_SLOW = {
   'test/paper/a.test.js': `${PASSING}; test('is slow', { tags: 'slow' }, () => expect.fail('the slow test ran'))`,
 }
+// Vitest would take the tag for this file's own, if it stood here in one piece.
+const MODULE_TAG = ['//', '@module-tag', 'slow'].join(' ')
+const WITH_SLOW_FILE = {
+  'test/paper/a.test.ts': PASSING,
+  'test/paper/b.test.ts': `${MODULE_TAG}\nthrow new Error('the slow file was loaded')`,
+}
 const WITH_LISTED = {
   'test/full-size-only.txt': '# A comment.\ntest/paper/b.long.test.ts  takes a minute\n',
   'test/paper/b.long.test.ts': "test('is listed', () => expect.fail('the listed file ran'))",
@@ -66,8 +72,20 @@ describe('npm test', () => {
   it('npm test leaves out slow tests, counts them, and ends with the commands that run them', () => {
     const { status, printed } = npmTest(WITH_SLOW)
     expect(printed).toMatch(/✓ paper .* 2 tests .* 1 slow\n/)
-    expect(printed).toMatch(/Skipped as slow: 1\. .*\n +npm test -- --tagsFilter=slow .*\n.*\n +npm run test:all .*\n$/)
+    expect(printed).toMatch(/Skipped as slow: 1 test and 0 whole files\. .*\n +npm test -- --tagsFilter=slow .*\n.*\n +npm run test:all .*\n$/)
     expect(status).toBe(0)
+  })
+
+  it("npm test counts a file that is slow as a whole, and doesn't load it", () => {
+    const { status, printed } = npmTest(WITH_SLOW_FILE)
+    expect(printed).toContain('Skipped as slow: 0 tests and 1 whole file.')
+    expect(status).toBe(0)
+  })
+
+  it.each(['--size=standard', '--tagsFilter=slow'])('npm test -- %s loads a file that is slow as a whole', (argument) => {
+    const { status, printed } = npmTest(WITH_SLOW_FILE, argument)
+    expect(printed).toContain('Error: the slow file was loaded')
+    expect(status).toBe(1)
   })
 
   it.each(['test/paper', '-t=slow', '--project=!long*', '--tagsFilter=slow'])(
