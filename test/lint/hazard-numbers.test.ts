@@ -1,4 +1,5 @@
 // Hazard numbers refer to test/hazards-map.md, which users don't have, so only comments may cite them.
+// @module-tag slow
 import ts from 'typescript'
 import { expect, it } from 'vitest'
 import { filesIn, read } from '../unit/docs/references.js'
@@ -12,7 +13,7 @@ function textsIn(node: ts.Node): string[] {
   return node.getChildren().flatMap(textsIn)
 }
 
-it('no message or test name in src cites a hazard number', { tags: 'slow' }, () => {
+it('no message or test name in src cites a hazard number', () => {
   const files = filesIn('src', /\.ts$/).filter((file) => HAZARD.test(read(file)))
   const texts = files.flatMap((file) => textsIn(ts.createSourceFile(file, read(file), ts.ScriptTarget.Latest, true)))
   expect(texts).not.toEqual([])

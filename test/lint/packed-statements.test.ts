@@ -1,4 +1,5 @@
 // Tests that the project's lint configuration keeps one statement to one thing, and braces around multi-line bodies.
+// @module-tag slow
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 
@@ -11,7 +12,7 @@ it.each([
   ['scripts/a.mjs', 'f({ ...{ a, b } }, ...[a, b])', [PACKED, PACKED]],
   ['src/node/a.ts', 'if (a)\n  f()', ['curly']],
   ['src/node/a.ts', 'if (a) [a, b] = [b, a]\nconst [first] = [...set]\nf({ ...(a && { b }) })', []],
-])('in %s, the statements %j break the lint rules %j', { tags: 'slow' }, async (file, text, rules) => {
+])('in %s, the statements %j break the lint rules %j', async (file, text, rules) => {
   const { ESLint } = await import('eslint')
   const [result] = await new ESLint({ cwd: root }).lintText(text, { filePath: root + file })
   expect(result?.messages.map(({ ruleId }) => ruleId)).toEqual(rules)

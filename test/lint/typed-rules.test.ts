@@ -1,4 +1,5 @@
 // Runs the type-aware lint rules with this project's configuration on a small project with deliberate mistakes.
+// @module-tag slow
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'

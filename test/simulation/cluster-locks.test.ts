@@ -1,5 +1,6 @@
 // The replicated state of `helios-raft/cluster` in the simulator: clients acquire and release a lock while nodes crash,
 // messages are lost and snapshots are sent. The history is then checked for linearizability.
+// @module-tag slow
 import {
   type Action,
   type FaultPlan,
@@ -85,9 +86,7 @@ const faults: FaultPlan = {
 }
 
 describe('a cluster lock', () => {
-  it('a cluster lock has one holder at a time and increasing fencing tokens, despite faults', {
-    tags: 'slow',
-  }, async () => {
+  it('a cluster lock has one holder at a time and increasing fencing tokens, despite faults', async () => {
     let granted = 0
     // In some runs over 30 calls overlap during the failover, which is more than the checker can order.
     for (const seed of [1, 2, 3]) {

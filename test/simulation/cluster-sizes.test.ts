@@ -102,7 +102,7 @@ describe.each(SIZES)('a cluster of %i', (size) => {
   })
 
   // Parity: C fuzzy liveness.networkDisconnect
-  it('the cluster makes progress while links fail and recover', async () => {
+  it('the cluster makes progress while links fail and recover', { tags: 'slow' }, async () => {
     const { stage: sim } = await started(size)
     for (let round = 0; round < 8; round++) {
       const [from = '', to = ''] = sim.random.shuffle(sim.ids)

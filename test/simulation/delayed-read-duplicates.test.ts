@@ -1,4 +1,5 @@
 // H65: the stale read of etcd issue 20418. Runs of the `staleReads` profile end by reproducing its steps.
+// @module-tag slow
 import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
@@ -6,7 +7,6 @@ const SEED = 2n
 
 describe('delayed duplicates of an old read request and its confirmations', () => {
   it('a leader that was deposed while paused serves no stale read when duplicates of old heartbeat responses arrive late', {
-    tags: 'slow',
     timeout: 120_000,
   }, async () => {
     const { violation, coverage } = await runSeed(SEED, { profile: 'staleReads' })

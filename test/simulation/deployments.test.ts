@@ -1,4 +1,5 @@
 // The simulator profile for processes that join and leave.
+// @module-tag slow
 import { describe, expect, it } from 'vitest'
 import { SimulationRandom } from '../../src/testing/base/prng.js'
 import { Fleet } from '../tools/src/deployments/fleet.js'
@@ -7,9 +8,7 @@ import { drawDeployments } from '../tools/src/deployments/settings.js'
 import { VotesChecker } from '../tools/src/deployments/votes-checker.js'
 
 describe('the deployments profile', () => {
-  it('a process that shuts down gives up its voter role even if a running task delays the shutdown beyond the liveness timeout (aliveMs)', {
-    tags: 'slow',
-  }, async () => {
+  it('a process that shuts down gives up its voter role even if a running task delays the shutdown beyond the liveness timeout (aliveMs)', async () => {
     const random = new SimulationRandom(1n)
     const shape = { voters: 3, options: { electionTimeoutMs: 500, heartbeatIntervalMs: 100 } }
     const settings = { ...drawDeployments(random), shape, voters: 3, aliveMs: 1_000, zones: [undefined] }

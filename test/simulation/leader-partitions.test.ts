@@ -1,5 +1,6 @@
 // Leaders that are repeatedly partitioned, alone or with a follower (§5.2, §5.4; figure 3). Whatever they accepted
 // meanwhile, the run ends with one log, one command order, and one sender of AppendEntries per term.
+// @module-tag slow
 import { describe, expect, it } from 'vitest'
 import { bySize } from '../support/test-size.js'
 import { ELECTION_TIMEOUT_MS, ScriptedCluster } from './scripted-cluster.js'
@@ -40,7 +41,6 @@ describe('a cluster of five without faults', () => {
   // Parity: H fuzzy NoIssueSanity
   it.each(SEEDS.slice(0, 2))(
     'a cluster without faults holds one election and applies every command on every node (seed %i)',
-    { tags: 'slow' },
     async (seed) => {
       const sim = new ScriptedCluster(5, seed)
       sim.cluster.startAll()

@@ -1,5 +1,6 @@
 // Timings that change while a cluster runs, under the simulator's invariant checker. The documented order keeps a
 // healthy leader in place. No order loses data, even with crashes and partitions.
+// @module-tag slow
 import { expect, describe, it } from 'vitest'
 import { presets } from 'helios-raft'
 import { replay } from '../../src/testing/flight/replay.js'
@@ -44,7 +45,6 @@ describe('changing timings at runtime', () => {
   }, 180_000)
 
   it('changing election timeouts and heartbeat intervals at runtime, in any order, loses no write despite crashes and partitions', {
-    tags: 'slow',
     timeout: 360_000,
   }, async () => {
     const seedCount = bySize({ quick: 2, full: 12 })
@@ -75,7 +75,6 @@ describe('changing timings at runtime', () => {
   })
 
   it("runtime changes to a node's timeouts are recorded in the simulation trace, and are applied again when the trace is replayed", {
-    tags: 'slow',
     timeout: 180_000,
   }, async () => {
     const lines: string[] = []

@@ -1,4 +1,5 @@
 // The simulator profile for far members and limited bandwidth.
+// @module-tag slow
 import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
@@ -7,7 +8,6 @@ const profile = 'regions'
 describe('the regions profile', () => {
   it.each([1n, 3n, 6n])(
     'far members finish their calls in time, and seed %d replays to the same trace',
-    { tags: 'slow' },
     async (seed) => {
       const { violation, coverage, traceHash } = await runSeed(seed, { profile })
       expect(violation).toBeNull()

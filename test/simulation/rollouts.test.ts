@@ -1,4 +1,5 @@
 // The simulator profile in which a release with another `apply` is rolled out and back.
+// @module-tag slow
 import { describe, expect, it } from 'vitest'
 import { bySize } from '../support/test-size.js'
 import { requiredBuckets } from '../tools/src/sim/required-coverage.js'
@@ -9,7 +10,6 @@ const SEED_COUNT = bySize({ standard: 30, full: 300 })
 
 describe('the rollouts profile', () => {
   it(`a changed apply is contained and rolled back in ${SEED_COUNT} seeds, in which every rule comes into play`, {
-    tags: 'slow',
     timeout: 600_000,
   }, async () => {
     const reached = new Set<string>()

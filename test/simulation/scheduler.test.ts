@@ -1,5 +1,6 @@
 // A user's own store and transport under `fc.scheduler`, which decides the order in which writes complete and messages
 // arrive. Uses real nodes on a manual clock, without the simulator.
+// @module-tag slow
 import * as fc from 'fast-check'
 import {
   type LogStore,

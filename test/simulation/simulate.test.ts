@@ -87,7 +87,7 @@ describe('simulate', () => {
     }
   })
 
-  it('simulate() warns of a result that a session converts, even if no call is retried', async () => {
+  it('simulate() warns of a result that a session converts, even if no call is retried', { tags: 'slow' }, async () => {
     const stateMachine = () => createStateMachine({ initialState: {}, apply: (_state, cents: number) => BigInt(cents) })
     const run = (session: boolean) => {
       const action = { type: 'propose', command: 5, session } as const
@@ -100,7 +100,9 @@ describe('simulate', () => {
     expect((await run(false)).warnings).toEqual([])
   })
 
-  it('simulate() reports how many client operations it skipped because their target node was down', async () => {
+  it('simulate() reports how many client operations it skipped because their target node was down', {
+    tags: 'slow',
+  }, async () => {
     const step = { client: 1, on: 'n1', action: { type: 'propose', command: { add: 1 } } } as const
     const workload: WorkloadStep<Command, 'sum'>[] = [2_500, 2_600].map((atMs) => ({ atMs, ...step }))
     const faults = { faults: [{ atMs: 2_000, type: 'crash', node: 'n1' }] } as const

@@ -40,7 +40,9 @@ const withSlowSteps = (machine: StateMachine<any, any>) => ({
   },
 })
 
-it("backup saves a follower's state with every acknowledged write, and replaces a file only with --force", async () => {
+it("backup saves a follower's state with every acknowledged write, and replaces a file only with --force", {
+  tags: 'slow',
+}, async () => {
   const served = await ServedNodes.of('abc')
   const { index } = await served.nodes['a']!.propose(1)
   const file = newFile()
@@ -71,6 +73,7 @@ it.each<[string, number, (bytes: Buffer, response: import('node:http').ServerRes
   ['stalls', 1, (bytes, response) => response.write(bytes.subarray(0, 999))],
 ])(
   'a download that %s leaves the earlier backup and no other file, and fails a stream too',
+  { tags: 'slow' },
   async (_, exitCode, send) => {
     const node = (await nodeWith(1)).nodes['a']!
     const bytes = await buffer(node.backup())
@@ -93,7 +96,9 @@ function backUpTo(stdout: Writable, served: ServedNodes, ...flags: string[]) {
   return heliosInto(stdout, 'backup', ...args)
 }
 
-it('backup - writes only the backup to standard output, and waits for a reader that pauses beyond --timeout', async () => {
+it('backup - writes only the backup to standard output, and waits for a reader that pauses beyond --timeout', {
+  tags: 'slow',
+}, async () => {
   const chunks: Buffer[] = []
   const stdout = new Writable({
     write(chunk: Buffer, _encoding, done) {
@@ -134,7 +139,9 @@ it("a backup whose member dies before it answers points to the node's log", asyn
   expect(stderr).toMatch(/the connection broke before the answer was complete: see the node's log\n$/)
 })
 
-it('backup outlasts --timeout while the member is writing its snapshot, and shows that progress', async () => {
+it('backup outlasts --timeout while the member is writing its snapshot, and shows that progress', {
+  tags: 'slow',
+}, async () => {
   // Longer in all than the timeout and the grace periods of both sides.
   const served = await nodeWith(50, () => sleep(100))
   const outcome = await served.run('backup', newFile(), '--timeout', '2s')
@@ -143,6 +150,7 @@ it('backup outlasts --timeout while the member is writing its snapshot, and show
 
 it.each(['backup', 'snapshot'] as const)(
   '%s outlasts --timeout while a state with concurrentSnapshots is encoded, and shows that',
+  { tags: 'slow' },
   async (name) => {
     const records = new Map(Array.from({ length: 4_000 }, (_, at) => [at, `${at}`.padEnd(1_000)]))
     const machine = createStateMachine({ initialState: { records }, apply() {}, concurrentSnapshots: true })
@@ -155,13 +163,13 @@ it.each(['backup', 'snapshot'] as const)(
   },
 )
 
-it.each(['backup', 'snapshot'] as const)('%s gives up on a snapshot that hangs', async (name) => {
+it.each(['backup', 'snapshot'] as const)('%s gives up on a snapshot that hangs', { tags: 'slow' }, async (name) => {
   const served = await nodeWith(1, () => new Promise(() => {}))
   const outcome = await served.run(name, ...(name === 'backup' ? [newFile()] : []), '--timeout', '2s')
   expect(outcome).toMatchObject({ code: 1, stderr: expect.stringContaining(`${name} made no progress for 2000 ms`) })
 })
 
-it('a member without a leader answers a backup with the reason', async () => {
+it('a member without a leader answers a backup with the reason', { tags: 'slow' }, async () => {
   const served = await ServedNodes.of('ab')
   await served.nodes['a']!.stop({ transferMs: 0 })
   await served.nodes['b']!.waitFor(({ leader }) => leader === null)
@@ -171,7 +179,9 @@ it('a member without a leader answers a backup with the reason', async () => {
   expect(stderr).toMatch(/No leader is known.*\(RAFT_TIMEOUT\)\n$/)
 })
 
-it('the handler reads a backup only as fast as its client, runs one at a time, and ends it when the client leaves', async () => {
+it('the handler reads a backup only as fast as its client, runs one at a time, and ends it when the client leaves', {
+  tags: 'slow',
+}, async () => {
   const served = await nodeWith(64)
   const node = served.nodes['a']!
   const endpoint = served.endpoints['a']!
@@ -192,7 +202,9 @@ it('the handler reads a backup only as fast as its client, runs one at a time, a
   expect(await served.run('backup', newFile())).toMatchObject({ code: 0 })
 })
 
-it('a client that stops reading loses its backup at the deadline, and sees that it is incomplete', async () => {
+it('a client that stops reading loses its backup at the deadline, and sees that it is incomplete', {
+  tags: 'slow',
+}, async () => {
   const served = await nodeWith(64)
   await served.nodes['a']!.takeSnapshot()
   const unread = await post(served.endpoints['a']!, 'backup', { timeoutMs: 500 })
@@ -201,7 +213,7 @@ it('a client that stops reading loses its backup at the deadline, and sees that 
   expect(await served.run('backup', newFile())).toMatchObject({ code: 0 })
 })
 
-it('a client whose socket stays full for longer than its timeout still gets its backup', async () => {
+it('a client whose socket stays full for longer than its timeout still gets its backup', { tags: 'slow' }, async () => {
   const served = await nodeWith(64)
   await served.nodes['a']!.takeSnapshot()
   const response = await post(served.endpoints['a']!, 'backup', { timeoutMs: 2_000 })

@@ -1,3 +1,4 @@
+// @module-tag slow
 import { join } from 'node:path'
 import { memoryStorage } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'

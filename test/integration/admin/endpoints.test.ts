@@ -20,7 +20,9 @@ it('the endpoints and the token file come from the environment, unless flags giv
   expect((await helios('status', '--endpoints', endpoints['b']!)).stdout).not.toContain(endpoints['a'])
 })
 
-it('over TLS the certificate is always checked, against --tls-ca, before the token is sent', async () => {
+it('over TLS the certificate is always checked, against --tls-ca, before the token is sent', {
+  tags: 'slow',
+}, async () => {
   const { nodes } = await ServedNodes.of('a')
   const [authority, other] = await Promise.all([makeAuthority(), makeAuthority()])
   const admin = adminHandler(nodes['a']!, { token: TOKEN })
@@ -42,7 +44,9 @@ it('over TLS the certificate is always checked, against --tls-ca, before the tok
   expect(await command([address], 'status', '--tls-ca', fileWith(authority.cert))).toMatchObject({ code: 0 })
 })
 
-it('an endpoint that is closed, hangs or is not ours is reported by name, and the others still serve', async () => {
+it('an endpoint that is closed, hangs or is not ours is reported by name, and the others still serve', {
+  tags: 'slow',
+}, async () => {
   const served = await ServedNodes.of('abc')
   const ours = { 'Helios-Node': 'x' }
   let isRedirectFollowed = false
@@ -81,7 +85,7 @@ it("an endpoint's text can neither control the terminal nor echo the token", asy
   }
 })
 
-it('endpoints of different clusters are reported, and no command changes either', async () => {
+it('endpoints of different clusters are reported, and no command changes either', { tags: 'slow' }, async () => {
   const one = await ServedNodes.of('ab')
   const other = await ServedNodes.of('ab')
   const endpoints = [...Object.values(one.endpoints), other.endpoints['a']!]

@@ -1,4 +1,5 @@
 // `members add` runs for as long as the new member really catches up, and no longer.
+// @module-tag slow
 import { buffer } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Clock, memoryStorage, type RaftStorage, type StateMachine } from 'helios-raft'

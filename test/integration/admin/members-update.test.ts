@@ -1,4 +1,5 @@
 // `members update` over TCP, whose transport can check an address.
+// @module-tag slow
 import { TcpTransport } from 'helios-raft/tcp'
 import { expect, it, vi } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'

@@ -10,6 +10,7 @@ it.each([
   ['a follower', 'c'],
 ])(
   "status shows each member's version, and exits with 0 but isn't silent, while %s runs an old program",
+  { tags: 'slow' },
   async (_, old) => {
     const served = await ServedNodes.of('abc', (id) => ({ stateMachine: programOf(id === old ? 1 : 2) }))
     await served.nodes['a']!.waitFor(({ stateVersion }) => stateVersion?.heldBackBy.join() === old)
@@ -83,7 +84,7 @@ it("with only the leader's status, status exits with 0, and names the members th
   })
 })
 
-it('a single long delay replaces "No problem found", but does not fail a rollout', async () => {
+it('a single long delay replaces "No problem found", but does not fail a rollout', { tags: 'slow' }, async () => {
   const served = await ServedNodes.of('a')
   await served.nodes['a']!.read(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 600))
   const { code, stdout } = await served.run('status')

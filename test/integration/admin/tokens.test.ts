@@ -50,7 +50,7 @@ it('adminHandler refuses to start without a usable token, and its error never sh
   expect(errorOf(() => adminHandler(a!, { token: TOKEN.slice(0, 16) }))).toBe('accepted')
 })
 
-it('a comment in the token file is refused as a token', async () => {
+it('a comment in the token file is refused as a token', { tags: 'slow' }, async () => {
   const { nodes } = await ServedNodes.of('a')
   const comments = ['# Managed by Ansible', `#${NEW_TOKEN}`]
   const endpoint = await serve(
@@ -59,7 +59,9 @@ it('a comment in the token file is refused as a token', async () => {
   for (const token of [...comments, NEW_TOKEN]) expect(await statusWith(endpoint, `Bearer ${token}`)).toBe(401)
 })
 
-it('a request with a missing or wrong token gets 401 on every route, changes nothing, and is logged without it', async () => {
+it('a request with a missing or wrong token gets 401 on every route, changes nothing, and is logged without it', {
+  tags: 'slow',
+}, async () => {
   const served = await ServedNodes.of('ab')
   const endpoint = served.endpoints['a']!
   for (const header of [undefined, 'Bearer', TOKEN, `Basic ${TOKEN}`, `Bearer ${TOKEN}0`, `Bearer ${TOKEN.slice(1)}`]) {
@@ -82,7 +84,9 @@ it('a request with a missing or wrong token gets 401 on every route, changes not
   expect(JSON.stringify(served.warnings)).not.toContain(TOKEN.slice(1))
 })
 
-it('tokens in a file are rotated without a restart, and an emptied or deleted file refuses every token', async () => {
+it('tokens in a file are rotated without a restart, and an emptied or deleted file refuses every token', {
+  tags: 'slow',
+}, async () => {
   const served = await ServedNodes.of('a')
   const file = fileWith(TOKEN)
   const endpoint = await serve(adminHandler(served.nodes['a']!, { token: { file } }))

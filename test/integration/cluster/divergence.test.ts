@@ -1,4 +1,5 @@
 // A divergence with real stores and time: `openCluster`, a ReplicatedLevel and the command line.
+// @module-tag slow
 import { readdirSync } from 'node:fs'
 import { createStateMachine, MemoryNetwork } from 'helios-raft'
 import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'
@@ -17,41 +18,35 @@ const WAIT = { timeoutMs: 30_000 }
 const ledger = (rate: number) =>
   createStateMachine({ initialState: { cents: 0 }, apply: (state, price: number) => (state.cents += rate * price) })
 
-it.each([[['a']], [IDS]])(
-  'openCluster of %j rejects a release that replays to another state',
-  { tags: 'slow' },
-  async (ids) => {
-    const directory = tempDirectory()
-    const network = new MemoryNetwork()
-    const members = Object.fromEntries(ids.map((id) => [id, id]))
-    const open = (id: string, rate: number) =>
-      openCluster({
-        id,
-        members,
-        directory,
-        transport: network.transport(id),
-        states: { ledger: ledger(rate) },
-        signals: false,
-        node: { logger: SILENT, ...TIMINGS },
-      })
-    const clusters = await Promise.all(ids.map((id) => open(id, 1)))
-    onTestFinished(async () => void (await Promise.all(clusters.map((cluster) => cluster.close()))))
-    await clusters[0]!.state('ledger').propose(1_000, WAIT)
-    await clusters[0]!.close()
-
-    await expect(open('a', 0.9)).rejects.toMatchObject({
-      code: 'RAFT_DIVERGED',
-      message: expect.stringContaining('start it with the program that it ran before'),
+it.each([[['a']], [IDS]])('openCluster of %j rejects a release that replays to another state', async (ids) => {
+  const directory = tempDirectory()
+  const network = new MemoryNetwork()
+  const members = Object.fromEntries(ids.map((id) => [id, id]))
+  const open = (id: string, rate: number) =>
+    openCluster({
+      id,
+      members,
+      directory,
+      transport: network.transport(id),
+      states: { ledger: ledger(rate) },
+      signals: false,
+      node: { logger: SILENT, ...TIMINGS },
     })
-    expect(readdirSync(directory)).toHaveLength(ids.length)
-    clusters.push(await open('a', 1))
-    expect(await clusters.at(-1)!.state('ledger').propose(0, WAIT)).toBe(1_000)
-  },
-)
+  const clusters = await Promise.all(ids.map((id) => open(id, 1)))
+  onTestFinished(async () => void (await Promise.all(clusters.map((cluster) => cluster.close()))))
+  await clusters[0]!.state('ledger').propose(1_000, WAIT)
+  await clusters[0]!.close()
 
-it('a ReplicatedLevel fails its calls during a split, and works again afterwards', {
-  tags: 'slow',
-}, async () => {
+  await expect(open('a', 0.9)).rejects.toMatchObject({
+    code: 'RAFT_DIVERGED',
+    message: expect.stringContaining('start it with the program that it ran before'),
+  })
+  expect(readdirSync(directory)).toHaveLength(ids.length)
+  clusters.push(await open('a', 1))
+  expect(await clusters.at(-1)!.state('ledger').propose(0, WAIT)).toBe(1_000)
+})
+
+it('a ReplicatedLevel fails its calls during a split, and works again afterwards', async () => {
   const directory = tempDirectory()
   const network = new MemoryNetwork()
   let isSplit = false
@@ -92,7 +87,7 @@ it('a ReplicatedLevel fails its calls during a split, and works again afterwards
   expect(await db.keys().all()).toEqual(['after', 'before'])
 })
 
-it('status, verify and inspect name an outvoted member', { tags: 'slow' }, async () => {
+it('status, verify and inspect name an outvoted member', async () => {
   const directories = Object.fromEntries(IDS.map((id) => [id, tempDirectory()]))
   const served = await ServedNodes.of('abc', (id) => ({
     ...TIMINGS,

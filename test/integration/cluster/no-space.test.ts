@@ -1,12 +1,11 @@
 // `openCluster` inside its disk reserve.
+// @module-tag slow
 import { createStateMachine } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { clusterOpener } from './cluster-opener.js'
 
 describe('openCluster inside its disk reserve', () => {
-  it('openCluster refuses new entries and jobs inside the reserve, while locks, stored jobs and deletions work', {
-    tags: 'slow',
-  }, async () => {
+  it('openCluster refuses new entries and jobs inside the reserve, while locks, stored jobs and deletions work', async () => {
     const counter = createStateMachine({
       initialState: { count: 0 },
       apply: (state, by: number) => (state.count += by),

@@ -1,4 +1,5 @@
 // A queue alongside an application state, from the first calls on a new cluster to a cluster restored from its backup.
+// @module-tag slow
 import { consoleLogger, MemoryNetwork, memoryStorage, restoreBackup } from 'helios-raft'
 import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { expect, it, onTestFinished } from 'vitest'
@@ -16,9 +17,7 @@ async function open(network: MemoryNetwork, options: ClusterOptions & { readonly
 }
 
 // Feature pair: queues, restored backup
-it('a cluster restored from a backup runs the queue jobs that were waiting or running when the backup was taken', {
-  tags: 'slow',
-}, async () => {
+it('a cluster restored from a backup runs the queue jobs that were waiting or running when the backup was taken', async () => {
   const network = new MemoryNetwork()
   const members = { a: 'a', b: 'b' }
   const [a, b] = await Promise.all([open(network, { id: 'a', members }), open(network, { id: 'b', members })])

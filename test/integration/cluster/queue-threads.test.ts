@@ -1,4 +1,5 @@
 // Jobs in real worker threads, in a cluster of one process.
+// @module-tag slow
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -34,7 +35,7 @@ async function opened(aliveMs = 10_000) {
 const resultOf = async (queue: Queue<object, unknown>, data: object, options = {}): Promise<unknown> =>
   (await queue.add(data, { attempts: 1, ...options })).result()
 
-it('a job runs in a worker thread, and its result or error is returned', { tags: 'slow' }, async () => {
+it('a job runs in a worker thread, and its result or error is returned', async () => {
   const { queue } = await opened()
   queue.work(JOBS, { concurrency: 1 })
   expect(await resultOf(queue, { echo: Uint8Array.of(1) }, { id: 'x' })).toEqual({
@@ -50,9 +51,7 @@ it('a job runs in a worker thread, and its result or error is returned', { tags:
   expect(await resultOf(queue, { echo: 'in a new thread' })).toMatchObject({ echo: 'in a new thread' })
 })
 
-it("a threaded job still succeeds if its progress and result can't be copied out of its worker thread, but result() rejects", {
-  tags: 'slow',
-}, async () => {
+it("a threaded job still succeeds if its progress and result can't be copied out of its worker thread, but result() rejects", async () => {
   const { queue } = await opened()
   queue.work(JOBS, { concurrency: 1 })
   await expect(resultOf(queue, { uncloneable: true }, { id: 'x' })).rejects.toThrow(
@@ -61,7 +60,7 @@ it("a threaded job still succeeds if its progress and result can't be copied out
   expect(queue.get('x')).toMatchObject({ state: 'done', failures: 0 })
 })
 
-it('a CPU-bound job in a thread can report progress and see that it was cancelled', { tags: 'slow' }, async () => {
+it('a CPU-bound job in a thread can report progress and see that it was cancelled', async () => {
   const { queue } = await opened()
   queue.work(JOBS, { concurrency: 1 })
   const changes = queue.watch()
@@ -72,10 +71,7 @@ it('a CPU-bound job in a thread can report progress and see that it was cancelle
   expect(await resultOf(queue, { count: true })).toBe(2)
 })
 
-it('the process keeps its locks while a thread computes for longer than aliveMs', {
-  tags: 'slow',
-  timeout: 60_000,
-}, async () => {
+it('the process keeps its locks while a thread computes for longer than aliveMs', { timeout: 60_000 }, async () => {
   const { aliveMs, computeMs } = bySize({
     quick: { aliveMs: 2_000, computeMs: 2_500 },
     full: { aliveMs: 10_000, computeMs: 15_000 },

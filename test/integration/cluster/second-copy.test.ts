@@ -70,7 +70,9 @@ describe('a second copy of the same build', () => {
     expect(bundled.RaftNode).not.toBe(original.RaftNode)
   })
 
-  it("a second copy's sessionStore keeps a late save from undoing a logout, and doesn't warn", async () => {
+  it("a second copy's sessionStore keeps a late save from undoing a logout, and doesn't warn", {
+    tags: 'slow',
+  }, async () => {
     const warnings = recordWarnings()
     const store = bundled.sessionStore(await openCluster())
     const save = promisify<string, object, void>(store.set)
@@ -122,7 +124,7 @@ describe('a second copy of the same build', () => {
     await Promise.all([worker.close(), queue.close()])
   })
 
-  it("a second copy's ReplicatedLevel reads plain, expiring and large values", async () => {
+  it("a second copy's ReplicatedLevel reads plain, expiring and large values", { tags: 'slow' }, async () => {
     const { own, second } = await openDatabases()
     const huge = 'y'.repeat(3 * 2 ** 20)
     await own.put('plain', LARGE)
@@ -133,7 +135,9 @@ describe('a second copy of the same build', () => {
     expect((await second.values().all()).map(({ length }) => length)).toEqual([6, huge.length, LARGE.length])
   })
 
-  it("a read snapshot of one copy's ReplicatedLevel is a condition for the other's write", async () => {
+  it("a read snapshot of one copy's ReplicatedLevel is a condition for the other's write", {
+    tags: 'slow',
+  }, async () => {
     const { own, second } = await openDatabases()
     const snapshot = own.snapshot({ track: true })
     await second.get('stock', { snapshot })
@@ -143,7 +147,7 @@ describe('a second copy of the same build', () => {
     await snapshot.close()
   })
 
-  it('the change feeds of two copies on one database both get every change', async () => {
+  it('the change feeds of two copies on one database both get every change', { tags: 'slow' }, async () => {
     const { own, second } = await openDatabases()
     const snapshot = own.snapshot()
     const after = await snapshot.cursor()
@@ -236,7 +240,7 @@ describe('a second copy of another build', () => {
     await expect(started).rejects.toThrow('its snapshots are in memory')
   })
 
-  it("a node replaces a deleted snapshot of another build's snapshot store", async () => {
+  it("a node replaces a deleted snapshot of another build's snapshot store", { tags: 'slow' }, async () => {
     const directory = tempDirectory('second-copy-')
     const stateMachine = original.createStateMachine({ initialState: {}, apply() {} })
     const node = await startNode({ stateMachine, ...otherBuild.walStorage({ directory }) })

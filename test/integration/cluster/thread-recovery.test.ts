@@ -1,4 +1,5 @@
 // Job modules that load late or not at all, and threads that crash, in a cluster of one process.
+// @module-tag slow
 import { execFile } from 'node:child_process'
 import { EventEmitter, once } from 'node:events'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'

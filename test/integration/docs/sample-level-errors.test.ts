@@ -1,4 +1,5 @@
 // Runs the retry loops in examples/guides/level against each error that a node can give a ReplicatedLevel.
+// @module-tag slow
 import { RaftError, type RaftErrorCode } from 'helios-raft'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Driver } from '../../support/level-driver.js'

@@ -1,5 +1,6 @@
 // The samples of the guides on custom state machines do what their pages claim. state-machines.long.test.ts checks
 // their snapshots and determinism.
+// @module-tag slow
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'

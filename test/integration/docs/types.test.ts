@@ -1,5 +1,6 @@
 // Code that readers copy into a strict TypeScript project compiles against the built package. One compiler run covers
 // all of it.
+// @module-tag slow
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'

@@ -1,4 +1,5 @@
 // A follower's directory is rolled back to an earlier state (H131), with real stores and TCP.
+// @module-tag slow
 import { cp, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Clock, RaftNode } from 'helios-raft'
@@ -94,9 +95,7 @@ describe.each([
   ['wal', walStorage],
   ['level', levelStorage],
 ])('a follower whose %s store is rolled back', (_, storage) => {
-  it('the leader repairs a rolled-back follower, and the two keep committing when the other follower stops', {
-    tags: 'slow',
-  }, async () => {
+  it('the leader repairs a rolled-back follower, and the two keep committing when the other follower stops', async () => {
     const machines = await Machines.bootstrap(storage)
     const leader = machines.node('a')
     const { currentTerm } = leader.status()
@@ -112,9 +111,7 @@ describe.each([
     expect(leader.status()).toMatchObject({ role: 'leader', currentTerm })
   })
 
-  it("after a follower's disk is rolled back, its next proposal returns the correct result, not the result of a proposal made before the rollback", {
-    tags: 'slow',
-  }, async () => {
+  it("after a follower's disk is rolled back, its next proposal returns the correct result, not the result of a proposal made before the rollback", async () => {
     const machines = await Machines.bootstrap(storage)
     await machines.restart('b', copy)
     expect(await machines.node('b').propose(5, PATIENT)).toMatchObject({ result: 5 })

@@ -52,7 +52,9 @@ const waitForExplanation = (node: Node, text: string): Promise<unknown> =>
   node.waitFor(({ explanation }) => explanation?.includes(text) === true, { timeoutMs: 10_000 })
 
 describe('joining a cluster', () => {
-  it('a node joins through the leader, or through a follower that redirects it to the leader', async () => {
+  it('a node joins through the leader, or through a follower that redirects it to the leader', {
+    tags: 'slow',
+  }, async () => {
     const { node: a, address } = await bootstrapNode('a')
     await a.propose(5)
     const b = await startTcp('b', { join: address })
@@ -217,7 +219,7 @@ describe('joining a cluster', () => {
     await expect.poll(() => lines, { timeout: 60_000 }).toContain('Joined the cluster')
   })
 
-  it('a node cannot join without the cluster secret, and can with it', async () => {
+  it('a node cannot join without the cluster secret, and can with it', { tags: 'slow' }, async () => {
     const secret = 'what the members of this cluster know'
     const { node: a, address } = await bootstrapNode('a', { secret })
     const stranger = await startTcp('b', { join: address })

@@ -1,4 +1,5 @@
 // Another program destroys the log files of all members together, on real directories.
+// @module-tag slow
 import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Logger, MemoryNetwork, RaftNode, type RaftNodeOptions } from 'helios-raft'
@@ -125,9 +126,7 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
     },
   )
 
-  test('an idle node with walStorage and no logger prints the warning, and retries a snapshot that fails', {
-    tags: 'slow',
-  }, async () => {
+  test('an idle node with walStorage and no logger prints the warning, and retries a snapshot that fails', async () => {
     const printed = vi.spyOn(console, 'error').mockImplementation(() => {})
     onTestFinished(() => printed.mockRestore())
     const root = tempDirectory('helios-lost-')

@@ -1,4 +1,5 @@
 // Another program deletes the snapshots of a running node, on real directories.
+// @module-tag slow
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'

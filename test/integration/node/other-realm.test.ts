@@ -1,4 +1,5 @@
 // Test runners such as Jest give code a realm of its own, where errors of the system aren't `instanceof Error`.
+// @module-tag slow
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, it } from 'vitest'
 import { cleanUp, root, run } from '../docs/samples.js'
@@ -6,9 +7,7 @@ import { tempDirectory } from '../../support/temp-directory.js'
 
 afterEach(cleanUp)
 
-it('a node runs on each on-disk store inside a separate vm context, as under Jest, and accepts command objects created outside that context', {
-  tags: 'slow',
-}, async () => {
+it('a node runs on each on-disk store inside a separate vm context, as under Jest, and accepts command objects created outside that context', async () => {
   const directory = tempDirectory('realm-')
   const program = fileURLToPath(new URL('other-realm/main.mjs', import.meta.url))
   const args = ['--experimental-vm-modules', '--no-warnings', program, directory, root]

@@ -1,5 +1,6 @@
 // Changes the timings, limits and snapshot policy of three nodes over TCP during writes: no acknowledged write is lost,
 // and leadership stays stable.
+// @module-tag slow
 import { json } from 'node:stream/consumers'
 import { memoryStorage, presets, RaftNode, type StateMachine } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
@@ -85,7 +86,6 @@ function writing(nodes: readonly RaftNode<number, number>[]): Load {
 describe('reconfigure on three nodes over TCP', () => {
   // Parity: H ReloadConfig
   it('switching from lan to wan timings and back under load causes at most one election and loses no write', {
-    tags: 'slow',
     timeout: 180_000,
   }, async () => {
     const nodes = (await startAll()).map(({ node }) => node)
@@ -117,7 +117,6 @@ describe('reconfigure on three nodes over TCP', () => {
   })
 
   it('size limits and snapshot settings changed with reconfigure() take effect on a running node immediately', {
-    tags: 'slow',
     timeout: 180_000,
   }, async () => {
     const nodes = (await startAll()).map(({ node }) => node)

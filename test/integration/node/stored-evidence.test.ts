@@ -83,7 +83,7 @@ const COVERED: readonly (readonly [string, Make, (directory: string) => void])[]
   ['a flipped bit in a LevelDB table', level, (directory) => flipCommand(directory, 10)],
 ]
 
-describe('damage at startup', () => {
+describe('damage at startup', { tags: 'slow' }, () => {
   // Parity: C load.* non-contiguous
   test.each(COVERED)(
     'a node that finds %s starts and logs the repair, if its snapshot covers the damaged entries',
@@ -170,7 +170,7 @@ describe.each([
     },
   )
 
-  test(`a dry run of recoverCluster leaves every file of ${name} as it is`, async () => {
+  test(`a dry run of recoverCluster leaves every file of ${name} as it is`, { tags: 'slow' }, async () => {
     const directory = await written(make)
     writeFileSync(join(directory, 'snapshots', 'local-0.tmp'), 'left by a crash')
     const before = digestsIn(directory)
@@ -179,7 +179,9 @@ describe.each([
     expect(await recoverCluster({ ...make(directory), member })).toEqual(found)
   })
 
-  test(`a history conflict recorded in ${name} prevents the node from starting until the file that the error names is deleted`, async () => {
+  test(`a history conflict recorded in ${name} prevents the node from starting until the file that the error names is deleted`, {
+    tags: 'slow',
+  }, async () => {
     const directory = await written(make)
     const { logStore } = make(directory)
     await logStore.open()

@@ -33,7 +33,9 @@ const stores: Readonly<Record<string, (directory: string) => RaftStorage>> = {
 describe.each(readdirSync(RELEASES))('data written by release %s', (release) => {
   const expected = JSON.parse(readFileSync(join(RELEASES, release, 'expected.json'), 'utf8')) as Expected
 
-  it('data files left by a killed cluster of an earlier release load in the current release, with state, client session results and membership intact', async () => {
+  it('data files left by a killed cluster of an earlier release load in the current release, with state, client session results and membership intact', {
+    tags: 'slow',
+  }, async () => {
     const disks = tempDirectory('helios-released-')
     await cp(join(RELEASES, release), disks, { recursive: true })
     const network = new MemoryNetwork()

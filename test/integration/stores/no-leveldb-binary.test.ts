@@ -31,7 +31,7 @@ test("the entry points, the commands and Atlas KV's storage load without LevelDB
   expect(await runWithoutBinary('for (const name of process.argv.slice(1)) await import(name)', ...modules)).toBe('')
 })
 
-test("a LevelDB log without LevelDB's binary fails with advice, and creates nothing", async () => {
+test("a LevelDB log without LevelDB's binary fails with advice, and creates nothing", { tags: 'slow' }, async () => {
   const directory = tempDirectory()
   const program = `
     import { levelStorage } from 'helios-raft/level'
@@ -58,7 +58,7 @@ test('the CommonJS build loads LevelDB with require, because Jest refuses import
   expect(code.join('').match(/import\("[^"]*level[^"]*"\)|require\("level"\)/g)).toEqual(['require("level")'])
 })
 
-test('the error for a process that may load no addons names the flags that forbid them', async () => {
+test('the error for a process that may load no addons names the flags that forbid them', { tags: 'slow' }, async () => {
   const program = `
     import { levelStorage } from 'helios-raft/level'
     await levelStorage({ directory: process.argv[1] }).logStore.open().catch((error) => console.log(error.message))`

@@ -21,7 +21,7 @@ describe('freePorts', () => {
     expect(new Set(await Promise.all(ports.map(listen))).size).toBe(6)
   })
 
-  it('another process is refused an allocated port on which no server listens yet', async () => {
+  it('another process is refused an allocated port on which no server listens yet', { tags: 'slow' }, async () => {
     const [port] = await freePorts(1)
     const program = `import(${JSON.stringify(MODULE)}).then(({ reservePort }) => reservePort(${port})).then(JSON.stringify).then(console.log)`
     const { stdout } = await promisify(execFile)(process.execPath, ['--eval', program])

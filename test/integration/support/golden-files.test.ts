@@ -1,5 +1,6 @@
 // Runs the stores' golden tests with the project's Vitest configuration, in a copy of the checkout whose path has a
 // space and an accent.
+// @module-tag slow
 import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, symlinkSync, unlinkSync, writeFileSync } from 'node:fs'
 import { cp, mkdir } from 'node:fs/promises'
@@ -14,18 +15,14 @@ const LINKED = ['node_modules', 'scripts', 'src', 'test/support', 'test/tools']
 const MISSING = 'test/golden/level-schema-1.txt'
 const CHANGED = 'test/golden/snapshot-file-1.txt'
 
-it('a missing or changed golden file fails, and nothing is written, in a path with a space and an accent', {
-  tags: 'slow',
-}, async () => {
+it('a missing or changed golden file fails, and nothing is written, in a path with a space and an accent', async () => {
   const checkout = await checkoutWithBadGoldenFiles()
   expect(runTests(checkout)).toMatch(/Snapshots +2 failed/)
   expect(existsSync(join(checkout, MISSING))).toBe(false)
   expect(readdirSync(dirname(checkout))).toEqual([basename(checkout)])
 })
 
-it('vitest -u writes a missing or changed golden file in a path with a space and an accent', {
-  tags: 'slow',
-}, async () => {
+it('vitest -u writes a missing or changed golden file in a path with a space and an accent', async () => {
   const checkout = await checkoutWithBadGoldenFiles()
   runTests(checkout, '-u')
   for (const file of [MISSING, CHANGED]) {

@@ -173,7 +173,7 @@ describe('TcpTransport and half-open connections', () => {
 })
 
 describe('TcpTransport and peer addresses', () => {
-  it("TcpTransport tries a peer's next address while the dial to the first one hangs", async () => {
+  it("TcpTransport tries a peer's next address while the dial to the first one hangs", { tags: 'slow' }, async () => {
     const a = await started('a')
     const b = await started('b')
     const silent = await silentServer()

@@ -1,4 +1,5 @@
 // A cluster whose members use host names, when DNS lookups start to hang.
+// @module-tag slow
 import dns from 'node:dns'
 import { memoryStorage, RaftNode } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'

@@ -47,7 +47,9 @@ it('a secret that a program has read from a UTF-16 file is refused with the advi
   expect(await refusalOf({ secret })).toContain('save it as UTF-8')
 })
 
-it('a secret file with a byte order mark and CRLF matches the same secret given as a string', async () => {
+it('a secret file with a byte order mark and CRLF matches the same secret given as a string', {
+  tags: 'slow',
+}, async () => {
   const secret = `${SECRET}, für alle`
   await expectToTalk({ secret: await fileWith(withMarkAndCrlf(secret)) }, { secret })
 })

@@ -35,7 +35,9 @@ describe.each([{ isConnected: true }, { isConnected: false }])(
       ])
     })
 
-    it('TcpTransport delivers messages that Raft never retransmits even when its send queues are full', async () => {
+    it('TcpTransport delivers messages that Raft never retransmits even when its send queues are full', {
+      tags: 'slow',
+    }, async () => {
       const [a, b] = await pair(isConnected)
       for (let count = 0; count < 15; count++) a.send(b, entries(100_000))
       for (let count = 0; count < 30_000; count++) a.send(b, { type: 'heartbeatResponse', ...HEARTBEAT })
@@ -48,7 +50,9 @@ describe.each([{ isConnected: true }, { isConnected: false }])(
       await until(() => SENT_ONCE.every((message) => countOf(message) === 10), 'all have arrived')
     })
 
-    it('TcpTransport drops even messages that Raft never retransmits once their extra queue space is used up', async () => {
+    it('TcpTransport drops even messages that Raft never retransmits once their extra queue space is used up', {
+      tags: 'slow',
+    }, async () => {
       const [a, b] = await pair(isConnected)
       const fitting = (QUEUE_BYTES + RESERVE_BYTES) / QUEUE_BYTES
       for (let count = 0; count < fitting; count++) a.send(b, bulk(count, QUEUE_BYTES - 100))

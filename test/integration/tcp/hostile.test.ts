@@ -236,7 +236,7 @@ describe('TcpTransport and misconfigured or unresponsive peers', () => {
     expect([a.statuses, b.statuses, b.received]).toEqual([[], [], []])
   })
 
-  it('the send queue for a peer that never reads is bounded (H93)', async () => {
+  it('the send queue for a peer that never reads is bounded (H93)', { tags: 'slow' }, async () => {
     const a = await started('a', { maxFrameBytes: 1024 * 1024, maxQueuedBytes: 4 * 1024 * 1024 })
     const deaf = await server('b')
     const healthy = await started('c')

@@ -47,16 +47,20 @@ it.each([
   ['a byte order mark and CRLF', `\uFEFF${COMMENT}\r\n${SECRET}\r\n`],
   ['bare CRs', `${COMMENT}\r${SECRET}\r`],
   ['indentation and a short comment', `#\n  ${SECRET}\n\t${COMMENT}`],
-])('a node whose secret file has %s presents and accepts the secret, and refuses the comment', async (_, content) => {
-  const a = await started('a', { secret: fileWith(content) })
-  const b = await started('b', { secret: SECRET })
-  expect(await a.transport.whoIsAt(b.address)).toBe('b')
-  expect(a.warnings).toEqual([])
-  expect(await accepts(a, SECRET)).toBe(true)
-  expect(await accepts(a, COMMENT)).toBe(false)
-})
+])(
+  'a node whose secret file has %s presents and accepts the secret, and refuses the comment',
+  { tags: 'slow' },
+  async (_, content) => {
+    const a = await started('a', { secret: fileWith(content) })
+    const b = await started('b', { secret: SECRET })
+    expect(await a.transport.whoIsAt(b.address)).toBe('b')
+    expect(a.warnings).toEqual([])
+    expect(await accepts(a, SECRET)).toBe(true)
+    expect(await accepts(a, COMMENT)).toBe(false)
+  },
+)
 
-it('a # after a secret stays part of the key', async () => {
+it('a # after a secret stays part of the key', { tags: 'slow' }, async () => {
   const a = await started('a', { secret: fileWith(`${SECRET} # since May`) })
   expect(await accepts(a, `${SECRET} # since May`)).toBe(true)
   expect(await accepts(a, SECRET)).toBe(false)
@@ -76,7 +80,9 @@ it.each([
   expect(message).not.toMatch(/HIDDEN|Generated|horse/)
 })
 
-it('a list of secrets may have an empty item, but none that would be skipped as a comment', async () => {
+it('a list of secrets may have an empty item, but none that would be skipped as a comment', {
+  tags: 'slow',
+}, async () => {
   expect(await accepts(await started('a', { secret: [SECRET, ''] }), SECRET)).toBe(true)
   await expect(started('a', { secret: [SECRET, '#k9Tq2xLp7vBw4Zr'] })).rejects.toThrow('has only comments')
 })

@@ -386,7 +386,9 @@ describe('TcpTransport, announcing', () => {
     expect([b.statuses, b.received]).toEqual([['a up'], []])
   })
 
-  it('TcpTransport does not fall back to plaintext after a TLS connection attempt made by announceTo() is cut off', async () => {
+  it('TcpTransport does not fall back to plaintext after a TLS connection attempt made by announceTo() is cut off', {
+    tags: 'slow',
+  }, async () => {
     const a = await started('a', { secret: 'a secret of more than sixteen characters', insecure: true })
     const isTls: boolean[] = []
     const server = createServer((socket) => {

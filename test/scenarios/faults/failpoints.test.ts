@@ -1,5 +1,6 @@
 // One fault at a time in a cluster under load. No read may be stale, no acknowledged write may be lost, and every node
 // must recover. The nodes are simulated, so a crash also discards whatever was not yet durable.
+// @module-tag slow
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { HEALTHY_LINKS } from '../../../src/testing/world/link-faults.js'
 import { type Failpoint, FailpointCluster, type Role } from './failpoint-cluster.js'
@@ -19,7 +20,7 @@ beforeEach(async () => {
 })
 afterEach(() => sim.cluster.release())
 
-describe('a fault of one node', { tags: 'slow' }, () => {
+describe('a fault of one node', () => {
   // Parity: E robustness panic before save; E robustness panic after save; E robustness panic before leader send
   // Parity: E robustness panic before follower send
   it.each(forBothRoles([...WRITE_FAILPOINTS, 'before it sends or acknowledges entries']))(
@@ -56,7 +57,7 @@ describe('a fault of one node', { tags: 'slow' }, () => {
   })
 })
 
-describe('a fault of every link', { tags: 'slow' }, () => {
+describe('a fault of every link', () => {
   // Parity: E robustness delay 75+-50 ms; E robustness drop 50 %
   it.each([
     ['delay messages by 25 to 125 ms', { latencyMs: [25, 125] }],

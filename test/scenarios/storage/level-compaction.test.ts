@@ -1,6 +1,7 @@
 // A crash while LevelDB rewrites its tables to reclaim space. It writes the new table, records that in its manifest, and
 // deletes the old tables. A kill can't be aimed between these steps, so each state is assembled from copies of a real
 // directory before and after the rewrite.
+// @module-tag slow
 import { cp, readdir, stat, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest'
@@ -16,7 +17,7 @@ const COMPACTED_INDEX = 10
 const hardState = { currentTerm: 1, votedFor: 'a' }
 const ALL = Number.MAX_SAFE_INTEGER
 
-describe('an interrupted LevelDB table compaction', { tags: 'slow' }, () => {
+describe('an interrupted LevelDB table compaction', () => {
   let before = ''
   let after = ''
 

@@ -1,5 +1,6 @@
 // The WAL in a real directory: segment files that are blank, truncated or misnamed at startup, and calls that are still
 // queued when the store is closed (H81, H88).
+// @module-tag slow
 import { readFile, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest'
@@ -29,7 +30,7 @@ function createStore(): WalLogStore {
   return store
 }
 
-describe('segment files at startup', { tags: 'slow' }, () => {
+describe('segment files at startup', () => {
   beforeEach(async () => {
     const store = createStore()
     await store.open()
@@ -77,7 +78,7 @@ describe('segment files at startup', { tags: 'slow' }, () => {
   })
 })
 
-describe('overlapping calls', { tags: 'slow' }, () => {
+describe('overlapping calls', () => {
   // Parity: C append.* cancel
   test('closing the WAL completes a pending write, and rejects a later write without storing it', async () => {
     const store = createStore()

@@ -1,4 +1,5 @@
 // Tests the tables that restoring a Raft snapshot leaves in a real LevelDB.
+// @module-tag slow
 import { randomBytes } from 'node:crypto'
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -15,9 +16,7 @@ async function prefixesIn(table: string): Promise<string[]> {
   return [...prefixes]
 }
 
-it('a LevelState restore writes every entry into tables that do not overlap, so none needs compaction', {
-  tags: 'slow',
-}, async () => {
+it('a LevelState restore writes every entry into tables that do not overlap, so none needs compaction', async () => {
   const leader = await Driver.open()
   const follower = await Driver.open()
   leader.commandBytes = Number.POSITIVE_INFINITY

@@ -1,4 +1,5 @@
 // A short comparison with classic-level. test/integration/abstract-level/classic-level.long.test.ts runs a long one.
+// @module-tag slow
 import { Level } from 'level'
 import { expect, it } from 'vitest'
 import { compareLevels } from '../../support/level-comparison.js'

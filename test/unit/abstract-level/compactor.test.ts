@@ -1,4 +1,5 @@
 // Tests how a compaction is split into pieces, and how the tables of a LevelDB are listed and sized.
+// @module-tag slow
 import { randomBytes } from 'node:crypto'
 import { appendFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -131,7 +132,6 @@ describe('the LevelDB of a LevelState', () => {
 
   it.runIf(has('openFileChanges'))(
     "a LevelState that only overwrites keys, and so requests no compaction, frees the space of LevelDB's info log",
-    { tags: 'slow' },
     async () => {
       const database = await openGuarded()
       const path = join(database.location, 'LOG')

@@ -73,7 +73,9 @@ describe('keys that expire', () => {
     expect([calls, await db.get('session')]).toEqual([2, '2'])
   })
 
-  it('an expiry survives a restart and a Raft snapshot, and the ttlMs of a large write counts from its commit', async () => {
+  it('an expiry survives a restart and a Raft snapshot, and the ttlMs of a large write counts from its commit', {
+    tags: 'slow',
+  }, async () => {
     const driver = await smallDriver()
     driver.beforeProposal = () => (driver.now += 100)
     await driver.level().put('big', 'x'.repeat(5_000), { ttlMs: 300 })
@@ -182,6 +184,7 @@ describe('keys that expire', () => {
 
   it.each([1, 9])(
     'a steady writer of %i expiring keys at a time deletes expired keys as fast as it adds keys',
+    { tags: 'slow' },
     async (size) => {
       const driver = await smallDriver()
       const db = driver.level()

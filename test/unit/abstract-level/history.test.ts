@@ -1,4 +1,5 @@
 // Change feeds on a LevelState in format 2: ranges, the history on disk, progress, and a process that is cut off.
+// @module-tag slow
 import { Readable } from 'node:stream'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'

@@ -71,17 +71,21 @@ describe('clearRange', () => {
   it.each([
     [1_024, 1_024 / 2 + 8],
     [Number.POSITIVE_INFINITY, 256 * 1024],
-  ])('with commandBytes %d, clear deletes every key in few batches of at most %i bytes', async (commandBytes, most) => {
-    const driver = await Driver.open()
-    const keys = keysOf(2_000, 'k'.repeat(150))
-    await driver.level().batch(keys.map((key) => ({ type: 'put', key, value: '' })))
-    const view = storeOfState.get(driver.state)!.clientView(ALL_KEYS)
-    const batches: (readonly Pair[])[] = []
-    const source = { ready: () => Promise.resolve(view), close: () => view.close() }
-    await clearRange(source, { range: ALL_KEYS, limit: -1, commandBytes }, async (each) => void batches.push(each))
-    expect(batches.flat()).toEqual(keys.map((key) => [`db\0${key}`, null]))
-    expect(batches.length).toBeLessThan(keys.length / 2)
-    const sizes = batches.map((writes) => encodeBatch({ conditions: [], writes }).length)
-    expect(Math.max(...sizes)).toBeLessThanOrEqual(most)
-  })
+  ])(
+    'with commandBytes %d, clear deletes every key in few batches of at most %i bytes',
+    { tags: 'slow' },
+    async (commandBytes, most) => {
+      const driver = await Driver.open()
+      const keys = keysOf(2_000, 'k'.repeat(150))
+      await driver.level().batch(keys.map((key) => ({ type: 'put', key, value: '' })))
+      const view = storeOfState.get(driver.state)!.clientView(ALL_KEYS)
+      const batches: (readonly Pair[])[] = []
+      const source = { ready: () => Promise.resolve(view), close: () => view.close() }
+      await clearRange(source, { range: ALL_KEYS, limit: -1, commandBytes }, async (each) => void batches.push(each))
+      expect(batches.flat()).toEqual(keys.map((key) => [`db\0${key}`, null]))
+      expect(batches.length).toBeLessThan(keys.length / 2)
+      const sizes = batches.map((writes) => encodeBatch({ conditions: [], writes }).length)
+      expect(Math.max(...sizes)).toBeLessThanOrEqual(most)
+    },
+  )
 })

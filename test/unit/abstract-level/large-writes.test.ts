@@ -51,7 +51,9 @@ describe('large writes', () => {
     expect([await read(), driver.state.stats().uploads]).toEqual([expected, 0])
   })
 
-  it('a clear that began before a large batch was merged keeps the expiring keys that are written later', async () => {
+  it('a clear that began before a large batch was merged keeps the expiring keys that are written later', {
+    tags: 'slow',
+  }, async () => {
     const driver = await smallDriver()
     lower('pageEntries', 2)
     const db = driver.level()

@@ -39,19 +39,23 @@ describe('classic-level', () => {
     ['an old value if a snapshot', 'held', 3],
     ['an old value if an iterator', 'iterator', 3],
     ['the new value if only a PinnedScan', 'scan', tableFiller().length],
-  ])('a LevelDB lookup returns %s was open while two versions of the key were compacted', async (_, holder, length) => {
-    const level = await openLevel()
-    const put = (key: string, value: Buffer) =>
-      level.batch().put('\x00', Buffer.of()).put(key, value).put('z', Buffer.of()).write()
-    for (const compact of [flush, compactAll]) await put('b', tableFiller()).then(() => compact(level))
-    if (holder === 'held') level.snapshot()
-    else if (holder === 'iterator') level.iterator()
-    else void new PinnedScan(level, undefined, ALL_KEYS)
-    await put('k', Buffer.from('old')).then(() => flush(level))
-    await put('k', tableFiller()).then(() => compactFirstTable(level))
-    expect(level.getSync('k')).toHaveLength(length)
-    expect((await level.values({ gte: 'k', limit: 1 }).all())[0]).toHaveLength(tableFiller().length)
-  })
+  ])(
+    'a LevelDB lookup returns %s was open while two versions of the key were compacted',
+    { tags: 'slow' },
+    async (_, holder, length) => {
+      const level = await openLevel()
+      const put = (key: string, value: Buffer) =>
+        level.batch().put('\x00', Buffer.of()).put(key, value).put('z', Buffer.of()).write()
+      for (const compact of [flush, compactAll]) await put('b', tableFiller()).then(() => compact(level))
+      if (holder === 'held') level.snapshot()
+      else if (holder === 'iterator') level.iterator()
+      else void new PinnedScan(level, undefined, ALL_KEYS)
+      await put('k', Buffer.from('old')).then(() => flush(level))
+      await put('k', tableFiller()).then(() => compactFirstTable(level))
+      expect(level.getSync('k')).toHaveLength(length)
+      expect((await level.values({ gte: 'k', limit: 1 }).all())[0]).toHaveLength(tableFiller().length)
+    },
+  )
 
   it('LevelDB begins to flush a full memtable only at the next write', { tags: 'slow' }, async () => {
     const level = await openLevel()

@@ -1,4 +1,5 @@
 // Many change feeds together do a bounded amount of work in each turn of the event loop.
+// @module-tag slow
 import { LevelState } from 'helios-raft/abstract-level'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ChangeReader } from '../../../src/abstract-level/client/change-reader.js'
@@ -49,9 +50,7 @@ describe('many change feeds', () => {
     for (const { value } of await changes) expect(value?.operations).toEqual([{ type: 'put', key: 'a', value: 1_000 }])
   })
 
-  it('a feed that resumes from the history unpacks only a few changes ahead of its consumer', {
-    tags: 'slow',
-  }, async () => {
+  it('a feed that resumes from the history unpacks only a few changes ahead of its consumer', async () => {
     const { db, after } = await watchedDatabase(new LevelState({ feedBytes: 0 }))
     const batch = Array.from({ length: 200 }, (_, at) => ({ type: 'put', key: `${at}`, value: '' }) as const)
     for (let left = 30; left > 0; left--) await db.batch(batch)
@@ -91,7 +90,7 @@ describe('many change feeds', () => {
   })
 
   // Feature pair: feeds, burst
-  it('a batch that many feeds wait for is passed to them over several event loop turns', { tags: 'slow' }, async () => {
+  it('a batch that many feeds wait for is passed to them over several event loop turns', async () => {
     const { db } = await watchedDatabase()
     const changes = Promise.all(Array.from({ length: 128 }, () => db.changes().next()))
     await turn()

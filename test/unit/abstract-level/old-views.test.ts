@@ -159,7 +159,9 @@ describe('an old view of a LevelState', () => {
     expect(readdirSync(driver.folder)).toEqual(['db-0'])
   })
 
-  it('a read snapshot returns large values that were deleted after it was taken, in pages of bounded size', async () => {
+  it('a read snapshot returns large values that were deleted after it was taken, in pages of bounded size', {
+    tags: 'slow',
+  }, async () => {
     const { driver, db, commit } = await openExposed()
     const value = 'x'.repeat(LEVEL_LIMITS.pageBytes / 2)
     const keys = ['a', 'b', 'c', 'd', 'e']

@@ -47,7 +47,9 @@ describe('the layouts of records', () => {
     expect(flips(checksumRecord).filter((each) => outcomeOf(record, each) !== 'LEVEL_CORRUPTION').length).toBe(6)
   })
 
-  it('reads, Raft snapshots and old iterators work on a LevelState with records in both layouts', async () => {
+  it('reads, Raft snapshots and old iterators work on a LevelState with records in both layouts', {
+    tags: 'slow',
+  }, async () => {
     const driver = await Driver.open()
     const db = driver.level()
     const put = async (keys: string, value: string) => {

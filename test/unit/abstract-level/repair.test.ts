@@ -1,5 +1,6 @@
 // Tests starting on a database that an earlier release wrote, and in which a LevelDB compaction bug
 // (google/leveldb#320) has brought back old values.
+// @module-tag slow
 import { randomBytes } from 'node:crypto'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -93,9 +94,7 @@ const DELETION = { c: randomBytes(ALMOST_FULL), [LONG_KEY]: null }
 afterEach(() => void vi.restoreAllMocks())
 
 describe('a LevelState of an earlier release', () => {
-  it("a LevelState recovers a key's newest value if a LevelDB compaction has left an older value shadowing it", {
-    tags: 'slow',
-  }, async () => {
+  it("a LevelState recovers a key's newest value if a LevelDB compaction has left an older value shadowing it", async () => {
     const newest = tableFiller()
     const driver = await Driver.open(new LevelState(), await affectedFolder('k', { k: newest }))
     expect((await driver.reopen()).map(([index]) => index)).toEqual([1])
@@ -103,17 +102,13 @@ describe('a LevelState of an earlier release', () => {
     expect([found?.equals(newest), driver.state.digest()]).toEqual([true, '7@1'])
   })
 
-  it("a LevelState keeps a key deleted if a LevelDB compaction has left the key's old value shadowing the tombstone", {
-    tags: 'slow',
-  }, async () => {
+  it("a LevelState keeps a key deleted if a LevelDB compaction has left the key's old value shadowing the tombstone", async () => {
     const folder = await affectedFolder(LONG_KEY, DELETION)
     const db = (await Driver.open(new LevelState(), folder)).level()
     expect([await db.get(LONG_KEY), await db.keys().all()]).toEqual([undefined, ['b', 'c']])
   })
 
-  it('a LevelState refuses to open, and leaves the database in place, if a deleted key has reappeared and its tombstone is gone', {
-    tags: 'slow',
-  }, async () => {
+  it('a LevelState refuses to open, and leaves the database in place, if a deleted key has reappeared and its tombstone is gone', async () => {
     const folder = await affectedFolder(LONG_KEY, DELETION, dropTombstone)
     for (let count = 0; count < 2; count++) {
       expect(await errorOf(start(folder))).toMatchObject({ code: 'LEVEL_CORRUPTION' })
@@ -121,9 +116,7 @@ describe('a LevelState of an earlier release', () => {
     expect(readdirSync(folder)).toEqual(['db-0'])
   })
 
-  it('a LevelState repairs a key whose versions are split across adjacent table files, before a compaction can expose the old version', {
-    tags: 'slow',
-  }, async () => {
+  it('a LevelState repairs a key whose versions are split across adjacent table files, before a compaction can expose the old version', async () => {
     const folder = tempDirectory()
     const location = join(folder, 'db-0')
     const level = await openSmallLevel(location)
@@ -138,25 +131,20 @@ describe('a LevelState of an earlier release', () => {
     expect(await level.get('\x05db\0k').finally(() => level.close())).toHaveLength(tableFiller().length + 4)
   })
 
-  it.each([1, 2])(
-    'if write number %i of a repair fails, the next start completes the repair',
-    { tags: 'slow' },
-    async (failing) => {
-      const folder = await affectedFolder(LONG_KEY, DELETION)
-      const { write } = GuardedLevel.prototype
-      let count = 0
-      vi.spyOn(GuardedLevel.prototype, 'write').mockImplementation(function (this: GuardedLevel, operations) {
-        return ++count === failing ? Promise.reject(new Error('killed')) : write.call(this, operations)
-      })
-      await expect(start(folder)).rejects.toThrow('killed')
-      expect(await start(folder)).toHaveLength(3)
-      expect(await (await Driver.open(new LevelState(), folder)).level().get(LONG_KEY)).toBeUndefined()
-    },
-  )
+  it.each([1, 2])('if write number %i of a repair fails, the next start completes the repair', async (failing) => {
+    const folder = await affectedFolder(LONG_KEY, DELETION)
+    const { write } = GuardedLevel.prototype
+    let count = 0
+    vi.spyOn(GuardedLevel.prototype, 'write').mockImplementation(function (this: GuardedLevel, operations) {
+      return ++count === failing ? Promise.reject(new Error('killed')) : write.call(this, operations)
+    })
+    await expect(start(folder)).rejects.toThrow('killed')
+    expect(await start(folder)).toHaveLength(3)
+    expect(await (await Driver.open(new LevelState(), folder)).level().get(LONG_KEY)).toBeUndefined()
+  })
 
   it.runIf(has('linux'))(
     'a repair keeps the new value of a deleted and rewritten key, even if LevelDB skips the journal that holds the value',
-    { tags: 'slow' },
     async () => {
       const folder = await affectedFolder(LONG_KEY, DELETION)
       const location = join(folder, 'db-0')

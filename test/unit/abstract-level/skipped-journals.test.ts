@@ -28,6 +28,7 @@ async function openState() {
 
 test.runIf(has('linux'))(
   'a LevelState keeps its last commit even if LevelDB skips its journal file during a start that then fails',
+  { tags: 'slow' },
   async () => {
     const { driver, folder } = await openState()
     skipJournal(folder)
@@ -38,7 +39,9 @@ test.runIf(has('linux'))(
   },
 )
 
-test("a LevelState is not replaced by an empty one when LevelDB can't access CURRENT for a moment", async () => {
+test("a LevelState is not replaced by an empty one when LevelDB can't access CURRENT for a moment", {
+  tags: 'slow',
+}, async () => {
   const { driver, folder } = await openState()
   const current = join(folder, 'CURRENT')
   const away = join(folder, 'away')

@@ -262,7 +262,9 @@ describe('a LevelState', () => {
     )
   })
 
-  it('a LevelState restores a Raft snapshot from chunks of any size, and keeps its data if the Raft snapshot is truncated or has a flipped bit', async () => {
+  it('a LevelState restores a Raft snapshot from chunks of any size, and keeps its data if the Raft snapshot is truncated or has a flipped bit', {
+    tags: 'slow',
+  }, async () => {
     const leader = await Driver.open()
     const follower = await Driver.open()
     await Promise.all([leader.level().put('a', '1'), leader.level().put('b', '')])

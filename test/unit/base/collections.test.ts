@@ -4,7 +4,7 @@ import { BoundedMap } from '../../../src/base/bounded-map.js'
 import { Queue } from '../../../src/base/queue.js'
 
 describe('Queue', () => {
-  test('Queue behaves like an array under random pushes, shifts and pops', async () => {
+  test('Queue behaves like an array under random pushes, shifts and pops', { tags: 'slow' }, async () => {
     const step = fc.record({ pushes: fc.nat(1_500), shifts: fc.nat(1_500), pops: fc.nat(3) })
     await fc.assert(
       fc.property(fc.array(step, { maxLength: 12 }), (steps) => {

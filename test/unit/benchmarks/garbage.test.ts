@@ -1,3 +1,4 @@
+// @module-tag slow
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { collectGarbage, countFullCollections } from '../../../benchmarks/src/measure/garbage.js'

@@ -15,7 +15,7 @@ beforeEach(async () => {
   await sim.settled(Promise.all([queue.getVersion(), reader.getVersion()]))
 })
 
-it("BullMQ's getters see another process's acknowledged writes on a lagging follower", async () => {
+it("BullMQ's getters see another process's acknowledged writes on a lagging follower", { tags: 'slow' }, async () => {
   sim.delay(follower, 60)
   const job = await add(1)
   expect(await sim.settled(reader.getWaitingCount())).toBe(1)
@@ -83,7 +83,7 @@ it("waitUntilFinished outlasts an outage that fails a dashboard's getter", { tag
   expect(await sim.settled(result)).toBe('sent')
 })
 
-it('a BullMQ getter outlasts a pause of its process', async () => {
+it('a BullMQ getter outlasts a pause of its process', { tags: 'slow' }, async () => {
   await add(1)
   sim.cutOff(follower)
   const count = reader.getWaitingCount()

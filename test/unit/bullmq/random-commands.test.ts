@@ -1,4 +1,5 @@
 // Applies random BullMQ commands to two replicas, one of which frequently restarts from its snapshot.
+// @module-tag slow
 import { describe, expect, it } from 'vitest'
 import type { ClusterCommand } from '../../../src/cluster/state/cluster-state.js'
 import { type BullRequest, type NewJob, ON_FAILURE } from '../../../src/cluster/state/bullmq/commands.js'

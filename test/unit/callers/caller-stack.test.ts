@@ -174,7 +174,7 @@ describe('helios-raft/cluster', () => {
     ["BullMQ's queue.add", (cluster) => queueIn({ cluster } as never).add('mail', 1)],
   ]
 
-  it.each(CALLS)('the stack of %s shows its caller when the process is cut off', async (_, call) => {
+  it.each(CALLS)('the stack of %s shows its caller when the process is cut off', { tags: 'slow' }, async (_, call) => {
     const process = sim.followers[0]!
     sim.cutOff(process)
     const error = await sim.settled(

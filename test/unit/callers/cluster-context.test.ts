@@ -86,7 +86,9 @@ describe('helios-raft/cluster', () => {
     expect(await sim.settled(heavy.then(() => seen))).toEqual(OWN_CONTEXTS)
   })
 
-  it("the onLost of runCoordinator runs in that call's async context, not in that of the run that reports the loss", async () => {
+  it("the onLost of runCoordinator runs in that call's async context, not in that of the run that reports the loss", {
+    tags: 'slow',
+  }, async () => {
     const closing = sim.followers[0]!.cluster
     const other = sim.followers[1]!.cluster
     const keyOf = (name: string, minute: number) => `${name}:${new Date(minute * 60_000).toISOString()}`

@@ -1,4 +1,5 @@
 // The offline commands on both formats of a LevelDB log.
+// @module-tag slow
 import { expect, it } from 'vitest'
 import { encodeConfiguration } from '../../../src/core/configuration-codec.js'
 import type { LogEntry } from '../../../src/core/types.js'
@@ -52,7 +53,7 @@ async function stoppedNode({ allowsBatchRecords = true, snapshotIndex = 0 } = {}
   return directory
 }
 
-it('dump prints the same entries from both formats of a LevelDB log', { tags: 'slow' }, async () => {
+it('dump prints the same entries from both formats of a LevelDB log', async () => {
   const dump = async (allowsBatchRecords: boolean) =>
     await helios('dump', await stoppedNode({ allowsBatchRecords }), '--from=3', '--to=12', '--json', '--values')
   const batched = await dump(true)
@@ -62,7 +63,6 @@ it('dump prints the same entries from both formats of a LevelDB log', { tags: 's
 
 it.each([true, false])(
   'inspect and verify read a LevelDB log without changing it, and recover appends to it (batch records: %s)',
-  { tags: 'slow' },
   async (allowsBatchRecords) => {
     const directory = await stoppedNode({ allowsBatchRecords })
     const before = hashesOf(directory)
@@ -79,7 +79,6 @@ it.each([
   [15, /nothing is lost.*start the node/],
 ])(
   'verify treats a damaged block with the batch record 11..15 as covered only by a snapshot of all of it: %i',
-  { tags: 'slow' },
   async (snapshotIndex, advice) => {
     const directory = await stoppedNode({ snapshotIndex })
     expect(flipBit(directory, 'entry 12.')).toMatch(/\.ldb$/)

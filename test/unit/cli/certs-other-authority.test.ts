@@ -31,11 +31,15 @@ it.runIf(has('openssl')).each([
   ['a SHA-1 hash', 'hash'],
   ['another value, as in Go', '0102030405060708090a0b0c0d0e0f1011121314'],
   ['absent', 'none'],
-])('OpenSSL accepts a certificate from an authority whose key identifier is %s', async (_, identifier) => {
-  makeAuthority('/CN=Root', [...CA, `subjectKeyIdentifier=${identifier}`])
-  expect(await certs('--nodes', 'a')).toMatchObject({ code: 0, stderr: '' })
-  expect(String(openssl('verify', '-CAfile', 'ca.crt', 'a.crt'))).toContain('a.crt: OK')
-})
+])(
+  'OpenSSL accepts a certificate from an authority whose key identifier is %s',
+  { tags: 'slow' },
+  async (_, identifier) => {
+    makeAuthority('/CN=Root', [...CA, `subjectKeyIdentifier=${identifier}`])
+    expect(await certs('--nodes', 'a')).toMatchObject({ code: 0, stderr: '' })
+    expect(String(openssl('verify', '-CAfile', 'ca.crt', 'a.crt'))).toContain('a.crt: OK')
+  },
+)
 
 it.runIf(has('openssl'))("the organization of another tool's authority doesn't become the cluster id", async () => {
   makeAuthority('/O=Acme/CN=Root', CA)

@@ -109,7 +109,9 @@ describe('helios-raft certs', () => {
     },
   )
 
-  it('helios-raft certs adds nodes and renews certificates with the existing CA, and keeps keys unless --new-keys is set', async () => {
+  it('helios-raft certs adds nodes and renews certificates with the existing CA, and keeps keys unless --new-keys is set', {
+    tags: 'slow',
+  }, async () => {
     await run(
       '--nodes',
       'node-1',

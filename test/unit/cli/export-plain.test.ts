@@ -1,4 +1,5 @@
 // `helios-raft export` on the backups of real nodes whose states come from `createStateMachine`.
+// @module-tag slow
 import { createWriteStream, statSync, truncateSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { Writable } from 'node:stream'
@@ -37,7 +38,7 @@ async function backupOf(stateMachine: AnyStateMachine, prepare?: (node: RaftNode
   return join(root, 'backup')
 }
 
-describe('the export of a backup with plain states', { tags: 'slow' }, () => {
+describe('the export of a backup with plain states', () => {
   it.each([false, true])(
     'export prints a lone state, and its index on stderr (concurrentSnapshots: %s)',
     async (isOn) => {

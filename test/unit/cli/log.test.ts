@@ -66,10 +66,8 @@ async function write(store: Store, commands: readonly Uint8Array[] = secrets(6),
   await logStore.close()
 }
 
-describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
-  it('inspect finds the folder node-ID, and shows the identity, members, term, log range and snapshot', {
-    tags: 'slow',
-  }, async () => {
+describe.each(['wal', 'level'] as const)('a log in the %s store', { tags: 'slow' }, (store) => {
+  it('inspect finds the folder node-ID, and shows the identity, members, term, log range and snapshot', async () => {
     await write(store, secrets(6), 4)
     expect((await helios('inspect', data)).stdout.split('\n')).toEqual([
       `${folder}: store ${store}`,
@@ -86,7 +84,7 @@ describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
     expect(JSON.parse((await helios('verify', folder, '--json')).stdout)).toMatchObject({ isIntact: true, ...facts })
   })
 
-  it('the commands refuse a log that a running process has open', { tags: 'slow' }, async () => {
+  it('the commands refuse a log that a running process has open', async () => {
     await write(store)
     const { logStore } = storageOf(store)
     await logStore.open()
@@ -97,9 +95,7 @@ describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
     }
   })
 
-  it('the commands read what a killed cluster of an earlier release left, and change no byte of it', {
-    tags: 'slow',
-  }, async () => {
+  it('the commands read what a killed cluster of an earlier release left, and change no byte of it', async () => {
     await cp(fileURLToPath(new URL(`../../golden/releases/dc1e10d/${store}`, import.meta.url)), data, {
       recursive: true,
     })
@@ -110,7 +106,7 @@ describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
     expect(hashesOf(data)).toEqual(before)
   })
 
-  it('verify reports a log as damaged if it was compacted but there is no snapshot', { tags: 'slow' }, async () => {
+  it('verify reports a log as damaged if it was compacted but there is no snapshot', async () => {
     await write(store)
     const { logStore } = storageOf(store)
     await logStore.open()
@@ -187,14 +183,16 @@ it('verify reports a damaged snapshot, and a marker that keeps the node from sta
   ])
 })
 
-it('the plan of recover says that a damaged snapshot is replaced by a complete log', async () => {
+it('the plan of recover says that a damaged snapshot is replaced by a complete log', { tags: 'slow' }, async () => {
   await write('wal', secrets(6), 4)
   expect((await helios('recover', data)).stdout).not.toContain('damaged')
   flipBit(folder, 'the state')
   expect((await helios('recover', data)).stdout).toContain('the snapshot is damaged, but the log holds everything')
 })
 
-it('verify advises a start instead of a membership change only for a damaged folder of openCluster', async () => {
+it('verify advises a start instead of a membership change only for a damaged folder of openCluster', {
+  tags: 'slow',
+}, async () => {
   await write('wal')
   expect((await helios('verify', data)).stdout).not.toContain('With openCluster')
   flipBit(folder, 'secret 3')
@@ -218,6 +216,7 @@ it('inspect, verify and the plan of recover report a node that has abandoned a s
 
 it.each(['h', 'h:0', 'http://h:7000', '::1:7000'])(
   'recover refuses the address %s in a cluster that uses TCP',
+  { tags: 'slow' },
   async (address) => {
     await write('wal')
     const stderr = expect.stringContaining('which no node can dial')
@@ -226,7 +225,7 @@ it.each(['h', 'h:0', 'http://h:7000', '::1:7000'])(
   },
 )
 
-it.runIf(has('root'))("recover warns root if the directory is another user's", async () => {
+it.runIf(has('root'))("recover warns root if the directory is another user's", { tags: 'slow' }, async () => {
   await write('wal')
   expect((await helios('recover', data)).stderr).toBe('')
   chownSync(folder, 1234, 1234)
@@ -251,7 +250,7 @@ it('the commands create no log where there is none, and ask which node if there 
   expect(await helios('inspect', data)).toEqual({ code: 2, stdout: '', stderr })
 })
 
-it('dump prints commands only on request, without control characters or invalid UTF-8', async () => {
+it('dump prints commands only on request, without control characters or invalid UTF-8', { tags: 'slow' }, async () => {
   const text = 'a\n\u001b[2J\u009b\u202eé'
   await write('wal', [msgpackCodec.encode({ text }), Buffer.from(text), Uint8Array.of(0xc1, 0xff)])
   const contents = async (...flags: string[]) =>
@@ -282,7 +281,7 @@ it.each([
   },
 )
 
-it('an interrupted command releases the directory, and exits with 130', async () => {
+it('an interrupted command releases the directory, and exits with 130', { tags: 'slow' }, async () => {
   await write('wal')
   const before = hashesOf(data)
   const abort = new AbortController()
@@ -293,7 +292,7 @@ it('an interrupted command releases the directory, and exits with 130', async ()
   expect(hashesOf(data)).toEqual(before)
 })
 
-it('a signal interrupts dump while its reader is stalled', async () => {
+it('a signal interrupts dump while its reader is stalled', { tags: 'slow' }, async () => {
   await write('wal')
   const abort = new AbortController()
   const stdout = new Writable({ write: () => abort.abort() })

@@ -163,7 +163,7 @@ describe('the lines of a plain state', () => {
     expect(rowsOf(changed)).toContainEqual([['people', 'a', 'knows', { $ref: ['people', 'b'] }], true])
   })
 
-  it('stay short for objects that are shared along 2 ** 100 paths, and for shared bytes', () => {
+  it('stay short for objects that are shared along 2 ** 100 paths, and for shared bytes', { tags: 'slow' }, () => {
     let tree: unknown = 1
     for (const _ of range(100)) tree = [tree, tree]
     const bytes = new Uint8Array(100_000)

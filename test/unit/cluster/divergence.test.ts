@@ -1,5 +1,6 @@
 // The cluster layer while states differ: calls fail with the reason, everything resumes by itself, and automatic
 // membership management never chooses which state survives.
+// @module-tag slow
 import { Queue, Worker } from 'bullmq'
 import { createStateMachine, memoryStorage } from 'helios-raft'
 import { bullmqBackend } from 'helios-raft/bullmq'
@@ -50,7 +51,7 @@ afterEach(async () => {
   vi.restoreAllMocks()
 })
 
-describe('during a split', { tags: 'slow' }, () => {
+describe('during a split', () => {
   it('health is not ready from the first moment, and says why', async () => {
     await bootstrap()
     await split()
@@ -219,7 +220,7 @@ describe('during a split', { tags: 'slow' }, () => {
   })
 })
 
-describe('an outvoted process', { tags: 'slow' }, () => {
+describe('an outvoted process', () => {
   it('an outvoted process is not ready, and its health and its calls say why', async () => {
     await bootstrap()
     await outvote('c')

@@ -1,5 +1,6 @@
 // msgpackr's extensions belong to the whole process, but must not change a command or a stored result. They can't be
 // removed again, so this file needs a process of its own, which `vi.resetModules` gives it.
+// @module-tag slow
 import { createRequire } from 'node:module'
 import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'

@@ -1,5 +1,6 @@
 // Checks the table "After an outage" in docs/reference/state-machine.md: what happens to things that expire by log time
 // if two of three nodes are down for five times as long as those things last.
+// @module-tag slow
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'

@@ -1,4 +1,5 @@
 // Tests `proposeWithKey` of examples/guides/sessions, on three nodes in virtual time.
+// @module-tag slow
 import { type AnyRaftNode, msgpackCodec, type PlainStateMachine } from 'helios-raft'
 import { SimulatedCluster } from 'helios-raft/testing'
 import { describe, expect, it, onTestFinished } from 'vitest'

@@ -25,7 +25,9 @@ async function waitForHungVoter(caller: 'leader' | 'follower') {
 }
 
 describe.each(['leader', 'follower'] as const)('membership calls on the %s', (caller) => {
-  it("RAFT_CONFIGURATION_PENDING, onProgress and the leader's log name the voter that a change waits for", async () => {
+  it("RAFT_CONFIGURATION_PENDING, onProgress and the leader's log name the voter that a change waits for", {
+    tags: 'slow',
+  }, async () => {
     const { cluster, leader, node, hungId, reported } = await waitForHungVoter(caller)
     expect(await cluster.settled(errorOf(node.addMember({ id: 'd', address: 'd' })))).toMatchObject({
       code: 'RAFT_CONFIGURATION_PENDING',
@@ -36,14 +38,18 @@ describe.each(['leader', 'follower'] as const)('membership calls on the %s', (ca
     expect(lines).toMatchObject([{ level: 'warn', fields: { voters: hungId } }])
   })
 
-  it.each(['removeMember', 'demote'] as const)('%s of the awaited voter cancels the waiting change', async (call) => {
-    const { cluster, node, hungId, removal } = await waitForHungVoter(caller)
-    const { members } = await cluster.settled(node[call](hungId))
-    const voters = members.filter(({ suffrage }) => suffrage === 'voter').map(({ id }) => id)
-    expect(voters).toEqual(['a', 'b', 'c'].filter((id) => id !== hungId))
-    expect(await removal).toMatchObject({ code: 'RAFT_ABORTED', outcome: 'rejected' })
-    await cluster.propose(1)
-  })
+  it.each(['removeMember', 'demote'] as const)(
+    '%s of the awaited voter cancels the waiting change',
+    { tags: 'slow' },
+    async (call) => {
+      const { cluster, node, hungId, removal } = await waitForHungVoter(caller)
+      const { members } = await cluster.settled(node[call](hungId))
+      const voters = members.filter(({ suffrage }) => suffrage === 'voter').map(({ id }) => id)
+      expect(voters).toEqual(['a', 'b', 'c'].filter((id) => id !== hungId))
+      expect(await removal).toMatchObject({ code: 'RAFT_ABORTED', outcome: 'rejected' })
+      await cluster.propose(1)
+    },
+  )
 
   it('a change with force cancels a change that waits for a voter', async () => {
     const { cluster, node, removal } = await waitForHungVoter(caller)

@@ -50,19 +50,23 @@ const BUSY_NODES = {
   'all members': () => [...cluster.nodes.values()],
 }
 
-it.each(Object.entries(BUSY_NODES))('slices of up to 200 ms on %s cause no election', async (_, busyNodes) => {
-  const clocks = await start()
-  const changes: string[] = []
-  for (const node of cluster.nodes.values()) node.on('role', () => changes.push(node.id))
-  for (const sliceMs of [60, 100, 140, 170, 200, 0, 200, 0]) {
-    for (const { id } of busyNodes()) {
-      clocks.get(id)!.setSlices(sliceMs)
-      await cluster.clock.run(13)
+it.each(Object.entries(BUSY_NODES))(
+  'slices of up to 200 ms on %s cause no election',
+  { tags: 'slow' },
+  async (_, busyNodes) => {
+    const clocks = await start()
+    const changes: string[] = []
+    for (const node of cluster.nodes.values()) node.on('role', () => changes.push(node.id))
+    for (const sliceMs of [60, 100, 140, 170, 200, 0, 200, 0]) {
+      for (const { id } of busyNodes()) {
+        clocks.get(id)!.setSlices(sliceMs)
+        await cluster.clock.run(13)
+      }
+      await cluster.clock.run(3_000)
+      expect(changes, `slices of ${sliceMs} ms`).toEqual([])
     }
-    await cluster.clock.run(3_000)
-    expect(changes, `slices of ${sliceMs} ms`).toEqual([])
-  }
-})
+  },
+)
 
 it.each([120, 200])('followers that work in slices of %i ms replace a silent leader', async (sliceMs) => {
   const clocks = await start()

@@ -1,4 +1,5 @@
 // Nodes that are far apart, or joined by a slow link.
+// @module-tag slow
 import { describe, expect, it } from 'vitest'
 import { type FarCluster, GUIDE_TIMINGS, type Packet, startFarCluster } from '../../support/far-cluster.js'
 
@@ -15,9 +16,7 @@ const outcomeOf = (call: Promise<unknown>): Promise<string> =>
   )
 
 describe('a session', () => {
-  it('a session sends a proposal once, although it takes 40 election timeouts to cross the link', {
-    tags: 'slow',
-  }, async () => {
+  it('a session sends a proposal once, although it takes 40 election timeouts to cross the link', async () => {
     const world = await startFarCluster()
     const session = await world.settled(world.node('c').openSession())
     world.rates['ca'] = 30_000
@@ -39,9 +38,7 @@ describe('a session', () => {
     },
   )
 
-  it('a session doubles the wait between probes while they are lost too, up to 16 election timeouts', {
-    tags: 'slow',
-  }, async () => {
+  it('a session doubles the wait between probes while they are lost too, up to 16 election timeouts', async () => {
     const world = await startFarCluster()
     const session = await world.settled(world.node('c').openSession())
     const from = world.clock.now()
@@ -51,9 +48,7 @@ describe('a session', () => {
     expect(sentAt.slice(0, 7)).toEqual([0, 500, 1_500, 3_500, 7_500, 15_500, 23_500])
   })
 
-  it('a session resends a lost proposal although its later calls have used up limits.uncommittedBytes', {
-    tags: 'slow',
-  }, async () => {
+  it('a session resends a lost proposal although its later calls have used up limits.uncommittedBytes', async () => {
     for (const size of [214, 215, 216]) {
       const world = await startFarCluster({ node: { limits: { uncommittedBytes: 16_384, commandBytes: 4_096 } } })
       const session = await world.settled(world.node('c').openSession())
@@ -70,7 +65,7 @@ describe('a session', () => {
   it.each([
     ['100 Mbit/s', 12_500_000, 2_000_000, 2 * 1024 * 1024],
     ['2 Mbit/s', 250_000, 200_000, 256 * 1024],
-  ])('a session fits the size of its proposals to a link of %s', { tags: 'slow' }, async (_, rate, least, most) => {
+  ])('a session fits the size of its proposals to a link of %s', async (_, rate, least, most) => {
     const world = await startFarCluster({ roundTrips: { ac: 80 } })
     const session = await world.settled(world.node('c').openSession())
     world.rates['ca'] = rate
@@ -129,14 +124,10 @@ describe('a change of leader', () => {
   it.each([
     ['one far member', FAR],
     ['three far regions', { ab: 30, ac: 80, bc: 150 }],
-  ])(
-    'every write of a far member is applied while the leader stops gracefully, with %s',
-    { tags: 'slow' },
-    async (_, roundTrips) => {
-      const world = await startFarCluster({ roundTrips, node: GUIDE_TIMINGS })
-      expect(await outcomesDuring(world, () => world.node('a').stop())).toEqual(new Set(['applied']))
-    },
-  )
+  ])('every write of a far member is applied while the leader stops gracefully, with %s', async (_, roundTrips) => {
+    const world = await startFarCluster({ roundTrips, node: GUIDE_TIMINGS })
+    expect(await outcomesDuring(world, () => world.node('a').stop())).toEqual(new Set(['applied']))
+  })
 
   it.each([0, 100, 200])(
     'an idle leader hands over to the nearest voter, %i ms into a heartbeat interval',
@@ -161,7 +152,6 @@ describe('a change of leader', () => {
     ['transfers leadership', (world: FarCluster) => world.node('a').transferLeadership('b')],
   ])(
     'no outcome is unknown when the leader %s, even if a round trip exceeds two heartbeat intervals',
-    { tags: 'slow' },
     async (_, act) => {
       const world = await startFarCluster({ roundTrips: { ab: 2, ac: 240, bc: 240 } })
       const outcomes = await outcomesDuring(world, () => act(world))
@@ -222,7 +212,6 @@ describe('a poor link', () => {
 
   it.each([2, 80])(
     'a member %i ms away catches up through a slow uplink with a deep queue, and deposes no leader',
-    { tags: 'slow' },
     async (ms) => {
       const world = await startFarCluster({ roundTrips: { ac: ms } })
       const { currentTerm } = world.node('a').status()
@@ -233,7 +222,7 @@ describe('a poor link', () => {
     },
   )
 
-  it('a member catches up without filling an uplink that steady writes use to 60 %', { tags: 'slow' }, async () => {
+  it('a member catches up without filling an uplink that steady writes use to 60 %', async () => {
     const world = await startFarCluster({ roundTrips: { ac: 40 } })
     const times: Promise<number>[] = []
     const write = () => {
@@ -248,16 +237,13 @@ describe('a poor link', () => {
 
   it.each([150, 600])(
     'a member %i ms away catches up on 12 MB within ten round trips if the link is fast',
-    { tags: 'slow' },
     async (ms) => {
       const world = await startFarCluster({ roundTrips: { ac: ms }, node: GUIDE_TIMINGS })
       expect(await catchUp(world, () => {})).toBeLessThan(10 * ms)
     },
   )
 
-  it('a member keeps catching up quickly after its round trip has risen from 20 to 150 ms', {
-    tags: 'slow',
-  }, async () => {
+  it('a member keeps catching up quickly after its round trip has risen from 20 to 150 ms', async () => {
     const world = await startFarCluster({ roundTrips: { ac: 20 } })
     const raiseDelay = async () => {
       await world.until(() => world.node('c').status().lastIndex > 10)

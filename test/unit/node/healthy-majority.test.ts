@@ -63,6 +63,7 @@ describe('a voter that campaigns in vain', () => {
 
   it.each([160, 200, 240, 290, 320, 800])(
     'a cluster with round trips of %i ms elects a lasting leader although its first voter has a timeout of 150 ms',
+    { tags: 'slow' },
     async (roundTripMs) => {
       await startWithShortTimeoutOnA()
       cluster.network.latencyMs = roundTripMs / 2
@@ -72,6 +73,7 @@ describe('a voter that campaigns in vain', () => {
 
   it.each([320, 800])(
     'a voter with a timeout of 150 ms is elected over round trips of %i ms if no other log can win',
+    { tags: 'slow' },
     async (roundTripMs) => {
       await startWithShortTimeoutOnA()
       await cluster.clock.run(1_000)

@@ -145,7 +145,7 @@ describe('a migration at the entry that activates its version', () => {
     expect(cluster.alarms[0]).toMatchObject(failure)
   })
 
-  it('an adopted part migrates at the same entry as a member that still runs it alone', async () => {
+  it('an adopted part migrates at the same entry as a member that still runs it alone', { tags: 'slow' }, async () => {
     const cluster = await new ComparedCluster('alone').start(() => ({ main: createPrices(1) }))
     await cluster.propose(5)
     const adopted = createPrices(2)
@@ -157,7 +157,9 @@ describe('a migration at the entry that activates its version', () => {
 })
 
 describe.each(PLACEMENTS)('a rolling upgrade with migrations (%s)', (placement) => {
-  it('every member migrates once, and no comparison finds a difference, with or without commands', async () => {
+  it('every member migrates once, and no comparison finds a difference, with or without commands', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await new ComparedCluster(placement).start(() => ({ main: createPrices(1) }))
     const machines = IDS.map(() => createPrices(3))
     for (const [at, id] of IDS.entries()) {
@@ -181,20 +183,24 @@ describe.each(PLACEMENTS)('a rolling upgrade with migrations (%s)', (placement) 
 })
 
 describe.each(['alone', 'combine'] as const)('a new member (%s)', (placement) => {
-  it.each(['before', 'after'])('an installed snapshot from %s the activation is migrated once', async (side) => {
-    const cluster = new ComparedCluster(placement, { snapshot: { trailingEntries: 0 } })
-    await cluster.start(() => ({ main: createPrices(1) }))
-    await cluster.propose(5)
-    if (side === 'before') await cluster.settled(cluster.node('a').takeSnapshot())
-    for (const id of IDS) await cluster.restart(id, { main: createPrices(2) })
-    await cluster.lead('a')
-    await cluster.compare()
-    await cluster.propose(5)
-    if (side === 'after') await cluster.settled(cluster.node('a').takeSnapshot())
-    const main = createPrices(2)
-    await cluster.replace('c', { main })
-    await cluster.compare()
-    expect(cluster.node('c').status().firstIndex).toBeGreaterThan(1)
-    expect([main.state.migrated, amountsOf(main.state), cluster.alarms]).toEqual([[2], [500, 500], []])
-  })
+  it.each(['before', 'after'])(
+    'an installed snapshot from %s the activation is migrated once',
+    { tags: 'slow' },
+    async (side) => {
+      const cluster = new ComparedCluster(placement, { snapshot: { trailingEntries: 0 } })
+      await cluster.start(() => ({ main: createPrices(1) }))
+      await cluster.propose(5)
+      if (side === 'before') await cluster.settled(cluster.node('a').takeSnapshot())
+      for (const id of IDS) await cluster.restart(id, { main: createPrices(2) })
+      await cluster.lead('a')
+      await cluster.compare()
+      await cluster.propose(5)
+      if (side === 'after') await cluster.settled(cluster.node('a').takeSnapshot())
+      const main = createPrices(2)
+      await cluster.replace('c', { main })
+      await cluster.compare()
+      expect(cluster.node('c').status().firstIndex).toBeGreaterThan(1)
+      expect([main.state.migrated, amountsOf(main.state), cluster.alarms]).toEqual([[2], [500, 500], []])
+    },
+  )
 })

@@ -152,6 +152,7 @@ describe('the version of a new cluster', () => {
 
   it.each([1, 3])(
     'a state of openCluster applies the first command of %i new processes by its version 2',
+    { tags: 'slow' },
     async (count) => {
       const network = new MemoryNetwork()
       const ids = ['a', 'b', 'c'].slice(0, count)

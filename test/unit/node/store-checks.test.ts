@@ -24,7 +24,9 @@ function customLog(): MemoryLogStore {
   return Object.fromEntries(names.map((name) => [name, inner[name].bind(inner)])) as never
 }
 
-it('a log on disk with snapshots in memory is refused at each attempt, and its data stays', async () => {
+it('a log on disk with snapshots in memory is refused at each attempt, and its data stays', {
+  tags: 'slow',
+}, async () => {
   const { run } = createRestarts()
   const directory = tempDirectory()
   await run(new Counter(), 100, walStorage({ directory }))
@@ -42,7 +44,7 @@ it.each([
   await expect(start(new Counter(), { ...volatileStores(), snapshot })).rejects.toMatchObject(REFUSAL)
 })
 
-it('snapshots in memory are accepted if the policy keeps the whole log', async () => {
+it('snapshots in memory are accepted if the policy keeps the whole log', { tags: 'slow' }, async () => {
   const { start } = createRestarts()
   const directory = tempDirectory()
   for (const total of [100, 200]) {
@@ -70,7 +72,9 @@ it('a custom log is refused only once a new store object finds its data', async 
   await expect(run(new Counter(), 1, reopened)).rejects.toMatchObject(REFUSAL)
 })
 
-it('a backup that was restored into snapshots in memory starts, unless the log is on disk', async () => {
+it('a backup that was restored into snapshots in memory starts, unless the log is on disk', {
+  tags: 'slow',
+}, async () => {
   const { start, run } = createRestarts()
   const node = await start(new Counter())
   await node.propose(100)
@@ -83,7 +87,7 @@ it('a backup that was restored into snapshots in memory starts, unless the log i
   await expect(start(new Counter(), await restoredInto(volatileStores()))).rejects.toMatchObject(REFUSAL)
 })
 
-it.runIf(has('linux'))('a log on tmpfs is reported once without a logger', async () => {
+it.runIf(has('linux'))('a log on tmpfs is reported once without a logger', { tags: 'slow' }, async () => {
   const directory = await mkdtemp('/dev/shm/helios-place-')
   onTestFinished(() => rm(directory, { recursive: true }))
   const { run, warnings } = createRestarts()

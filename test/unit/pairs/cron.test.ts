@@ -1,4 +1,5 @@
 // `once`, node-cron's coordinator and `queue.schedule` during the events of test/feature-pairs.md.
+// @module-tag slow
 import { type Cluster, type LostRun, runCoordinator } from 'helios-raft/cluster'
 import { expect, it } from 'vitest'
 import { ALIVE_MS, Application, HOUR_MS, IDS, range } from './application.js'
@@ -21,7 +22,6 @@ async function countRuns(app: Application, key: string): Promise<number> {
 // Feature pair: cron, skewed clock
 it.each([HOUR_MS, -HOUR_MS])(
   'a schedule runs on time if the clock of the process that computes its dates is off by %i ms',
-  { tags: 'slow' },
   async (skewMs) => {
     const app = await Application.start()
     app.skewMs.b = skewMs
@@ -35,9 +35,7 @@ it.each([HOUR_MS, -HOUR_MS])(
 )
 
 // Feature pair: cron, skewed clock
-it('a node-cron run is not repeated by a process whose clock is late by more than the lease', {
-  tags: 'slow',
-}, async () => {
+it('a node-cron run is not repeated by a process whose clock is late by more than the lease', async () => {
   const app = await Application.start()
   app.skewMs.b = -40_000
   const key = keyOf('report', app.clock.wallTime())
@@ -47,14 +45,14 @@ it('a node-cron run is not repeated by a process whose clock is late by more tha
 })
 
 // Feature pair: cron, burst
-it('200 node-cron tasks that are due together in every process run once each', { tags: 'slow' }, async () => {
+it('200 node-cron tasks that are due together in every process run once each', async () => {
   const app = await Application.start()
   const counts = range(200).map((at) => countRuns(app, keyOf(`tenant ${at}`, app.clock.wallTime())))
   expect(await app.settled(Promise.all(counts))).toEqual(Array(200).fill(1))
 })
 
 // Feature pair: cron, restored backup
-it('after a restore, each schedule catches up with one run, and then continues', { tags: 'slow' }, async () => {
+it('after a restore, each schedule catches up with one run, and then continues', async () => {
   const app = await Application.start()
   const runs: string[] = []
   // Begin just after a due time, so that no regular run is mistaken for a catch-up.
@@ -88,9 +86,7 @@ it('after a restore, a finished once job is not repeated, and an unfinished node
 })
 
 // Feature pair: cron, full budget
-it('once, node-cron and a schedule all run while the memory budget and the disks are full', {
-  tags: 'slow',
-}, async () => {
+it('once, node-cron and a schedule all run while the memory budget and the disks are full', async () => {
   const app = await Application.start({ memoryBytes: 400_000 })
   await app.fillMemory()
   app.fillDisks()

@@ -1,4 +1,5 @@
 // Keys with `ttlMs`, in a map and in the Level database, during the events of test/feature-pairs.md.
+// @module-tag slow
 import { expect, it } from 'vitest'
 import { Application, HOUR_MS, IDS } from './application.js'
 
@@ -16,7 +17,7 @@ async function readBoth(app: Application, key: string, id = 'a'): Promise<unknow
 }
 
 // Feature pair: expiry, deployment
-it('a deployment neither shortens nor extends the ttlMs of a key', { tags: 'slow' }, async () => {
+it('a deployment neither shortens nor extends the ttlMs of a key', async () => {
   const app = await Application.start()
   const endsAt = app.clock.now() + 20_000
   await putInBoth(app, 'ada', 20_000)
@@ -28,7 +29,7 @@ it('a deployment neither shortens nor extends the ttlMs of a key', { tags: 'slow
 })
 
 // Feature pair: expiry, failing task
-it('an update whose function throws leaves a key its value and its expiry', { tags: 'slow' }, async () => {
+it('an update whose function throws leaves a key its value and its expiry', async () => {
   const app = await Application.start()
   await putInBoth(app, 'ada', 3_000)
   await app.run(2_000)
@@ -59,7 +60,7 @@ it('after a restore, the first read omits a key that has expired since the backu
 })
 
 // Feature pair: expiry, full budget
-it('keys expire on time while the memory budget and the disks are full', { tags: 'slow' }, async () => {
+it('keys expire on time while the memory budget and the disks are full', async () => {
   const app = await Application.start({ memoryBytes: 200_000 })
   const endsAt = app.clock.now() + 10_000
   await putInBoth(app, 'ada', 10_000)

@@ -1,4 +1,5 @@
 // Change feeds during the events of test/feature-pairs.md.
+// @module-tag slow
 import type { LevelChange, ReplicatedLevel } from 'helios-raft/abstract-level'
 import { expect, it } from 'vitest'
 import { Application, HOUR_MS, largeBatch, range } from './application.js'
@@ -18,9 +19,7 @@ async function cursorOf(db: ReplicatedLevel): Promise<string> {
 }
 
 // Feature pair: feeds, deployment
-it('a feed continues while other processes are redeployed, and resumes from its cursor after its own restart', {
-  tags: 'slow',
-}, async () => {
+it('a feed continues while other processes are redeployed, and resumes from its cursor after its own restart', async () => {
   const app = await Application.start()
   const db = await app.level('c')
   const live = take(db.changes(), 2)
@@ -55,7 +54,6 @@ it('a feed whose consumer throws disturbs no other feed, and repeats the failed 
 // Feature pair: feeds, skewed clock; expiry, skewed clock
 it.each([HOUR_MS, -HOUR_MS])(
   'a feed in a process whose clock is off by %i ms outlasts a quiet period, and reports an expiry on time',
-  { tags: 'slow' },
   async (skewMs) => {
     const app = await Application.start()
     const db = await app.level('b', { timeoutMs: 2_000 })
@@ -69,9 +67,7 @@ it.each([HOUR_MS, -HOUR_MS])(
 )
 
 // Feature pair: feeds, restored backup
-it('after a restore, a cursor from before the backup resumes, and one from the lost writes reports a gap', {
-  tags: 'slow',
-}, async () => {
+it('after a restore, a cursor from before the backup resumes, and one from the lost writes reports a gap', async () => {
   const app = await Application.start()
   const db = await app.level('b')
   const kept = await app.settled(cursorOf(db))
@@ -91,7 +87,7 @@ it('after a restore, a cursor from before the backup resumes, and one from the l
 })
 
 // Feature pair: feeds, full budget
-it('a feed starts inside the disk reserve, and reports deletions but no refused put', { tags: 'slow' }, async () => {
+it('a feed starts inside the disk reserve, and reports deletions but no refused put', async () => {
   const app = await Application.start()
   const db = await app.level('b')
   await app.settled(db.put('old', ''))
@@ -104,9 +100,7 @@ it('a feed starts inside the disk reserve, and reports deletions but no refused 
 })
 
 // Feature pair: feeds, full budget
-it('a waiting feed receives a write that is larger than retentionBytes, and the write after it', {
-  tags: 'slow',
-}, async () => {
+it('a waiting feed receives a write that is larger than retentionBytes, and the write after it', async () => {
   const app = await Application.start()
   const db = await app.level('b', { retentionBytes: 1_000 })
   const seen = take(db.changes({ after: await app.settled(cursorOf(db)) }), 201)

@@ -1,4 +1,5 @@
 // Writes that exceed a log entry, during the events of test/feature-pairs.md.
+// @module-tag slow
 import { expect, it } from 'vitest'
 import { storeOfState } from '../../../src/abstract-level/state/level-state.js'
 import { lower } from '../../support/level-driver.js'
@@ -24,7 +25,7 @@ async function fillDisksDuringMerge(app: Application): Promise<void> {
 }
 
 // Feature pair: large writes, deployment
-it('a large write succeeds although the leader is redeployed between its parts', { tags: 'slow' }, async () => {
+it('a large write succeeds although the leader is redeployed between its parts', async () => {
   const app = await Application.start()
   const db = await app.level('b')
   await app.settled(Promise.all([atStage(app, 'open', () => app.of('a').close()), db.batch(largeBatch())]))
@@ -33,9 +34,7 @@ it('a large write succeeds although the leader is redeployed between its parts',
 })
 
 // Feature pair: large writes, deployment
-it('a large write whose own process closes between its parts is applied whole or rejected, and leaves no parts', {
-  tags: 'slow',
-}, async () => {
+it('a large write whose own process closes between its parts is applied whole or rejected, and leaves no parts', async () => {
   const app = await Application.start()
   const db = await app.level('b')
   const closed = atStage(app, 'open', () => app.of('b').close())
@@ -55,9 +54,7 @@ it('a large write whose own process closes between its parts is applied whole or
 })
 
 // Feature pair: large writes, failing task
-it('a large batch whose prewrite hook throws at the last operation writes nothing, and can be repeated', {
-  tags: 'slow',
-}, async () => {
+it('a large batch whose prewrite hook throws at the last operation writes nothing, and can be repeated', async () => {
   const app = await Application.start()
   const db = await app.level('b')
   const batch = largeBatch()
@@ -73,9 +70,7 @@ it('a large batch whose prewrite hook throws at the last operation writes nothin
 })
 
 // Feature pair: large writes, skewed clock
-it("a large write succeeds although its writer's clock is an hour slow, and a leader with a fast clock takes over", {
-  tags: 'slow',
-}, async () => {
+it("a large write succeeds although its writer's clock is an hour slow, and a leader with a fast clock takes over", async () => {
   const app = await Application.start()
   Object.assign(app.skewMs, { b: -HOUR_MS, c: HOUR_MS })
   const db = await app.level('b')
@@ -88,9 +83,7 @@ it("a large write succeeds although its writer's clock is an hour slow, and a le
 })
 
 // Feature pair: large writes, burst
-it('a burst of large writes to the same keys from every process succeeds, and no read sees a mixture', {
-  tags: 'slow',
-}, async () => {
+it('a burst of large writes to the same keys from every process succeeds, and no read sees a mixture', async () => {
   const app = await Application.start()
   const dbs = [await app.level('a'), await app.level('b'), await app.level('c')]
   const reads = dbs.flatMap((db, writer) =>
@@ -102,9 +95,7 @@ it('a burst of large writes to the same keys from every process succeeds, and no
 })
 
 // Feature pair: large writes, restored backup
-it('a backup that was taken between the parts of a large write restores none of it, and the parts are deleted', {
-  tags: 'slow',
-}, async () => {
+it('a backup that was taken between the parts of a large write restores none of it, and the parts are deleted', async () => {
   const app = await Application.start()
   const db = await app.level('b')
   const cut = atStage(app, 'open', () => app.cutOff('b'))
@@ -117,9 +108,7 @@ it('a backup that was taken between the parts of a large write restores none of 
 })
 
 // Feature pair: large writes, full budget
-it('a large write that fills the disks stays readable, and is merged once there is space', {
-  tags: 'slow',
-}, async () => {
+it('a large write that fills the disks stays readable, and is merged once there is space', async () => {
   const app = await Application.start()
   await fillDisksDuringMerge(app)
   expect([await valuesIn(app, 'c'), app.state('c').stats().uploads]).toEqual([whole(), 1])
@@ -129,9 +118,7 @@ it('a large write that fills the disks stays readable, and is merged once there 
 })
 
 // Feature pair: large writes, full budget
-it("clear frees the space of a large write that can't be merged because the disks are full", {
-  tags: 'slow',
-}, async () => {
+it("clear frees the space of a large write that can't be merged because the disks are full", async () => {
   const app = await Application.start()
   await fillDisksDuringMerge(app)
   const before = await app.backUp()
@@ -141,7 +128,7 @@ it("clear frees the space of a large write that can't be merged because the disk
 })
 
 // Feature pair: large writes, full budget
-it('consecutive large batches of deletions succeed while the disks are full', { tags: 'slow' }, async () => {
+it('consecutive large batches of deletions succeed while the disks are full', async () => {
   const app = await Application.start()
   const db = await app.level('b')
   await app.settled(db.batch(largeBatch()))

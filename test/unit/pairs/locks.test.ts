@@ -1,11 +1,10 @@
 // Locks during the events of test/feature-pairs.md.
+// @module-tag slow
 import { expect, it } from 'vitest'
 import { ALIVE_MS, Application, IDS, range } from './application.js'
 
 // Feature pair: locks, burst
-it('a burst of 300 calls for one lock runs each task alone, with rising tokens, and costs no other holder its lock', {
-  tags: 'slow',
-}, async () => {
+it('a burst of 300 calls for one lock runs each task alone, with rising tokens, and costs no other holder its lock', async () => {
   const app = await Application.start()
   const other = await app.settled(app.of('b').lock('other').tryAcquire())
   const steps: number[] = []
@@ -33,7 +32,7 @@ it('a lock that was held in a backup becomes free after the restore, with a toke
 })
 
 // Feature pair: locks, full budget
-it('a lock is acquired and passed on while the memory budget and the disks are full', { tags: 'slow' }, async () => {
+it('a lock is acquired and passed on while the memory budget and the disks are full', async () => {
   const app = await Application.start({ memoryBytes: 200_000 })
   await app.fillMemory()
   app.fillDisks()

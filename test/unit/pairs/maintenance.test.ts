@@ -1,4 +1,5 @@
 // The ticks that expire keys, and the history of a Level database, under wrong clocks and in bursts.
+// @module-tag slow
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { storeOfState } from '../../../src/abstract-level/state/level-state.js'
 import { Maintenance } from '../../../src/abstract-level/state/maintenance.js'
@@ -15,50 +16,40 @@ function spyOnTicks() {
 it.each([
   { since: 'its start', atStartMs: HOUR_MS, count: 0 },
   { since: 'its first tick', atStartMs: 0, count: 1 },
-])(
-  '50 reads of a member whose clock is fast since $since add $count log entries',
-  { tags: 'slow' },
-  async ({ atStartMs, count }) => {
-    const app = await Application.start()
-    app.skewMs.b = atStartMs
-    await app.deploy(['b'])
-    const db = await app.level('b')
-    await app.settled(db.put('code', '1', { ttlMs: 60_000 }))
-    await app.run(100)
-    app.skewMs.b = HOUR_MS
-    const ticks = spyOnTicks()
-    for (const _ of range(50)) expect(await app.settled(db.get('code'))).toBe('1')
-    await app.run(35_000)
-    expect(ticks).toHaveBeenCalledTimes(count)
-  },
-)
+])('50 reads of a member whose clock is fast since $since add $count log entries', async ({ atStartMs, count }) => {
+  const app = await Application.start()
+  app.skewMs.b = atStartMs
+  await app.deploy(['b'])
+  const db = await app.level('b')
+  await app.settled(db.put('code', '1', { ttlMs: 60_000 }))
+  await app.run(100)
+  app.skewMs.b = HOUR_MS
+  const ticks = spyOnTicks()
+  for (const _ of range(50)) expect(await app.settled(db.get('code'))).toBe('1')
+  await app.run(35_000)
+  expect(ticks).toHaveBeenCalledTimes(count)
+})
 
 // Feature pair: expiry, skewed clock
-it.each([-HOUR_MS, 0])(
-  'after a full outage, a member whose clock is off by %i ms reads no expired key',
-  { tags: 'slow' },
-  async (ms) => {
-    const app = await Application.start()
-    await app.settled((await app.level('a')).put('code', '1', { ttlMs: 30_000 }))
-    await app.stop()
-    app.clock.jump(60_000)
-    app.skewMs.c = ms
-    // Hold back the maintenance, so that only the read's own tick can expire the key.
-    const { tick } = Maintenance.prototype
-    spyOnTicks().mockImplementation(function (this: Maintenance, merges, host) {
-      return host === undefined ? new Promise(() => {}) : tick.call(this, merges, host)
-    })
-    for (const id of ['a', 'b']) await app.open(id)
-    await app.until(() => app.leader.node.status().ready)
-    await app.open('c')
-    expect(await app.settled((await app.level('c')).get('code'))).toBeUndefined()
-  },
-)
+it.each([-HOUR_MS, 0])('after a full outage, a member whose clock is off by %i ms reads no expired key', async (ms) => {
+  const app = await Application.start()
+  await app.settled((await app.level('a')).put('code', '1', { ttlMs: 30_000 }))
+  await app.stop()
+  app.clock.jump(60_000)
+  app.skewMs.c = ms
+  // Hold back the maintenance, so that only the read's own tick can expire the key.
+  const { tick } = Maintenance.prototype
+  spyOnTicks().mockImplementation(function (this: Maintenance, merges, host) {
+    return host === undefined ? new Promise(() => {}) : tick.call(this, merges, host)
+  })
+  for (const id of ['a', 'b']) await app.open(id)
+  await app.until(() => app.leader.node.status().ready)
+  await app.open('c')
+  expect(await app.settled((await app.level('c')).get('code'))).toBeUndefined()
+})
 
 // Feature pair: expiry, burst
-it('while slow members delete many expired keys, followers tick once each, and the leader pauses between ticks', {
-  tags: 'slow',
-}, async () => {
+it('while slow members delete many expired keys, followers tick once each, and the leader pauses between ticks', async () => {
   const app = await Application.start()
   await app.settled(
     (await app.level('a')).batch(range(60).map((at) => ({ type: 'put', key: `${at}`, value: '', ttlMs: 1_000 }))),
@@ -99,9 +90,7 @@ it('every member logs the start of a history once, and stats has its size until 
   await app.until(() => app.state('c').stats().historyBytes === 0)
 })
 
-it("followers delete many expired keys promptly if the leader's process proposes no ticks", {
-  tags: 'slow',
-}, async () => {
+it("followers delete many expired keys promptly if the leader's process proposes no ticks", async () => {
   const app = await Application.start()
   Object.defineProperty(storeOfState.get(app.state('a')), 'isReachable', { get: () => false, set() {} })
   await app.settled(

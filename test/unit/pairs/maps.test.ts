@@ -1,11 +1,10 @@
 // Maps during the events of test/feature-pairs.md.
+// @module-tag slow
 import { expect, it } from 'vitest'
 import { Application, HOUR_MS, IDS, range } from './application.js'
 
 // Feature pair: maps, deployment
-it('map updates that are in flight while the leader is redeployed apply once each, and a watcher sees them all', {
-  tags: 'slow',
-}, async () => {
+it('map updates that are in flight while the leader is redeployed apply once each, and a watcher sees them all', async () => {
   const app = await Application.start()
   const map = app.of('c').map<number>('counters')
   const seen: unknown[] = []
@@ -23,9 +22,7 @@ it('map updates that are in flight while the leader is redeployed apply once eac
 })
 
 // Feature pair: maps, skewed clock
-it('a map key expires at the same time in processes whose clocks are an hour fast and an hour slow', {
-  tags: 'slow',
-}, async () => {
+it('a map key expires at the same time in processes whose clocks are an hour fast and an hour slow', async () => {
   const app = await Application.start()
   Object.assign(app.skewMs, { b: HOUR_MS, c: -HOUR_MS })
   const values = () => IDS.map((id) => app.of(id).map('codes').get('ada'))
@@ -38,9 +35,7 @@ it('a map key expires at the same time in processes whose clocks are an hour fas
 })
 
 // Feature pair: maps, full budget
-it('a full map refuses a new key, still accepts an update of the same size, and accepts the key after a deletion', {
-  tags: 'slow',
-}, async () => {
+it('a full map refuses a new key, still accepts an update of the same size, and accepts the key after a deletion', async () => {
   const app = await Application.start({ memoryBytes: 200_000 })
   const map = app.of('b').map<string>('settings')
   await app.settled(map.set('mode', 'day'))

@@ -1,11 +1,11 @@
 // Queues during the events of test/feature-pairs.md.
+// @module-tag slow
 import { expect, it } from 'vitest'
 import { Application, HOUR_MS, range } from './application.js'
 
 // Feature pair: queues, skewed clock
 it.each([HOUR_MS, -HOUR_MS])(
   'a delayed job starts on time if the clock of its producer, worker and new leader is off by %i ms',
-  { tags: 'slow' },
   async (skewMs) => {
     const app = await Application.start()
     app.skewMs.b = skewMs
@@ -33,9 +33,7 @@ it('the workers empty a queue that is at its limit, retries included, while the 
 })
 
 // Feature pair: queues, full budget
-it('a deployment redeclares its schedule and starts its workers although the queue and the memory budget are full', {
-  tags: 'slow',
-}, async () => {
+it('a deployment redeclares its schedule and starts its workers although the queue and the memory budget are full', async () => {
   const app = await Application.start({ jobBytes: 20_000, memoryBytes: 400_000 })
   const queue = () => app.of('b').queue('mails')
   await app.runEverywhere((cluster) => cluster.queue('mails').schedule('digest', { everyMs: HOUR_MS }, 'x'.repeat(900)))

@@ -1,4 +1,5 @@
 // Rate limits in a process whose clock is wrong.
+// @module-tag slow
 import { rateLimitStore } from 'helios-raft/cluster'
 import { expect, it } from 'vitest'
 import { Application } from './application.js'

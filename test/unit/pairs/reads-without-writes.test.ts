@@ -1,4 +1,5 @@
 // A member that has been unable to write since it started: its reads of keys that expire, and its refusals.
+// @module-tag slow
 import { RaftError } from 'helios-raft'
 import { ReplicatedLevel } from 'helios-raft/abstract-level'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -37,7 +38,7 @@ describe.each([
   { cause: 'full disks', prevent: (app: Application) => app.exhaustDisks(), firstMs: 100 },
   { cause: 'writes that hang', prevent: overload, firstMs: 5_100 },
 ])('with $cause', ({ prevent, firstMs }) => {
-  it('a member that cannot write reads a Level key that expires later', { tags: 'slow' }, async () => {
+  it('a member that cannot write reads a Level key that expires later', async () => {
     const app = await Application.start()
     await app.settled((await app.level('a')).put('code', '1', { ttlMs: HOUR_MS }))
     const db = await app.level(await restartAfterOutage(app, prevent), FOREVER)
@@ -45,9 +46,7 @@ describe.each([
     expect(await durationOf(app, expect(db.keys().all()).resolves.toEqual(['code']))).toBeLessThan(100)
   })
 
-  it('a member that cannot write syncs, and hides the map keys that have expired by its wall clock', {
-    tags: 'slow',
-  }, async () => {
+  it('a member that cannot write syncs, and hides the map keys that have expired by its wall clock', async () => {
     const app = await Application.start()
     await app.settled(app.of('a').map('codes').set('early', 1, { ttlMs: HOUR_MS }))
     await app.settled(
@@ -65,9 +64,7 @@ describe.each([
   })
 })
 
-it('on full disks, a Level read fails rather than return an expired key, and works again once there is space', {
-  tags: 'slow',
-}, async () => {
+it('on full disks, a Level read fails rather than return an expired key, and works again once there is space', async () => {
   const app = await Application.start()
   await app.settled((await app.level('a')).put('code', '1', { ttlMs: 70_000 }))
   const db = await app.level(await restartAfterOutage(app, () => app.exhaustDisks()), { timeoutMs: 1_000 })

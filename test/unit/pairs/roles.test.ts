@@ -1,4 +1,5 @@
 // Roles during the events of test/feature-pairs.md.
+// @module-tag slow
 import type { Grant } from 'helios-raft/cluster'
 import { expect, it } from 'vitest'
 import { ALIVE_MS, Application, HOUR_MS, IDS, untilAborted } from './application.js'
@@ -32,9 +33,7 @@ it('during a deployment, a role moves without waiting for aliveMs, and never run
 })
 
 // Feature pair: roles, skewed clock
-it('a role stays with its holder under a leader with a fast clock, and moves to a slow clock with a higher token', {
-  tags: 'slow',
-}, async () => {
+it('a role stays with its holder under a leader with a fast clock, and moves to a slow clock with a higher token', async () => {
   const app = await Application.start()
   const runs = await leadEverywhere(app)
   app.skewMs.b = HOUR_MS
@@ -48,9 +47,7 @@ it('a role stays with its holder under a leader with a fast clock, and moves to 
 })
 
 // Feature pair: roles, restored backup
-it('a role whose holder and candidates were lost runs again after a restore, with a token above those that were lost', {
-  tags: 'slow',
-}, async () => {
+it('a role whose holder and candidates were lost runs again after a restore, with a token above those that were lost', async () => {
   const app = await Application.start()
   const runs = await leadEverywhere(app)
   await app.deploy(['a'])
@@ -64,9 +61,7 @@ it('a role whose holder and candidates were lost runs again after a restore, wit
 })
 
 // Feature pair: roles, full budget
-it('a role starts, and survives a deployment, while the memory budget and the disks are full', {
-  tags: 'slow',
-}, async () => {
+it('a role starts, and survives a deployment, while the memory budget and the disks are full', async () => {
   const app = await Application.start({ memoryBytes: 200_000 })
   await app.fillMemory()
   app.fillDisks()

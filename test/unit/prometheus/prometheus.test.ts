@@ -114,7 +114,9 @@ describe('metrics of three nodes on one registry', () => {
     expect(await samples()).toEqual([])
   })
 
-  test('every metric has a type, a help text and a name that follows Prometheus conventions', async () => {
+  test('every metric has a type, a help text and a name that follows Prometheus conventions', {
+    tags: 'slow',
+  }, async () => {
     const { cluster, register } = await threeNodes()
     for (const { name, help, type } of parse(await register.metrics())) {
       expect(name).toMatch(/^raft_[a-z_]+$/)

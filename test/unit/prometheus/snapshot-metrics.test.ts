@@ -1,4 +1,5 @@
 // The metrics of states on disk and of snapshots in progress.
+// @module-tag slow
 import { prometheusInstrumentation } from 'helios-raft/prometheus'
 import { Registry } from 'prom-client'
 import { describe, expect, test } from 'vitest'
@@ -17,9 +18,7 @@ async function watched(labels: Readonly<Record<string, string>> = {}) {
 const PROGRESS = /^raft_(snapshot_progress|peer_snapshot)_/
 
 describe('metrics of states on disk and snapshots', () => {
-  test("while a state's commit to disk hangs, the commit duration metric rises and the committed index metric doesn't", {
-    tags: 'slow',
-  }, async () => {
+  test("while a state's commit to disk hangs, the commit duration metric rises and the committed index metric doesn't", async () => {
     const { cluster, read } = await watched()
     const committedIndex = cluster.node('a').status().lastApplied
     cluster.state('a').takesMs.commit = 3_000
@@ -34,9 +33,7 @@ describe('metrics of states on disk and snapshots', () => {
     })
   })
 
-  test('the metrics show progress but no total size while a snapshot is written, and no samples afterwards', {
-    tags: 'slow',
-  }, async () => {
+  test('the metrics show progress but no total size while a snapshot is written, and no samples afterwards', async () => {
     const { cluster, read } = await watched()
     await cluster.prepareHalfway()
     expect(await read(PROGRESS)).toEqual({
@@ -49,9 +46,7 @@ describe('metrics of states on disk and snapshots', () => {
     expect(await read(PROGRESS)).toEqual({})
   })
 
-  test("the metrics of a snapshot's sender and receiver report the same transfer progress", {
-    tags: 'slow',
-  }, async () => {
+  test("the metrics of a snapshot's sender and receiver report the same transfer progress", async () => {
     const { cluster, read } = await watched()
     await cluster.receiveHalfway()
     const { doneBytes, totalBytes } = cluster.node('c').status().snapshotProgress!
@@ -64,7 +59,7 @@ describe('metrics of states on disk and snapshots', () => {
   })
 
   // Parity: H SnapshotRestore_Progress
-  test('the metrics report the progress of a snapshot restore during start()', { tags: 'slow' }, async () => {
+  test('the metrics report the progress of a snapshot restore during start()', async () => {
     const { cluster, read } = await watched()
     await cluster.restartHalfway()
     const { doneBytes, totalBytes } = cluster.node('c').status().snapshotProgress!

@@ -22,7 +22,9 @@ function fakeProgram(path: string): string {
   return script
 }
 
-it('the npm that started a script gets arguments with spaces, quotes and shell syntax unchanged', () => {
+it('the npm that started a script gets arguments with spaces, quotes and shell syntax unchanged', {
+  tags: 'slow',
+}, () => {
   fakeProgram('node_modules/npm/bin/npm-cli.js')
   const env = { npm_execpath: fakeProgram('npm-cli.js'), PATH: folder }
   const args = [folder, '"a" b', '%PATH% $HOME', 'a&b|c^', 'C:\\a b\\', '']

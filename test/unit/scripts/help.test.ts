@@ -1,4 +1,5 @@
 // Asking a README command for help must not start minutes of work or print a stack trace.
+// @module-tag slow
 import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'

@@ -1,4 +1,5 @@
 // Tests packing and unpacking in awkward paths, and with the answers of each npm version.
+// @module-tag slow
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, it, vi } from 'vitest'
@@ -37,7 +38,7 @@ it("packing fails with npm's answer if that names no file", () => {
   expect(() => pack(folder, folder)).toThrow('npm pack named no file, but printed: {"packages":[]}')
 })
 
-it('the real npm and tar pack and unpack in a path with a space, an accent and a backslash', { tags: 'slow' }, () => {
+it('the real npm and tar pack and unpack in a path with a space, an accent and a backslash', () => {
   const folder = tempDirectory('My Projécts & co-')
   writeFileSync(join(folder, 'package.json'), '{ "name": "small", "version": "1.0.0" }')
   // GNU tar would read `\t` as a tab.

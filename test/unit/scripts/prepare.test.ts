@@ -1,5 +1,6 @@
 // Tests the script that package managers run to build the package from source. It runs in a temporary tree with a fake
 // compiler that only records its arguments.
+// @module-tag slow
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -40,26 +41,20 @@ function prepare(project: string, more: Readonly<Record<string, string>> = {}) {
 const isInstallNoted = () => existsSync(join(tree, 'node_modules/.helios-lock'))
 
 describe('prepare.mjs', () => {
-  it('after npm ci in the repository, the npm postprepare script compiles only src and records that dependencies are installed', {
-    tags: 'slow',
-  }, () => {
+  it('after npm ci in the repository, the npm postprepare script compiles only src and records that dependencies are installed', () => {
     installFakeCompiler()
     expect(prepare(tree)).toEqual({ status: 0, stderr: '' })
     expect(readFileSync(join(tree, 'compiled'), 'utf8')).toBe('-b src --noCheck')
     expect(isInstallNoted()).toBe(true)
   })
 
-  it('the npm postprepare script skips compiling if the environment variable HELIOS_RAFT_BUILDS_LATER is set', {
-    tags: 'slow',
-  }, () => {
+  it('the npm postprepare script skips compiling if the environment variable HELIOS_RAFT_BUILDS_LATER is set', () => {
     installFakeCompiler()
     expect(prepare(tree, { HELIOS_RAFT_BUILDS_LATER: 'yes' })).toEqual({ status: 0, stderr: '' })
     expect(existsSync(join(tree, 'compiled'))).toBe(false)
   })
 
-  it('the npm postprepare script compiles but does not mark dependencies as installed during an install from another project', {
-    tags: 'slow',
-  }, () => {
+  it('the npm postprepare script compiles but does not mark dependencies as installed during an install from another project', () => {
     installFakeCompiler()
     expect(prepare(tmpdir()).status).toBe(0)
     expect(existsSync(join(tree, 'compiled'))).toBe(true)

@@ -1,4 +1,5 @@
 // Tests the check that prevents publishing the package without a repository URL.
+// @module-tag slow
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

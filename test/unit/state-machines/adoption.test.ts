@@ -171,7 +171,7 @@ describe('combine with adopt', () => {
     expect(machine.parts.main.state.entries).toEqual([[2, LOOKS_COMBINED]])
   })
 
-  it('with the adopted version as maxVersion, an adopting cluster can still roll back', async () => {
+  it('with the adopted version as maxVersion, an adopting cluster can still roll back', { tags: 'slow' }, async () => {
     const nodes = new Deployment()
     await nodes.startAll(() => journal(2))
     await nodes.reach(2)

@@ -1,5 +1,6 @@
 // Each concurrent snapshot has the bytes of a twin's that is encoded in one step, whatever happens between its steps:
 // loops that change, add and delete, nested Maps, shared records, and migrations.
+// @module-tag slow
 import * as fc from 'fast-check'
 import { createStateMachine } from 'helios-raft'
 import { expect, it } from 'vitest'

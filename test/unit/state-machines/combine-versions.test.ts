@@ -104,6 +104,7 @@ describe('a combined state machine in a cluster', () => {
 
   it.each(['a', 'b'])(
     'in a new cluster that maxVersion holds at version 1, a command for a part that only %s has is refused from the start',
+    { tags: 'slow' },
     async (newer) => {
       const make = makeCluster()
       const { node, machine } = await make(newer, { total: new Total(), added: new Total() }, 1)

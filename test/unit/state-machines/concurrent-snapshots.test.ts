@@ -103,7 +103,7 @@ const SHAPES: Record<string, (concurrentSnapshots: boolean) => { machine: Machin
 
 it.each(Object.keys(SHAPES))(
   'overlapping snapshots keep their moment through changes in place, loops, restores and aborts (%s)',
-  { timeout: 60_000 },
+  { tags: 'slow', timeout: 60_000 },
   async (shape) => {
     let commandsBeside = 0
     for (let seed = 100 * SEED; seed < 100 * SEED + 3; seed++) {
@@ -143,7 +143,7 @@ it.each(Object.keys(SHAPES))(
   },
 )
 
-it('concurrentSnapshots changes neither the bytes nor the errors of 200 random states', async () => {
+it('concurrentSnapshots changes neither the bytes nor the errors of 200 random states', { tags: 'slow' }, async () => {
   for (let seed = 1_000 * SEED; seed < 1_000 * SEED + 200; seed++) {
     const value = new Map<number, unknown>(mapOf()).set(7, randomState(seed, true))
     expect(await outcomeOf(() => begin(holding(value)).chunks), `seed ${seed}`).toBe(await inOneStep(value))
@@ -296,7 +296,7 @@ it.each([
   expect(await outcomeOf(() => chunks)).toBe(await inOneStep(create()))
 })
 
-it('the guards of many Maps are removed in several steps', async () => {
+it('the guards of many Maps are removed in several steps', { tags: 'slow' }, async () => {
   const maps = Array.from({ length: 1_000 }, () => mapOf(40))
   const { chunks } = begin(holding(maps))
   const guardedCounts = new Set<number>()
@@ -430,7 +430,7 @@ it('a restore of a truncated or extended snapshot rejects with RAFT_VERSION, and
   expect(machine.state).toEqual({ value: 'old' })
 })
 
-it('objects keep their row numbers when those spread over several Maps', () => {
+it('objects keep their row numbers when those spread over several Maps', { tags: 'slow' }, () => {
   const numbers = new RowNumbers()
   const objects = Array.from({ length: 2 ** 20 + 2 }, () => ({}))
   for (let pass = 0; pass < 2; pass++) expect(objects.findIndex((each, at) => numbers.of(each) !== at)).toBe(-1)
@@ -450,7 +450,7 @@ it.each([false, true])(
   },
 )
 
-it('a restore decodes a Map of few long strings in many steps', async () => {
+it('a restore decodes a Map of few long strings in many steps', { tags: 'slow' }, async () => {
   const value = new Map(Array.from({ length: 500 }, (_, at) => [at, String(at).padEnd(10_000)]))
   const bytes = await readAll(begin(holding(value, false)).chunks)
   const reader = new MsgpackReader(bytes)

@@ -18,7 +18,9 @@ const MANY = 200_000
 const START = 1_800_000_000_000
 
 describe('DueQueue', () => {
-  it('DueQueue, a priority queue of deadlines, returns expired items in the same order regardless of earlier insertions and removals', async () => {
+  it('DueQueue, a priority queue of deadlines, returns expired items in the same order regardless of earlier insertions and removals', {
+    tags: 'slow',
+  }, async () => {
     // Few due times and many names: leaves split into branches within one millisecond, and remain branches when nearly
     // empty.
     const item = fc.record({ name: fc.nat(3_000).map(String), due: fc.integer({ min: 1, max: 3 }) })

@@ -64,7 +64,7 @@ describe.each([
     expect(await snapshotOf(hide(zeros(LONG)))).toEqual(await snapshotOf(zeros(LONG)))
   })
 
-  it('simulate reports it', async () => {
+  it('simulate reports it', { tags: 'slow' }, async () => {
     const workload = [{ atMs: 1_000, client: 0, on: 'any', action: { type: 'propose', command: 1 } }] as const
     await expect(simulate({ stateMachine, workload, seed: 1 })).rejects.toThrow(HIDDEN)
   })

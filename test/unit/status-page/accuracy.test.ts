@@ -7,7 +7,7 @@ import { renderPage, requestPage } from './page-client.js'
 
 afterEach(stopAllClusters)
 
-test("the status page doesn't date the silence of a new member before it was added", async () => {
+test("the status page doesn't date the silence of a new member before it was added", { tags: 'slow' }, async () => {
   const cluster = await startCluster()
   const node = cluster.node('b')
   const recorder = new Recorder(node, cluster.clock)

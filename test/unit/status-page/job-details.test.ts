@@ -1,4 +1,5 @@
 // The ids and errors of failed jobs can contain secrets, so the status page shows them only with `details`.
+// @module-tag slow
 import { statusPage } from 'helios-raft/status-page'
 import { expect, it } from 'vitest'
 import { add, produceIn, sim, useCluster, work } from '../bullmq/bullmq-cluster.js'

@@ -54,6 +54,7 @@ describe('event times on the status page', () => {
 
   test.each(['b', 'c'])(
     'the status page of node %s shows when the leader stopped, even if it is first viewed much later',
+    { tags: 'slow' },
     async (id) => {
       const cluster = await startCluster()
       const page = pageOf(cluster, id)
@@ -64,7 +65,9 @@ describe('event times on the status page', () => {
     },
   )
 
-  test("a follower's status page shows a time range for a member's return if it only knows that the member came back between two page loads", async () => {
+  test("a follower's status page shows a time range for a member's return if it only knows that the member came back between two page loads", {
+    tags: 'slow',
+  }, async () => {
     const cluster = await startCluster()
     const page = pageOf(cluster, 'c')
     cluster.network.isolate('b')
@@ -79,7 +82,7 @@ describe('event times on the status page', () => {
     )
   })
 
-  test("a restarted node's status page doesn't date an election by its own return", async () => {
+  test("a restarted node's status page doesn't date an election by its own return", { tags: 'slow' }, async () => {
     const cluster = await startCluster()
     await cluster.node('a').stop({ transferMs: 0 })
     await cluster.clock.run(16_000)
@@ -90,7 +93,9 @@ describe('event times on the status page', () => {
     expect((await page()).words).toMatch(/before [\d:]+ '[bc]' became the leader in term \d+ exact time unknown/)
   })
 
-  test('the status page of a node that was cut off shows a time range for an election that it missed, and the others an exact time', async () => {
+  test('the status page of a node that was cut off shows a time range for an election that it missed, and the others an exact time', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await startCluster()
     const pages = ['a', 'b', 'c'].map((id) => pageOf(cluster, id))
     const cutAt = cluster.clock.wallTime()
@@ -106,7 +111,9 @@ describe('event times on the status page', () => {
     }
   })
 
-  test("the status page of a follower that was cut off doesn't show its return as an election", async () => {
+  test("the status page of a follower that was cut off doesn't show its return as an election", {
+    tags: 'slow',
+  }, async () => {
     const cluster = await startCluster()
     const page = pageOf(cluster, 'b')
     cluster.network.isolate('b')

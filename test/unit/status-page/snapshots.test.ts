@@ -14,7 +14,7 @@ async function pageWith(fields: object): Promise<PageResult> {
   return renderPage(cluster.node('a'), { others: () => [{ ...cluster.node('b').status(), ...fields }] })
 }
 
-describe('snapshots on the status page', () => {
+describe('snapshots on the status page', { tags: 'slow' }, () => {
   test.each([
     [
       'prepareHalfway',

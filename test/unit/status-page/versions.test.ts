@@ -30,7 +30,9 @@ async function startCluster() {
 }
 
 describe('state machine versions in the status', () => {
-  test("during an upgrade, the leader's status lists the members that hold it back, including itself and one that is down", async () => {
+  test("during an upgrade, the leader's status lists the members that hold it back, including itself and one that is down", {
+    tags: 'slow',
+  }, async () => {
     const { cluster, deploy } = await startCluster()
     const { leader } = cluster
     const [first, second] = cluster.followers.map(({ id }) => id) as [string, string]
@@ -66,7 +68,9 @@ describe('state machine versions in the status', () => {
     expect(words).toContain('c In force pages 1 watchers 1 Supports pages 1 watchers 1 Upgrade Holds it back')
   })
 
-  test('an outdated combined program stops with an error that names its parts and their versions', async () => {
+  test('an outdated combined program stops with an error that names its parts and their versions', {
+    tags: 'slow',
+  }, async () => {
     const { cluster, deploy } = await startCluster()
     for (const id of cluster.ids) await deploy(id, 2)
     await deploy('c', 1)

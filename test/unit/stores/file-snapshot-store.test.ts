@@ -274,7 +274,9 @@ describe('FileSnapshotStore corruption', () => {
     }
   })
 
-  test('reading a corrupt snapshot file from any offset fails with RAFT_CORRUPTION before the last chunk is returned', async () => {
+  test('reading a corrupt snapshot file from any offset fails with RAFT_CORRUPTION before the last chunk is returned', {
+    tags: 'slow',
+  }, async () => {
     await commit(make(), 5, contentOf(SEVERAL_CHUNKS_BYTES, 1))
     const path = join(directory, nameAt(5, 1))
     const bytes = await readFile(path)
@@ -294,7 +296,7 @@ describe('FileSnapshotStore corruption', () => {
     }
   })
 
-  test('an intact snapshot file named after another index fails with RAFT_CORRUPTION', async () => {
+  test('an intact snapshot file named after another index fails with RAFT_CORRUPTION', { tags: 'slow' }, async () => {
     await commit(make(), 5, contentOf(100, 1))
     await writeFile(join(directory, nameAt(8, 2)), await readFile(join(directory, nameAt(5, 1))))
     const error = await rejection(make().latest())

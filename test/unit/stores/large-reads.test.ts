@@ -1,5 +1,6 @@
 // A large read for a lagging follower must take few event loop turns, because a busy leader appends more in each.
 // Real files and a real LevelDB.
+// @module-tag slow
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -47,9 +48,7 @@ test('the WAL reads 6 MB of entries in two slices', async () => {
   expect(sizes).toHaveLength(2)
 })
 
-test('the WAL keeps a segment open between large reads, and closes it after a small read and at `close`', {
-  tags: 'slow',
-}, async () => {
+test('the WAL keeps a segment open between large reads, and closes it after a small read and at `close`', async () => {
   const directory = await temporaryDirectory()
   const files = new DirectoryFiles(directory)
   const store = new WalLogStore({ directory, files })
@@ -74,7 +73,6 @@ test('the WAL keeps a segment open between large reads, and closes it after a sm
 
 test.each([false, true])(
   'the LevelDB log store reads 6 MB of entries in two slices (batch records: %s)',
-  { tags: 'slow' },
   async (allowsBatchRecords) => {
     const { logStore } = levelStorage({ directory: await temporaryDirectory() })
     await fill(withFormat(logStore, { allowsBatchRecords }))

@@ -218,7 +218,9 @@ describe('reads', () => {
   })
 })
 
-test(`a log with batch records equals an array after random appends, truncations, compactions and restarts (seed ${SEED})`, async () => {
+test(`a log with batch records equals an array after random appends, truncations, compactions and restarts (seed ${SEED})`, {
+  tags: 'slow',
+}, async () => {
   const random = new SimulationRandom(BigInt(SEED))
   const { store, keys } = await filled([])
   let log: LogEntry[] = []

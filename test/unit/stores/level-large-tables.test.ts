@@ -1,4 +1,5 @@
 // Beside a LevelState, the log's tables exceed what a start usually verifies. The volume's size is mocked.
+// @module-tag slow
 import { randomBytes } from 'node:crypto'
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,7 +14,7 @@ vi.mock('../../../src/stores/files/space.js', { spy: true })
 
 const MIB = 1024 * 1024
 
-test('a start beside a LevelState finds damage in a table of 32 MiB', { tags: 'slow' }, async () => {
+test('a start beside a LevelState finds damage in a table of 32 MiB', async () => {
   vi.mocked(volumeSpaceOf).mockResolvedValue({ totalBytes: 100_000 * MIB, freeBytes: 50_000 * MIB })
   const log = new LevelDirectory(tempDirectory('helios-log-'))
   onTestFinished(() => log.close())

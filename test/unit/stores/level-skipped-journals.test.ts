@@ -108,6 +108,7 @@ test.each([
   ['a table', 2],
 ])(
   'a leftover backup copy of a LevelDB journal does not undo a vote that an earlier release has since stored in %s',
+  { tags: 'slow' },
   async (_, starts) => {
     const { store, folder } = await closedLog()
     beforeLevelOpens(() => vi.mocked(unlink).mockRejectedValueOnce(new Error('killed')))

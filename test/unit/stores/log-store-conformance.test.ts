@@ -46,11 +46,11 @@ describe('LevelLogStore over memory-level', () => {
   )
 })
 
-describe('LevelLogStore over LevelDB', () => {
+describe('LevelLogStore over LevelDB', { tags: 'slow' }, () => {
   void testLogStore(() => directoryFactory(levelStorage), test, { seed: SEED })
 })
 
-describe('LevelLogStore over LevelDB, with batch records', () => {
+describe('LevelLogStore over LevelDB, with batch records', { tags: 'slow' }, () => {
   let batchRecords = 0
   beforeAll(() => {
     const { put } = CountedBatch.prototype
@@ -76,7 +76,7 @@ if (bySize({ quick: false, full: true })) {
   })
 }
 
-describe('WalLogStore with small segments', () => {
+describe('WalLogStore with small segments', { tags: 'slow' }, () => {
   void testLogStore(() => directoryFactory(({ directory }) => walStorage({ directory, segmentBytes: 4096 })), test, {
     seed: SEED,
   })

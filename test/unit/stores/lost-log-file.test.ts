@@ -99,7 +99,7 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
     expect(onFileLost.mock.calls).toEqual([[path]])
   })
 
-  test('levelStorage reports a journal that is deleted while the log is idle', async () => {
+  test('levelStorage reports a journal that is deleted while the log is idle', { tags: 'slow' }, async () => {
     const { directory, onFileLost, append } = await openLog('level')
     await append(1)
     await poll(() => readHighWaterMark(join(directory, 'log')))
@@ -127,6 +127,7 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
 
   test.each(COPIES)(
     'levelStorage replaces an idle journal that was %s before it acknowledges the next write, each time',
+    { tags: 'slow' },
     async (fault) => {
       const { directory, onFileLost, append, reopen } = await openLog('level')
       await poll(() => readHighWaterMark(join(directory, 'log')))
@@ -151,6 +152,7 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
 
   test.runIf(has('linux') && has('unixModes'))(
     'levelStorage reports an idle journal that was rotated and replaced by an unreadable file, and keeps every entry',
+    { tags: 'slow' },
     async () => {
       const { directory, onFileLost, append, reopen } = await openLog('level', PUBLIC)
       await append(4)
@@ -190,7 +192,9 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
     },
   )
 
-  test('levelStorage reports nothing when LevelDB replaces its journal, during a write or a requested compaction', async () => {
+  test('levelStorage reports nothing when LevelDB replaces its journal, during a write or a requested compaction', {
+    tags: 'slow',
+  }, async () => {
     const { directory, store, onFileLost, append, reopen } = await openLog('level')
     const [first] = logFilesIn(directory)
     const lastIndex = await append(9, 4 * 1024 * 1024)
@@ -204,6 +208,7 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
 
   test.each(FAULTS)(
     'walStorage reports segments that were %s, and keeps the vote and all entries after the reported index',
+    { tags: 'slow' },
     async (fault) => {
       const { directory, store, onFileLost, append, reopen } = await openLog('wal')
       const appended = vi.spyOn(Journal.prototype, 'append')
@@ -225,16 +230,20 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
     },
   )
 
-  test.each(COPIES)('walStorage reports an idle segment that was %s, and keeps all later entries', async (fault) => {
-    const { directory, store, onFileLost, append, reopen } = await openLog('wal')
-    await append(2)
-    JOURNAL_COPIES[fault](logFilesIn(directory)[0]!)
-    await poll(() => onFileLost.mock.calls.length > 0)
-    await append(2)
-    expect(await reopen()).toMatchObject({ hardState: HARD_STATE, lastIndex: 4 })
-    expect(await store.read(3, 4, Number.POSITIVE_INFINITY)).toHaveLength(2)
-    expect(onFileLost.mock.calls).toEqual([['0000000001.wal', 2]])
-  })
+  test.each(COPIES)(
+    'walStorage reports an idle segment that was %s, and keeps all later entries',
+    { tags: 'slow' },
+    async (fault) => {
+      const { directory, store, onFileLost, append, reopen } = await openLog('wal')
+      await append(2)
+      JOURNAL_COPIES[fault](logFilesIn(directory)[0]!)
+      await poll(() => onFileLost.mock.calls.length > 0)
+      await append(2)
+      expect(await reopen()).toMatchObject({ hardState: HARD_STATE, lastIndex: 4 })
+      expect(await store.read(3, 4, Number.POSITIVE_INFINITY)).toHaveLength(2)
+      expect(onFileLost.mock.calls).toEqual([['0000000001.wal', 2]])
+    },
+  )
 
   test('walStorage reports a copied segment that it has left before the check, and uses no copied next one', async () => {
     const { directory, store, onFileLost, append, reopen, checkFiles } = await openLog('wal')
@@ -285,7 +294,9 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
     await expect(reopen(1)).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
   })
 
-  test('walStorage keeps accepting writes if a full disk has no space to replace a deleted segment, and tries again', async () => {
+  test('walStorage keeps accepting writes if a full disk has no space to replace a deleted segment, and tries again', {
+    tags: 'slow',
+  }, async () => {
     const { directory, onFileLost, append, reopen } = await openLog('wal')
     const create = vi.spyOn(DirectoryFiles.prototype, 'create')
     onTestFinished(() => create.mockRestore())
@@ -305,7 +316,9 @@ describe.runIf(has('openFileChanges'))('a lost log file', () => {
     expect(await reopen()).toMatchObject({ firstIndex: 1, lastIndex: 10 })
   })
 
-  test('walStorage reports nothing when it rolls over, recycles and removes its own segments', async () => {
+  test('walStorage reports nothing when it rolls over, recycles and removes its own segments', {
+    tags: 'slow',
+  }, async () => {
     const { store, onFileLost, append, reopen } = await openLog('wal')
     for (let round = 0; round < 3; round++) await store.compact(await append(30))
     await reopen()

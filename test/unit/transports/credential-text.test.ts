@@ -71,7 +71,7 @@ it.each([
   ['base64url', `${LETTERS_AND_DIGITS}-_`],
   ['a few symbols', `${LETTERS_AND_DIGITS}!@#$%^&*`],
   ['all symbols', `${LETTERS_AND_DIGITS}!"#$%&'()*+,-./:;<=>?@[\\]^_\`{|}~`],
-])('none of 20,000 random secrets with %s is taken for a mistake', (_, alphabet) => {
+])('none of 20,000 random secrets with %s is taken for a mistake', { tags: 'slow' }, (_, alphabet) => {
   const secrets = Array.from({ length: 20_000 }, (_, seed) => {
     const bytes = createHash('sha256').update(String(seed)).digest()
     return Array.from(bytes.subarray(seed % 17), (byte) => alphabet[byte % alphabet.length]).join('')

@@ -90,7 +90,7 @@ describe('TCP frames', () => {
     )
   })
 
-  it('FrameParser reassembles a large frame that spans many chunks', () => {
+  it('FrameParser reassembles a large frame that spans many chunks', { tags: 'slow' }, () => {
     const payload = new Uint8Array(900_000).map((_, place) => place % 251)
     const stream = makeFrame('message', payload)
     const { parser: each, seen } = parser()
@@ -98,7 +98,7 @@ describe('TCP frames', () => {
     expect(seen).toEqual([{ kind: 'message', payload: hex(payload) }])
   })
 
-  it('FrameParser rejects an oversized frame from its header alone (H91)', () => {
+  it('FrameParser rejects an oversized frame from its header alone (H91)', { tags: 'slow' }, () => {
     for (const [length, isAllowed] of [
       [511, true],
       [512, true],

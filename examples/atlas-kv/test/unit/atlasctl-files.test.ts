@@ -82,7 +82,9 @@ describe('atlasctl backup', () => {
   }
   const { signal } = new AbortController()
 
-  it('atlasctl backup can stream to standard output, and fails with advice to discard the output if the backup is truncated', async () => {
+  it('atlasctl backup can stream to standard output, and fails with advice to discard the output if the backup is truncated', {
+    tags: 'slow',
+  }, async () => {
     const { whole, node } = await backup()
     const to = new PassThrough()
     const seen = buffer(to)

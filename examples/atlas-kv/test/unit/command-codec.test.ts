@@ -24,7 +24,9 @@ describe('kvCommandCodec', () => {
     )
   })
 
-  it('decoding a key-value command throws if the data is truncated at any position or has an extra byte at the end', async () => {
+  it('decoding a key-value command throws if the data is truncated at any position or has an extra byte at the end', {
+    tags: 'slow',
+  }, async () => {
     await fc.assert(
       fc.property(arbCommand, (command) => {
         const encoded = kvCommandCodec.encode(command)
@@ -36,7 +38,9 @@ describe('kvCommandCodec', () => {
     )
   })
 
-  it('the command decoder throws only RAFT_CORRUPTION on random bytes, and rejects a huge length prefix without allocating memory (H91)', async () => {
+  it('the command decoder throws only RAFT_CORRUPTION on random bytes, and rejects a huge length prefix without allocating memory (H91)', {
+    tags: 'slow',
+  }, async () => {
     await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (data) => {
         try {

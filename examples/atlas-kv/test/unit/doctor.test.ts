@@ -57,7 +57,9 @@ describe('atlasctl doctor', () => {
     expect(JSON.parse((await doctor('json')).text)).toEqual({ healthy: true, findings: [] })
   })
 
-  it("atlasctl doctor treats a cluster as healthy if it only has advice to give, and the 'simple' output format omits the suggested fix", async () => {
+  it("atlasctl doctor treats a cluster as healthy if it only has advice to give, and the 'simple' output format omits the suggested fix", {
+    tags: 'slow',
+  }, async () => {
     const doctor = await serve(['a', 'b'])
     const cause = 'advice: There are two voters: when either of them is away, nothing can be written.'
     const text = `${cause}\n  Add a voter, or make one of them a learner.`
@@ -65,7 +67,9 @@ describe('atlasctl doctor', () => {
     expect(await doctor('simple')).toEqual({ text: cause, isHealthy: true })
   })
 
-  it('atlasctl doctor warns about a node that refused clients at its connection limit within the last minute', async () => {
+  it('atlasctl doctor warns about a node that refused clients at its connection limit within the last minute', {
+    tags: 'slow',
+  }, async () => {
     const told: Record<string, object> = {
       b: { count: 127, sinceLastMs: 59_999 },
       c: { count: 5, sinceLastMs: 60_000 },
@@ -75,7 +79,7 @@ describe('atlasctl doctor', () => {
     expect(await doctor('simple')).toEqual({ text, isHealthy: false })
   })
 
-  it('atlasctl doctor warns when a node reports a nearly full disk', async () => {
+  it('atlasctl doctor warns when a node reports a nearly full disk', { tags: 'slow' }, async () => {
     const room = await diskSpaceOf('.')()
     expect(room!.freeBytes).toBeLessThanOrEqual(room!.sizeBytes)
     expect(await diskSpaceOf('no/such/directory')()).toBeNull()
@@ -86,7 +90,9 @@ describe('atlasctl doctor', () => {
     expect(isHealthy).toBe(false)
   })
 
-  it('atlasctl doctor warns about a disk that is low on inodes, but not about a file system that does not report inode counts', async () => {
+  it('atlasctl doctor warns about a disk that is low on inodes, but not about a file system that does not report inode counts', {
+    tags: 'slow',
+  }, async () => {
     const space = { freeBytes: 1e10, sizeBytes: 1e10 }
     const disks = { a: [0, 0], b: [12, 3_000], c: [150, 3_000] } as Record<string, number[]>
     const doctor = await serve(['a', 'b', 'c'], (id, status) => {
@@ -106,7 +112,9 @@ describe('atlasctl doctor', () => {
     expect(await doctor('simple', place, 'own')).toEqual(answer)
   })
 
-  it('given the HTTP address of a member that its peers cannot reach, atlasctl doctor finds that the peers have the wrong address', async () => {
+  it('given the HTTP address of a member that its peers cannot reach, atlasctl doctor finds that the peers have the wrong address', {
+    tags: 'slow',
+  }, async () => {
     const lost = new TestCluster({ ids: ['c'], options: { clusterId: 'alone', addresses: { c: 'c:2' } } })
     closes.push(() => lost.stop())
     await lost.start()

@@ -1,4 +1,5 @@
 // Expired keys are removed in bulk, however many there are.
+// @module-tag slow
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ExpiryTree, type ExpiryBranch } from '../../src/state-machine/expiry-tree.js'
@@ -52,9 +53,7 @@ describe('ExpiryTree', () => {
     )
   })
 
-  it('the index of key expiry times (ExpiryTree) removes 100,000 expired keys in bulk, as whole subtrees rather than key by key', {
-    tags: 'slow',
-  }, () => {
+  it('the index of key expiry times (ExpiryTree) removes 100,000 expired keys in bulk, as whole subtrees rather than key by key', () => {
     for (const spread of [0, 1]) {
       const tree = new ExpiryTree()
       const start = 1_800_000_000_000

@@ -97,7 +97,9 @@ describe('the HTTP server', () => {
   }
 
   // Atlas KV promise: unfinished requests
-  it('the HTTP server stays responsive when clients send incomplete requests on more connections than its connection limit allows', async () => {
+  it('the HTTP server stays responsive when clients send incomplete requests on more connections than its connection limit allows', {
+    tags: 'slow',
+  }, async () => {
     const half = 'PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\n\r\n{'
     for (let i = 0; i < 3 * SLOTS; i++) await connect(i % 2 === 0 ? half : 'GET /')
     expect([await ask('/healthz'), await ask('/kv/a')]).toEqual([200, 404])
@@ -105,7 +107,9 @@ describe('the HTTP server', () => {
   })
 
   // Atlas KV promise: unfinished requests
-  it('at its connection limit, the HTTP server still responds to health checks and returns 503 to other requests', async () => {
+  it('at its connection limit, the HTTP server still responds to health checks and returns 503 to other requests', {
+    tags: 'slow',
+  }, async () => {
     let open = (): void => {}
     node.gate = new Promise((resolve) => {
       open = resolve

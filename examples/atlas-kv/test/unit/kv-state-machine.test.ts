@@ -61,7 +61,9 @@ describe('log time', () => {
     expect(machine.state.get('other')?.expireAt).toBe(now + 110)
   })
 
-  it('applying the same log twice gives identical snapshots, regardless of the local clock (H74)', async () => {
+  it('applying the same log twice gives identical snapshots, regardless of the local clock (H74)', {
+    tags: 'slow',
+  }, async () => {
     await fc.assert(
       fc.property(arbLog, async (log) => {
         const first = await snapshotBytes(applyAll(log))
@@ -71,7 +73,9 @@ describe('log time', () => {
     )
   })
 
-  it('the checksum of the key-value state is the same after snapshot and restore, and changes when a value changes', async () => {
+  it('the checksum of the key-value state is the same after snapshot and restore, and changes when a value changes', {
+    tags: 'slow',
+  }, async () => {
     await fc.assert(
       fc.property(arbLog, async (log) => {
         const machine = applyAll(log)
@@ -109,7 +113,9 @@ describe('log time', () => {
     expect(machine.digest()).toBe('2/1/1300/2357232974')
   })
 
-  it('after any sequence of commands, the key-value state holds no expired key and correctly counts the keys that have a TTL', async () => {
+  it('after any sequence of commands, the key-value state holds no expired key and correctly counts the keys that have a TTL', {
+    tags: 'slow',
+  }, async () => {
     await fc.assert(
       fc.property(arbLog, (log) => {
         const machine = applyAll(log)
@@ -236,7 +242,9 @@ it("the key-value state machine copies the values it stores, so overwriting a co
 })
 
 describe('snapshot and restore', () => {
-  it('values of any size survive snapshot and restore, and no snapshot chunk exceeds the chunk size limit (H61)', async () => {
+  it('values of any size survive snapshot and restore, and no snapshot chunk exceeds the chunk size limit (H61)', {
+    tags: 'slow',
+  }, async () => {
     const { machine, run } = machineAt()
     const sizes = [
       0,
@@ -260,7 +268,9 @@ describe('snapshot and restore', () => {
     for (const size of sizes) expect(textOf(restored.state.get(`of ${size}`)?.value) === valueOf(size)).toBe(true)
   })
 
-  it('restoring a snapshot taken at any log index and applying the remaining entries gives the same state as applying the whole log', async () => {
+  it('restoring a snapshot taken at any log index and applying the remaining entries gives the same state as applying the whole log', {
+    tags: 'slow',
+  }, async () => {
     await fc.assert(
       fc.property(arbLog, fc.nat(60), fc.integer({ min: 1, max: 700 }), async (log, at, chunkSize) => {
         const cut = Math.min(at, log.length)

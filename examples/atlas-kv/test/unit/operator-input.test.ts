@@ -32,6 +32,7 @@ describe('unfilled settings', () => {
 
   it.each(['ATLAS_REQUIREPASS', 'ATLAS_RAFT_SECRET'])(
     'of %s and its _FILE, one may be empty without a warning if the other has a value',
+    { tags: 'slow' },
     async (name) => {
       const secret = '0123456789abcdef'.repeat(4)
       expect(await check([], { [name]: '', [`${name}_FILE`]: fileWith(secret) })).not.toContain('empty')

@@ -1,4 +1,5 @@
 // The pages of GET /kv come from cached sorted keys. They must be as current as a scan, and much cheaper.
+// @module-tag slow
 import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { type KeyRange, OrderedKeys } from '../../src/http/ordered-keys.js'
@@ -68,7 +69,7 @@ it('a page shows every earlier write and deletion, also in maps whose sorted key
   }
 })
 
-it('listing all keys with GET /kv reads each key a few times, not once per page', { tags: 'slow' }, async () => {
+it('listing all keys with GET /kv reads each key a few times, not once per page', async () => {
   const keyCount = 20_000
   const node = new SingleNode()
   const app = httpAppOf(node)

@@ -1,4 +1,5 @@
 // Atlas KV embedded in a program: replicated data without a server.
+// @module-tag slow
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { RaftAtlas } from 'atlas-kv'
@@ -26,7 +27,7 @@ async function createStandalone(dataDir: string = tempDirectory('raft-atlas-')):
 }
 
 describe('RaftAtlas', () => {
-  it('a single RaftAtlas node keeps its data across a restart', { tags: 'slow' }, async () => {
+  it('a single RaftAtlas node keeps its data across a restart', async () => {
     const dataDir = tempDirectory('raft-atlas-')
     const first = await createStandalone(dataDir)
     await first.set('größe', 'XL')
@@ -41,15 +42,13 @@ describe('RaftAtlas', () => {
     expect(await second.get('größe')).toBeNull()
   })
 
-  it('RaftAtlas.set accepts a ttlMs of Number.MAX_SAFE_INTEGER', { tags: 'slow' }, async () => {
+  it('RaftAtlas.set accepts a ttlMs of Number.MAX_SAFE_INTEGER', async () => {
     const atlas = await createStandalone()
     await atlas.set('k', 'v', { ttlMs: Number.MAX_SAFE_INTEGER })
     expect(await atlas.get('k')).toBe('v')
   })
 
-  it('each of three RaftAtlas nodes can write and read, including one that first ran standalone', {
-    tags: 'slow',
-  }, async () => {
+  it('each of three RaftAtlas nodes can write and read, including one that first ran standalone', async () => {
     const ports = await freePorts(3)
     const dataDir = tempDirectory('raft-atlas-')
     const before = await create({ dataDir }, { nodeId: 'n0', bindAddr: `127.0.0.1:${ports[0]}` })
@@ -75,9 +74,7 @@ describe('RaftAtlas', () => {
     expect(new Set(nodes.map((node) => node.stats().raft_leader)).size).toBe(1)
   })
 
-  it('a new RaftAtlas node with an id and an address but no peers refuses writes, and names the options', {
-    tags: 'slow',
-  }, async () => {
+  it('a new RaftAtlas node with an id and an address but no peers refuses writes, and names the options', async () => {
     const [port = 0] = await freePorts(1)
     const dataDir = tempDirectory('raft-atlas-')
     const atlas = await create({ dataDir }, { nodeId: 'n1', bindAddr: `127.0.0.1:${port}` })
@@ -87,7 +84,7 @@ describe('RaftAtlas', () => {
     })
   })
 
-  it('RaftAtlas expires a key after its ttlMs', { tags: 'slow' }, async () => {
+  it('RaftAtlas expires a key after its ttlMs', async () => {
     const atlas = await createStandalone()
     await atlas.set('k', 'v', { ttlMs: 1 })
     // Log time comes from the entries: a later one is past the expiry.
@@ -116,7 +113,7 @@ describe('RaftAtlas', () => {
     await expect(atlas.set('k', 'v', { ttlMs: 0.5 })).rejects.toThrow('ttlMs is 0.5: use whole milliseconds above 0')
   })
 
-  it('the README example that embeds Atlas KV in a program runs successfully', { tags: 'slow' }, async () => {
+  it('the README example that embeds Atlas KV in a program runs successfully', async () => {
     const samples = samplesOf('examples/atlas-kv/README.md')
     const [port = 0] = await freePorts(1)
     const sample = join(samples, 'embedded.mjs')
@@ -126,7 +123,7 @@ describe('RaftAtlas', () => {
     expect(code).toBe(0)
   })
 
-  it('RaftAtlas.create releases its resources when it fails to start', { tags: 'slow' }, async () => {
+  it('RaftAtlas.create releases its resources when it fails to start', async () => {
     const dataDir = tempDirectory('raft-atlas-')
     writeFileSync(join(dataDir, 'raft'), 'a file in the place of the log')
     const [port = 0] = await freePorts(1)

@@ -19,7 +19,7 @@ test("library log messages are rewritten to use Atlas KV's flag and command name
   ])
 })
 
-test('an election and the first replication produce the expected log lines', async () => {
+test('an election and the first replication produce the expected log lines', { tags: 'slow' }, async () => {
   const lines: string[] = []
   const write = (line: string): void => void lines.push(line.slice(20, -1))
   const perNode = Object.fromEntries(

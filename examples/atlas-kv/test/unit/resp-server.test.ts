@@ -251,7 +251,9 @@ describe('RespServer', () => {
     expect(await client.until(() => false)).toBe('+OK\r\n')
   })
 
-  it('shutting down the Redis protocol server first answers every command of a received pipeline, even a pipeline that takes several batches', async () => {
+  it('shutting down the Redis protocol server first answers every command of a received pipeline, even a pipeline that takes several batches', {
+    tags: 'slow',
+  }, async () => {
     await listen()
     server.serve()
     const client = await connect()

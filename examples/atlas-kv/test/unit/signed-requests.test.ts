@@ -115,7 +115,9 @@ describe('a signed request', () => {
   })
 
   // Atlas KV promise: signed requests
-  it('a signed request does not reveal the password, and an unsigned response is rejected', async () => {
+  it('a signed request does not reveal the password, and an unsigned response is rejected', {
+    tags: 'slow',
+  }, async () => {
     const seen: string[] = []
     const port = await mock((request, response) => {
       seen.push(JSON.stringify([request.url, request.rawHeaders]))

@@ -1,4 +1,5 @@
 // Which histories and settings make a node refuse to start, or refuse writes, and above all which ones don't.
+// @module-tag slow
 import { renameSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
@@ -120,7 +121,7 @@ async function recover(...steps: readonly Step[]): Promise<void> {
   await recoverCluster({ ...(await stores()), member: SELF })
 }
 
-describe('SingleNodeGuard', { tags: 'slow' }, () => {
+describe('SingleNodeGuard', () => {
   it.each<[string, readonly string[], string]>([
     ['an id and an address', NAMED, 'refuses writes'],
     ['--raft=false', SINGLE, 'starts empty'],

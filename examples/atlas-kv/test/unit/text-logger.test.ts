@@ -100,7 +100,9 @@ describe('machine-readable log formats', () => {
     })
   })
 
-  it('any text logged in the json or logfmt format can be parsed back unchanged, and the log line contains no control characters', async () => {
+  it('any text logged in the json or logfmt format can be parsed back unchanged, and the log line contains no control characters', {
+    tags: 'slow',
+  }, async () => {
     const text = fc.oneof(
       fc.string({ unit: 'binary' }),
       fc.string({ unit: fc.constantFrom('\\', '"', ' ', '=', '\n', '\u001b', '\u009b', 'n') }),

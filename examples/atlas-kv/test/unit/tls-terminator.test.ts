@@ -199,7 +199,7 @@ describe('Door', () => {
     expect(lines).toEqual([{ message: 'A client failed the TLS handshake', fields }])
   })
 
-  it('large HTTP bodies pass through the TLS listener intact, over TLS and plaintext', async () => {
+  it('large HTTP bodies pass through the TLS listener intact, over TLS and plaintext', { tags: 'slow' }, async () => {
     const certificates = new Certificates({ files, logger: { debug() {}, info() {}, warn() {}, error() {} } })
     const door = new TlsTerminator({
       certificates,

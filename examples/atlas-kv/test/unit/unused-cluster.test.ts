@@ -1,5 +1,6 @@
 // A node that ran standalone gives up its log to join another cluster only if it was never written to, so nothing is
 // lost.
+// @module-tag slow
 import { existsSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
@@ -76,9 +77,7 @@ const set: KvCommand = {
   returnPrevious: false,
 }
 
-it("leaveCluster reports that a node whose store has no cluster is free to join one, and leaves the store's directory in place", {
-  tags: 'slow',
-}, async () => {
+it("leaveCluster reports that a node whose store has no cluster is free to join one, and leaves the store's directory in place", async () => {
   const storage = await storageFor(join(directory, 'raft'), 'wal', '--data-dir')
   const node = new RaftNode({
     id: self.id,
@@ -96,7 +95,6 @@ it("leaveCluster reports that a node whose store has no cluster is free to join 
 describe('leaveUnusedCluster', () => {
   it.each(['wal', 'level'] as const)(
     'when a former standalone node starts with --raft-join, its old Raft log (%s store) is archived if no client ever wrote to it',
-    { tags: 'slow' },
     async (store) => {
       await runStandalone((node) => node.propose({ type: 'tick' }), store)
       await leave()
@@ -108,17 +106,13 @@ describe('leaveUnusedCluster', () => {
     },
   )
 
-  it("with --raft-peers, a standalone node's log with no client writes is archived, even if the peers are on other hosts", {
-    tags: 'slow',
-  }, async () => {
+  it("with --raft-peers, a standalone node's log with no client writes is archived, even if the peers are on other hosts", async () => {
     await runStandalone()
     await leave('--raft-peers=node-2:10.0.0.2:7000 --raft-addr=10.0.0.1:7000 --insecure')
     expect(left()).toEqual([false, 1, undefined])
   })
 
-  it('a node that bootstrapped with a peer keeps its Raft log instead of archiving it as unused, even if the peer never stored an entry', {
-    tags: 'slow',
-  }, async () => {
+  it('a node that bootstrapped with a peer keeps its Raft log instead of archiving it as unused, even if the peer never stored an entry', async () => {
     const bootstrap = [self, { id: 'node-2', address: 'node-2' }]
     const network = new MemoryNetwork()
     const { logStore, snapshotStore } = await storageFor(join(directory, 'raft'), 'wal', '--data-dir')
@@ -174,7 +168,6 @@ describe('leaveUnusedCluster', () => {
     ],
   ])(
     'a former standalone node that is told to join a cluster keeps its Raft log instead of archiving it if the log has %s',
-    { tags: 'slow' },
     async (_what, use) => {
       await runStandalone(use)
       await leave()
@@ -183,9 +176,7 @@ describe('leaveUnusedCluster', () => {
     },
   )
 
-  it("a standalone node's unused Raft log is not archived while it is open, if no join flag is given, or if joining a remote host without authentication", {
-    tags: 'slow',
-  }, async () => {
+  it("a standalone node's unused Raft log is not archived while it is open, if no join flag is given, or if joining a remote host without authentication", async () => {
     await runStandalone(async () => {
       await leave()
       expect(left()).toEqual([true, 0, [self]])
@@ -195,9 +186,7 @@ describe('leaveUnusedCluster', () => {
     expect(left()).toEqual([true, 0, [self]])
   })
 
-  it('a node that bootstrapped with peers or joined a cluster keeps its Raft log instead of archiving it as unused', {
-    tags: 'slow',
-  }, async () => {
+  it('a node that bootstrapped with peers or joined a cluster keeps its Raft log instead of archiving it as unused', async () => {
     await runStandalone()
     for (const initialMembers of [null, [self, { id: 'node-2', address: 'h:1' }]]) {
       await writeBootstrapRecord(directory, initialMembers)
@@ -206,9 +195,7 @@ describe('leaveUnusedCluster', () => {
     }
   })
 
-  it('when a standalone node archives its unused Raft log to join a cluster, the bootstrap record file in the same directory is archived too', {
-    tags: 'slow',
-  }, async () => {
+  it('when a standalone node archives its unused Raft log to join a cluster, the bootstrap record file in the same directory is archived too', async () => {
     await runStandalone()
     renameSync(join(directory, 'founding.json'), join(directory, 'raft', 'founding.json'))
     await leave(
@@ -225,9 +212,7 @@ describe('leaveUnusedCluster', () => {
     expect(lines).toEqual([expect.stringContaining('there are other files in --raft-data-dir')])
   })
 
-  it('an unused standalone log is archived before joining a cluster, even if --raft-data-dir ends with a slash', {
-    tags: 'slow',
-  }, async () => {
+  it('an unused standalone log is archived before joining a cluster, even if --raft-data-dir ends with a slash', async () => {
     await runStandalone()
     await leave(`--raft-peers=node-2:127.0.0.1:7001 --raft-data-dir=${join(directory, 'raft')}${sep}`)
     expect(left()).toEqual([false, 1, undefined])
@@ -235,7 +220,6 @@ describe('leaveUnusedCluster', () => {
 
   it.each(['', sep])(
     'a standalone node told to join a cluster does not archive its unused Raft log if the log directory "raft%s" is a symlink',
-    { tags: 'slow' },
     async (end) => {
       await runStandalone()
       renameSync(join(directory, 'raft'), join(directory, 'disk'))
@@ -246,9 +230,7 @@ describe('leaveUnusedCluster', () => {
     },
   )
 
-  it('if a standalone node crashed partway through archiving its unused Raft log to join a cluster, the next startup completes the archiving', {
-    tags: 'slow',
-  }, async () => {
+  it('if a standalone node crashed partway through archiving its unused Raft log to join a cluster, the next startup completes the archiving', async () => {
     await runStandalone()
     renameSync(join(directory, 'raft'), join(directory, 'raft.unused-1'))
     await leave()

@@ -152,7 +152,9 @@ describe('GET /watch', () => {
     expect(await events.next()).toBe(null)
   })
 
-  it("GET /watch requires read permission, and an open stream ends when its user's password is changed", async () => {
+  it("GET /watch requires read permission, and an open stream ends when its user's password is changed", {
+    tags: 'slow',
+  }, async () => {
     const directory = tempDirectory('atlas-watch-')
     const usersFile = join(directory, 'users')
     writeFileSync(usersFile, 'root admin of root\nann read of ann\n', { mode: 0o600 })
@@ -214,7 +216,9 @@ describe('watch events', () => {
     )
   }
 
-  it('applying the change events for GET /watch in order reproduces the key-value data, also on a node restored from a snapshot', async () => {
+  it('applying the change events for GET /watch in order reproduces the key-value data, also on a node restored from a snapshot', {
+    tags: 'slow',
+  }, async () => {
     await fc.assert(
       fc.property(arbLongLog, fc.nat(), async (log, place) => {
         const cut = place % (log.length + 1)

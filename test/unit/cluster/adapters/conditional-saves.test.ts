@@ -1,4 +1,5 @@
 // The session store's `compareAndSet`, with which @fastify/session saves a stored login session, in virtual time.
+// @module-tag slow
 import { promisify } from 'node:util'
 import { type OutageOptions, sessionStore } from 'helios-raft/cluster'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -37,7 +38,7 @@ function sessionOf(generation: string, page: number): object {
   return { page, __fastifySessionMetadata: { generation }, cookie: { expires: '2100-01-01T00:00:00.000Z' } }
 }
 
-describe('compareAndSet', { tags: 'slow' }, () => {
+describe('compareAndSet', () => {
   it.each([
     ['a changed', 2],
     ['an unchanged', 1],

@@ -35,6 +35,7 @@ it.each([
   [7, undefined],
 ])(
   'under state version %i, a full default Keyv store refuses and logs, and leaves space for maps, logins and caches',
+  { tags: 'slow' },
   async (_, maxVersion) => {
     const cluster = await open(maxVersion)
     const tokens = keyvStore(cluster.map('tokens'))
@@ -52,7 +53,7 @@ it.each([
   },
 )
 
-it('a full default Keyv store accepts writes again after a delete, and as a cache', async () => {
+it('a full default Keyv store accepts writes again after a delete, and as a cache', { tags: 'slow' }, async () => {
   const map = (await open()).map('tokens')
   const tokens = keyvStore(map)
   await flood(tokens)
@@ -61,7 +62,9 @@ it('a full default Keyv store accepts writes again after a delete, and as a cach
   expect(await flood(keyvStore(map, { evict: true }))).toBe(30)
 })
 
-it('the entries that the previous release wrote as evictable are kept once state version 7 is in force', async () => {
+it('the entries that the previous release wrote as evictable are kept once state version 7 is in force', {
+  tags: 'slow',
+}, async () => {
   await all.settled(keyvStore((await open(PREVIOUS)).map('tokens'), { evict: true }).set('old', TEXT))
   await all.close('a')
   const cluster = await open(PREVIOUS)
@@ -73,7 +76,9 @@ it('the entries that the previous release wrote as evictable are kept once state
   expect(await all.settled(tokens.get('old'))).toBe(TEXT)
 })
 
-it("a default Keyv store without a prefix doesn't take over the entries of a cache in the same map", async () => {
+it("a default Keyv store without a prefix doesn't take over the entries of a cache in the same map", {
+  tags: 'slow',
+}, async () => {
   await flood(keyvStore((await open()).map('shared'), { evict: true }))
   await all.close('a')
   const map = (await open()).map('shared')

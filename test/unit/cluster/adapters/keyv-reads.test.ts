@@ -44,11 +44,15 @@ describe.each([
     ['hasMany', (keyv) => keyv.hasMany(['ada', 'bob']), [true, false]],
     ['iterator', (keyv) => Readable.from(keyv.iterator!(undefined)).toArray(), [['ada', 4711]]],
     ['clear', (keyv) => keyv.clear().then(() => keyv.has('ada')), false],
-  ])(`Keyv ${version}'s %s sees the write that another process has just finished`, async (_, read, expected) => {
-    await sim.settled(keyvIn(sim.leader).set('ada', 4711))
-    expect(late.cluster.map('codes').size).toBe(0)
-    expect(await sim.settled(read(keyvIn(late)))).toEqual(expected)
-  })
+  ])(
+    `Keyv ${version}'s %s sees the write that another process has just finished`,
+    { tags: 'slow' },
+    async (_, read, expected) => {
+      await sim.settled(keyvIn(sim.leader).set('ada', 4711))
+      expect(late.cluster.map('codes').size).toBe(0)
+      expect(await sim.settled(read(keyvIn(late)))).toEqual(expected)
+    },
+  )
 
   it.each(['getMany', 'hasMany'] as const)(`Keyv ${version}'s %s takes one round trip`, async (method) => {
     expect(await durationOf(keyvIn(late)[method](['a', 'b', 'c']))).toBeLessThan(2 * DELAY_MS)
@@ -78,7 +82,9 @@ it("a Keyv read that begins after an acknowledged write doesn't share an earlier
   expect(await sim.settled(Promise.all([earlier, store.get('ada')]))).toEqual([undefined, 4711])
 })
 
-it('without a majority, Keyv reads fail and are logged: the first within seconds, later ones at once', async () => {
+it('without a majority, Keyv reads fail and are logged: the first within seconds, later ones at once', {
+  tags: 'slow',
+}, async () => {
   const store = storeIn(late)
   await sim.settled(store.set('ada', 4711))
   sim.cutOff(late)

@@ -1,5 +1,6 @@
 // The node-cron run coordinator on full clusters, with real node-cron tasks. The test takes the place of node-cron's
 // timers.
+// @module-tag slow
 import { fileURLToPath } from 'node:url'
 import cron, { type ScheduledTask, type TaskOptions } from 'node-cron'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -95,7 +96,7 @@ async function evictOnceJobs(): Promise<void> {
 }
 
 describe('node-cron runs', () => {
-  it('a cron run is granted to exactly one process, and leaves no lock behind', { tags: 'slow' }, async () => {
+  it('a cron run is granted to exactly one process, and leaves no lock behind', async () => {
     const each = servers()
     const answers = await sim.settled(Promise.all(each.map((server) => server.ask(1))))
     expect(answers.filter(Boolean)).toHaveLength(1)
@@ -103,18 +104,14 @@ describe('node-cron runs', () => {
     expect([all[2].cluster.runOf(keyOf(1))?.outcome, all[2].state.parts.locks.save()]).toEqual(['done', []])
   })
 
-  it("a cron run that already ran is not repeated by a process that asks for it late, after the run's lease has expired", {
-    tags: 'slow',
-  }, async () => {
+  it("a cron run that already ran is not repeated by a process that asks for it late, after the run's lease has expired", async () => {
     const [one, late] = servers()
     await one.run(1)
     await evictOnceJobs()
     expect([all[1].cluster.runOf(keyOf(1)), await late.run(1)]).toEqual([null, false])
   })
 
-  it("the node-cron coordinator remembers a task's last 64 runs and refuses to repeat them", {
-    tags: 'slow',
-  }, async () => {
+  it("the node-cron coordinator remembers a task's last 64 runs and refuses to repeat them", async () => {
     const [one] = servers()
     const past = Array.from({ length: 64 }, (_, at) => (at + 1) * MINUTE_MS)
     await sim.settled(all[0].cluster.map<Runs>('node-cron').set('billing', { open: [], nextAt: null, past }))
@@ -135,7 +132,6 @@ describe('node-cron runs', () => {
 
   it.each([false, true])(
     "a cron task runs although the cluster's memory and maps are full (noOverlap: %s)",
-    { tags: 'slow' },
     async (noOverlap) => {
       const { engine, cluster } = all[0]
       await sim.settled(
@@ -147,9 +143,7 @@ describe('node-cron runs', () => {
     },
   )
 
-  it('the node-cron coordinator works alongside an older release that claims runs with once() and stores fewer fields', {
-    tags: 'slow',
-  }, async () => {
+  it('the node-cron coordinator works alongside an older release that claims runs with once() and stores fewer fields', async () => {
     const [old] = all
     const [, one] = servers({ noOverlap: true })
     void old.cluster.once(keyOf(1), { forMs: MINUTE_MS }, () => new Promise(() => {}))
@@ -161,9 +155,7 @@ describe('node-cron runs', () => {
     expect(await sim.settled(all[2].cluster.once(keyOf(3), { forMs: TTL_MS }, () => {}))).toBe(false)
   })
 
-  it("the node-cron coordinator works with any object that provides the cluster's once(), runOf() and map() methods", {
-    tags: 'slow',
-  }, async () => {
+  it("the node-cron coordinator works with any object that provides the cluster's once(), runOf() and map() methods", async () => {
     const [one, other] = all.map((process) => {
       const { once, runOf, map } = changed(process, {})
       return new Server({ once, runOf, map })
@@ -218,7 +210,6 @@ describe('while close() waits for a queue job', () => {
 
   it.each(['after', 'right before'])(
     'a closing process declines a cron run requested %s close(), so that another process runs it',
-    { tags: 'slow' },
     async (when) => {
       const [closing, other] = servers()
       if (when === 'after') void all[0].cluster.close()
@@ -236,7 +227,6 @@ describe('noOverlap', () => {
     ['a file', { file: fileURLToPath(import.meta.url) }],
   ])(
     "noOverlap prevents overlapping runs of a cron task given as %s across all processes, even after the run's lease expires",
-    { tags: 'slow' },
     async (_, options) => {
       const [one, other] = servers({ noOverlap: true, ...options })
       await one.begin(1)
@@ -251,7 +241,7 @@ describe('noOverlap', () => {
     },
   )
 
-  it('runs of a task without noOverlap may overlap', { tags: 'slow' }, async () => {
+  it('runs of a task without noOverlap may overlap', async () => {
     const [one, other] = servers()
     expect([await one.begin(1), await other.begin(2)]).toEqual([true, true])
   })
@@ -264,9 +254,7 @@ describe('noOverlap', () => {
     expect([await one.run(4), lost]).toEqual([true, []])
   })
 
-  it("when the child process of a noOverlap cron task dies, the run is reported as interrupted ('broken') and the next run can start", {
-    tags: 'slow',
-  }, async () => {
+  it("when the child process of a noOverlap cron task dies, the run is reported as interrupted ('broken') and the next run can start", async () => {
     const [one, other] = servers({ noOverlap: true })
     await one.begin(1)
     one.emit('task:failed')
@@ -274,9 +262,7 @@ describe('noOverlap', () => {
     expect([await other.run(2), lost]).toEqual([true, ['broken 1']])
   })
 
-  it("after a noOverlap cron task is stopped, its unfinished run blocks new runs only until the run's lease expires", {
-    tags: 'slow',
-  }, async () => {
+  it("after a noOverlap cron task is stopped, its unfinished run blocks new runs only until the run's lease expires", async () => {
     const [one, other] = servers({ noOverlap: true })
     await one.begin(1)
     one.emit('task:stopped')
@@ -292,7 +278,6 @@ describe('lost runs', () => {
     ['right after it was granted', true],
   ])(
     "a cron run is reported as interrupted ('broken') if its process died %s, even if it was the task's first run",
-    { tags: 'slow' },
     async (_, isGranted) => {
       const never = (): Promise<never> => new Promise(() => {})
       const { cluster } = all[0]
@@ -306,9 +291,7 @@ describe('lost runs', () => {
     },
   )
 
-  it('an interrupted or missed cron run is reported only once, even when several delayed runs start together', {
-    tags: 'slow',
-  }, async () => {
+  it('an interrupted or missed cron run is reported only once, even when several delayed runs start together', async () => {
     const [dying, ...others] = servers()
     await dying.begin(1)
     await sim.kill(all[0])
@@ -322,7 +305,7 @@ describe('lost runs', () => {
     expect(lost).toEqual(['broken 1', 'missed 2'])
   })
 
-  it('a cron run that was reported as missed is not started later by a lagging process', { tags: 'slow' }, async () => {
+  it('a cron run that was reported as missed is not started later by a lagging process', async () => {
     const [one, late] = servers()
     await one.run(1)
     await one.run(3)
@@ -335,9 +318,7 @@ describe('lost runs', () => {
     expect([await sim.settled(Promise.all([one.ask(3), one.ask(2)])), lost]).toEqual([[true, true], []])
   })
 
-  it('a cron run that takes longer than its lease is not reported as interrupted until its process dies', {
-    tags: 'slow',
-  }, async () => {
+  it('a cron run that takes longer than its lease is not reported as interrupted until its process dies', async () => {
     const [slow, other] = servers()
     await slow.begin(1)
     await evictOnceJobs()
@@ -349,9 +330,7 @@ describe('lost runs', () => {
     expect(lost).toEqual(['broken 1'])
   })
 
-  it('a cron run that completed while the cluster had no quorum is not reported as interrupted or missed', {
-    tags: 'slow',
-  }, async () => {
+  it('a cron run that completed while the cluster had no quorum is not reported as interrupted or missed', async () => {
     const [one, other] = servers()
     await one.begin(1)
     for (const process of all) sim.cutOff(process)
@@ -377,9 +356,7 @@ describe('lost runs', () => {
     expect([await other.run(2), lost]).toEqual([true, []])
   })
 
-  it('a cron run does not start in a process that was declared dead after it claimed the run', {
-    tags: 'slow',
-  }, async () => {
+  it('a cron run does not start in a process that was declared dead after it claimed the run', async () => {
     const { cluster } = all[0]
     let goOn = (): void => {}
     const woken = new Promise<void>((resolve) => (goOn = resolve))
@@ -394,9 +371,7 @@ describe('lost runs', () => {
     expect(lost).toEqual(['broken 1'])
   })
 
-  it('if the onLost callback for an interrupted cron run throws, a warning is emitted and the next run still starts', {
-    tags: 'slow',
-  }, async () => {
+  it('if the onLost callback for an interrupted cron run throws, a warning is emitted and the next run still starts', async () => {
     await servers()[0].begin(1)
     await sim.settled(all[0].cluster.close())
     const onLost = (): never => {

@@ -1,4 +1,5 @@
 // The session and rate-limit stores when their process loses the cluster, or the cluster its leader, in virtual time.
+// @module-tag slow
 import { promisify } from 'node:util'
 import { RaftError } from 'helios-raft'
 import { type OutageOptions, rateLimitStore, sessionStore } from 'helios-raft/cluster'
@@ -55,7 +56,7 @@ async function cutOffAfterUse(options?: OutageOptions) {
   return { lost, calls }
 }
 
-describe('a process that is cut off', { tags: 'slow' }, () => {
+describe('a process that is cut off', () => {
   it('a cut-off process neither accepts a login session nor allows a request, and logs why', async () => {
     const { calls } = await cutOffAfterUse()
     await sim.settled(callsIn(sim.leader).destroy())
@@ -127,7 +128,7 @@ describe('a process that is cut off', { tags: 'slow' }, () => {
   })
 })
 
-describe('a cluster that keeps its majority', { tags: 'slow' }, () => {
+describe('a cluster that keeps its majority', () => {
   it.each<[string, (leader: Process) => unknown]>([
     ['is killed', (leader) => sim.kill(leader)],
     ['is cut off', (leader) => sim.cutOff(leader)],

@@ -1,4 +1,5 @@
 // The stores when their process is paused in a healthy cluster, as by a blocked event loop, in virtual time.
+// @module-tag slow
 import { promisify } from 'node:util'
 import { keyvStore, rateLimitStore, sessionStore } from 'helios-raft/cluster'
 import { afterEach, beforeEach, expect, it } from 'vitest'

@@ -1,4 +1,5 @@
 // Tests that rate limits count exactly with refunds, with a limit given as a function, and with `blockMs`.
+// @module-tag slow
 import { type RateLimitStore, rateLimitStore } from 'helios-raft/cluster'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { EngineCluster } from '../engine-cluster.js'
@@ -25,7 +26,6 @@ async function hitsOf(count: number, storeAt: (at: number) => RateLimitStore, is
 
 it.each([() => 5, 100])(
   'a rate limiter with the limit %s reports a count of 1 for each request if every request is refunded',
-  { tags: 'slow' },
   async (limit) => {
     for (const store of stores) store.init({ windowMs: HOUR, limit })
     const hits = await sim.settled(hitsOf(120, (at) => stores[at % 3]!, true))
@@ -33,9 +33,7 @@ it.each([() => 5, 100])(
   },
 )
 
-it("a rate limiter whose limit is a function counts exactly when a client's requests move between processes", {
-  tags: 'slow',
-}, async () => {
+it("a rate limiter whose limit is a function counts exactly when a client's requests move between processes", async () => {
   for (const store of stores) store.init({ windowMs: HOUR, limit: () => 200 })
   const hits = await sim.settled(hitsOf(300, (at) => stores[Math.floor(at / 101)]!, false))
   expect(hits).toEqual(hits.map((_, at) => at + 1))
@@ -47,7 +45,6 @@ it.each([
   { limit: 600, each: 17, least: 594 },
 ])(
   'a rate limit of $limit allows at least $least requests if they move to one process after two other processes have served $each requests each',
-  { tags: 'slow' },
   async ({ limit, each, least }) => {
     for (const store of stores) store.init({ windowMs: HOUR, limit })
     await sim.settled(hitsOf(2 * each, (at) => stores[at % 2]!, false))
@@ -63,7 +60,6 @@ it.each([
   { windowMs: HOUR, blockMs: 10_000 },
 ])(
   "exceeding a rate limit blocks the key on every process for blockMs, and later requests don't extend that time (windowMs: $windowMs)",
-  { tags: 'slow' },
   async (times) => {
     const take = (at: number) => sim.settled(stores[at % 3]!.take('ada', { limit: 2, ...times }))
     expect([await take(0), await take(1)]).toMatchObject([1, 2].map((hits) => ({ allowed: true, hits })))
@@ -76,9 +72,7 @@ it.each([
   },
 )
 
-it('a rate limiter reports the remaining blockMs even if an allowed request shared a log entry with the request that blocked the key', {
-  tags: 'slow',
-}, async () => {
+it('a rate limiter reports the remaining blockMs even if an allowed request shared a log entry with the request that blocked the key', async () => {
   const rule = { limit: 1, windowMs: HOUR, blockMs: 10_000 }
   const takeInAll = () => sim.settled(Promise.all(stores.map((store) => store.take('ada', rule))))
   // Use two stores in one process, so that their `draw` commands are batched into one log entry.

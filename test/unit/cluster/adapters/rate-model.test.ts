@@ -1,6 +1,7 @@
 // Floods three rate limiters while their processes are killed, partitioned and paused, and the wall clock jumps. All
 // randomness comes from a seed. An external check verifies that no two requests get the same number in a window, so no
 // more than the limit can pass.
+// @module-tag slow
 import { rateLimitStore } from 'helios-raft/cluster'
 import { afterEach, expect, it, vi } from 'vitest'
 import { Rates } from '../../../../src/cluster/state/rates.js'
@@ -128,7 +129,6 @@ const seeds = Array.from({ length: bySize({ quick: 3, standard: 15, full: 40 }) 
 
 it.each(seeds)(
   'rate limiters never hand out the same slot of a window twice under random faults, seed %i',
-  { tags: 'slow' },
   async (seed) => {
     const flood = new Flood(seed)
     await flood.run()

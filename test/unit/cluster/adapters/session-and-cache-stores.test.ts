@@ -85,7 +85,7 @@ describe.each([3, 4])('a logout under state version %i', (version) => {
   )
 })
 
-describe('sessions', () => {
+describe('sessions', { tags: 'slow' }, () => {
   it("a session can't be saved again if the process learned of its logout from a snapshot", async () => {
     const process = sim.leader
     const store = storeIn(sim.leader)
@@ -110,9 +110,7 @@ describe('sessions', () => {
     expect(sim.leader.cluster.map('sessions').has('id')).toBe(true)
   })
 
-  it('a partitioned process with failOpen serves the sessions that it has, and returns an error for an unknown session id instead of reporting no session', {
-    tags: 'slow',
-  }, async () => {
+  it('a partitioned process with failOpen serves the sessions that it has, and returns an error for an unknown session id instead of reporting no session', async () => {
     const isolated = sim.followers[0]!
     const here = storeIn(isolated, { failOpen: true })
     const there = storeIn(sim.leader)
@@ -124,9 +122,7 @@ describe('sessions', () => {
     await expect(here('get', 'missed')).rejects.toMatchObject({ code: 'RAFT_NO_LEADER' })
   })
 
-  it("the session store counts sessions without decoding them, and ignores the application's other keys in the map", {
-    tags: 'slow',
-  }, async () => {
+  it("the session store counts sessions without decoding them, and ignores the application's other keys in the map", async () => {
     const store = storeIn(sim.leader)
     await sim.run(3_000)
     await sim.settled(Promise.all(Array.from({ length: 50 }, (_, at) => store.begin('set', `${at}`, { at }))))
@@ -139,7 +135,7 @@ describe('sessions', () => {
   })
 })
 
-describe('Keyv with useKeyPrefix: false', () => {
+describe('Keyv with useKeyPrefix: false', { tags: 'slow' }, () => {
   const keyvOf = (namespace: string) =>
     new Keyv({ store: keyvStore(sim.leader.cluster.map('cache')), namespace, useKeyPrefix: false })
   const storeBare = (key: string, value: string) =>
@@ -171,7 +167,9 @@ describe('Keyv namespaces', () => {
   const keyvOf = (namespace: string, at = 0) => new Keyv({ store: keyvStore(mapIn(at)), namespace })
   const storeOld = (key: string, value: string) => sim.settled(mapIn().set(key, JSON.stringify({ value })))
 
-  it("clearing the Keyv namespace 'users' keeps 'users:archive', which only another process has opened", async () => {
+  it("clearing the Keyv namespace 'users' keeps 'users:archive', which only another process has opened", {
+    tags: 'slow',
+  }, async () => {
     const users = keyvOf('users')
     const archive = keyvOf('users:archive', 1)
     await storeOld('users:archive:6', 'old')
@@ -191,6 +189,7 @@ describe('Keyv namespaces', () => {
     ['users:archive', ['old', undefined]],
   ])(
     "a key that two nested Keyv namespaces may own is hidden when '%s' is cleared, and deleted after both are",
+    { tags: 'slow' },
     async (first, left) => {
       const users = keyvOf('users')
       const archive = keyvOf('users:archive')
@@ -202,7 +201,9 @@ describe('Keyv namespaces', () => {
     },
   )
 
-  it('a nested Keyv namespace writes keys that an older release can read until state version 5 is in force', async () => {
+  it('a nested Keyv namespace writes keys that an older release can read until state version 5 is in force', {
+    tags: 'slow',
+  }, async () => {
     await sim.stop().then(() => start(4))
     await sim.settled(keyvOf('users:archive').set('7', 'Bob'))
     expect([...mapIn()].map(([key]) => key)).toEqual(['users:archive:7'])
@@ -252,7 +253,7 @@ it('keyvStore warns if two Keyvs with different namespaces share one store', () 
   ])
 })
 
-it('map.entryOf returns expiresAt only for a key with a TTL', async () => {
+it('map.entryOf returns expiresAt only for a key with a TTL', { tags: 'slow' }, async () => {
   const map = sim.leader.cluster.map('codes')
   await sim.settled(Promise.all([map.set('stays', 1), map.set('ends', 2, { ttlMs: 60_000 })]))
   expect(map.entryOf('stays')).toEqual({ value: 1, version: 1 })

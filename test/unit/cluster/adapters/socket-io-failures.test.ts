@@ -38,7 +38,9 @@ it("the Socket.IO adapter logs a listener's error on one line, even if the error
   expect(warnings[0]).toMatch(/^[^\n]*unknown command x[^\n]*forged$/)
 })
 
-it('the Socket.IO adapter keeps sending after a serverSideEmit that waited for the other servers has failed', async () => {
+it('the Socket.IO adapter keeps sending after a serverSideEmit that waited for the other servers has failed', {
+  tags: 'slow',
+}, async () => {
   const heard: unknown[] = []
   const adapter = adapterIn(sim.leader)
   for (const follower of sim.followers) adapterIn(follower, ([text]) => heard.push(text))

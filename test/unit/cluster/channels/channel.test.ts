@@ -128,7 +128,7 @@ describe('channels', () => {
     expect(() => news.listen(AbortSignal.abort() as never)).toThrow('write listen({ signal })')
   })
 
-  it('send accepts a message of the maximum size and rejects one byte more', async () => {
+  it('send accepts a message of the maximum size and rejects one byte more', { tags: 'slow' }, async () => {
     const { stage: sim, b, news } = await three()
     const heard = receivedBy(b)
     news.send(ofSize(messageBytes))
@@ -174,7 +174,7 @@ describe('channels', () => {
   })
 })
 
-describe('lost messages', () => {
+describe('lost messages', { tags: 'slow' }, () => {
   it("a listener learns of lost messages with the channel's next message, or in a separate notice if no message follows", async () => {
     const { stage: sim, a, b, news } = await three()
     const heard = receivedBy(b)
@@ -318,10 +318,8 @@ describe('flow control per peer', () => {
   })
 })
 
-describe('channel listeners', () => {
-  it('a slow channel listener loses the oldest messages, is told how many it missed per sender, and does not block other listeners', {
-    tags: 'slow',
-  }, async () => {
+describe('channel listeners', { tags: 'slow' }, () => {
+  it('a slow channel listener loses the oldest messages, is told how many it missed per sender, and does not block other listeners', async () => {
     const { stage: sim, a, c, news } = await three()
     const slow = news.listen()
     const quick = receivedBy(a)

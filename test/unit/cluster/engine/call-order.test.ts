@@ -51,7 +51,7 @@ const jobsOf = (name: string): unknown[] =>
     .list('waiting')
     .map(({ data }) => data)
 
-describe('calls across registrations', () => {
+describe('calls across registrations', { tags: 'slow' }, () => {
   it('map sets apply in call order when a process that was declared dead has to resend some of them', async () => {
     const map = own.cluster.map<number>('status')
     const versions = await callsAcrossRegistrations((step) => map.set('step', step))
@@ -90,7 +90,9 @@ describe("commands for the application's state machine", () => {
     }
   }
 
-  it("a command for the application's state machine doesn't overtake an earlier map.set of a process that was declared dead", async () => {
+  it("a command for the application's state machine doesn't overtake an earlier map.set of a process that was declared dead", {
+    tags: 'slow',
+  }, async () => {
     sim.cutOff(own)
     await sim.runUntil(() => sim.leader.state.processes.of(own.id) === undefined)
     const calls = [own.cluster.map('status').set('first', 1), proposeAsUser('second')]
@@ -98,7 +100,9 @@ describe("commands for the application's state machine", () => {
     expect(await sim.settled(Promise.all(calls))).toMatchObject([1, { version: 2 }])
   })
 
-  it("a command that times out while it waits for an earlier call is rejected, and doesn't block later calls", async () => {
+  it("a command that times out while it waits for an earlier call is rejected, and doesn't block later calls", {
+    tags: 'slow',
+  }, async () => {
     const map = own.cluster.map('status')
     sim.cutOff(own)
     await sim.runUntil(() => sim.leader.state.processes.of(own.id) === undefined)
@@ -149,7 +153,9 @@ describe('calls that wait', () => {
     expect(await sim.settled(Promise.all([first, send('second')]))).toMatchObject([{ version: 1 }, { version: 2 }])
   })
 
-  it("a cluster's first jobs keep their order while they wait for the state version that supports queues", async () => {
+  it("a cluster's first jobs keep their order while they wait for the state version that supports queues", {
+    tags: 'slow',
+  }, async () => {
     await sim.stop()
     await start(3)
     const queue = own.cluster.queue('mails')
@@ -163,7 +169,9 @@ describe('calls that wait', () => {
     expect(jobsOf('mails')).toEqual(rising(calls))
   })
 
-  it('sets, deletes and updates of one key take effect in call order, although the updates conflict', async () => {
+  it('sets, deletes and updates of one key take effect in call order, although the updates conflict', {
+    tags: 'slow',
+  }, async () => {
     const map = own.cluster.map<string>('status')
     const append = (text: string) => map.update('text', (value = '') => value + text)
     const calls = [

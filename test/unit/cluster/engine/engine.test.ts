@@ -12,7 +12,7 @@ beforeEach(async () => {
 afterEach(() => sim.stop())
 
 describe('Engine', () => {
-  it('a key expires on time even if nothing else is written', async () => {
+  it('a key expires on time even if nothing else is written', { tags: 'slow' }, async () => {
     await sim.settled(all[0]!.cluster.map('settings').set('theme', 'dark', { ttlMs: 1_000 }))
     await sim.run(900)
     expect(all.map(({ cluster }) => cluster.map('settings').has('theme'))).toEqual([true, true, true])

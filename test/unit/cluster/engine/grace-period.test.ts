@@ -1,4 +1,5 @@
 // Closing gives every kind of running job the same time to finish.
+// @module-tag slow
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { runCoordinator } from '../../../../src/cluster/adapters/node-cron.js'
 import { EngineCluster, type Process } from '../engine-cluster.js'

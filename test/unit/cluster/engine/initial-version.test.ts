@@ -39,6 +39,7 @@ describe('a new cluster of openCluster', () => {
     ['three processes with states', IDS, () => withOrders(2), 3],
   ])(
     'a new cluster of %s starts at the baseline, and applies its first write by the newest rules',
+    { tags: 'slow' },
     async (_, ids, optionsOf, others) => {
       await sim.openAll(ids, optionsOf)
       await sim.until(() => [...engineOf('a').state.processes.all()].length > 0)
@@ -93,6 +94,7 @@ describe('a new cluster of openCluster', () => {
     { newest: 7, maxVersion: 8, held: IDS, active: 1 },
   ])(
     'maxVersion $maxVersion on $held postpones version $newest of a state in a new cluster, from its first command',
+    { tags: 'slow' },
     async ({ newest, maxVersion, held, active }) => {
       await sim.openAll(IDS, (id) => ({ ...withOrders(newest), ...(held.includes(id) && { maxVersion }) }))
       const firsts = IDS.map((id) => sim.of(id).state('orders').propose(1))
@@ -105,7 +107,9 @@ describe('a new cluster of openCluster', () => {
     },
   )
 
-  it('a new cluster in which one member has a further state runs the common one at its newest version', async () => {
+  it('a new cluster in which one member has a further state runs the common one at its newest version', {
+    tags: 'slow',
+  }, async () => {
     const stock = withOrders(1).states!['orders']!
     const optionsOf = (id: string) => ({ states: { ...withOrders(2).states, ...(id === 'a' && { stock }) } })
     expect(await firstVersion(IDS, optionsOf)).toBe(3 + BASELINE_VERSION)
@@ -120,7 +124,9 @@ describe('a new cluster of openCluster', () => {
     expect([await propose('one'), await propose('two')]).toEqual([1, 1])
   })
 
-  it('a new cluster starts at the version that a state wants, even if that is not its newest', async () => {
+  it('a new cluster starts at the version that a state wants, even if that is not its newest', {
+    tags: 'slow',
+  }, async () => {
     const optionsOf = () => ({
       states: { orders: Object.assign(withOrders(3).states!['orders']!, { wantedVersion: 2 }) },
     })

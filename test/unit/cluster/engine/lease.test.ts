@@ -1,5 +1,6 @@
 // A holder must stop, without being notified, before another process acquires what it held. Each lease rule that
 // ensures this is also tested in a broken variant, which must cause an overlap.
+// @module-tag slow
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type ClusterRules, clusterRules } from '../../../../src/cluster/rules.js'
 import type { Grant } from '../../../../src/cluster/types.js'
@@ -61,21 +62,15 @@ async function worstOf(tried: Scenario, isEnough: (overlapMs: number) => boolean
 const isLate = async (tried: Scenario): Promise<boolean> => (await worstOf(tried, (overlapMs) => overlapMs > 0)) > 0
 
 describe('a lock holder whose messages are dropped', () => {
-  it('a partitioned lock holder stops before the next holder starts, even if acknowledgements of its heartbeats were delayed', {
-    tags: 'slow',
-  }, async () => {
+  it('a partitioned lock holder stops before the next holder starts, even if acknowledgements of its heartbeats were delayed', async () => {
     expect(await worstOf({ delayMs: 450 })).toBeLessThan(0)
   })
 
-  it('two processes would hold a lock at once if the lease started when a heartbeat is acked instead of when it is sent', {
-    tags: 'slow',
-  }, async () => {
+  it('two processes would hold a lock at once if the lease started when a heartbeat is acked instead of when it is sent', async () => {
     expect(await isLate({ delayMs: 450, rules: { leaseBegins: ({ answeredAt }) => answeredAt } })).toBe(true)
   })
 
-  it('a partitioned lock holder stops before the next holder starts, even with the slowest permitted clock', {
-    tags: 'slow',
-  }, async () => {
+  it('a partitioned lock holder stops before the next holder starts, even with the slowest permitted clock', async () => {
     expect(await worstOf({ speeds: [0.81, 1, 1] })).toBeLessThan(0)
   })
 
@@ -126,7 +121,6 @@ describe('a holder with a blocked event loop', () => {
 
   it.each(Object.entries({ lock, role, job }))(
     'after the event loop was blocked past the lease, reading signal.aborted immediately shows that the process lost its %s',
-    { tags: 'slow' },
     async (_, take) => {
       const signal = await signalOf(take)
       let events = 0
@@ -158,9 +152,7 @@ describe('a holder with a blocked event loop', () => {
     ])
   })
 
-  it("on cluster.close(), an abort listener on a lock's signal already sees the process's other signals aborted with RAFT_STOPPED", {
-    tags: 'slow',
-  }, async () => {
+  it("on cluster.close(), an abort listener on a lock's signal already sees the process's other signals aborted with RAFT_STOPPED", async () => {
     const first = await signalOf(lock)
     const second = await signalOf(job)
     let reason: unknown

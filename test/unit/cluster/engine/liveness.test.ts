@@ -37,7 +37,9 @@ describe('Liveness', () => {
     expect((await sim.settled(waiting)) - startedAt).toBeLessThan(1_000)
   })
 
-  it('stopping the node rejects waiting calls with RAFT_STOPPED and aborts the signals of held locks', async () => {
+  it('stopping the node rejects waiting calls with RAFT_STOPPED and aborts the signals of held locks', {
+    tags: 'slow',
+  }, async () => {
     const { cluster, node } = all[0]!
     const held = await sim.settled(cluster.lock('door').tryAcquire())
     const waiting = codeOf(cluster.lock('door').run({}, () => 'ran'))
@@ -50,7 +52,9 @@ describe('Liveness', () => {
     expect(await sim.settled(codeOf(cluster.lock('gate').tryAcquire()))).toBe('RAFT_STOPPED')
   })
 
-  it('a map write that times out before the process has registered with the cluster explains in its error that no leader is known', async () => {
+  it('a map write that times out before the process has registered with the cluster explains in its error that no leader is known', {
+    tags: 'slow',
+  }, async () => {
     const alone = new EngineCluster()
     const { cluster } = await alone.start('a')
     const failed = cluster.map('settings').set('key', 1).then(String, String)
@@ -58,7 +62,7 @@ describe('Liveness', () => {
     await alone.stop()
   })
 
-  it('close completes even if a task never ends or the cluster is unreachable', async () => {
+  it('close completes even if a task never ends or the cluster is unreachable', { tags: 'slow' }, async () => {
     void all[0]!.cluster.lock('door').run({}, () => new Promise(() => {}))
     await sim.run(200)
     let hasRun = false

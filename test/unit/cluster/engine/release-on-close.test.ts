@@ -81,7 +81,9 @@ describe('during close()', () => {
     await expectFreeSoon('door')
   })
 
-  it('while the cluster is closing, stopping a cluster.lead() role resolves only after the role is released', async () => {
+  it('while the cluster is closing, stopping a cluster.lead() role resolves only after the role is released', {
+    tags: 'slow',
+  }, async () => {
     const standing = closing!.cluster.lead('mailer', passesSignalOn)
     await sim.run(100)
     other!.cluster.lead('mailer', () => {})
@@ -118,7 +120,7 @@ describe('during close()', () => {
     expect(other!.cluster.runOf('report')?.outcome).toBe('broken')
   })
 
-  it('during close, lock.run still settles if the cluster is unreachable', async () => {
+  it('during close, lock.run still settles if the cluster is unreachable', { tags: 'slow' }, async () => {
     const ran = closing!.cluster.lock('door').run({}, passesSignalOn)
     await sim.run(100)
     sim.cutOff(closing!)

@@ -1,4 +1,5 @@
 // What becomes of a lock or role whose signal has aborted while its process stays registered.
+// @module-tag slow
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Grant, RoleHandle } from '../../../../src/cluster/types.js'
 import { type Process, EngineCluster } from '../engine-cluster.js'
@@ -48,9 +49,7 @@ async function outage(): Promise<void> {
 }
 
 describe('a lost lease', () => {
-  it('a tryAcquire lock that was lost in an outage is released, and a late release leaves the next holder alone', {
-    tags: 'slow',
-  }, async () => {
+  it('a tryAcquire lock that was lost in an outage is released, and a late release leaves the next holder alone', async () => {
     const lost = await sim.settled(a.cluster.lock('door').tryAcquire())
     await outage()
     expect(lost!.signal.aborted).toBe(true)
@@ -60,9 +59,7 @@ describe('a lost lease', () => {
     expect(a.cluster.lock('door').holder?.token).toBe(next!.token)
   })
 
-  it('a role that was lost in an outage is released although its task hangs, and returns only after that task', {
-    tags: 'slow',
-  }, async () => {
+  it('a role that was lost in an outage is released although its task hangs, and returns only after that task', async () => {
     const { task, grants, end } = slowTask()
     a.cluster.lead('mailer', task)
     await sim.runUntil(() => grants.length === 1)
@@ -76,9 +73,7 @@ describe('a lost lease', () => {
     expect(a.cluster.health()).not.toHaveProperty('stuckRoles')
   })
 
-  it('a lock.run task that outlasts an outage keeps the next task out until it returns, and health names its lock', {
-    tags: 'slow',
-  }, async () => {
+  it('a lock.run task that outlasts an outage keeps the next task out until it returns, and health names its lock', async () => {
     const first = slowTask()
     const second = slowTask()
     void a.cluster.lock('door').run(first.task)
@@ -108,9 +103,7 @@ describe('a lost lease', () => {
 })
 
 describe('stopping a role', () => {
-  it('a stopped role whose task hangs stays put, is named in health and the log, and moves when the task returns', {
-    tags: 'slow',
-  }, async () => {
+  it('a stopped role whose task hangs stays put, is named in health and the log, and moves when the task returns', async () => {
     const first = slowTask()
     const second = slowTask()
     const role = a.cluster.lead('mail\ner', first.task)
@@ -130,9 +123,7 @@ describe('stopping a role', () => {
     await sim.runUntil(() => second.grants.length === 1)
   })
 
-  it("a task can await its own role's stop, and the role moves only after the task has returned", {
-    tags: 'slow',
-  }, async () => {
+  it("a task can await its own role's stop, and the role moves only after the task has returned", async () => {
     const rest = slowTask()
     const next = slowTask()
     const role: RoleHandle = a.cluster.lead('mailer', async (held) => {
@@ -149,7 +140,7 @@ describe('stopping a role', () => {
     expect(warnings).toEqual([])
   })
 
-  it("a task that stops another role waits until that role's task has ended", { tags: 'slow' }, async () => {
+  it("a task that stops another role waits until that role's task has ended", async () => {
     const { task, grants, end } = slowTask()
     const other = a.cluster.lead('mailer', task)
     await sim.runUntil(() => grants.length === 1)
@@ -161,7 +152,7 @@ describe('stopping a role', () => {
     await sim.runUntil(() => isStopped)
   })
 
-  it('health lists every stuck role, and its text names five of them', { tags: 'slow' }, async () => {
+  it('health lists every stuck role, and its text names five of them', async () => {
     const { task, grants } = slowTask()
     const names = [...'123456']
     const roles = names.map((name) => a.cluster.lead(name, task))

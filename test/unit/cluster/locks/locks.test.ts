@@ -38,7 +38,9 @@ const codeOf = (promise: Promise<unknown>): Promise<unknown> =>
   )
 
 describe('locks', () => {
-  it('lock.run runs one task at a time, in request order, with increasing fencing tokens', async () => {
+  it('lock.run runs one task at a time, in request order, with increasing fencing tokens', {
+    tags: 'slow',
+  }, async () => {
     const ran: string[] = []
     const tokens: number[] = []
     const tasks: Promise<unknown>[] = []
@@ -81,7 +83,7 @@ describe('locks', () => {
     expect(await sim.settled(b!.cluster.lock('door').run({ waitMs: 0 }, () => 7))).toBe(7)
   })
 
-  it('a lock is not granted to a waiter that has timed out or been aborted', async () => {
+  it('a lock is not granted to a waiter that has timed out or been aborted', { tags: 'slow' }, async () => {
     const { held } = await hold(a!)
     const abort = new AbortController()
     const late = codeOf(b!.cluster.lock('door').run({ waitMs: 300 }, () => 'late'))
@@ -95,7 +97,9 @@ describe('locks', () => {
   })
 
   // Feature pair: locks, deployment
-  it('a lock passes to the next waiter promptly once its holder closes and the task has ended', async () => {
+  it('a lock passes to the next waiter promptly once its holder closes and the task has ended', {
+    tags: 'slow',
+  }, async () => {
     const { held } = await hold(a!)
     const next = b!.cluster.lock('door').run({}, () => held.signal.aborted)
     await sim.run(100)
@@ -106,7 +110,7 @@ describe('locks', () => {
     await sim.settled(closed)
   })
 
-  it('a lock passes to the next waiter when its holder is killed', async () => {
+  it('a lock passes to the next waiter when its holder is killed', { tags: 'slow' }, async () => {
     const { held } = await hold(a!)
     const next = b!.cluster.lock('door').run({}, ({ token }) => token)
     await sim.run(100)
@@ -169,6 +173,7 @@ describe('failing to acquire a lock', () => {
 
   it.each(['before', 'after'])(
     'lock.run reports a timeout rather than a busy lock (RAFT_BUSY) if the caller was partitioned %s requesting the lock',
+    { tags: 'slow' },
     async (when) => {
       await hold(a!)
       if (when === 'before') sim.cutOff(b!)

@@ -54,7 +54,9 @@ describe('once', () => {
     expect(all[1]!.cluster.runOf('report')).toMatchObject({ id: 'a', outcome: 'failed' })
   })
 
-  it("a cluster.once() job is reported as 'broken' if its process is killed, and its signal aborts when forMs expires", async () => {
+  it("a cluster.once() job is reported as 'broken' if its process is killed, and its signal aborts when forMs expires", {
+    tags: 'slow',
+  }, async () => {
     const forever = (): Promise<void> => new Promise(() => {})
     let isAborted = false
     void all[0]!.cluster.once('killed', { forMs: 60_000 }, forever)
@@ -119,7 +121,7 @@ describe('once', () => {
   })
 })
 
-describe('once, when log time jumps', () => {
+describe('once, when log time jumps', { tags: 'slow' }, () => {
   const HOUR_MS = 3_600_000
   const FOR_MS = 20_000
   const ask = ({ cluster }: Process): Promise<boolean> => cluster.once('report', { forMs: FOR_MS }, () => {})
@@ -141,9 +143,7 @@ describe('once, when log time jumps', () => {
   }
 
   // Feature pair: cron, skewed clock
-  it('cluster.once() does not rerun a job early when a node restarts with its clock ahead', {
-    tags: 'slow',
-  }, async () => {
+  it('cluster.once() does not rerun a job early when a node restarts with its clock ahead', async () => {
     await asked(all[0]!)
     const [restarted, survivor] = await restartBesideSurvivor(500, HOUR_MS)
     expect(await asked(restarted)).toBe(false)
@@ -181,18 +181,14 @@ describe('once, when log time jumps', () => {
     expect([await sim.settled(answer), await asked(survivor)]).toEqual([true, false])
   })
 
-  it('cluster.once() can claim a job again after an earlier attempt timed out during a long outage', {
-    tags: 'slow',
-  }, async () => {
+  it('cluster.once() can claim a job again after an earlier attempt timed out during a long outage', async () => {
     const { survivor, answer } = await claimAtOutage(FOR_MS + 1_000)
     expect(await answer).toMatchObject({ code: 'RAFT_TIMEOUT' })
     await sim.run(3_000)
     expect([survivor.cluster.runOf('report'), await asked(survivor)]).toEqual([null, true])
   })
 
-  it('cluster.once() reruns a job as soon as forMs has elapsed, in a process that stayed up while the others were down', {
-    tags: 'slow',
-  }, async () => {
+  it('cluster.once() reruns a job as soon as forMs has elapsed, in a process that stayed up while the others were down', async () => {
     await asked(all[0]!)
     const [, survivor] = await restartBesideSurvivor(FOR_MS, 0)
     expect(await asked(survivor)).toBe(true)

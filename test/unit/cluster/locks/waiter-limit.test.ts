@@ -1,4 +1,5 @@
 // The limit that a small heap puts on a process's waiting lock calls.
+// @module-tag slow
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { fitsInHeap } from '../../../../src/base/heap.js'
 import { ClusterLocks } from '../../../../src/cluster/locks/lock.js'

@@ -1,4 +1,5 @@
 // Values of many tiny objects take dozens of times their stored size, so no read may hold all of them decoded.
+// @module-tag slow
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { Cluster } from '../../../../src/cluster/types.js'
 import { EngineCluster } from '../engine-cluster.js'
@@ -22,9 +23,7 @@ it('a map caches only the bulky values that were read last, even within one turn
   expect([map.get('5') === values[5], map.get('0') === values[0]]).toEqual([true, false])
 })
 
-it("a watcher's reset delivers every bulky value, but holds only the first ones decoded", {
-  tags: 'slow',
-}, async () => {
+it("a watcher's reset delivers every bulky value, but holds only the first ones decoded", async () => {
   const map = cluster.map<unknown[]>('series')
   await sim.settled(Promise.all(KEYS.map((key) => map.set(key, BULKY))))
   const { value } = await sim.settled(map.watch({ from: 1e15 })[Symbol.asyncIterator]().next())
@@ -34,9 +33,7 @@ it("a watcher's reset delivers every bulky value, but holds only the first ones 
   expect(KEYS.map((key) => Array.isArray(Map.prototype.get.call(entries, key))).lastIndexOf(true)).toBe(4)
 })
 
-it('queue.list without a limit delivers all bulky jobs, but holds only the first ones decoded', {
-  tags: 'slow',
-}, async () => {
+it('queue.list without a limit delivers all bulky jobs, but holds only the first ones decoded', async () => {
   const queue = cluster.queue<unknown[]>('imports')
   await sim.settled(queue.addMany(KEYS.map(() => ({ data: BULKY }))))
   const jobs = queue.list('waiting')

@@ -1,4 +1,5 @@
 // Bursts of writes that take longer than a call's timeout, in virtual time.
+// @module-tag slow
 import { keyvStore, sessionStore } from 'helios-raft/cluster'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { EngineCluster, type Process } from '../engine-cluster.js'
@@ -19,7 +20,6 @@ afterEach(() => sim.stop())
 // Feature pair: maps, burst
 it.each(['map', 'cache'])(
   'a long burst of writes to a %s succeeds in order, and a login overtakes it',
-  { tags: 'slow' },
   async (kind) => {
     const map = own.cluster.map('data')
     const sessions = sessionStore(own.cluster)
@@ -49,9 +49,7 @@ it("an update, a job and a newly opened cache don't overtake an earlier burst of
 })
 
 // Feature pair: cron, burst
-it('during a long burst of map writes, once runs at its time and tryAcquire waits instead of timing out', {
-  tags: 'slow',
-}, async () => {
+it('during a long burst of map writes, once runs at its time and tryAcquire waits instead of timing out', async () => {
   const map = own.cluster.map('data')
   const burst = Promise.all(Array.from({ length: COUNT }, (_, at) => map.set(`${at}`, LARGE)))
   const held = own.cluster.lock('report').tryAcquire()
@@ -62,7 +60,7 @@ it('during a long burst of map writes, once runs at its time and tryAcquire wait
   expect(sizeAtRun).toBeLessThan(COUNT / 4)
 })
 
-it("cluster.write on a cache's map follows an earlier burst of the cache", { tags: 'slow' }, async () => {
+it("cluster.write on a cache's map follows an earlier burst of the cache", async () => {
   const map = own.cluster.map('data')
   const cache = keyvStore(map, { evict: true })
   await sim.settled(own.cluster.queue('mails').add(null))
@@ -71,7 +69,7 @@ it("cluster.write on a cache's map follows an earlier burst of the cache", { tag
   expect([map.size, map.has('19')]).toEqual([19, false])
 })
 
-it("a cache's set doesn't overtake a cluster.write of its key that waits for a burst", { tags: 'slow' }, async () => {
+it("a cache's set doesn't overtake a cluster.write of its key that waits for a burst", async () => {
   const map = own.cluster.map('data')
   const other = own.cluster.map('other')
   const cache = keyvStore(map, { evict: true })
@@ -81,30 +79,25 @@ it("a cache's set doesn't overtake a cluster.write of its key that waits for a b
   expect(map.get('key')).toBe('newer')
 })
 
-it.each(['cache', 'session store'])(
-  'clear of a %s also removes an earlier burst of writes',
-  { tags: 'slow' },
-  async (kind) => {
-    const text = 'x'.repeat(LARGE.length)
-    const map = own.cluster.map('data')
-    const ids = Array.from({ length: 40 }, (_, at) => `${at}`)
-    const calls: Promise<unknown>[] = []
-    if (kind === 'cache') {
-      const cache = keyvStore(map, { evict: true })
-      calls.push(...ids.map((id) => cache.set(id, text)), cache.clear())
-    } else {
-      const sessions = sessionStore(own.cluster, { map: 'data' })
-      calls.push(...ids.map((id) => new Promise((done) => sessions.set(id, { text }, done))))
-      calls.push(new Promise((done) => sessions.clear(done)))
-    }
-    expect(await sim.settled(Promise.all(calls))).not.toContainEqual(expect.any(Error))
-    expect(map.size).toBe(0)
-  },
-)
+it.each(['cache', 'session store'])('clear of a %s also removes an earlier burst of writes', async (kind) => {
+  const text = 'x'.repeat(LARGE.length)
+  const map = own.cluster.map('data')
+  const ids = Array.from({ length: 40 }, (_, at) => `${at}`)
+  const calls: Promise<unknown>[] = []
+  if (kind === 'cache') {
+    const cache = keyvStore(map, { evict: true })
+    calls.push(...ids.map((id) => cache.set(id, text)), cache.clear())
+  } else {
+    const sessions = sessionStore(own.cluster, { map: 'data' })
+    calls.push(...ids.map((id) => new Promise((done) => sessions.set(id, { text }, done))))
+    calls.push(new Promise((done) => sessions.clear(done)))
+  }
+  expect(await sim.settled(Promise.all(calls))).not.toContainEqual(expect.any(Error))
+  expect(map.size).toBe(0)
+})
 
 it.each(['data', 'cache'])(
   "a write and a cache's change of the same key keep their order during a burst to the map '%s'",
-  { tags: 'slow' },
   async (name) => {
     const map = own.cluster.map('cache')
     const cache = keyvStore(map, { evict: true })

@@ -27,7 +27,9 @@ function readsOf({ cluster }: Process) {
   return { got: map.get('code'), has: map.has('code'), entry: map.entryOf('code'), size: map.size, keys }
 }
 
-it('a map and its Keyv store omit an expired key without a majority, and while the cluster recovers', async () => {
+it('a map and its Keyv store omit an expired key without a majority, and while the cluster recovers', {
+  tags: 'slow',
+}, async () => {
   for (const process of sim.processes.values()) sim.cutOff(process)
   await sim.run(1_800)
   expect(readsOf(own)).toMatchObject({ got: 1, size: 3 })
@@ -56,7 +58,9 @@ it('a process that restores its state without a majority omits a key that expire
   expect(readsOf(own)).toEqual(WITHOUT_CODE)
 })
 
-it("map.size counts keys that were written since it last scanned the map, and doesn't scan on every call", async () => {
+it("map.size counts keys that were written since it last scanned the map, and doesn't scan on every call", {
+  tags: 'slow',
+}, async () => {
   const map = own.cluster.map('codes')
   vi.spyOn(own.state.parts.maps, 'nextDue').mockReturnValue(1)
   const scans = vi.spyOn(own.state.parts.maps.table('codes')!.entries, 'values')

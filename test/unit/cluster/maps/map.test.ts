@@ -13,7 +13,7 @@ async function three<V = unknown>(name = 'settings') {
 }
 
 describe('a replicated map', () => {
-  it('a replicated map has the same entries and versions in all processes', async () => {
+  it('a replicated map has the same entries and versions in all processes', { tags: 'slow' }, async () => {
     const { a, b, c, sync } = await three()
     expect([a.size, a.get('theme'), a.has('theme'), a.entryOf('theme')]).toEqual([0, undefined, false, undefined])
     const first = await a.set('theme', 'dark')
@@ -33,7 +33,9 @@ describe('a replicated map', () => {
     expect([c.size, c.has('theme')]).toEqual([1, false])
   })
 
-  it("map.set and map.delete with the ifVersion option succeed only if the key's current version matches", async () => {
+  it("map.set and map.delete with the ifVersion option succeed only if the key's current version matches", {
+    tags: 'slow',
+  }, async () => {
     const { a, b } = await three<number>()
     const first = await a.set('count', 1, { ifVersion: 0 })
     expect(first).not.toBeNull()
@@ -44,7 +46,7 @@ describe('a replicated map', () => {
     expect(await a.delete('count', { ifVersion: second ?? 0 })).toBe(true)
   })
 
-  it('an ephemeral key expires when the process that set it closes', async () => {
+  it('an ephemeral key expires when the process that set it closes', { tags: 'slow' }, async () => {
     const processes = new MapProcesses(['a', 'b', 'c'])
     const [leaver, stayer] = await processes.startAll()
     if (leaver === undefined || stayer === undefined) throw new Error('there are three')
@@ -75,7 +77,9 @@ describe('a replicated map', () => {
   })
 
   // Feature pair: maps, failing task
-  it('of several concurrent updates, only those that throw or return an unsupported value are rejected', async () => {
+  it('of several concurrent updates, only those that throw or return an unsupported value are rejected', {
+    tags: 'slow',
+  }, async () => {
     const { a } = await three<unknown>()
     const results = await Promise.allSettled([
       a.update('list', () => ['first']),
@@ -150,7 +154,7 @@ describe('a replicated map', () => {
     expect(a.has('odd')).toBe(false)
   })
 
-  it('a map rejects oversized values and invalid keys and options', async () => {
+  it('a map rejects oversized values and invalid keys and options', { tags: 'slow' }, async () => {
     const { a } = await three<unknown>()
     await expect(a.set('large', 'x'.repeat(1_000_000))).rejects.toMatchObject({ code: 'RAFT_TOO_LARGE' })
     await a.set('just fits', 'x'.repeat(999_000))

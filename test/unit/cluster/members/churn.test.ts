@@ -119,7 +119,9 @@ describe('close', () => {
     expect(sim.clock.timerCount).toBe(0)
   })
 
-  it('close({ leave: true }) still leaves the cluster if an abort listener calls close again', async () => {
+  it('close({ leave: true }) still leaves the cluster if an abort listener calls close again', {
+    tags: 'slow',
+  }, async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     const cluster = sim.of('c')
     let isLeading = false

@@ -1,5 +1,6 @@
 // A voter closes, and the leader crashes before it has replaced that voter with the spare. The closing voter must
 // outlast the election, because the next leader needs its vote.
+// @module-tag slow
 import type { Transport } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { ALIVE_MS, ProcessCluster } from '../process-cluster.js'
@@ -20,9 +21,7 @@ beforeEach(() => {
 afterEach(() => sim.stop())
 
 describe('a voter that closes during an election', () => {
-  it('a closing voter waits for its spare although the spare seems silent during a long election', {
-    tags: 'slow',
-  }, async () => {
+  it('a closing voter waits for its spare although the spare seems silent during a long election', async () => {
     const closing = await closeAndCrashLeader()
 
     // Without a leader, none of the spare's heartbeats reaches the log.
@@ -38,9 +37,7 @@ describe('a voter that closes during an election', () => {
     expect(sim.of('b').map('m').get('k')).toBe(1)
   })
 
-  it('a closing voter extends its wait for a spare if a leader was elected just before the wait would end', {
-    tags: 'slow',
-  }, async () => {
+  it('a closing voter extends its wait for a spare if a leader was elected just before the wait would end', async () => {
     const closing = await closeAndCrashLeader()
     const runUntil = (ms: number): Promise<void> => sim.run(closing.startedAt + ms - sim.clock.now())
     await sim.open('a', { transport: transportOf('a') })

@@ -1,4 +1,5 @@
 // Deploys one cluster repeatedly in virtual time, each time with three processes under new ids.
+// @module-tag slow
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { bySize } from '../../../support/test-size.js'
 import { ProcessCluster } from '../process-cluster.js'
@@ -17,7 +18,6 @@ const ROLLOUTS = ['+-+-+-', '-+-+-+', '+++---']
 
 describe('rolling deployments with new process ids', () => {
   it(`no write fails or is lost across ${DEPLOYMENTS} rolling deployments`, {
-    tags: 'slow',
     timeout: 90_000 + 3_000 * DEPLOYMENTS,
   }, async () => {
     const sim = new ProcessCluster({ snapshot: SNAPSHOT })

@@ -92,7 +92,7 @@ describe('a healthy cluster', () => {
   })
 })
 
-describe('a voter that is down', () => {
+describe('a voter that is down', { tags: 'slow' }, () => {
   async function kill(count: number): Promise<readonly string[]> {
     const ids = sim.followers.slice(0, count)
     for (const id of ids) await sim.kill(id)
@@ -100,9 +100,7 @@ describe('a voter that is down', () => {
     return ids
   }
 
-  it('diagnose names the spare non-voter that will replace a failed voter, and reports no problem after the replacement', {
-    tags: 'slow',
-  }, async () => {
+  it('diagnose names the spare non-voter that will replace a failed voter, and reports no problem after the replacement', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     await sim.add('d')
     const [id] = await kill(1)
@@ -117,9 +115,7 @@ describe('a voter that is down', () => {
     expect([findings(), sim.leader.node.status().faultTolerance]).toEqual([[], 1])
   })
 
-  it('diagnose advises starting a process with a data directory if no non-voter can replace a failed voter', {
-    tags: 'slow',
-  }, async () => {
+  it('diagnose advises starting a process with a data directory if no non-voter can replace a failed voter', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     await sim.add('pod', DISKLESS)
     await sim.add('d')
@@ -130,9 +126,7 @@ describe('a voter that is down', () => {
     ])
   })
 
-  it('when two voters have failed and there is one spare non-voter, diagnose() reports that the spare cannot replace both', {
-    tags: 'slow',
-  }, async () => {
+  it('when two voters have failed and there is one spare non-voter, diagnose() reports that the spare cannot replace both', async () => {
     await sim.bootstrap(['a', 'b', 'c', 'd', 'e'])
     await sim.add('f')
     await kill(2)

@@ -1,5 +1,6 @@
 // `close({ leave: true })` just after another process was killed, and other moments at which the members' health
 // misleads.
+// @module-tag slow
 import { memoryStorage, RaftError } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { ProcessCluster } from '../process-cluster.js'

@@ -127,7 +127,9 @@ describe('wantedVoters', () => {
       all.map(([votes, state, tags], at) => member(String.fromCharCode(97 + at), votes || at === 0, state, tags)),
     )
 
-  it('automatic voter selection converges, never lowers fault tolerance needlessly, and promotes only healthy, eligible members', async () => {
+  it('automatic voter selection converges, never lowers fault tolerance needlessly, and promotes only healthy, eligible members', {
+    tags: 'slow',
+  }, async () => {
     const tolerance = (seen: readonly MemberHealth[], failedZone = ''): number =>
       failureTolerance(
         seen.filter(({ votes }) => votes),

@@ -1,4 +1,5 @@
 // Schedules that no running process has declared, and how `cluster.queues()` lists schedules.
+// @module-tag slow
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import { EngineCluster, type Process } from '../engine-cluster.js'
 
@@ -25,9 +26,7 @@ async function restart(process: Process): Promise<Process> {
   return await sim.start(process.id)
 }
 
-it('a schedule that is not declared after a restart is reported once, and again if that recurs', {
-  tags: 'slow',
-}, async () => {
+it('a schedule that is not declared after a restart is reported once, and again if that recurs', async () => {
   await sim.settled(sim.leader.cluster.queue('reports').schedule('hourly', { everyMs: 3_600_000 }, null))
   await declare(sim.followers[0]!)
   const restarted = await restart(sim.followers[0]!)
@@ -45,7 +44,7 @@ it('a schedule that is not declared after a restart is reported once, and again 
   expect(warnings).toHaveLength(2)
 })
 
-it('a schedule is not reported if its process declares it soon after each restart', { tags: 'slow' }, async () => {
+it('a schedule is not reported if its process declares it soon after each restart', async () => {
   let process = sim.followers[0]!
   for (let count = 0; count < 3; count++) {
     await declare(process)
@@ -56,7 +55,7 @@ it('a schedule is not reported if its process declares it soon after each restar
   expect(warnings).toEqual([])
 })
 
-it('an outage of the majority does not count as time without a declaration', { tags: 'slow' }, async () => {
+it('an outage of the majority does not count as time without a declaration', async () => {
   const [first, second] = sim.followers as [Process, Process]
   await declare(first)
   await sim.kill(first)
@@ -74,7 +73,6 @@ it.each([
   { calls: 'schedule alone', unschedules: false, count: 0, result: 'no warning' },
 ])(
   'closing the newest process that called $calls causes $result, while an earlier declarer is up',
-  { tags: 'slow' },
   async ({ unschedules, count }) => {
     const newest = sim.followers[0]!
     await declare(sim.leader)

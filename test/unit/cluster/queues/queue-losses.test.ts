@@ -1,5 +1,6 @@
 // Tests that a queue neither loses nor repeats work when jobs fail, values can't be stored, or a schedule's rule fails.
 // Runs on a cluster of one process in virtual time.
+// @module-tag slow
 import { once } from 'node:events'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { AddedJob, Queue } from '../../../../src/cluster/index.js'
@@ -306,19 +307,15 @@ describe('schedules', () => {
   it.each([
     { cause: "the previous one hasn't started", hasWorker: false, added: 1 },
     { cause: 'earlier runs wait for a retry', hasWorker: true, added: 100 },
-  ])(
-    'every run that is skipped because $cause is counted and logged',
-    { tags: 'slow' },
-    async ({ cause, hasWorker, added }) => {
-      if (hasWorker) queue.work(() => Promise.reject(new Error('503')))
-      await sim.settled(queue.schedule('digest', { everyMs: 100 }, null, { retryMs: 3_600_000 }))
-      await sim.run(12_050)
-      await sim.settled(queue.unschedule('digest'))
-      expect(own.cluster.queues()).toMatchObject([{ skippedRuns: 120 - added }])
-      await sim.run(61_000)
-      expect(linesWith(cause).map((line) => Number(/"count":(\d+)/.exec(line)![1]))).toEqual([1, 119 - added])
-    },
-  )
+  ])('every run that is skipped because $cause is counted and logged', async ({ cause, hasWorker, added }) => {
+    if (hasWorker) queue.work(() => Promise.reject(new Error('503')))
+    await sim.settled(queue.schedule('digest', { everyMs: 100 }, null, { retryMs: 3_600_000 }))
+    await sim.run(12_050)
+    await sim.settled(queue.unschedule('digest'))
+    expect(own.cluster.queues()).toMatchObject([{ skippedRuns: 120 - added }])
+    await sim.run(61_000)
+    expect(linesWith(cause).map((line) => Number(/"count":(\d+)/.exec(line)![1]))).toEqual([1, 119 - added])
+  })
 
   // Feature pair: cron, full budget
   it('a warning is logged when a scheduled run is skipped because its queue is full', async () => {

@@ -107,7 +107,7 @@ it('a rejection that a module leaves unhandled while it loads counts as a failed
   expect(lines).toMatchObject([{ text: expect.stringContaining('could not be loaded'), reason: 'no database' }])
 })
 
-it('a thread that starts slowly is logged once, and is used when it has loaded', async () => {
+it('a thread that starts slowly is logged once, and is used when it has loaded', { tags: 'slow' }, async () => {
   const { source, open } = gatedModule()
   const { threads, clock, lines, idle } = threadsOf(source)
   threads.prepare(1)
@@ -134,7 +134,9 @@ it("a job's timeoutMs starts only when its thread has loaded the module", { tags
   expect(queue.get('second')).toMatchObject({ state: 'done', failures: 0 })
 })
 
-it('a job that waits for a hung load returns to the queue after 10 s, and runs in another thread', async () => {
+it('a job that waits for a hung load returns to the queue after 10 s, and runs in another thread', {
+  tags: 'slow',
+}, async () => {
   spyOnLoads((count) => count === 2)
   const { sim, cluster, queue, untilEnded } = await startedQueue()
   await sim.settled(queue.add('exit', { id: 'first', attempts: 1 }))
@@ -171,7 +173,9 @@ it('while every load hangs, a thread is added every 5 minutes, up to twice the c
   expect(counts).toEqual([1, 2, 2, 3, 4, 4])
 })
 
-it('when a slow load and the extra one both succeed, only as many threads as the concurrency remain', async () => {
+it('when a slow load and the extra one both succeed, only as many threads as the concurrency remain', {
+  tags: 'slow',
+}, async () => {
   const loads = spyOnLoads()
   const ends = vi.spyOn(Thread.prototype, 'end')
   onTestFinished(() => ends.mockRestore())
@@ -217,24 +221,28 @@ it("an uncaught error that the module handles leaves its thread running, and isn
 it.each([
   ['a forgotten await', "Promise.reject(new Error('late'))"],
   ['a process.nextTick callback', "process.nextTick(() => { throw new Error('late') })"],
-])('when %s ends a thread, its job keeps its result, and the next job loses no attempt', async (_, mistake) => {
-  const { sim, queue, untilEnded } = await startedQueue()
-  const gate = join(tempDirectory('helios-threads-'), 'gate')
-  writeFileSync(gate, '')
-  // The dying thread is held until it has been given the next job.
-  const source = `import { existsSync } from 'node:fs'
+])(
+  'when %s ends a thread, its job keeps its result, and the next job loses no attempt',
+  { tags: 'slow' },
+  async (_, mistake) => {
+    const { sim, queue, untilEnded } = await startedQueue()
+    const gate = join(tempDirectory('helios-threads-'), 'gate')
+    writeFileSync(gate, '')
+    // The dying thread is held until it has been given the next job.
+    const source = `import { existsSync } from 'node:fs'
 process.on('uncaughtExceptionMonitor', () => { while (existsSync(${JSON.stringify(gate)})); })
 export default async ({ id }) => { if (id === 'first') ${mistake} }`
-  await sim.settled(queue.add(null, { id: 'first', attempts: 1 }))
-  await sim.settled(queue.add(null, { id: 'second', attempts: 1 }))
-  const runs = vi.spyOn(Thread.prototype, 'run')
-  onTestFinished(() => runs.mockRestore())
-  queue.work(urlOf(source), { concurrency: 1 })
-  while (runs.mock.calls.length < 2) await sim.run(0)
-  rmSync(gate)
-  await untilEnded('second')
-  expect([queue.get('first')?.state, queue.get('second')?.state]).toEqual(['done', 'done'])
-})
+    await sim.settled(queue.add(null, { id: 'first', attempts: 1 }))
+    await sim.settled(queue.add(null, { id: 'second', attempts: 1 }))
+    const runs = vi.spyOn(Thread.prototype, 'run')
+    onTestFinished(() => runs.mockRestore())
+    queue.work(urlOf(source), { concurrency: 1 })
+    while (runs.mock.calls.length < 2) await sim.run(0)
+    rmSync(gate)
+    await untilEnded('second')
+    expect([queue.get('first')?.state, queue.get('second')?.state]).toEqual(['done', 'done'])
+  },
+)
 
 it("a thread's error keeps the codes and messages of its causes, despite cycles, getters and functions", async () => {
   const failure = await failureInThread(`(() => {
@@ -262,7 +270,9 @@ it.each([
   expect((await failureInThread(expression))?.error).toBe(message)
 })
 
-it('progress reports from a tight loop in a worker thread are throttled, and the last one is delivered', async () => {
+it('progress reports from a tight loop in a worker thread are throttled, and the last one is delivered', {
+  tags: 'slow',
+}, async () => {
   const { threads, idle } = threadsOf(MODULE)
   await idle()
   let heard = 0

@@ -31,7 +31,7 @@ function manualHandler() {
   return { runs, run, data: () => runs.map(({ data }) => data) }
 }
 
-describe('jobs', () => {
+describe('jobs', { tags: 'slow' }, () => {
   it('a job runs in another process, its result returns to the producer, and a third process sees it as done', async () => {
     b.work(({ data, attempt }) => ({ sum: data.x + 1, attempt }))
     const job = await sim.settled(a.add({ x: 1 }))
@@ -42,9 +42,7 @@ describe('jobs', () => {
     expect(all[2]!.cluster.queues()).toEqual([{ name: 'mails', counts: c.counts, capacity: 10, isPaused: false }])
   })
 
-  it('a cluster.queue job writes exactly two Raft log entries, regardless of the number of idle workers', {
-    tags: 'slow',
-  }, async () => {
+  it('a cluster.queue job writes exactly two Raft log entries, regardless of the number of idle workers', async () => {
     for (const queue of [a, b, c, a, b, c]) queue.work(() => {})
     await sim.run(1_000)
     const commands: string[] = []
@@ -66,9 +64,7 @@ describe('jobs', () => {
     expect(await sim.settled((await sim.settled(a.add('good', { id: 'y' }))).result())).toBe('good')
   })
 
-  it('jobs run by priority, then in insertion order, and never before their delay has elapsed', {
-    tags: 'slow',
-  }, async () => {
+  it('jobs run by priority, then in insertion order, and never before their delay has elapsed', async () => {
     const options = [{ delayMs: 3_000, priority: -9 }, {}, { priority: 1 }, { priority: -1 }, {}]
     await sim.settled(Promise.all(options.map((each, at) => a.add(at, each))))
     const ran: number[] = []
@@ -79,9 +75,7 @@ describe('jobs', () => {
     expect(ran).toEqual([3, 1, 4, 2, 0])
   })
 
-  it('a failing job is retried with backoff, records its last error, and can be retried manually', {
-    tags: 'slow',
-  }, async () => {
+  it('a failing job is retried with backoff, records its last error, and can be retried manually', async () => {
     const began: number[] = []
     b.work(({ attempt }) => {
       began.push(sim.clock.now())
@@ -100,9 +94,7 @@ describe('jobs', () => {
     expect(await sim.settled(c.retry(job.id))).toBe(false)
   })
 
-  it('a job that exceeds timeoutMs fails, even if it ignores its signal or returns later', {
-    tags: 'slow',
-  }, async () => {
+  it('a job that exceeds timeoutMs fails, even if it ignores its signal or returns later', async () => {
     const { runs, run } = manualHandler()
     b.work(run)
     const job = await sim.settled(a.add(1, { timeoutMs: 1_000, attempts: 2, retryMs: 0 }))
@@ -113,9 +105,7 @@ describe('jobs', () => {
     expect(runs).toHaveLength(2)
   })
 
-  it('progress updates are throttled to five per second, and the last one is always delivered', {
-    tags: 'slow',
-  }, async () => {
+  it('progress updates are throttled to five per second, and the last one is always delivered', async () => {
     b.work(async ({ progress }) => {
       for (let step = 1; step <= 100; step++) await sleep(10).then(() => progress(step))
       await sleep(1_000)
@@ -154,7 +144,7 @@ describe('jobs', () => {
   })
 })
 
-describe('workers', () => {
+describe('workers', { tags: 'slow' }, () => {
   it('workers respect concurrency, globalConcurrency and groupConcurrency', async () => {
     const { runs, run, data } = manualHandler()
     for (const queue of [a, b]) queue.work(run, { concurrency: 2, globalConcurrency: 3, groupConcurrency: 1 })
@@ -374,7 +364,9 @@ it("adding a cluster's first job fails with an error naming the member that bloc
 })
 
 describe('cluster.write', () => {
-  it('cluster.write either applies both a map change and a job insertion, or applies neither', async () => {
+  it('cluster.write either applies both a map change and a job insertion, or applies neither', {
+    tags: 'slow',
+  }, async () => {
     const { cluster } = all[0]!
     const order = () =>
       cluster.write((writes) => {
@@ -419,6 +411,6 @@ it.each<[string, () => unknown]>([
   ['return a later Date', () => a.schedule('s', { next: (after) => (after.getTime() + 1) as never }, 1)],
   ['timeoutMs is -1', async () => (await sim.settled(a.add(1))).result({ timeoutMs: -1 })],
   ["list is given 'active'", () => a.list('active' as never)],
-])('a misuse of the queue API throws a helpful error: %s', async (text, call) => {
+])('a misuse of the queue API throws a helpful error: %s', { tags: 'slow' }, async (text, call) => {
   await expect((async () => call())()).rejects.toThrow(text)
 })

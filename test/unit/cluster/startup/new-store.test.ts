@@ -1,4 +1,5 @@
 // Tests a process that restarts without its disk, on a machine whose wall clock differs from that of its first start.
+// @module-tag slow
 import type { Clock } from 'helios-raft'
 import { afterEach, expect, it } from 'vitest'
 import { SILENT } from '../../../support/fake-runtime.js'

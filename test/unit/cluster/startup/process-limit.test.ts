@@ -1,4 +1,5 @@
 // A process that can't register because the cluster has reached its limit of processes.
+// @module-tag slow
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { Processes } from '../../../../src/cluster/state/processes.js'
 import { EngineCluster } from '../engine-cluster.js'

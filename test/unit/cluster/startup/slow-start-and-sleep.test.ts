@@ -1,4 +1,5 @@
 // Processes that start slowly or wake from system sleep must not log misleading messages.
+// @module-tag slow
 import { memoryStorage, type RaftStorage } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { ALIVE_MS, ProcessCluster } from '../process-cluster.js'
@@ -19,7 +20,7 @@ function slowStorage({ clock }: ProcessCluster, writeMs: () => number): RaftStor
 }
 
 describe('a slow first start', () => {
-  it('a slow bootstrap is not misreported as a lost disk or a removed member', { tags: 'slow' }, async () => {
+  it('a slow bootstrap is not misreported as a lost disk or a removed member', async () => {
     const sim = new ProcessCluster()
     let writeMs = 1_500
     const said = new Set<string | null>()

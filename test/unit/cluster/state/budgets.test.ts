@@ -80,7 +80,9 @@ describe('stores', () => {
     expect(replica.keys('c')).toEqual(['one'])
   })
 
-  it('after the cache limit is lowered, each log entry evicts up to 1,000 cache entries, and more log entries are requested until the limit is met', () => {
+  it('after the cache limit is lowered, each log entry evicts up to 1,000 cache entries, and more log entries are requested until the limit is met', {
+    tags: 'slow',
+  }, () => {
     for (let key = 1_000; key < 2_200; key++) replica.set('c', String(key), CACHE)
     replica.limit({ cacheBytes: 10 * ENTRY })
     replica.apply(['tick'])
@@ -259,7 +261,9 @@ describe('a full rate limiter', () => {
   })
 })
 
-it('a replica that is restored from a snapshot evicts and refuses like the original, and both stay within the budgets', async () => {
+it('a replica that is restored from a snapshot evicts and refuses like the original, and both stay within the budgets', {
+  tags: 'slow',
+}, async () => {
   const map = fc.constantFrom('a', 'b', 'c')
   const key = fc.constantFrom(...keysOf('k', 12))
   const budget = fc.constantFrom({}, SESSION, { ...SESSION, maxKeys: 3 }, CACHE)

@@ -1,5 +1,6 @@
 // Compares the replicated maps with a simple model: same results, changes and expirations, also on a node restored from
 // a snapshot.
+// @module-tag slow
 import * as fc from 'fast-check'
 import { testStateMachine } from 'helios-raft/testing'
 import { expect, test } from 'vitest'
@@ -213,9 +214,7 @@ void testStateMachine(
   test,
 )
 
-test('keys that expire simultaneously are removed in batches, in the same order on every node', {
-  tags: 'slow',
-}, () => {
+test('keys that expire simultaneously are removed in batches, in the same order on every node', () => {
   const maps = new Maps(() => {})
   const count = 2 * MAX_EXPIRIES_PER_ENTRY + 1
   for (let at = 0; at < count; at++) {

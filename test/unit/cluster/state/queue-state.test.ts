@@ -119,7 +119,7 @@ it('at state machine version 1, job queue commands are rejected and snapshots co
   for await (const chunk of state.snapshot()) expect(Buffer.from(chunk).toString()).not.toMatch(/queues|writes/)
 })
 
-it('queue state restored from a snapshot behaves identically to the original', async () => {
+it('queue state restored from a snapshot behaves identically to the original', { tags: 'slow' }, async () => {
   const id = fc.constantFrom('x', 'y', 'z', 'u', 'v')
   const name = fc.constantFrom('s', 't')
   const small = fc.nat(2)

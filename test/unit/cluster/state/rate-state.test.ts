@@ -114,7 +114,9 @@ describe('rate limit counters', () => {
     },
   )
 
-  it('rate limit counters behave identically after being restored from a snapshot taken at any point', async () => {
+  it('rate limit counters behave identically after being restored from a snapshot taken at any point', {
+    tags: 'slow',
+  }, async () => {
     const place = { name: fc.constantFrom('api', 'logins'), key: fc.constantFrom('ada', 'bob', '') }
     const command = fc.oneof(
       {

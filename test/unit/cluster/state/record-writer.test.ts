@@ -22,7 +22,9 @@ function framed(record: unknown): Buffer {
   return Buffer.concat([length, encoded])
 }
 
-it('RecordWriter writes each record as a length followed by the same bytes that msgpackCodec produces', async () => {
+it('RecordWriter writes each record as a length followed by the same bytes that msgpackCodec produces', {
+  tags: 'slow',
+}, async () => {
   const records = fc.array(fc.oneof(field, fc.array(field, { maxLength: 20, size: 'max' })), { maxLength: 4 })
   await fc.assert(
     fc.property(records, records, fc.integer({ min: 1, max: 200 }), (first, second, capacity) => {

@@ -1,4 +1,5 @@
 // Property tests of `ClusterState`: the state machine contract, a reference model of locks, and snapshots at any point.
+// @module-tag slow
 import { isDeepStrictEqual } from 'node:util'
 import * as fc from 'fast-check'
 import { testStateMachine } from 'helios-raft/testing'

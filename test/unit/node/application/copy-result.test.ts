@@ -110,7 +110,7 @@ describe('copyResult', () => {
     expect(result).toEqual({ tags: ['new'] })
   })
 
-  test('copies a chain that is deeper than the stack', () => {
+  test('copies a chain that is deeper than the stack', { tags: 'slow' }, () => {
     const last = { next: null }
     let chain: { next: unknown } = last
     for (let depth = 0; depth < 100_000; depth++) chain = { next: chain }

@@ -1,4 +1,5 @@
 // What an initial member inherits from its entry in `bootstrap` when it joins again.
+// @module-tag slow
 import type { JoinAs, Member, MemberSpec } from 'helios-raft'
 import { expect, test } from 'vitest'
 import { membersOf, slowToRestore, SupervisedCluster } from '../../../support/supervised-cluster.js'

@@ -46,7 +46,9 @@ function createHost() {
   return { clock, printed, settled, start, runAlone }
 }
 
-it('two clusters with one id each print that once without a logger, and set no exit code', async () => {
+it('two clusters with one id each print that once without a logger, and set no exit code', {
+  tags: 'slow',
+}, async () => {
   const { clock, printed, settled, start, runAlone } = createHost()
   const { exitCode } = process
   const stores = [await runAlone('a', { clusterId: 'shop' }), await runAlone('b', { clusterId: 'shop' })]

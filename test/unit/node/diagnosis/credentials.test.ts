@@ -76,6 +76,7 @@ it.each([
   ['an expired certificate', () => expiringIn(-1), 'certificateExpiry'],
 ])(
   '%s lowers the fault tolerance of an open connection, and is never called a wrong address',
+  { tags: 'slow' },
   async (_, fault, kind) => {
     const reported = await start()
     reported['a'] = fault()

@@ -155,7 +155,9 @@ describe('a voter that lacks committed entries', () => {
     expect(c.status()).toMatchObject({ standstill: null, explanation: null })
   })
 
-  test("diagnose() reports a single 'standstill' error when no leader can be elected because every running voter is missing committed entries", async () => {
+  test("diagnose() reports a single 'standstill' error when no leader can be elected because every running voter is missing committed entries", {
+    tags: 'slow',
+  }, async () => {
     const { cluster } = await standingStill()
     const b = cluster.node('b').status()
     const c = cluster.node('c').status()

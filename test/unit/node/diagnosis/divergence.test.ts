@@ -1,5 +1,6 @@
 // `diagnose`, the status page and the gauge name a divergence once, and blame nothing else for it. No short text gives
 // repair steps: a restart before the manual's snapshot destroys the right state.
+// @module-tag slow
 import { createStateMachine, diagnose, type Finding, type RaftStatus } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { NODE_READINGS } from '../../../../src/prometheus/gauges.js'

@@ -93,7 +93,9 @@ test('the status page of a wiped node says that it is not in a cluster, and does
   expect(diagnose([cluster.node('c').status()])[0]!.cause).toMatch(/^'c' is not in a cluster\./)
 })
 
-test('the status page and diagnose do not say that a member installing its first snapshot is not in a cluster', async () => {
+test('the status page and diagnose do not say that a member installing its first snapshot is not in a cluster', {
+  tags: 'slow',
+}, async () => {
   const cluster = await new SupervisedCluster(undefined, () => ({ snapshot: { trailingEntries: 0 } })).create()
   await cluster.clock.settle(cluster.leader.takeSnapshot())
   const node = await cluster.start('d', { bootstrap: undefined, stateMachine: slowToRestore(cluster.clock) })

@@ -26,7 +26,9 @@ const lostBetween = (names: string): string =>
   `Large messages get lost between ${names}: heartbeats are answered, but entries don't arrive.`
 
 describe('loss of large messages', () => {
-  it('the leader reports that large messages to a follower are being dropped, and the report clears when the network recovers', async () => {
+  it('the leader reports that large messages to a follower are being dropped, and the report clears when the network recovers', {
+    tags: 'slow',
+  }, async () => {
     const { cluster, warnings } = await startWithLargeMessageLoss('c')
     expect(cluster.node('a').status()).toMatchObject({ largeMessagesLostTo: ['c'], explanation: null })
     expect(warnings).toEqual([expect.stringContaining(`${lostBetween("'a' and 'c'")} Most often an MTU is wrong`)])

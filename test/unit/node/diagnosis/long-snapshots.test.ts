@@ -75,7 +75,9 @@ describe('a long snapshot', () => {
     expect(cluster.node('c').status().explanation).toMatch(/^No leader is known/)
   })
 
-  test('a node that is restoring a snapshot reports its progress, and after losing its leader explains that it starts no election', async () => {
+  test('a node that is restoring a snapshot reports its progress, and after losing its leader explains that it starts no election', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await startSlowCluster()
     await cluster.restoreHalfway()
     await cluster.clock.run(200)
@@ -96,7 +98,9 @@ describe('a long snapshot', () => {
     )
   })
 
-  test('while a node commits a restored state to disk, its status explains that it is installing the snapshot', async () => {
+  test('while a node commits a restored state to disk, its status explains that it is installing the snapshot', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await startSlowCluster()
     await cluster.restoreHalfway()
     Object.assign(cluster.state('c').takesMs, { restore: 0, commit: SLOW_CHUNK_MS })
@@ -104,7 +108,9 @@ describe('a long snapshot', () => {
     expect(cluster.node('c').status().explanation).toMatch(/^This node is installing the snapshot of index \d+\./)
   })
 
-  test('a node that restores a snapshot during start() is diagnosed as starting, not as down', async () => {
+  test('a node that restores a snapshot during start() is diagnosed as starting, not as down', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await startSlowCluster()
     await cluster.restartHalfway()
 

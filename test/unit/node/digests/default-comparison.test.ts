@@ -94,7 +94,7 @@ describe.each(PLACEMENTS)('a plain state (%s)', { tags: 'slow' }, (placement) =>
 it.each([
   ['hashes', {}],
   ['digests', { digest }],
-])('without a logger, different %s are printed once and set no exit code', async (_, options) => {
+])('without a logger, different %s are printed once and set no exit code', { tags: 'slow' }, async (_, options) => {
   const print = vi.spyOn(console, 'error').mockImplementation(() => {})
   onTestFinished(() => print.mockRestore())
   const { exitCode } = process
@@ -119,7 +119,9 @@ it("a difference in a nested part is named by its path, although another part's 
   expect(cluster.alarms).toMatchObject([{ code: 'RAFT_DIVERGED' }])
 })
 
-it('a field that only some members skip as too large raises no alarm, and its size is still compared', async () => {
+it('a field that only some members skip as too large raises no alarm, and its size is still compared', {
+  tags: 'slow',
+}, async () => {
   const create = () =>
     createStateMachine({
       initialState: { files: [] as Uint8Array[] },
@@ -166,7 +168,7 @@ it("a comparison doesn't wait for a member that is down", async () => {
   expect(cluster.clock.now() - beganAt).toBeLessThan(500)
 })
 
-it('a member whose digest throws is not outvoted', async () => {
+it('a member whose digest throws is not outvoted', { tags: 'slow' }, async () => {
   const cluster = await new ComparedCluster('combine').start((id) => ({
     main: counter({ digest: id === 'c' ? () => JSON.parse('{') : digest }),
   }))
@@ -176,7 +178,9 @@ it('a member whose digest throws is not outvoted', async () => {
   expect(cluster.alarms).toEqual([])
 })
 
-it('the status prefers different digests to different hashes, and a former leader reports neither', async () => {
+it('the status prefers different digests to different hashes, and a former leader reports neither', {
+  tags: 'slow',
+}, async () => {
   const cluster = await new ComparedCluster('combine', { onDivergence: 'report' }).start((id) => ({
     main: combine({ hashed: wrongOnC()(id).main, digested: wrongOnC({ digest })(id).main }),
   }))
@@ -188,7 +192,7 @@ it('the status prefers different digests to different hashes, and a former leade
   expect(cluster.node('a').status().divergence).toBeNull()
 })
 
-it("a snapshot from the leader ends the report of a follower's failed snapshot", async () => {
+it("a snapshot from the leader ends the report of a follower's failed snapshot", { tags: 'slow' }, async () => {
   const cluster = await new ComparedCluster('alone', { snapshot: { trailingEntries: 0 } }).start((id) => ({
     main: { ...counter(), ...(id === 'c' && { snapshot: () => JSON.parse('{') }) },
   }))

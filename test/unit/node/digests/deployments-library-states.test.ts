@@ -1,4 +1,5 @@
 // The library's own states are compared like any other: equal ones pass every restart, and a different one stops.
+// @module-tag slow
 import { createStateMachine } from 'helios-raft'
 import { LevelState, type LevelTransaction } from 'helios-raft/abstract-level'
 import type { Cluster } from 'helios-raft/cluster'
@@ -52,7 +53,7 @@ it('a member whose cluster state differs stops, and the others serve', async () 
   expect(await cluster.totals()).toMatchObject({ a: 10, b: 10 })
 })
 
-describe('a LevelState', { tags: 'slow', timeout: 120_000 }, () => {
+describe('a LevelState', { timeout: 120_000 }, () => {
   function releaseWith(factor: number): Release {
     class Bank extends LevelState<number, void> {
       protected override execute(cents: number, transaction: LevelTransaction): void {

@@ -24,6 +24,7 @@ function hashesOf(given: object) {
 
 it.each([false, true])(
   'a random state has the same hashes in memory, during a snapshot and restored (concurrentSnapshots: %s)',
+  { tags: 'slow' },
   async (isConcurrent) => {
     for (let seed = 0; seed < 15; seed++) {
       const shared = randomState(seed, false)

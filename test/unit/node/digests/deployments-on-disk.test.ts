@@ -1,4 +1,5 @@
 // The two moves to disk of docs/how-to/keep-the-state-on-disk.md, with the log in files and the state in LevelDB.
+// @module-tag slow
 import { Level } from 'level'
 import type { StateMachine } from 'helios-raft'
 import { json } from 'node:stream/consumers'
@@ -90,7 +91,7 @@ async function restartEach(cluster: DeployedCluster, ids: string[], release: Rel
 describe.each([
   { ids: ['a', 'b', 'c'], ending: 'stop' as const },
   { ids: ['c', 'b', 'a'], ending: 'crash' as const },
-])('restarting $ids by $ending', { tags: 'slow', timeout: 120_000 }, ({ ids, ending }) => {
+])('restarting $ids by $ending', { timeout: 120_000 }, ({ ids, ending }) => {
   it('moves the data to a LevelState without an alarm', async () => {
     const cluster = await begin(inMemory)
     await cluster.node('b').takeSnapshot()

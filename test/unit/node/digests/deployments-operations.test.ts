@@ -57,7 +57,7 @@ describe.each(['stop', 'crash'] as const)('after a %s', (ending) => {
     await cluster.expectIntact()
   })
 
-  it('removing an old rule raises no alarm once each member has a later snapshot', async () => {
+  it('removing an old rule raises no alarm once each member has a later snapshot', { tags: 'slow' }, async () => {
     const both = releaseOf((state, cents, version) => {
       state.count += version >= 2 ? 1 : 0
       state.cents += cents
@@ -77,20 +77,24 @@ describe.each(['stop', 'crash'] as const)('after a %s', (ending) => {
     await cluster.expectIntact()
   })
 
-  it.each([false, true])('replacing a member raises no alarm (from a snapshot: %s)', async (isCompacted) => {
-    const cluster = await comparedCluster()
-    cluster.startWrites()
-    await cluster.stop(['c'], ending)
-    await cluster.settled(cluster.node('a').removeMember('c'))
-    if (isCompacted) {
-      cluster.node('a').reconfigure({ snapshot: { trailingEntries: 0 } })
-      await cluster.settled(cluster.node('a').takeSnapshot())
-    }
+  it.each([false, true])(
+    'replacing a member raises no alarm (from a snapshot: %s)',
+    { tags: 'slow' },
+    async (isCompacted) => {
+      const cluster = await comparedCluster()
+      cluster.startWrites()
+      await cluster.stop(['c'], ending)
+      await cluster.settled(cluster.node('a').removeMember('c'))
+      if (isCompacted) {
+        cluster.node('a').reconfigure({ snapshot: { trailingEntries: 0 } })
+        await cluster.settled(cluster.node('a').takeSnapshot())
+      }
 
-    await joinEmpty(cluster, ['c'])
-    await cluster.clock.run(INTERVAL_MS)
-    await cluster.expectIntact()
-  })
+      await joinEmpty(cluster, ['c'])
+      await cluster.clock.run(INTERVAL_MS)
+      await cluster.expectIntact()
+    },
+  )
 
   it('recovering from a lost quorum raises no alarm', async () => {
     const cluster = await comparedCluster()
@@ -118,7 +122,7 @@ it('restoring a backup raises no alarm, also at the next restart', async () => {
   await cluster.expectIntact()
 })
 
-it('a restart with the very same state machine object raises no alarm', async () => {
+it('a restart with the very same state machine object raises no alarm', { tags: 'slow' }, async () => {
   const cluster = await comparedCluster()
   cluster.startWrites()
   for (const id of ABC) {

@@ -1,4 +1,5 @@
 // Each deployment that the manual teaches, under writes. None may raise an alarm, because that would be an outage.
+// @module-tag slow
 import { combine, createStateMachine, type PlainStateMachineOptions, sinceVersion } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import type { AnyStateMachine } from '../../../../src/interfaces/state-machine-types.js'
@@ -198,7 +199,7 @@ describe.each(PLANS)('restarting $steps by $ending, with snapshots: $hasSnapshot
   })
 })
 
-it('an instance in a Map that is compared in windows is replaced without an alarm', { tags: 'slow' }, async () => {
+it('an instance in a Map that is compared in windows is replaced without an alarm', async () => {
   const withRecords = (valueOf: (cents: number) => unknown) =>
     release('alone', {
       initialState: { cents: 0, records: new Map() },

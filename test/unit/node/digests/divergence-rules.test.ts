@@ -120,7 +120,9 @@ describe('the outcomes of a comparison (a: agreed, o: outvoted, c: contradicted)
     ])
   })
 
-  it('whatever the answers, members that agree have no difference, and those that stop leave a majority', async () => {
+  it('whatever the answers, members that agree have no difference, and those that stop leave a majority', {
+    tags: 'slow',
+  }, async () => {
     const answer = fc.tuple(fc.constantFrom('', '*', '?'), fc.stringMatching(/^[112-]{2}$/))
     const word = fc.option(
       answer.map(([mark, digits]) => `${mark}=${digits}`),

@@ -1,4 +1,5 @@
 // A digest that throws proves neither a difference nor an agreement.
+// @module-tag slow
 import { createStateMachine } from 'helios-raft'
 import { expect, it, vi } from 'vitest'
 import { ComparedCluster } from '../../../support/compared-cluster.js'

@@ -44,7 +44,9 @@ describe.each(['stop', 'crash'] as const)('a bad release after a %s', (ending) =
     await cluster.expectIntact()
   })
 
-  it("stops all members if the rollout doesn't wait and a supervisor restarts them, until the rollback", async () => {
+  it("stops all members if the rollout doesn't wait and a supervisor restarts them, until the rollback", {
+    tags: 'slow',
+  }, async () => {
     const cluster = await comparedCluster()
     const seen = new Set<unknown>()
     for (const id of ['c', 'b', 'a']) {
@@ -87,7 +89,9 @@ describe('a changed rule that first matters after the first member was compared'
     return cluster
   }
 
-  it('halts the rollout at the second member after a crash, where all refuse until the rollback', async () => {
+  it('halts the rollout at the second member after a crash, where all refuse until the rollback', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await withBadMember()
 
     expect(await cluster.restart(['b'], bad, 'crash')).not.toEqual(['ready'])
@@ -138,7 +142,7 @@ describe('while one member is down, and another starts with a bad release', () =
     return cluster
   }
 
-  it('only that member waits after a crash, and the leader serves', async () => {
+  it('only that member waits after a crash, and the leader serves', { tags: 'slow' }, async () => {
     const cluster = await withOneDown('crash')
     await cluster.add('a', 10)
     expect([await cluster.totals(), stoppedIn(cluster)]).toEqual([{ a: 1_010, c: DIVERGED }, []])

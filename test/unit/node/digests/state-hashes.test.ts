@@ -89,7 +89,9 @@ function editsOf(object: any, other: unknown): (() => unknown)[] {
   return [() => (Array.isArray(object) ? object.push(other) : (object['a key that is new'] = other)), ...changes]
 }
 
-it('a restored state has the hashes of the original, also with shared references and cycles', async () => {
+it('a restored state has the hashes of the original, also with shared references and cycles', {
+  tags: 'slow',
+}, async () => {
   const property = fc.property(smallState, async (build) => {
     const data = build()
     const original = machineOf({ data, first: data[0] })
@@ -101,7 +103,7 @@ it('a restored state has the hashes of the original, also with shared references
   await fc.assert(property, { numRuns: 200 })
 })
 
-it('every single edit of a small state changes its hash', async () => {
+it('every single edit of a small state changes its hash', { tags: 'slow' }, async () => {
   const property = fc.property(smallState, primitive, (build, other) => {
     const allEdits = (data: object) => objectsIn(data).flatMap((object) => editsOf(object, other))
     const before = hashOf(build())
@@ -282,7 +284,7 @@ it("a top-level field that isn't in initialState is hashed, but its name is neve
   expect(new Set(hashes.names.values())).toEqual(new Set(['…']))
 })
 
-it('a window is hashed only with the work that the other fields leave', () => {
+it('a window is hashed only with the work that the other fields leave', { tags: 'slow' }, () => {
   const window = { key: hashOfText('list') >>> 0, path: [], start: 0, count: 100 }
   const fitCountOf = (otherCost: number) => {
     const list = Array<string>(1_000).fill(textCosting(1_000))
@@ -302,7 +304,7 @@ it('the hashes of a window of a sample Map are those of protocol version 11', ()
   ).toEqual({ keys: 3352713955, records: 3721244706 })
 })
 
-it('the keys of a record that is past the limit by itself are listed only once', () => {
+it('the keys of a record that is past the limit by itself are listed only once', { tags: 'slow' }, () => {
   const ownKeys = vi.fn(Reflect.ownKeys)
   const record = new Proxy(Object.fromEntries(Array.from({ length: 80_000 }, (_, at) => [at, 0])), { ownKeys })
   const hasher = new WindowHasher()

@@ -138,7 +138,7 @@ describe('a starting member', () => {
     expect(cluster.lines).toContainEqual(expect.stringContaining('c: Serving before a comparison'))
   })
 
-  it('a starting member is compared in a field that follows one that is too large', async () => {
+  it('a starting member is compared in a field that follows one that is too large', { tags: 'slow' }, async () => {
     const create = (rate: number) =>
       raft.createStateMachine({
         initialState: { file: new Uint8Array(6_000_000), cents: 0 },
@@ -151,7 +151,7 @@ describe('a starting member', () => {
     await expect(cluster.settled(node.ready())).rejects.toThrow(/differs from the majority's in 'cents'/)
   })
 
-  it('answers only the latest of the requests that have arrived during its replay', async () => {
+  it('answers only the latest of the requests that have arrived during its replay', { tags: 'slow' }, async () => {
     const cluster = await new Cluster().startAll()
     let open = () => {}
     const gate = new Promise<void>((resolve) => (open = resolve))
@@ -170,7 +170,9 @@ describe('a starting member', () => {
     expect(responseCount).toBe(1)
   })
 
-  it('that is contradicted while a voter is down waits without a limit, and the leader keeps serving', async () => {
+  it('that is contradicted while a voter is down waits without a limit, and the leader keeps serving', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await new Cluster().startAll()
     await cluster.settled(cluster.nodes['a']!.propose(10))
     await cluster.crash('b')
@@ -186,7 +188,9 @@ describe('a starting member', () => {
   })
 })
 
-it('a contradicted member does not agree with another starting one while its objector is cut off', async () => {
+it('a contradicted member does not agree with another starting one while its objector is cut off', {
+  tags: 'slow',
+}, async () => {
   const cluster = await new Cluster().startAll()
   for (const id of ['b', 'c']) {
     await cluster.crash(id)
@@ -241,7 +245,9 @@ describe('a split', () => {
     ])
   })
 
-  it('a split leaves backups, snapshots, transfers and removals working, and a sole member serves again', async () => {
+  it('a split leaves backups, snapshots, transfers and removals working, and a sole member serves again', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await new Cluster().startAll()
     await cluster.split()
     const node = cluster.nodes['b']!
@@ -261,7 +267,7 @@ describe('a split', () => {
     expect(await cluster.settled(cluster.read('b'))).toBe(1_001)
   })
 
-  it("in a window isn't ended by a new leader that has compared no window yet", async () => {
+  it("in a window isn't ended by a new leader that has compared no window yet", { tags: 'slow' }, async () => {
     const create = (fill: number) =>
       raft.createStateMachine({
         initialState: { files: new Map(Array.from({ length: 8 }, (_, at) => [at, new Uint8Array(1e6).fill(fill)])) },
@@ -284,7 +290,7 @@ describe('a split', () => {
     await expect(cluster.settled(follower.propose(1))).rejects.toMatchObject(DIVERGED)
   })
 
-  it("a split isn't brought back by a member that has missed its end", async () => {
+  it("a split isn't brought back by a member that has missed its end", { tags: 'slow' }, async () => {
     const cluster = await new Cluster().startAll()
     await cluster.start('d', { bootstrap: undefined })
     await cluster.settled(cluster.nodes['a']!.addMember({ id: 'd', address: 'd', suffrage: 'learner' }))
@@ -307,7 +313,7 @@ describe('a split', () => {
     }
   })
 
-  it("a split isn't ended by an older verdict that arrives late", async () => {
+  it("a split isn't ended by an older verdict that arrives late", { tags: 'slow' }, async () => {
     const cluster = await new Cluster().startAll()
     let agreed: raft.Message | undefined
     cluster.rewrite = (message, to) => (message.type === 'digestVerdict' && to === 'b' ? (agreed ??= message) : message)
@@ -322,7 +328,7 @@ describe('a split', () => {
   })
 })
 
-describe('an outvoted member', () => {
+describe('an outvoted member', { tags: 'slow' }, () => {
   it.each(['a', 'c'])(
     'an outvoted member is still explained by a restarted leader, until it agrees again (%s)',
     async (wrong) => {
@@ -419,7 +425,9 @@ describe('the stored answer', () => {
     expect(cluster.states['a']!.cents).toBe(900)
   })
 
-  it("the stored answer is written once for each index, and a failed write doesn't stop the node", async () => {
+  it("the stored answer is written once for each index, and a failed write doesn't stop the node", {
+    tags: 'slow',
+  }, async () => {
     const cluster = await new Cluster().startAll()
     const write = vi.spyOn(cluster.markersOf('c'), 'write')
     await cluster.compare()

@@ -1,4 +1,5 @@
 // Which remedies a node that is short of disk space recommends, and whether they work.
+// @module-tag slow
 import { diagnose } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { errorOf } from '../../../support/test-cluster.js'
@@ -16,7 +17,7 @@ async function startWithState(ids: readonly string[], stateMib: number, options 
 
 const adviceOf = (cluster: SpaceCluster): string | undefined => cluster.run('a').node.status().diskSpace?.advice
 
-describe('advice about disk space', { tags: 'slow' }, () => {
+describe('advice about disk space', () => {
   const DELETE_DATA = ', or delete data'
   const LOWER = ', or lower limits.diskReserveBytes to 16.0 MiB, the lowest safe value'
 

@@ -1,5 +1,6 @@
 // The space that a node with LevelDB leaves for compactions, and the size of its log's write buffer. The stores are
 // real, but the volume's figures are mocked.
+// @module-tag slow
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LevelState, ReplicatedLevel } from '../../../../src/abstract-level/index.js'
 import type { Tables } from '../../../../src/abstract-level/state/database.js'
@@ -58,7 +59,7 @@ async function startNode({ store = 'levelStorage', hasLevelState = false, limits
   return Object.assign(node, { machine })
 }
 
-describe('the headroom for LevelDB compactions', { tags: 'slow' }, () => {
+describe('the headroom for LevelDB compactions', () => {
   it.each<Setup>([
     { totalMib: 128, freeMib: 31 },
     { totalMib: 512, freeMib: 47 },
@@ -199,13 +200,9 @@ it.each<[number, number, Omit<Setup, 'freeMib'>]>([
   [1, 1, { totalMib: 128, hasLevelState: true }],
   [8, 8, { totalMib: 100_000, hasLevelState: true, limits: { diskReserveBytes: 400 * MIB } }],
   [4, 4, { totalMib: 100_000, hasLevelState: true, limits: { diskReserveBytes: 100 * MIB } }],
-])(
-  'a LevelDB log has a write buffer of %i MiB and tables of %i MiB with %j',
-  { tags: 'slow' },
-  async (bufferMib, tableMib, setup) => {
-    vi.mocked(openWithJournals).mockClear()
-    await startNode({ ...setup, freeMib: setup.totalMib })
-    const sizes = { writeBufferSize: bufferMib * MIB, maxFileSize: tableMib * MIB }
-    expect(vi.mocked(openWithJournals).mock.calls[0]![2]).toMatchObject(sizes)
-  },
-)
+])('a LevelDB log has a write buffer of %i MiB and tables of %i MiB with %j', async (bufferMib, tableMib, setup) => {
+  vi.mocked(openWithJournals).mockClear()
+  await startNode({ ...setup, freeMib: setup.totalMib })
+  const sizes = { writeBufferSize: bufferMib * MIB, maxFileSize: tableMib * MIB }
+  expect(vi.mocked(openWithJournals).mock.calls[0]![2]).toMatchObject(sizes)
+})

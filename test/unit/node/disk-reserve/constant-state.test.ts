@@ -1,5 +1,6 @@
 // A state in memory that is only overwritten, on a volume that its log and its snapshots really fill. The log must leave
 // space for the snapshot that frees it.
+// @module-tag slow
 import { describe, expect, it } from 'vitest'
 import { gate } from '../states-on-disk/disk-cluster.js'
 import { DELETE, MIB, SpaceCluster } from './space-cluster.js'
@@ -52,7 +53,7 @@ function holdSnapshots(cluster: SpaceCluster, id: string): () => void {
   return release
 }
 
-describe('a state of constant size on a tight volume', { tags: 'slow' }, () => {
+describe('a state of constant size on a tight volume', () => {
   it("a node whose snapshots are on another volume doesn't pause additions for them", async () => {
     const cluster = await start({ a: TIGHT_BYTES })
     cluster.disk('a').storage.snapshotStore.space = async () => ({ freeBytes: 50e9, totalBytes: 100e9 })

@@ -45,7 +45,9 @@ describe('commands near the disk reserve', () => {
     },
   )
 
-  it('inside the reserve, a session opens, refuses an addition, and still answers the retry of an earlier one', async () => {
+  it('inside the reserve, a session opens, refuses an addition, and still answers the retry of an earlier one', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await SpaceCluster.start(IDS)
     const { node } = cluster.run('b')
     const add = { part: 'x', command: ADD }
@@ -60,7 +62,9 @@ describe('commands near the disk reserve', () => {
     expect(await cluster.settled(other.propose({ part: 'x', command: DELETE }))).toMatchObject({ result: 0 })
   })
 
-  it('without addsData, every command is refused until the limit that the error names is lowered', async () => {
+  it('without addsData, every command is refused until the limit that the error names is lowered', {
+    tags: 'slow',
+  }, async () => {
     const cluster = await SpaceCluster.start(IDS)
     await cluster.setFree(RESERVE - MIB, ...IDS)
     expect((await errorOf(cluster.propose('b', 'y', DELETE))).message).toContain('lower limits.diskReserveBytes')

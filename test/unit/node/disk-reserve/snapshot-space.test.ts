@@ -91,6 +91,7 @@ describe('snapshots and the disk reserve', () => {
     { freeMib: 4, backupMib: 0, outcome: 'works' },
   ])(
     'with $freeMib MiB free, inside the reserve, the outcome of a backup of about $backupMib MiB is: $outcome',
+    { tags: 'slow' },
     async ({ freeMib, backupMib, outcome }) => {
       const cluster = await SpaceCluster.start(['a'])
       await cluster.propose('a', 'x', ADD)

@@ -6,15 +6,19 @@ import { ADD, SpaceCluster } from './space-cluster.js'
 const IDS = ['a', 'b', 'c']
 
 describe('a change of voters while a disk is full', () => {
-  it.each(['a', 'b'])("removeMember on '%s' names the full disk that the remaining voters would need", async (id) => {
-    const cluster = await SpaceCluster.start(IDS)
-    await cluster.setFree(0, 'c')
-    expect(await errorOf(cluster.settled(cluster.run(id).node.removeMember('b')))).toMatchObject({
-      code: 'RAFT_INVALID_CONFIGURATION',
-      message: expect.stringContaining("the disk of 'c' is full"),
-    })
-    await cluster.propose('a', 'x', ADD)
-  })
+  it.each(['a', 'b'])(
+    "removeMember on '%s' names the full disk that the remaining voters would need",
+    { tags: 'slow' },
+    async (id) => {
+      const cluster = await SpaceCluster.start(IDS)
+      await cluster.setFree(0, 'c')
+      expect(await errorOf(cluster.settled(cluster.run(id).node.removeMember('b')))).toMatchObject({
+        code: 'RAFT_INVALID_CONFIGURATION',
+        message: expect.stringContaining("the disk of 'c' is full"),
+      })
+      await cluster.propose('a', 'x', ADD)
+    },
+  )
 
   it('the voter whose disk is full can be removed', async () => {
     const cluster = await SpaceCluster.start(IDS)
@@ -30,7 +34,7 @@ describe('a change of voters while a disk is full', () => {
     expect(members.map(({ id }) => id)).toEqual(['a'])
   })
 
-  it('a forced removal is appended although a remaining voter has a full disk', async () => {
+  it('a forced removal is appended although a remaining voter has a full disk', { tags: 'slow' }, async () => {
     const cluster = await SpaceCluster.start(IDS)
     await cluster.setFree(0, 'c')
     const { node } = cluster.run('a')

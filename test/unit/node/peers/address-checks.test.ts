@@ -1,4 +1,5 @@
 // Members that are connected, but don't answer at their stored addresses.
+// @module-tag slow
 import { afterEach, expect, it } from 'vitest'
 import { addressAdvice } from '../../../../src/node/diagnosis/finding.js'
 import { bytes, TestCluster } from '../../../support/test-cluster.js'
@@ -121,7 +122,7 @@ it('probes that fail while a member is silent are not held against its address',
   await expect(cluster.runUntil(() => leader.status().unreachable !== undefined, 3_000)).rejects.toThrow()
 })
 
-it("the followers report the leader's stale address within a minute or so", { tags: 'slow' }, async () => {
+it("the followers report the leader's stale address within a minute or so", async () => {
   const { dead } = await start()
   dead.add('a:1')
   await cluster.clock.run(65_000)
@@ -130,7 +131,7 @@ it("the followers report the leader's stale address within a minute or so", { ta
   ])
 })
 
-it('a healthy cluster probes once a minute, and only between the leader and each peer', { tags: 'slow' }, async () => {
+it('a healthy cluster probes once a minute, and only between the leader and each peer', async () => {
   const { probed } = await start()
   await cluster.clock.run(60_000)
   expect(probed.toSorted()).toEqual(['a:1', 'a:1', 'b:1', 'c:1'])

@@ -113,7 +113,9 @@ describe('the window of forwarded proposals', () => {
     expect(applied()).toEqual([2, 3, 4])
   })
 
-  it('a follower whose forwarding window stays full sends one no-op per election timeout, and no proposal', async () => {
+  it('a follower whose forwarding window stays full sends one no-op per election timeout, and no proposal', {
+    tags: 'slow',
+  }, async () => {
     const { cluster, forwards, stall, burst, applied } = await started({ inflightBytes: 1_000, appendBytes: 1_000 })
     const deliver = stall()
     const calls = burst(Array.from({ length: 100 }, () => 100))

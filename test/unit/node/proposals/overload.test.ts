@@ -1,4 +1,5 @@
 // Tests a cluster that gets more commands than it can apply: it refuses some calls early, and finishes the others.
+// @module-tag slow
 import type { RaftError } from 'helios-raft'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { SharedChunks } from '../../../../src/codec/shared-chunks.js'
@@ -59,20 +60,16 @@ describe('a cluster that needs longer than the default timeout for a full queue'
     ['the leader', true],
     ['a follower', false],
     ['a follower', true],
-  ])(
-    'finishes calls at its full speed under ten times as many on %s (session: %s)',
-    { tags: 'slow' },
-    async (where, isSession) => {
-      await begin(200)
-      const node = where === 'the leader' ? cluster.leader : cluster.followers[0]!
-      const client = isSession ? await cluster.settled(node.openSession({ forgetAbandonedCalls: true })) : node
-      await flood(client, 20_000)
-      const counts = await flood(client, 10_000)
-      expect(Object.keys(counts).sort()).toEqual(['RAFT_OVERLOADED', 'ok'])
-      // It applies 50 commands in that time, and the calls of the last seconds are still pending.
-      expect(counts.ok).toBeGreaterThanOrEqual(30)
-    },
-  )
+  ])('finishes calls at its full speed under ten times as many on %s (session: %s)', async (where, isSession) => {
+    await begin(200)
+    const node = where === 'the leader' ? cluster.leader : cluster.followers[0]!
+    const client = isSession ? await cluster.settled(node.openSession({ forgetAbandonedCalls: true })) : node
+    await flood(client, 20_000)
+    const counts = await flood(client, 10_000)
+    expect(Object.keys(counts).sort()).toEqual(['RAFT_OVERLOADED', 'ok'])
+    // It applies 50 commands in that time, and the calls of the last seconds are still pending.
+    expect(counts.ok).toBeGreaterThanOrEqual(30)
+  })
 
   test('admits a full queue with long timeouts, and further calls, as long as it has refused none', async () => {
     await begin(200)
@@ -92,7 +89,7 @@ describe('a cluster that needs longer than the default timeout for a full queue'
   test.each([
     ['a long election timeout', { applyMs: 200, commandBytes: COMMAND.length, electionTimeoutMs: 5_000 }],
     ['small commands', { applyMs: 200, commandBytes: 16 * KIB, electionTimeoutMs: 1_000 }],
-  ])('finishes calls with %s', { tags: 'slow' }, async (_, given) => {
+  ])('finishes calls with %s', async (_, given) => {
     await begin(given.applyMs, FULL_COUNT * given.commandBytes)
     for (const node of cluster.nodes.values()) node.reconfigure({ electionTimeoutMs: given.electionTimeoutMs })
     const command = new Uint8Array(given.commandBytes)
@@ -125,9 +122,7 @@ describe('a cluster that needs longer than the default timeout for a full queue'
     expect(outcomes.slice(1)).toEqual(['RAFT_OVERLOADED', 'RAFT_OVERLOADED', 'ok', 'ok', 'ok'])
   })
 
-  test('stops refusing callers that wait 3 s for each call, once the overload has ended', {
-    tags: 'slow',
-  }, async () => {
+  test('stops refusing callers that wait 3 s for each call, once the overload has ended', async () => {
     await begin(200)
     await flood(cluster.leader, 5_000)
     let outcomes = new Set<string>()

@@ -305,15 +305,19 @@ function createStock(objectCount: number) {
   return { machine, items }
 }
 
-it.each([19_999, 20_000])('the reset of a state of %i objects keeps references valid', async (objectCount) => {
-  const { run, warnings } = createRestarts()
-  const { machine, items } = createStock(objectCount)
-  for (const count of [105, 205]) expect(await run(machine, 100)).toBe(count)
-  expect(machine.state.items).toBe(items)
-  expect(warnings).toEqual([])
-})
+it.each([19_999, 20_000])(
+  'the reset of a state of %i objects keeps references valid',
+  { tags: 'slow' },
+  async (objectCount) => {
+    const { run, warnings } = createRestarts()
+    const { machine, items } = createStock(objectCount)
+    for (const count of [105, 205]) expect(await run(machine, 100)).toBe(count)
+    expect(machine.state.items).toBe(items)
+    expect(warnings).toEqual([])
+  },
+)
 
-it('each reset of a state of 20,001 objects replaces them, and warns of that', async () => {
+it('each reset of a state of 20,001 objects replaces them, and warns of that', { tags: 'slow' }, async () => {
   const { run, warnings } = createRestarts()
   const { machine, items } = createStock(20_001)
   for (const count of [105, 205, 305]) expect(await run(machine, 100)).toBe(count)
@@ -325,7 +329,7 @@ it('each reset of a state of 20,001 objects replaces them, and warns of that', a
 it.each([
   ['is sealed', (state: object) => Object.seal(state)],
   ['holds a symbol', (state: object) => Object.assign(state, { tag: Symbol() })],
-])('a large state that %s is reset in place', async (_, change) => {
+])('a large state that %s is reset in place', { tags: 'slow' }, async (_, change) => {
   const { run, warnings } = createRestarts()
   const { machine } = createStock(20_001)
   change(machine.state)

@@ -257,17 +257,21 @@ describe('SessionTable.usedBytes', () => {
     },
   )
 
-  it.each([10, 3_000])('a reading does not subtract any of %i expired sessions again after their deletion', (count) => {
-    const log = withSessions(count, 100)
-    log.time += 1_000
-    for (let added = 1; added <= count; added++) {
-      log.open(`live${added}`, HOUR_MS)
-      for (let call = 0; call < 4; call++) {
-        expect(log.table.usedBytes(log.time)).toBeGreaterThanOrEqual(added * SESSION_BYTES)
+  it.each([10, 3_000])(
+    'a reading does not subtract any of %i expired sessions again after their deletion',
+    { tags: 'slow' },
+    (count) => {
+      const log = withSessions(count, 100)
+      log.time += 1_000
+      for (let added = 1; added <= count; added++) {
+        log.open(`live${added}`, HOUR_MS)
+        for (let call = 0; call < 4; call++) {
+          expect(log.table.usedBytes(log.time)).toBeGreaterThanOrEqual(added * SESSION_BYTES)
+        }
+        expect(log.table.usedBytes(log.time)).toBe(added * SESSION_BYTES)
       }
-      expect(log.table.usedBytes(log.time)).toBe(added * SESSION_BYTES)
-    }
-  })
+    },
+  )
 
   it('a reading is at the limit exactly as long as retries are refused before they reach the expired sessions', () => {
     const log = withSessions(500, HOUR_MS)

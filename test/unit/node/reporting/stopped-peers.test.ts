@@ -52,7 +52,9 @@ it('stop({ transferMs: 0 }) waits for no peer, so the leader warns as after a cr
   expect(lines).toContain(`${leader.id} warn: Peer unreachable ${follower.id}`)
 })
 
-it('the leader warns once about a member that stopped gracefully and has stayed away for a minute', async () => {
+it('the leader warns once about a member that stopped gracefully and has stayed away for a minute', {
+  tags: 'slow',
+}, async () => {
   const { cluster, lines } = await started()
   const leader = cluster.leader
   const follower = cluster.followers[0]!

@@ -136,7 +136,9 @@ describe('a session with forgetAbandonedCalls', () => {
     expect(await refusalsOf(MAX_ANSWERS + 1)).toEqual([])
   })
 
-  it('with forgetAbandonedCalls, a client session still accepts commands after 65,536 commands were each submitted twice and aborted', async () => {
+  it('with forgetAbandonedCalls, a client session still accepts commands after 65,536 commands were each submitted twice and aborted', {
+    tags: 'slow',
+  }, async () => {
     await openOnFollower(FORGETTING)
     const commands = Array.from({ length: MAX_ANSWERS }, () => bytes(1))
     // The maximum number of sequence numbers that a session tracks, each tried twice.
@@ -149,7 +151,9 @@ describe('a session with forgetAbandonedCalls', () => {
     expect(await refusalsOf(1)).toEqual([])
   })
 
-  it("with forgetAbandonedCalls and random faults, no session command runs twice or out of order, and a command reported as 'rejected' never runs", async () => {
+  it("with forgetAbandonedCalls and random faults, no session command runs twice or out of order, and a command reported as 'rejected' never runs", {
+    tags: 'slow',
+  }, async () => {
     const seen = new Set<string>()
     await fc.assert(
       fc.property(fc.array(ROUND, { minLength: 10, maxLength: 20 }), async (rounds) => {

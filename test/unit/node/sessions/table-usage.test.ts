@@ -78,7 +78,7 @@ test('a command of an expired session counts as a failed proposal', async () => 
   expect(await sample('raft_proposals_failed_total{code="RAFT_SESSION_EXPIRED",node="a"}')).toBe(1)
 })
 
-test('diagnose reports the session table once from 80%', async () => {
+test('diagnose reports the session table once from 80%', { tags: 'slow' }, async () => {
   const cluster = await new SupervisedCluster().create()
   const findingsAt = (usedBytes: number) =>
     diagnose(

@@ -63,18 +63,22 @@ it.each(LAYOUTS)('a restore of %s that leaves bytes unread fails the start', asy
   expect(CONTENT.equals(restored as Buffer)).toBe(true)
 })
 
-it.each(LAYOUTS)('a restore of %s may stop at the last byte, or read through a stream', async (_, wrap) => {
-  const { start, warnings } = await withSnapshotOf(wrap(reading(buffer)))
-  const piped: Read = (chunks) => pipeline(chunks, createGunzip(), buffer)
-  const web: Read = (chunks) =>
-    buffer(
-      ReadableStream.from<NodeJS.BufferSource>(chunks as AsyncIterable<Uint8Array<ArrayBuffer>>).pipeThrough(
-        new DecompressionStream('gzip'),
-      ),
-    )
-  for (const read of [upTo(CONTENT.length), piped, web]) await (await start(wrap(reading(read)))).stop()
-  expect(warnings).toEqual([])
-})
+it.each(LAYOUTS)(
+  'a restore of %s may stop at the last byte, or read through a stream',
+  { tags: 'slow' },
+  async (_, wrap) => {
+    const { start, warnings } = await withSnapshotOf(wrap(reading(buffer)))
+    const piped: Read = (chunks) => pipeline(chunks, createGunzip(), buffer)
+    const web: Read = (chunks) =>
+      buffer(
+        ReadableStream.from<NodeJS.BufferSource>(chunks as AsyncIterable<Uint8Array<ArrayBuffer>>).pipeThrough(
+          new DecompressionStream('gzip'),
+        ),
+      )
+    for (const read of [upTo(CONTENT.length), piped, web]) await (await start(wrap(reading(read)))).stop()
+    expect(warnings).toEqual([])
+  },
+)
 
 it.each(LAYOUTS)('a restore of %s need not read an empty snapshot, even beside sessions', async (_, wrap) => {
   const { start } = createRestarts()

@@ -113,6 +113,7 @@ function filled(machine = recordMachine()): RecordMachine {
 
 it.each(Object.keys(SHAPES))(
   'a command is applied between the steps of a snapshot, and a restart applies it exactly once (%s)',
+  { tags: 'slow' },
   async (shape) => {
     const { settled, create, startFilled, lines } = setUp()
     const machine = recordMachine()
@@ -154,6 +155,7 @@ it.each(Object.keys(SHAPES))(
 
 it.each(Object.keys(SHAPES))(
   'a stop abandons a restore within a turn, leaves the old state, and frees the stores (%s)',
+  { tags: 'slow' },
   async (shape) => {
     const { create, storeSnapshot, settled, lines } = setUp()
     await storeSnapshot(SHAPES[shape]!(recordMachine()))
@@ -181,7 +183,7 @@ it.each(Object.keys(SHAPES))(
 it.each<[string, (machine: Machine) => Machine]>([
   ['a part', (machine) => machine],
   ['a wrapped part', wrapped],
-])('a stop while a later part is restored rolls %s back', async (_, shape) => {
+])('a stop while a later part is restored rolls %s back', { tags: 'slow' }, async (_, shape) => {
   const { create, storeSnapshot } = setUp()
   await storeSnapshot(combined(shape(recordMachine()), filled()))
   const main = recordMachine()
@@ -213,7 +215,7 @@ it('the event loop runs while combine copies a wrapped part for a rollback', asy
   expect(turnsBeside).toBeGreaterThan(0)
 })
 
-it('a restore in steps ends under fake timers, and takes no time of a ManualClock', async () => {
+it('a restore in steps ends under fake timers, and takes no time of a ManualClock', { tags: 'slow' }, async () => {
   const { create, storeSnapshot } = setUp()
   await storeSnapshot(recordMachine())
   vi.useFakeTimers()
@@ -233,6 +235,7 @@ it('a restore in steps ends under fake timers, and takes no time of a ManualCloc
 
 it.each(PLACEMENTS)(
   'a running follower installs a snapshot in steps, and a stop abandons that (%s)',
+  { tags: 'slow' },
   async (placement) => {
     const machines = new Map<string, RecordMachine>(IDS.map((id) => [id, recordMachine()]))
     const cluster = new ComparedCluster(placement, { snapshot: { trailingEntries: 0 } })
@@ -288,7 +291,9 @@ it('the steps of a snapshot count as progress, so that a slow one is not abandon
   expect(lines).toEqual([])
 })
 
-it('a node warns once for each field that its snapshots copy in one long step, and names only declared fields', async () => {
+it('a node warns once for each field that its snapshots copy in one long step, and names only declared fields', {
+  tags: 'slow',
+}, async () => {
   const { settled, startFilled, lines } = setUp()
   const machine = recordMachine()
   const node = await startFilled(wrapped(machine))
@@ -305,7 +310,9 @@ it('a node warns once for each field that its snapshots copy in one long step, a
   ])
 })
 
-it("a snapshot that begins during an asynchronous query's loop is intact, and the loop sees every record", async () => {
+it("a snapshot that begins during an asynchronous query's loop is intact, and the loop sees every record", {
+  tags: 'slow',
+}, async () => {
   const { settled, startFilled } = setUp()
   const machine = recordMachine()
   const node = await startFilled(machine)
@@ -336,6 +343,7 @@ it('the default comparison hashes a guarded Map as any other, without ending the
 
 it.each([false, true])(
   'a node without a logger prints once that a snapshot blocked, and advises concurrentSnapshots unless it is set: %s',
+  { tags: 'slow' },
   async (concurrentSnapshots) => {
     const { clock, settled, startFilled } = setUp()
     const printed: unknown[] = []

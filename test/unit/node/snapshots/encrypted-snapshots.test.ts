@@ -61,7 +61,9 @@ async function totalOfNewMember(snapshotStore: SnapshotStore, storeOfMember: Sna
   return value
 }
 
-it("encrypted snapshots with their FileSnapshotStore's digest are restored, sent and backed up", async () => {
+it("encrypted snapshots with their FileSnapshotStore's digest are restored, sent and backed up", {
+  tags: 'slow',
+}, async () => {
   const create = () => encrypted(new FileSnapshotStore({ directory: tempDirectory() }), ({ digest }) => digest)
   expect(await totalOfNewMember(create(), create())).toBe(7)
 })
@@ -71,7 +73,9 @@ it('a snapshot with an empty digest is restored, backed up, and sent to a store 
   expect(await totalOfNewMember(store, new MemorySnapshotStore())).toBe(7)
 })
 
-it('hashing a snapshot that has no digest lets the event loop run, even if the store returns one large chunk at once', async () => {
+it('hashing a snapshot that has no digest lets the event loop run, even if the store returns one large chunk at once', {
+  tags: 'slow',
+}, async () => {
   const content = new Uint8Array(4 * 2 ** 20).map((_, at) => at % 251)
   const snapshot = {
     async *read() {

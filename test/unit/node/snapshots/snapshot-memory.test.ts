@@ -1,5 +1,6 @@
 // Tests that a node releases the chunks of a snapshot while it is still writing the snapshot (H61). The long test of
 // the same name checks this with real files and sockets.
+// @module-tag slow
 import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'

@@ -1,4 +1,5 @@
 // The snapshot policy across restarts: a node that restarts before it reaches a threshold must still take snapshots.
+// @module-tag slow
 import type { SnapshotPolicy } from 'helios-raft'
 import { expect, test } from 'vitest'
 import { DiskCluster } from '../states-on-disk/disk-cluster.js'
@@ -31,9 +32,7 @@ test.each<SnapshotPolicy>([{ everyEntries: 150 }, { everyBytes: 150_000 }])(
   },
 )
 
-test('a node that restarts more often than everyMs takes a snapshot once the entries that it replays are old enough', {
-  tags: 'slow',
-}, async () => {
+test('a node that restarts more often than everyMs takes a snapshot once the entries that it replays are old enough', async () => {
   // When the third run starts, the first entry is at least 0.75 × `everyMs` old, and the node's next time slot for a
   // snapshot comes within 0.5 × `everyMs`.
   expect(await runsWithSnapshot({ ...OFF, everyMs: 2 * RUN_MS }, 6)).toEqual([3, 6])

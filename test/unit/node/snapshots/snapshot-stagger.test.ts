@@ -184,7 +184,9 @@ describe('snapshots that block the event loop', () => {
     expect(takenBy(leader).map(({ wasLeader }) => wasLeader)).toEqual([true, true])
   })
 
-  test('a leader whose snapshots block the event loop delays its snapshot until a follower that just became unreachable responds again', async () => {
+  test('a leader whose snapshots block the event loop delays its snapshot until a follower that just became unreachable responds again', {
+    tags: 'slow',
+  }, async () => {
     const { leader, followers, network, clock } = await begin({ everyEntries: 50 }, 0.8 * TIMEOUT_MS)
     await cluster.settled(leader.takeSnapshot())
     network.isolate(followers[0]!.id)

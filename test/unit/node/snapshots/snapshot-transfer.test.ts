@@ -82,7 +82,7 @@ describe('a follower that needs compacted entries', () => {
 
 describe('a snapshot transfer', () => {
   // Parity: C snapshot.InstallTimeout
-  it('a snapshot transfer resumes at its offset after a period of message loss', async () => {
+  it('a snapshot transfer resumes at its offset after a period of message loss', { tags: 'slow' }, async () => {
     const cluster = await new SnapshotTransferCluster({ everyEntries: 25 }).start()
     const id = await cluster.compactPastFollower()
     await cluster.startNode(id)
@@ -197,7 +197,7 @@ describe('a snapshot transfer', () => {
     },
   )
 
-  it('a snapshot transfer tolerates duplicated and reordered chunks', async () => {
+  it('a snapshot transfer tolerates duplicated and reordered chunks', { tags: 'slow' }, async () => {
     const cluster = await new SnapshotTransferCluster().start()
     const id = await cluster.compactPastFollower()
     let count = 0

@@ -1,5 +1,6 @@
 // What a node keeps so that a peer can catch up cheaply: log in proportion to the state, and a transfer that was
 // interrupted. Both are given up when disk space is short.
+// @module-tag slow
 import { buffer } from 'node:stream/consumers'
 import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
@@ -36,9 +37,7 @@ async function leaderOf(cluster: DiskCluster): Promise<Run> {
 const keptEntries = ({ node }: Run): number => node.status().lastIndex - node.status().firstIndex + 1
 
 describe('the log of a node with a state on disk', () => {
-  it('the log keeps more than 10,000 entries for a large state, also after a restart, and shrinks with the state without further writes', {
-    tags: 'slow',
-  }, async () => {
+  it('the log keeps more than 10,000 entries for a large state, also after a restart, and shrinks with the state without further writes', async () => {
     const cluster = new DiskCluster(['a'], { maxVersion: 1 })
     const figures = measured(cluster, ['a'])
     figures.stateBytes = 50 * MIB
@@ -78,9 +77,7 @@ describe('the log of a node with a state on disk', () => {
     expect(a.node.status().firstIndex).toBe(1)
   })
 
-  it('while disk space is short, the log is compacted at most twice per MiB written, not after every entry', {
-    tags: 'slow',
-  }, async () => {
+  it('while disk space is short, the log is compacted at most twice per MiB written, not after every entry', async () => {
     const cluster = new DiskCluster()
     measured(cluster, ['a']).freeBytes = 300 * MIB
     const a = await cluster.start()
@@ -126,9 +123,7 @@ async function interruptedTransfer() {
 }
 
 describe('an interrupted snapshot transfer', () => {
-  it('after a link failure of three minutes with writes, a snapshot transfer resumes from its offset, and no second snapshot is needed', {
-    tags: 'slow',
-  }, async () => {
+  it('after a link failure of three minutes with writes, a snapshot transfer resumes from its offset, and no second snapshot is needed', async () => {
     const { cluster, leader, c, sentBytes } = await interruptedTransfer()
     for (let count = 0; count < 30; count++) {
       await cluster.add(leader, 'x', 1)
@@ -140,9 +135,7 @@ describe('an interrupted snapshot transfer', () => {
     expect(sentBytes()).toBeLessThan(SNAPSHOT_BYTES + 10 * CHUNK_BYTES)
   })
 
-  it('snapshots during a transfer to an unreachable peer are checkpoints, and the transfer still resumes from its offset', {
-    tags: 'slow',
-  }, async () => {
+  it('snapshots during a transfer to an unreachable peer are checkpoints, and the transfer still resumes from its offset', async () => {
     const { cluster, leader, c, sentBytes } = await interruptedTransfer()
     await cluster.add(leader, 'x', 1)
     await cluster.settled(leader.node.takeSnapshot())
@@ -152,9 +145,7 @@ describe('an interrupted snapshot transfer', () => {
     expect(sentBytes()).toBeLessThan(SNAPSHOT_BYTES + 10 * CHUNK_BYTES)
   })
 
-  it("a transfer to an unreachable peer doesn't keep the newer full snapshot of a backup", {
-    tags: 'slow',
-  }, async () => {
+  it("a transfer to an unreachable peer doesn't keep the newer full snapshot of a backup", async () => {
     const { cluster, leader } = await interruptedTransfer()
     await cluster.add(leader, 'x', 1)
     await cluster.settled(buffer(leader.node.backup()))
@@ -162,9 +153,7 @@ describe('an interrupted snapshot transfer', () => {
     expect(leader.node.status().snapshotBytes).toBeLessThan(SNAPSHOT_BYTES)
   })
 
-  it('a backup that is refused for space makes the leader drop the full snapshot that it kept for an unreachable peer', {
-    tags: 'slow',
-  }, async () => {
+  it('a backup that is refused for space makes the leader drop the full snapshot that it kept for an unreachable peer', async () => {
     const { cluster, leader } = await interruptedTransfer()
     await cluster.add(leader, 'x', 1)
     await cluster.clock.run(10_000)
@@ -175,9 +164,7 @@ describe('an interrupted snapshot transfer', () => {
     expect(cluster.lines).toContain('Snapshot not sent')
   })
 
-  it('when disk space runs short, the leader drops the full snapshot that it kept for an unreachable peer, and warns', {
-    tags: 'slow',
-  }, async () => {
+  it('when disk space runs short, the leader drops the full snapshot that it kept for an unreachable peer, and warns', async () => {
     const { cluster, figures, leader } = await interruptedTransfer()
     await cluster.clock.run(10_000)
     expect(leader.node.status().snapshotBytes).toBeGreaterThan(SNAPSHOT_BYTES)

@@ -7,7 +7,9 @@ import { DiskCluster, gate } from './disk-cluster.js'
 const LARGE_BYTES = 100_000
 
 describe('a failed snapshot of states on disk', () => {
-  it('a leader keeps compacting its log while the full snapshot that a follower needs keeps failing', async () => {
+  it('a leader keeps compacting its log while the full snapshot that a follower needs keeps failing', {
+    tags: 'slow',
+  }, async () => {
     const cluster = new DiskCluster(['a', 'b', 'c'], { snapshot: { trailingEntries: 0, everyEntries: 5 } })
     const runs = [await cluster.start('a'), await cluster.start('b')]
     await cluster.until(() => runs.some(({ node }) => node.status().role === 'leader'))

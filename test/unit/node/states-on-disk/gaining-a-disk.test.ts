@@ -58,7 +58,9 @@ it("during the deployment, members with the state in memory and on disk restore 
   expect(deployment.cluster.disk('a').x.total).toBeGreaterThan(100)
 })
 
-it('after a checkpoint, the old program is refused with RAFT_VERSION, and runs once the member is replaced', async () => {
+it('after a checkpoint, the old program is refused with RAFT_VERSION, and runs once the member is replaced', {
+  tags: 'slow',
+}, async () => {
   const deployment = await deploymentInMemory()
   const { cluster, runs } = deployment
   for (const id of IDS) {

@@ -1,4 +1,5 @@
 // How fast a leader writes a full snapshot, in virtual time.
+// @module-tag slow
 import { buffer } from 'node:stream/consumers'
 import { expect, it } from 'vitest'
 import { DiskCluster, type Run } from './disk-cluster.js'

@@ -46,7 +46,9 @@ async function beginningsOf(recording: Uint8Array): Promise<string[]> {
 }
 
 describe('flightRecorder with a file', () => {
-  it('the recording file is complete as soon as the node has stopped, so the process can exit immediately', async () => {
+  it('the recording file is complete as soon as the node has stopped, so the process can exit immediately', {
+    tags: 'slow',
+  }, async () => {
     const recorder = flightRecorder({ file })
     const { detach, core } = recordSolo(recorder, 100)
     detach()

@@ -18,7 +18,9 @@ function roundTrip(values: readonly unknown[], isRedacting = false): unknown[] {
 }
 
 describe('PlainWriter and PlainReader', () => {
-  it("the flight recorder's serializer round-trips primitives, arrays, objects, Maps and Sets, preserving types and key order", async () => {
+  it("the flight recorder's serializer round-trips primitives, arrays, objects, Maps and Sets, preserving types and key order", {
+    tags: 'slow',
+  }, async () => {
     const leaf = fc.oneof(fc.string({ unit: 'binary' }), fc.double(), fc.integer(), fc.constant(undefined))
     const key = fc.string()
     const plain = fc.letrec((tie) => ({

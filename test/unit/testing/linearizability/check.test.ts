@@ -116,7 +116,9 @@ describe('pruning of unknown writes', () => {
     ).toBe('ok')
   })
 
-  it('skipping unobserved writes with an unknown outcome never changes the linearizability verdict', async () => {
+  it('skipping unobserved writes with an unknown outcome never changes the linearizability verdict', {
+    tags: 'slow',
+  }, async () => {
     const counts = { ok: 0, illegal: 0, undecided: 0 }
     const histories = fc.array(arbHistory(objects.kv), { minLength: 3, maxLength: 4 }).map((parts) =>
       parts.flatMap((part, number) =>

@@ -106,7 +106,7 @@ const arbPlan: fc.Arbitrary<SimulationPlan> = fc.record({
 })
 
 describe('simulation scripts', () => {
-  it('a simulation plan is unchanged after being printed as a script and parsed back', async () => {
+  it('a simulation plan is unchanged after being printed as a script and parsed back', { tags: 'slow' }, async () => {
     await fc.assert(
       fc.property(arbPlan, (plan) => {
         const text = printScript(plan, ['A title.', '', 'More of it.'])

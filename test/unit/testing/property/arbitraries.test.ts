@@ -26,7 +26,9 @@ async function smallest(arbitrary: fc.Arbitrary<unknown>, seed: number): Promise
 }
 
 describe('simulation arbitraries', { timeout: 360_000 }, () => {
-  it('a correct counter state machine passes simulate() with randomly generated clusters, faults and workloads', async () => {
+  it('a correct counter state machine passes simulate() with randomly generated clusters, faults and workloads', {
+    tags: 'slow',
+  }, async () => {
     const workload = arbWorkload({ command, query: fc.constant('sum' as const), maxSteps: 10 })
     const nodes = ['n1', 'n2', 'n3', 'n4', 'n5']
     const property = fc.property(

@@ -1,4 +1,5 @@
 // Nodes stop when their states differ. A simulation must name the cause instead of reporting the outage.
+// @module-tag slow
 import { createStateMachine } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { proposals, simulationOutcome } from '../states/harness.js'

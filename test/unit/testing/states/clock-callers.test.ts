@@ -89,7 +89,9 @@ it('simulate names the dependency whose clock makes results differ', { tags: 'sl
   expect(await simulationOutcome(applying(readerIn(DEPENDENCY)))).toContain(`came from measure (${DEPENDENCY}`)
 })
 
-it("testStateMachine suspects a clock outside JavaScript only if a failure doesn't repeat", async () => {
+it("testStateMachine suspects a clock outside JavaScript only if a failure doesn't repeat", {
+  tags: 'slow',
+}, async () => {
   let count = 0
   const ticksOnce = applying(() => count++ > 0)
   const alwaysDiffers = applying(() => count++)

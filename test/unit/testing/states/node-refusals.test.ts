@@ -1,4 +1,5 @@
 // The harness fails a state machine that a node would refuse.
+// @module-tag slow
 import * as fc from 'fast-check'
 import { combine, createStateMachine } from 'helios-raft'
 import { expect, it } from 'vitest'

@@ -1,4 +1,5 @@
 // `testStateMachine` and `simulate` check the rule of `concurrentSnapshots`, even with Maps of a few records.
+// @module-tag slow
 import * as fc from 'fast-check'
 import { combine, createStateMachine, type StateMachine } from 'helios-raft'
 import { LevelState } from 'helios-raft/abstract-level'

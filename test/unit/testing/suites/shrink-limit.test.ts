@@ -1,4 +1,5 @@
 // Shrinking ends at a limit of counts, and a failure says if it reached that limit.
+// @module-tag slow
 import * as fc from 'fast-check'
 import { createStateMachine } from 'helios-raft'
 import { simulate, testStateMachine, type WorkloadStep } from 'helios-raft/testing'
@@ -47,7 +48,7 @@ function messageOf(check: Promise<unknown>): Promise<string> {
   )
 }
 
-describe('the limit on shrinking', { tags: 'slow' }, () => {
+describe('the limit on shrinking', () => {
   it.each([50, 75])(
     'testStateMachine reports a mistake that needs %i commands, and that it stopped shrinking',
     async (count) => {

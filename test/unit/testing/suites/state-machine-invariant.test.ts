@@ -54,9 +54,13 @@ describe('the invariant of testStateMachine', () => {
     ])
   })
 
-  it.each([1, 2, 3, 4, 5, 6, 7, 8])('a faulty expiry shrinks to two commands with seed %i', async (seed) => {
-    expect(await outcome(officeOf(15 * MINUTE_MS, true), keepsSeats, { seed })).toContain('after command 2:')
-  })
+  it.each([1, 2, 3, 4, 5, 6, 7, 8])(
+    'a faulty expiry shrinks to two commands with seed %i',
+    { tags: 'slow' },
+    async (seed) => {
+      expect(await outcome(officeOf(15 * MINUTE_MS, true), keepsSeats, { seed })).toContain('after command 2:')
+    },
+  )
 
   it('a new bug that breaks the invariant is not reported as a rule that needs a version', {
     tags: 'slow',

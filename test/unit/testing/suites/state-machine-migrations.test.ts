@@ -52,7 +52,9 @@ const BROKEN: [string, Create, RegExp][] = [
   ['is asynchronous', withMigration(async () => {}), /must be synchronous/],
 ]
 
-it('testStateMachine migrates a copy of a state machine as a node does, before its own apply and digest', async () => {
+it('testStateMachine migrates a copy of a state machine as a node does, before its own apply and digest', {
+  tags: 'slow',
+}, async () => {
   const create = (): Machine => {
     const inner = createPrices(2)
     return {
@@ -93,17 +95,23 @@ describe.each(ARRANGEMENTS)('a state machine that runs $name', ({ command, comma
     })
   }
 
-  it('testStateMachine passes correct migrations, also with the options digest and previous', async () => {
+  it('testStateMachine passes correct migrations, also with the options digest and previous', {
+    tags: 'slow',
+  }, async () => {
     const create = factoryOf(() => createPrices(3))
     await testStateMachine(create, options)
     const previous = factoryOf(() => createPrices(2))
     await testStateMachine(create, { ...options, previous, digest: (machine) => innerOf.get(machine) })
   })
 
-  it.each(BROKEN)('testStateMachine and simulate fail a migration that %s', async (_, create, message) => {
-    await expect(testStateMachine(factoryOf(create), options)).rejects.toThrow(message)
-    await expect(runSimulation(create, SEED)).rejects.toThrow(message)
-  })
+  it.each(BROKEN)(
+    'testStateMachine and simulate fail a migration that %s',
+    { tags: 'slow' },
+    async (_, create, message) => {
+      await expect(testStateMachine(factoryOf(create), options)).rejects.toThrow(message)
+      await expect(runSimulation(create, SEED)).rejects.toThrow(message)
+    },
+  )
 
   it.each<[string, Create, Create]>([
     ['added', () => createPrices(2, { migrations: undefined }), () => createPrices(2)],
@@ -115,7 +123,9 @@ describe.each(ARRANGEMENTS)('a state machine that runs $name', ({ command, comma
     ).toMatch(/after an upgrade from version 1, .*never add, change or remove the migration of an active version/s)
   })
 
-  it("previous passes a release that keeps its migrations, but has dropped an older version's rule", async () => {
+  it("previous passes a release that keeps its migrations, but has dropped an older version's rule", {
+    tags: 'slow',
+  }, async () => {
     const apply = ({ prices, migrated }: Prices, euros: number) => (
       prices.set(prices.size, { amount: 100 * euros }), migrated
     )
@@ -125,7 +135,10 @@ describe.each(ARRANGEMENTS)('a state machine that runs $name', ({ command, comma
     expect(await outcomeOf('migrate a state', create as never, { ...options, previous })).toBe('passed')
   })
 
-  it('simulate migrates each member once, through a crash and snapshots', { timeout: 1_800_000 }, async () => {
+  it('simulate migrates each member once, through a crash and snapshots', {
+    tags: 'slow',
+    timeout: 1_800_000,
+  }, async () => {
     const seedCount = bySize({ quick: 2, standard: 8, full: 300 })
     let migratedCount = 0
     for (let seed = 1_000 * SEED; seed < 1_000 * SEED + seedCount; seed++) {

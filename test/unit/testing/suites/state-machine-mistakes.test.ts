@@ -52,14 +52,14 @@ it.each([
   },
 )
 
-it('testStateMachine warns of a command that relies on an undefined field', async () => {
+it('testStateMachine warns of a command that relies on an undefined field', { tags: 'slow' }, async () => {
   const create = plain((state, patch: object) => void Object.assign(state, patch))
   expect(await warningsOf(create, { value: undefined, id: 1 })).toEqual([expect.stringContaining('value: undefined')])
 })
 
 const createReducer = plain((state, value) => ({ ...state, value }))
 
-it('testStateMachine warns once of a reducer', async () => {
+it('testStateMachine warns once of a reducer', { tags: 'slow' }, async () => {
   expect(await warningsOf(createReducer, 1)).toEqual([expect.stringMatching(/a new state.*in place/)])
 })
 

@@ -28,7 +28,7 @@ describe('long logs', () => {
       (items: number[]) => Object.assign(new View(), { items }),
       'the result of command 20 was',
     ],
-  ])('the case "%s" finds a fault that needs 20 commands', async (name, rule, message) => {
+  ])('the case "%s" finds a fault that needs 20 commands', { tags: 'slow' }, async (name, rule, message) => {
     expect(await outcome(name, late(rule))).toContain(message)
   })
 
@@ -87,7 +87,9 @@ describe('differences between nodes', () => {
     expect(process.env.TZ).toBe('UTC')
   })
 
-  it('testStateMachine accepts local time and an explicit locale if every machine gets the same results', async () => {
+  it('testStateMachine accepts local time and an explicit locale if every machine gets the same results', {
+    tags: 'slow',
+  }, async () => {
     const create = returning(() => [new Date(2024, 1, 29).getDay(), 'ä'.localeCompare('z', 'en')])
     expect([await outcome(ALL_NODES, create), await outcome('apply reads no clock', create)]).toEqual([
       'passed',

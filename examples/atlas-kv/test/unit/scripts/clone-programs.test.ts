@@ -32,7 +32,9 @@ function look(): unknown {
 }
 
 describe('bundled Atlas KV programs in a clone', () => {
-  it('a source checkout runs the bundled Atlas KV executables if the bundle is newer than the last compilation and the last npm install', () => {
+  it('a source checkout runs the bundled Atlas KV executables if the bundle is newer than the last compilation and the last npm install', {
+    tags: 'slow',
+  }, () => {
     for (const file of [...BUILDS, INSTALL]) plant(file, 1_000)
     plant(MARK, 1_001)
     expect(look()).toEqual({ areJoined: true, canBeJoined: false })
@@ -40,6 +42,7 @@ describe('bundled Atlas KV programs in a clone', () => {
 
   it.each([...BUILDS, INSTALL])(
     'in a source checkout, the bundled Atlas KV executables count as outdated after %s changes',
+    { tags: 'slow' },
     (changed) => {
       for (const file of [...BUILDS, INSTALL]) plant(file, 1_000)
       plant(MARK, 1_001)

@@ -1,4 +1,5 @@
 // The packed Atlas KV includes its documentation, with no broken links.
+// @module-tag slow
 import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { cp } from 'node:fs/promises'
@@ -10,9 +11,7 @@ import { tempDirectory } from '../../../../../test/support/temp-directory.js'
 const root = fileURLToPath(new URL('../../../../..', import.meta.url))
 const source = join(root, 'examples/atlas-kv')
 
-it('the documentation copied into the Atlas KV npm package includes the pages that its README links to, and has no broken links', {
-  tags: 'slow',
-}, async () => {
+it('the documentation copied into the Atlas KV npm package includes the pages that its README links to, and has no broken links', async () => {
   const stage = tempDirectory('packed-docs-')
   for (const name of ['README.md', 'deploy', 'configs']) {
     await cp(join(source, name), join(stage, name), { recursive: true })

@@ -1,6 +1,7 @@
 // Applies random commands to two replicas of the cluster's state, with limits so small that each is reached constantly.
 // One replica runs without interruption, under the simulator's checkers. The other is repeatedly restored from a
 // snapshot that is read only after further entries were applied.
+// @module-tag slow
 import { msgpackCodec } from 'helios-raft'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { BudgetPressure } from '../../../../../src/cluster/state/budgets.js'
