@@ -1,7 +1,8 @@
 // One reader of a channel, with a bounded buffer of unread messages. On overflow the oldest are dropped and counted as
 // missed, so a slow reader blocks neither the senders nor the other readers.
 import { msgpackCodec } from '../../codec/msgpack.js'
-import { CHANNEL_LIMITS, type Channels, type Receiver, weightOf } from '../../node/layer-access.js'
+import type { Channels, Receiver } from '../../node/layer-access.js'
+import { CHANNEL_LIMITS, weightOf } from '../../node/channels/limits.js'
 import { Queue } from '../../base/queue.js'
 import { Stream } from '../engine/stream.js'
 import type { Delivery } from './types.js'

@@ -1,6 +1,6 @@
 // Tells the combined state machine (`combine`) which state machines and versions the other processes have announced.
 // The node's version isn't enough for that: it is a sum over all state machines, and covers only the current members.
-import { tagsOf } from '../../node/layer-access.js'
+import { tagsOf } from '../../node/options/member-tags.js'
 import type { VersionKnowledge } from '../../state-machines/combined-state-machine.js'
 import type { Support } from '../state/announcements.js'
 import { BASELINE_VERSION } from '../state/versions.js'

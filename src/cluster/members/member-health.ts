@@ -3,7 +3,7 @@
 import type { Configuration, Member } from '../../core/types.js'
 import type { PeerStatus } from '../../node/reporting/peer-status.js'
 import type { RaftStatus } from '../../node/reporting/status.js'
-import { type MemberTags, tagsOf } from '../../node/layer-access.js'
+import { type MemberTags, tagsOf } from '../../node/options/member-tags.js'
 import type { Presence } from './presence.js'
 
 export interface MemberHealth {
