@@ -3,6 +3,7 @@
 // don't return. This file decides when a node counts as behind; apply-stall.ts declines and offers leadership
 // accordingly.
 import type { Core } from './core.js'
+import { type BackoffPolicy, nextBackoffMs } from './handover-backoff.js'
 import type { ApplyBacklog } from './stall-state.js'
 import type { CoreView } from './state.js'
 
@@ -22,10 +23,8 @@ const FAR_BEHIND_TIMEOUTS = 5
  * timeouts.
  */
 const PATIENCE_TIMEOUTS = 10
-/**
- * Maximum backoff between rounds of leadership offers, in ms. It is long because leading may itself cause the backlog.
- */
-const MAX_PATIENCE_MS = 600_000
+/** The backoff between rounds of leadership offers. Its cap is long because leading may itself cause the backlog. */
+const BACKOFF: BackoffPolicy = { factor: 2, maxMs: 600_000 }
 /** The backoff between leadership offers is reset once the node has had no backlog for this many backoff periods. */
 const HEALTHY_AFTER_FACTOR = 10
 
@@ -68,5 +67,5 @@ export function backlogAfterOffer({ state, options, rules }: Core): ApplyBacklog
     return rules.isStuck(state.now - farBehindSince, options.electionTimeoutMs) ? backlog : null
   }
   if (!rules.isStuck(state.now - Math.max(farBehindSince, askedAt), patienceMs)) return null
-  return { ...backlog, patienceMs: Math.max(patienceMs, Math.min(2 * patienceMs, MAX_PATIENCE_MS)) }
+  return { ...backlog, patienceMs: nextBackoffMs(patienceMs, BACKOFF) }
 }

@@ -8,7 +8,8 @@ import type { Core } from './core.js'
 import type { ApplyStalledEvent } from './event.js'
 import { type ApplyStall, NO_APPLY_STALL } from './stall-state.js'
 import type { CoreState, CoreView } from './state.js'
-import { beginTransfer, mostUpToDate } from './transfer.js'
+import { nextToOffer } from './successor.js'
+import { beginTransfer } from './transfer.js'
 
 /**
  * The state machine counts as healthy again once it has run without a stall for this multiple of `limitMs`, the time
@@ -47,7 +48,7 @@ export function recordApplied(state: CoreState): void {
  * because the last voter may have declined.
  */
 export function checkApplyStall(core: Core): void {
-  const { state, options } = core
+  const { state } = core
   const { applyStall } = state
   const isUnfit = applyStall.since !== null || (applyStall.backlog?.farBehindSince ?? null) !== null
   // If the disk is also stalled, leave the leadership transfer to `checkStorageStall`, which picks a successor whose
@@ -56,8 +57,7 @@ export function checkApplyStall(core: Core): void {
   const asked = applyStall.askedIn === state.currentTerm ? applyStall.asked : []
   const round = asked.length > 0 ? applyStall : nextRound(core)
   if (round === null) return
-  const others = state.quorum.incoming.filter((id) => id !== options.id && !asked.includes(id))
-  const successor = mostUpToDate(core, others)
+  const successor = nextToOffer(core, state.quorum.incoming, asked)
   if (successor === null) {
     if (asked.length > 0) state.applyStall = { ...applyStall, asked: [] }
     return

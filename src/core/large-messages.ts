@@ -3,6 +3,7 @@
 // §3.10). A delay alone proves nothing: a slow link or disk looks the same, and a new leader would have to start over.
 // A peer therefore counts as cut off only once entries sent to it were actually lost.
 import type { Core } from './core.js'
+import { type BackoffPolicy, nextBackoffMs } from './handover-backoff.js'
 import type { ProposeRequest, ProposeResponse, UnansweredForward } from './messages.js'
 import { isResponsive, type Progress } from './progress.js'
 import { isVoter } from './quorum.js'
@@ -12,7 +13,8 @@ import { MAX_STALL_PATIENCE_MS } from './rules.js'
 import { send } from './send.js'
 import type { CoreView } from './state.js'
 import { clearStuck } from './stuck-peer.js'
-import { beginTransfer, mostUpToDate } from './transfer.js'
+import { bestSuccessor } from './successor.js'
+import { beginTransfer } from './transfer.js'
 import type { NodeId } from './types.js'
 
 /**
@@ -22,10 +24,10 @@ import type { NodeId } from './types.js'
 const STUCK_TIMEOUTS = 2
 
 /**
- * Factor by which the wait grows after each leadership transfer caused by lost entries. If all links drop large
- * messages, no other leader would do better, so transfers must become rare.
+ * The backoff between leadership transfers caused by lost entries. If all links drop large messages, no other leader
+ * would do better, so transfers must quickly become rare.
  */
-const BACKOFF_FACTOR = 4
+const BACKOFF: BackoffPolicy = { factor: 4, maxMs: MAX_STALL_PATIENCE_MS }
 
 /** Time without a leadership transfer after which the backoff is reset, in ms. */
 const BACKOFF_RESET_MS = 10 * MAX_STALL_PATIENCE_MS
@@ -72,7 +74,7 @@ export function checkLargeMessages(core: Core): void {
   if (peers.length === 0 || state.transfer !== null || sinceMs < patienceMs) return
   const to = commitsWithout(core, peers) ? null : successorOf(core)
   if (to === null) return
-  const nextMs = Math.max(patienceMs, Math.min(BACKOFF_FACTOR * patienceMs, MAX_STALL_PATIENCE_MS))
+  const nextMs = nextBackoffMs(patienceMs, BACKOFF)
   state.lostEntriesTransfer = { at: state.now, to, peers, patienceMs: nextMs }
   beginTransfer(core, 0, to, 'immediate')
 }
@@ -141,17 +143,16 @@ export function handleUnansweredForward(core: Core, from: NodeId, { term, sizeBy
  * deliver, so this node won't vote for it. The other voters must therefore form a quorum on their own, and only one
  * with the longest log among them can win.
  */
-function successorOf(context: Context): NodeId | null {
-  const { state, rules } = context
-  const heard = peersWhere(state, (progress) => isResponsive(context, progress))
+function successorOf(core: Core): NodeId | null {
+  const { state, rules } = core
+  const heard = peersWhere(state, (progress) => isResponsive(core, progress))
   if (!rules.hasWon(state.quorum, new Set(heard))) return null
   const voters = heard.filter((id) => state.quorum.incoming.includes(id))
   const matchOf = (id: NodeId): number => state.progress.get(id)?.matchIndex ?? 0
   const longest = Math.max(...voters.map(matchOf))
   const equals = voters.filter((id) => matchOf(id) === longest)
-  // Avoid the target of the previous leadership transfer, which may also be unable to send large messages.
-  const others = equals.filter((id) => id !== state.lostEntriesTransfer?.to)
-  return mostUpToDate(context, others.length > 0 ? others : equals)
+  // The target of the previous leadership transfer may also be unable to send large messages.
+  return bestSuccessor(core, { candidates: equals, worstDisk: 'reserve', tried: [state.lostEntriesTransfer?.to] })
 }
 
 /**

@@ -1,5 +1,6 @@
 // The main decisions of the protocol, those of figure 2 among them, as a table of pure functions. Each cites its
 // source. Only test harnesses replace a rule, to prove that they detect the resulting bug.
+import { nextBackoffMs } from './handover-backoff.js'
 import { hasEntry, lastTerm, type LogTrail, termAt } from './log-trail.js'
 import { hasQuorum, type Quorum, quorumValue } from './quorum.js'
 import type { CoreState } from './state.js'
@@ -164,7 +165,7 @@ export const RULES: Rules = Object.freeze({
     transfer === null && founding === null,
   isTransferOver: (sinceStartMs: number, electionTimeoutMs: number) => sinceStartMs >= electionTimeoutMs,
   isAheadOfStall: (matchIndex: LogIndex, persistedIndex: LogIndex) => matchIndex > persistedIndex,
-  nextStallPatience: (patienceMs: number) => Math.max(patienceMs, Math.min(2 * patienceMs, MAX_STALL_PATIENCE_MS)),
+  nextStallPatience: (patienceMs: number) => nextBackoffMs(patienceMs, { factor: 2, maxMs: MAX_STALL_PATIENCE_MS }),
   isStuck: (stuckMs: number, patienceMs: number) => stuckMs >= patienceMs,
   isCutOffFromEntries: (lostAfterMs: number, patienceMs: number) => lostAfterMs >= patienceMs,
   isForwardOverdue: (waitedMs: number, electionTimeoutMs: number) => waitedMs >= electionTimeoutMs,

@@ -6,8 +6,9 @@ import type { Core } from './core.js'
 import type { StorageStalledEvent } from './event.js'
 import { isResponsive } from './progress.js'
 import { NO_STALL } from './stall-state.js'
-import type { CoreState, CoreView } from './state.js'
-import { beginTransfer, mostUpToDate } from './transfer.js'
+import type { CoreState } from './state.js'
+import { bestSuccessor, type SuccessorContext } from './successor.js'
+import { beginTransfer } from './transfer.js'
 import type { NodeId } from './types.js'
 
 /**
@@ -59,25 +60,16 @@ export function checkStorageStall(core: Core): void {
  * until the disk recovers, so the other voters must form a quorum on their own. Otherwise the cluster would have no
  * leader at all, instead of one that still serves reads.
  */
-export function successorOf({ state, options, rules }: SuccessorContext): NodeId | null {
-  const heard = [...state.progress].filter(
-    ([id, progress]) => id !== options.id && isResponsive({ state, options }, progress),
-  )
+export function successorOf(context: SuccessorContext & { readonly rules: StallRules }): NodeId | null {
+  const { state, rules } = context
+  const heard = [...state.progress].filter(([, progress]) => isResponsive(context, progress))
   if (!rules.hasWon(state.quorum, new Set(heard.map(([id]) => id)))) return null
-  const ahead = heard
-    .filter(([id, { matchIndex }]) => {
-      return state.quorum.incoming.includes(id) && rules.isAheadOfStall(matchIndex, state.persistedIndex)
-    })
-    .map(([id]) => id)
-  // Prefer a different target than in the last leadership transfer: that voter didn't take over, or leadership came
-  // back to this stalled node.
-  const others = ahead.filter((id) => id !== state.storageStall.handedOverTo)
-  return mostUpToDate({ state, options }, others.length > 0 ? others : ahead)
+  const ahead = heard.flatMap(([id, { matchIndex }]) =>
+    rules.isAheadOfStall(matchIndex, state.persistedIndex) ? id : [],
+  )
+  // The target of the last leadership transfer didn't take over, or leadership came back to this stalled node.
+  const tried = [state.storageStall.handedOverTo]
+  return bestSuccessor(context, { candidates: ahead, worstDisk: 'reserve', tried })
 }
 
-/** The inputs for choosing the voter to which a leader with a stalled disk transfers leadership. */
-interface SuccessorContext {
-  readonly state: CoreView
-  readonly options: Pick<Core['options'], 'id' | 'electionTimeoutMs'>
-  readonly rules: Pick<Core['rules'], 'hasWon' | 'isAheadOfStall'>
-}
+type StallRules = Pick<Core['rules'], 'hasWon' | 'isAheadOfStall'>

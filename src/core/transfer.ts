@@ -6,14 +6,14 @@ import type { Core } from './core.js'
 import type { TransferEvent } from './event.js'
 import { endLease } from './lease.js'
 import type { TransferEndReason, TransferRefusal } from './output.js'
-import { heardAt, isResponsive } from './progress.js'
 import { isVoter } from './quorum.js'
 import { send } from './send.js'
-import type { CoreOptions, CoreView, Transfer } from './state.js'
+import type { Transfer } from './state.js'
+import { bestSuccessor } from './successor.js'
 import type { NodeId } from './types.js'
 
 /**
- * Handles a local request to transfer leadership to `to`, or to the most up-to-date voter if that is null. The outcome
+ * Handles a local request to transfer leadership to `to`, or to the best successor if that is null. The outcome
  * appears in `Output.transfers`.
  */
 export function onTransfer(core: Core, { id, to, isOffer, startedAt }: TransferEvent): void {
@@ -70,16 +70,13 @@ export function continueTransfer(core: Core): void {
 }
 
 /**
- * Transfers leadership to the most up-to-date voter after a committed configuration has removed this leader's vote.
+ * Transfers leadership to the best successor after a committed configuration has removed this leader's vote.
  * Returns true once TimeoutNow is sent or no target is available; the leader then steps down.
  */
 export function transferBeforeLeaving(core: Core): boolean {
-  const { state, options } = core
+  const { state } = core
   if (state.transfer === null) {
-    const best = mostUpToDate(
-      core,
-      state.quorum.incoming.filter((id) => id !== options.id),
-    )
+    const best = bestSuccessor(core, { worstDisk: 'full' })
     if (best === null) return true
     beginTransfer(core, 0, best)
   } else continueTransfer(core)
@@ -138,32 +135,6 @@ function targetOf(core: Core, to: NodeId | null): { readonly id: NodeId } | { re
   const others = state.quorum.incoming.filter((id) => id !== options.id && state.progress.has(id))
   if (to !== null) return others.includes(to) ? { id: to } : { refusal: to === options.id ? 'self' : 'notVoter' }
   if (others.length === 0) return { refusal: 'onlyVoter' }
-  const best = mostUpToDate(core, others)
+  const best = bestSuccessor(core, { worstDisk: 'full' })
   return best === null ? { refusal: 'nobodyHeard' } : { id: best }
-}
-
-/**
- * Returns the most up-to-date node in `others` that responded within an election timeout, or null. Ties go to the node
- * that answered the latest heartbeat first, which is the nearest, or else to the most recent contact. If none has
- * responded yet, as just after an election, those in their grace period count, and this leader's voters go first.
- */
-export function mostUpToDate(
-  { state, options }: { readonly state: CoreView; readonly options: Pick<CoreOptions, 'electionTimeoutMs'> },
-  others: readonly NodeId[],
-): NodeId | null {
-  const responsive = others.filter((id) => isResponsive({ state, options }, state.progress.get(id)))
-  const heard = (responsive.length > 0 ? responsive : others)
-    .map((id) => ({
-      id,
-      matchIndex: state.progress.get(id)?.matchIndex ?? 0,
-      heardAt: heardAt(state, state.progress.get(id)),
-      confirmedAt: state.progress.get(id)?.confirmedAt ?? Number.NEGATIVE_INFINITY,
-    }))
-    .filter(({ heardAt: at }) => state.now - at < options.electionTimeoutMs)
-  heard.sort((one, other) => {
-    const laterMs = Number.isFinite(one.confirmedAt) ? one.heardAt - other.heardAt : other.heardAt - one.heardAt
-    const byVote = Number(state.termVotes.has(other.id)) - Number(state.termVotes.has(one.id))
-    return other.matchIndex - one.matchIndex || other.confirmedAt - one.confirmedAt || laterMs || byVote
-  })
-  return heard[0]?.id ?? null
 }

@@ -4,7 +4,7 @@
 import type { Core } from './core.js'
 import { sendHeartbeat } from './heartbeat.js'
 import { votersOf } from './membership-change.js'
-import type { SpaceReport } from './messages.js'
+import { diskLevelOf } from './peer-disks.js'
 import type { Change } from './state.js'
 import type { LogIndex, NodeId } from './types.js'
 
@@ -21,9 +21,6 @@ const MAX_BACKLOG_GROWTH = 2
 const SHRUNK_SHARE = 0.9
 const MAX_STEADY_ROUNDS = 10
 
-/** A report of disk space expires after this many election timeouts. */
-export const EXPIRY_TIMEOUTS = 4
-
 /**
  * Checks whether a majority of the future voters has confirmed a new heartbeat round, which the first call starts. The
  * arrival of a response is no proof, because its sender may have died before the change was requested. A voter must
@@ -37,7 +34,7 @@ export function confirmVoters(core: Core, change: Change): Verdict {
   const confirmedVoters = voters.filter((id) => {
     if (id === options.id) return state.persistedIndex >= index
     const progress = state.progress.get(id)
-    if (progress === undefined || hasFullDisk(core, id)) return false
+    if (progress === undefined || diskLevelOf(core, id) === 'full') return false
     return progress.confirmedRound >= round && progress.matchIndex >= index
   })
   if (confirmedVoters.length > voters.length / 2) return confirmBacklog(core, change, confirmation, confirmedVoters)
@@ -98,16 +95,4 @@ function matchIndexOf({ state }: Core, id: NodeId): LogIndex {
 function positionOf({ state }: Core, id: NodeId): number {
   const progress = state.progress.get(id)
   return progress === undefined ? state.persistedIndex : progress.matchIndex + progress.transferOffset
-}
-
-/** Leader only: records whether a follower's disk is full. */
-export function handleSpaceReport({ state }: Core, from: NodeId, { term, isFull }: SpaceReport): void {
-  const progress = state.progress.get(from)
-  if (progress !== undefined && term === state.currentTerm) progress.fullAt = isFull ? state.now : null
-}
-
-/** Returns whether the peer's latest report, if it hasn't expired, says that its disk is full. False for this node. */
-export function hasFullDisk({ state, options }: Core, id: NodeId): boolean {
-  const fullAt = state.progress.get(id)?.fullAt ?? null
-  return fullAt !== null && state.now - fullAt < EXPIRY_TIMEOUTS * options.electionTimeoutMs
 }

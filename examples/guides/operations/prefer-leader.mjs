@@ -11,7 +11,8 @@ export function preferLeader(node, id, fetchStatus) {
       await new Promise((resolve) => setTimeout(resolve, 1000))
       const status = await fetchStatus(id).catch(() => null)
       const keepsUp = status?.quorumOk && status.lastApplied >= commitIndex
-      healthySeconds = keepsUp ? healthySeconds + 1 : 0
+      const isShortOfSpace = ['reserve', 'full'].includes(status?.diskSpace?.level) // it would hand leadership back
+      healthySeconds = keepsUp && !isShortOfSpace ? healthySeconds + 1 : 0
       if (healthySeconds < waitSeconds || signal.aborted) continue
       healthySeconds = 0
       waitSeconds = Math.min(4 * waitSeconds, 600) // in case it keeps failing as the leader

@@ -1,10 +1,11 @@
 // Calls to `transferLeadership`. Each resolves when another node becomes the leader, or rejects with the reason why
 // none did. The core decides when a transfer begins and ends; this file turns the outcomes into promises. It needs no
 // timer, because each call has its own deadline. Unless the caller names a voter, leadership is offered to one voter
-// after another, because the leader can't tell which of them have applied their logs.
+// after another.
+import type { TransferEvent } from '../../core/event.js'
 import type { Output, TransferOutcome, TransferRefusal } from '../../core/output.js'
 import { isVoter } from '../../core/quorum.js'
-import { mostUpToDate } from '../../core/transfer.js'
+import { bestSuccessor, nextToOffer } from '../../core/successor.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../base/errors.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
@@ -25,14 +26,15 @@ const MAX_PENDING_TRANSFERS = 1_024
 const OFFER_HEARTBEATS = 1.5
 
 interface TransferRequest {
+  /** The voter that must win for the call to succeed; null if any other node will do. */
   readonly to: NodeId | null
-  /** Whether leadership must move even if the named voter, or every voter, would decline it. */
-  readonly insists: boolean
+  /** The voters to offer leadership to. Null if leadership must move even if the named voter, or every voter, declines. */
+  readonly candidates: readonly NodeId[] | null
 }
 
 class TransferCall extends PendingCall<void> {
   readonly to: NodeId | null
-  readonly insists: boolean
+  readonly candidates: readonly NodeId[] | null
   /** When this call's first transfer attempt began; null until then. */
   startedAt: number | null = null
   /** The voters that have declined leadership during this call. */
@@ -46,7 +48,7 @@ class TransferCall extends PendingCall<void> {
   constructor(calls: PendingCalls, options: ResolvedCallOptions, about: TransferRequest & { release: () => void }) {
     super(calls, options)
     this.to = about.to
-    this.insists = about.insists
+    this.candidates = about.candidates
     this.#release = about.release
   }
 
@@ -81,12 +83,22 @@ export class Transfers {
    * @throws RaftError when the transfer can't begin
    */
   transfer(to: NodeId | null, options: ResolvedCallOptions): Promise<void> {
-    return this.#begin({ to, insists: true }, options)
+    const isOffer = to === null && this.#otherVoters().length > 1
+    return this.#begin({ to, candidates: null }, options, isOffer ? { to, isOffer } : { to })
   }
 
-  /** Like `transfer`, but rejects with RAFT_TIMEOUT if `to` (or every voter, if null) declines. Never throws. */
-  async offer(to: NodeId | null, options: ResolvedCallOptions): Promise<void> {
-    await this.#begin({ to, insists: false }, options)
+  /** Offers leadership to each of `candidates` in turn. Rejects with RAFT_TIMEOUT if none accepts. Never throws. */
+  async offer(candidates: readonly NodeId[], options: ResolvedCallOptions): Promise<void> {
+    const { state, settings } = this.#runtime
+    const first = nextToOffer({ state, options: settings }, candidates, [])
+    if (first === null) throw this.#refusal(state.role === 'leader' ? 'nobodyHeard' : 'notLeader', null)
+    await this.#begin({ to: null, candidates }, options, { to: first, isOffer: true })
+  }
+
+  /** Leader only: returns whether a voter would be no worse than a healthy leader. */
+  isFitToLead(id: NodeId): boolean {
+    const { state, settings } = this.#runtime
+    return bestSuccessor({ state, options: settings }, { candidates: [id], worstDisk: 'ok' }) !== null
   }
 
   onOutput({ transfers }: Output): void {
@@ -105,15 +117,19 @@ export class Transfers {
     }
   }
 
-  #begin({ to, insists }: TransferRequest, options: ResolvedCallOptions): Promise<void> {
+  #begin(
+    request: TransferRequest,
+    options: ResolvedCallOptions,
+    first: Pick<TransferEvent, 'to' | 'isOffer'>,
+  ): Promise<void> {
+    const { to } = request
     if (this.#runtime.state.role !== 'leader') throw this.#refusal('notLeader', to)
     if (this.#open.size >= MAX_PENDING_TRANSFERS) throw this.#refusal('transferring', to)
     this.#lastId += 1
     const id = this.#lastId
-    const call = new TransferCall(this.#calls, options, { to, insists, release: () => this.#open.delete(id) })
+    const call = new TransferCall(this.#calls, options, { ...request, release: () => this.#open.delete(id) })
     this.#open.set(id, call)
-    const isOffer = !insists || (to === null && this.#otherVoters().length > 1)
-    this.#runtime.push(isOffer ? { type: 'transfer', id, to, isOffer } : { type: 'transfer', id, to })
+    this.#runtime.push({ type: 'transfer', id, ...first })
     return call.promise
   }
 
@@ -123,21 +139,23 @@ export class Transfers {
   }
 
   /**
-   * Offers leadership to the next voter after one has declined. Returns whether the call continues. If `call.insists`
-   * is set, all offers share one election timeout; when no voter or no time is left, the voter that declined last is
-   * forced to take over.
+   * Offers leadership to the next voter after one has declined. Returns whether the call continues. If leadership must
+   * move, all offers share one election timeout; when no voter or no time is left, the best of the voters that declined
+   * is forced to take over.
    */
   #tryNextVoter(call: TransferCall, { id, to }: Extract<TransferOutcome, { type: 'ended' }>): boolean {
     const { state, settings } = this.#runtime
+    const context = { state, options: settings }
+    const mustMove = call.candidates === null
     call.declined.push(to)
-    const left = call.to === null ? this.#otherVoters().filter((voter) => !call.declined.includes(voter)) : []
-    const next = mostUpToDate({ state, options: settings }, left)
-    const startedAt = (call.insists ? call.startedAt : null) ?? state.now
+    const next = nextToOffer(context, call.candidates ?? state.quorum.incoming, call.declined)
+    const startedAt = (mustMove ? call.startedAt : null) ?? state.now
     const leftMs = startedAt + settings.electionTimeoutMs - state.now
     if (next !== null && leftMs >= OFFER_HEARTBEATS * settings.heartbeatIntervalMs) {
       this.#runtime.push({ type: 'transfer', id, to: next, isOffer: true, startedAt })
-    } else if (call.insists) {
-      this.#runtime.push({ type: 'transfer', id, to, startedAt })
+    } else if (mustMove) {
+      const best = bestSuccessor(context, { candidates: call.declined, worstDisk: 'full' })
+      this.#runtime.push({ type: 'transfer', id, to: best ?? to, startedAt })
     } else {
       const text = `'${to}' did not accept leadership: check whether its state machine is stalled or behind`
       call.reject(new RaftError('RAFT_TIMEOUT', text, { outcome: 'unknown' }))

@@ -5,9 +5,10 @@
 // Additions also pause while the next snapshot needs the space, or the log would take the space of the snapshot that
 // frees it. That holds only if two snapshots and the reserve fit: a larger state would be rewritten for every few
 // entries.
+import { type BackoffPolicy, nextBackoffMs } from '../../core/handover-backoff.js'
 import type { Message } from '../../core/messages.js'
 import { hasQuorum } from '../../core/quorum.js'
-import { mostUpToDate } from '../../core/transfer.js'
+import { nextToOffer } from '../../core/successor.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../base/errors.js'
 import { MARGIN_SHARE } from '../../base/volume-shares.js'
@@ -26,7 +27,7 @@ import { type DiskSpaceStatus, mebibytes, RETRY_ADVICE, spaceText } from '../fre
 const CALL_SHARE = 1 / 8
 /** With plenty of space, only a growing snapshot can change the level, so it is checked this rarely. */
 const PLENTY_CHECK_MS = 1_000
-const MAX_HANDOVER_BACKOFF_MS = 600_000
+const HANDOVER_BACKOFF: BackoffPolicy = { factor: 2, maxMs: 600_000 }
 const NO_DEADLINE = { signal: undefined, timeoutMs: Number.POSITIVE_INFINITY }
 
 interface ReserveContext {
@@ -199,13 +200,12 @@ export class Reserve {
     // A new leader waits for its followers' reports.
     this.#handOverAt ??= state.now + 2 * settings.heartbeatIntervalMs
     if (state.now < this.#handOverAt || state.transfer !== null) return
-    const candidates = successors.filter((id) => state.quorum.incoming.includes(id))
-    const to = mostUpToDate({ state, options: settings }, candidates)
+    const to = nextToOffer({ state, options: settings }, successors, [])
     if (to === null) return
-    const backoffMs = Math.max(2 * this.#handoverBackoffMs, 2 * settings.electionTimeoutMs)
-    this.#handoverBackoffMs = Math.min(backoffMs, MAX_HANDOVER_BACKOFF_MS)
+    const lastWaitMs = Math.max(this.#handoverBackoffMs, settings.electionTimeoutMs)
+    this.#handoverBackoffMs = nextBackoffMs(lastWaitMs, HANDOVER_BACKOFF)
     this.#handOverAt = state.now + this.#handoverBackoffMs
     this.#runtime.report('warn', 'Offering leadership to a voter with more disk space', { to })
-    this.#context.transfers.offer(to, NO_DEADLINE).catch(ignore)
+    this.#context.transfers.offer(successors, NO_DEADLINE).catch(ignore)
   }
 }

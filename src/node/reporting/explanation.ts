@@ -8,6 +8,7 @@ import { rejoinAdvice } from '../bootstrap/bootstrap.js'
 import { VOTE_RESPONSE_TIMEOUTS } from '../peers/peers.js'
 import { RULES } from '../../core/rules.js'
 import { successorOf } from '../../core/storage-stall.js'
+import type { SuccessorContext } from '../../core/successor.js'
 import { oneLine } from '../../base/values.js'
 import { LARGE_MESSAGES_ADVICE, largeMessagesText } from './large-message-text.js'
 import { DIVERGENCE_ADVICE, DIVERGENCE_GUIDE, divergenceText } from '../failures/divergence-text.js'
@@ -123,13 +124,12 @@ function votersOf({ quorum }: CoreView): readonly NodeId[] {
 
 interface StallFacts {
   readonly id: NodeId
-  readonly settings: { readonly electionTimeoutMs: number }
+  readonly settings: SuccessorContext['options']
 }
 
 /** Whether this leader keeps its leadership despite its slow disk, because no other voter is a better choice. */
-export function hasNoSuccessor(state: CoreView, { id, settings }: StallFacts): boolean {
-  const options = { id, electionTimeoutMs: settings.electionTimeoutMs }
-  return state.transfer === null && successorOf({ state, options, rules: RULES }) === null
+export function hasNoSuccessor(state: CoreView, { settings }: StallFacts): boolean {
+  return state.transfer === null && successorOf({ state, options: settings, rules: RULES }) === null
 }
 
 /** Explains that this leader can't commit because its entries aren't being delivered; null if they reach a quorum. */
@@ -178,7 +178,7 @@ function explainStall(state: CoreView, facts: StallFacts & { readonly now: numbe
   }
   if (!hasNoSuccessor(state, facts)) return `${write} This leader transfers leadership to a voter whose disk is faster.`
   const why = state.quorum.incoming.some((id) => id !== facts.id)
-    ? 'it hears no voter that holds more of the log durably than itself, or no quorum without itself'
+    ? 'it hears no voter that has space and holds more of the log durably than itself, or no quorum without itself'
     : 'it is the only voter'
   return `${write} This node remains the leader, because no other node can take over: ${why}.`
 }

@@ -72,7 +72,7 @@ const REMEMBERED_MS = 60_000
 
 /** The inputs to a peer's status, other than the core's state. */
 export interface PeerStatusFacts extends PeerFacts, LogFacts, SnapshotFacts {
-  readonly settings: Pick<SettingValues, 'electionTimeoutMs'>
+  readonly settings: Pick<SettingValues, 'electionTimeoutMs' | 'heartbeatIntervalMs'>
   readonly now: number
 }
 

@@ -159,6 +159,6 @@ export class BlockingSnapshots {
       this.#runtime.wake()
     }
     // Ignore the outcome here, because `Transfers` already logs an offer that was declined or abandoned.
-    this.#transfers.offer(null, { signal: undefined, timeoutMs }).then(onOver, onOver)
+    this.#transfers.offer(state.quorum.incoming, { signal: undefined, timeoutMs }).then(onOver, onOver)
   }
 }

@@ -38,7 +38,7 @@ export interface ReplayResult {
  * applied.
  */
 export function statusOf(
-  { id, electionTimeoutMs }: Pick<CoreOptions, 'id' | 'electionTimeoutMs'>,
+  { id, electionTimeoutMs, heartbeatIntervalMs }: Pick<CoreOptions, 'id' | 'electionTimeoutMs' | 'heartbeatIntervalMs'>,
   state: CoreView,
 ): RaftStatus {
   const { now, lastApplied: appliedIndex, leaderId, role, commitIndex, termFirstIndex } = state
@@ -69,7 +69,7 @@ export function statusOf(
   }
   return runningStatus(state, {
     options: { id, ownAddress: null, joinAs: { suffrage: 'voter' } },
-    settings: { electionTimeoutMs },
+    settings: { electionTimeoutMs, heartbeatIntervalMs },
     now,
     wallTimeMs: state.wallTime,
     isReady,

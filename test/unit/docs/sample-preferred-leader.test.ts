@@ -4,15 +4,16 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { importExample } from '../../integration/docs/guide-examples.js'
 import { GuideCluster, IDS } from './guide-cluster.js'
 
-/** Starts a cluster that `a` leads and that prefers `c`. The `apply` of `c` takes `delay.ms`. */
-async function start(delay = { ms: 0 }): Promise<GuideCluster<any>> {
+/** Starts a cluster that `a` leads and that prefers `c`. The `apply` of `c` takes `delay.ms`, and its status has `diskSpace`. */
+async function start(delay = { ms: 0 }, diskSpace = { level: 'ok' }): Promise<GuideCluster<any>> {
   const { preferLeader } = (await importExample('operations/prefer-leader.mjs')) as any
   const cluster = new GuideCluster((id) => ({
     ...createStateMachine({ initialState: {}, apply() {} }),
     apply: () => (id === 'c' && delay.ms > 0 ? new Promise((resolve) => setTimeout(resolve, delay.ms)) : undefined),
   }))
   await cluster.bootstrap()
-  for (const id of IDS) preferLeader(cluster.of(id).node, 'c', async (other: string) => cluster.of(other).node.status())
+  const fetchStatus = async (id: string) => ({ ...cluster.of(id).node.status(), diskSpace })
+  for (const id of IDS) preferLeader(cluster.of(id).node, 'c', fetchStatus)
   return cluster
 }
 
@@ -55,6 +56,14 @@ describe('the recipe for a preferred leader', { tags: 'slow' }, () => {
       cluster.network.heal()
     }
     expect(await leaderAfter(cluster, 13)).toBe('c')
+  })
+
+  it('a preferred node that is short of disk space takes over only once it has space', async () => {
+    const diskSpace = { level: 'reserve' }
+    const cluster = await start({ ms: 0 }, diskSpace)
+    expect(await leaderAfter(cluster, 12)).toBe('a')
+    diskSpace.level = 'low'
+    expect(await leaderAfter(cluster, 12)).toBe('c')
   })
 
   it('a preferred node that lags in applying takes over only once it has caught up', async () => {

@@ -1,0 +1,112 @@
+// The one ranking of successors, as the core's own handovers and a requested transfer use it.
+import { describe, expect, it } from 'vitest'
+import { heartbeatResponse, SoloCore } from '../../support/solo-core.js'
+
+type Disks = Record<string, 'ok' | 'reserve' | 'full'>
+
+/** Returns the leader of term 1, whose followers have stored entry 2. All else being equal, `b` succeeds it. */
+function leaderOf(): SoloCore {
+  const leader = new SoloCore()
+  leader.becomeLeader()
+  leader.applies = 'later'
+  leader.propose('x')
+  for (const peer of ['b', 'c']) leader.acknowledge(peer, 2)
+  return leader
+}
+
+/** Advances time while the followers in `disks` answer heartbeats, and report their disks. */
+function pass(leader: SoloCore, ms: number, disks: Disks): void {
+  for (let passed = 0; passed < ms; passed += 10) {
+    leader.tick(10)
+    for (const [peer, level] of Object.entries(disks)) {
+      leader.receive(peer, heartbeatResponse({ term: 1, sentMs: leader.clock }))
+      const spareBytes = level === 'ok' ? 1 : 0
+      leader.receive(peer, {
+        type: 'spaceReport',
+        term: 1,
+        isAnnouncement: false,
+        isFull: level === 'full',
+        spareBytes,
+      })
+    }
+  }
+}
+
+function requestTransfer(leader: SoloCore): string | undefined {
+  leader.step({ type: 'transfer', now: leader.clock, id: 1, to: null })
+  return leader.state.transfer?.to
+}
+
+describe('a transfer without a target', () => {
+  it.each([
+    { b: 'ok', c: 'ok', successor: 'b' },
+    { b: 'reserve', c: 'ok', successor: 'c' },
+    { b: 'full', c: 'reserve', successor: 'c' },
+    { b: 'full', c: 'full', successor: 'b' },
+  ] as const)('with the disks $b and $c, a transfer goes to $successor', ({ successor, ...disks }) => {
+    const leader = leaderOf()
+    pass(leader, 50, disks)
+    expect(requestTransfer(leader)).toBe(successor)
+  })
+
+  it('a voter whose report of a short disk has expired is a successor again', () => {
+    const leader = leaderOf()
+    pass(leader, 50, { b: 'reserve', c: 'ok' })
+    for (let passed = 0; passed < 400; passed += 10) {
+      leader.tick(10)
+      for (const peer of ['b', 'c']) leader.receive(peer, heartbeatResponse({ term: 1, sentMs: leader.clock }))
+    }
+    expect(requestTransfer(leader)).toBe('b')
+  })
+
+  it('a voter with space goes first, although the latest entry is still on its way to it', () => {
+    const leader = leaderOf()
+    pass(leader, 50, { b: 'reserve', c: 'ok' })
+    leader.propose('y')
+    leader.acknowledge('b', 3)
+    expect(requestTransfer(leader)).toBe('c')
+  })
+
+  it('a voter inside its reserve goes before one that has stopped storing entries', () => {
+    const leader = leaderOf()
+    leader.propose('y')
+    leader.acknowledge('b', 3)
+    pass(leader, 90, { b: 'reserve', c: 'ok' })
+    expect(requestTransfer(leader)).toBe('b')
+  })
+
+  it('a voter inside its reserve goes before one that has just fallen silent', () => {
+    const leader = leaderOf()
+    pass(leader, 50, { b: 'reserve', c: 'ok' })
+    pass(leader, 70, { b: 'reserve' })
+    expect(requestTransfer(leader)).toBe('b')
+  })
+})
+
+describe('a leader that serves no clients', () => {
+  it.each([
+    { b: 'reserve', c: 'ok', offers: ['c', 'b'] },
+    { b: 'full', c: 'ok', offers: ['c'] },
+    { b: 'full', c: 'full', offers: [] },
+  ] as const)('with the disks $b and $c, a stalled state machine causes offers to $offers', ({ offers, ...disks }) => {
+    const leader = leaderOf()
+    pass(leader, 1_000, disks)
+    leader.step({ type: 'applyStalled', now: leader.clock, tookMs: 1_000, limitMs: 1_000 })
+    pass(leader, 400, disks)
+    expect(leader.take('timeoutNow').map(({ to }) => to)).toEqual(offers)
+  })
+
+  it.each([
+    { b: 'reserve', c: 'ok', successor: 'c' },
+    { b: 'full', c: 'reserve', successor: 'c' },
+    { b: 'full', c: 'full', successor: undefined },
+  ] as const)('with the disks $b and $c, a hung disk causes a transfer to $successor', ({ successor, ...disks }) => {
+    const leader = leaderOf()
+    leader.persistence = 'later'
+    leader.propose('y')
+    for (const peer of ['b', 'c']) leader.acknowledge(peer, 3)
+    pass(leader, 200, disks)
+    leader.step({ type: 'storageStalled', now: leader.clock, tookMs: 200, limitMs: 200 })
+    expect(leader.state.transfer?.to).toBe(successor)
+  })
+})

@@ -1,0 +1,66 @@
+// Handovers of leadership among voters of which some are short of disk space.
+import { describe, expect, it } from 'vitest'
+import { ADD, MIB, SpaceCluster } from './space-cluster.js'
+
+const FIVE = ['a', 'b', 'c', 'd', 'e']
+
+/** Returns the list to which each new leader adds its id. */
+function watchLeaders(cluster: SpaceCluster): string[] {
+  const leaders: string[] = []
+  for (const [id, { node }] of cluster.runs) {
+    node.on('leader', (leader) => {
+      if (leader?.id === id) leaders.push(id)
+    })
+  }
+  return leaders
+}
+
+/** Blocks the state machines of some followers, until they decline leadership. Returns a function that ends this. */
+async function stallApply(cluster: SpaceCluster, ids: readonly string[]): Promise<() => void> {
+  const { promise, resolve } = Promise.withResolvers<void>()
+  for (const id of ids) cluster.run(id).memory.onApply = () => promise
+  await cluster.propose('a', 'memory', ADD)
+  await cluster.until(() => ids.every((id) => !cluster.run(id).node.status().ready))
+  return resolve
+}
+
+describe('a stopping leader', () => {
+  it.each(FIVE.slice(1))('while %s is short of space, a stop causes one change of leader', async (short) => {
+    const cluster = await SpaceCluster.start(FIVE)
+    await cluster.setFree(15 * MIB, short)
+    const leaders = watchLeaders(cluster)
+    await cluster.settled(cluster.run('a').node.stop())
+    await cluster.clock.run(2_000)
+    expect(leaders).toHaveLength(1)
+    expect(leaders).not.toContain(short)
+  })
+
+  it('a stopping leader hands over even if every other voter is short of space', async () => {
+    const cluster = await SpaceCluster.start(['a', 'b', 'c'])
+    await cluster.setFree(15 * MIB, 'b', 'c')
+    const leaders = watchLeaders(cluster)
+    await cluster.settled(cluster.run('a').node.stop())
+    expect(leaders).toHaveLength(1)
+  })
+
+  it.each(['b', 'c'])('if all voters decline, %s is forced to take over when it alone has space', async (fit) => {
+    const cluster = await SpaceCluster.start(['a', 'b', 'c'], { heartbeatIntervalMs: 10 })
+    await cluster.setFree(15 * MIB, fit === 'b' ? 'c' : 'b')
+    const resume = await stallApply(cluster, ['b', 'c'])
+    const leaders = watchLeaders(cluster)
+    await cluster.settled(cluster.run('a').node.stop())
+    resume()
+    expect(leaders).toEqual([fit])
+  })
+})
+
+describe('a leader that is short of space', () => {
+  it.each(['b', 'c'])('a leader that is short of space asks the next voter when %s declines', async (stalled) => {
+    const cluster = await SpaceCluster.start(['a', 'b', 'c'])
+    const resume = await stallApply(cluster, [stalled])
+    const leaders = watchLeaders(cluster)
+    await cluster.setFree(15 * MIB, 'a')
+    resume()
+    expect(leaders).toEqual([stalled === 'b' ? 'c' : 'b'])
+  })
+})
