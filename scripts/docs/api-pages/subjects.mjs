@@ -16,7 +16,7 @@ export const ABOUT = {
   'abstract-level': `A replicated, sorted key-value database with the API of Level. ${page('Use it', 'how-to/keep-the-state-on-disk.md#use-a-replicated-level-database')}; ${page('its guarantees, errors and limits', 'reference/replicated-level.md')}.`,
   bullmq: `A backend for BullMQ 6 on the cluster, in place of Redis.`,
   'status-page': `A web page that shows the state of the cluster. ${page('How to serve it', 'how-to/watch-a-cluster.md#the-status-page')}.`,
-  admin: `The routes through which \`npx helios-raft\` operates a running node. ${page('How to serve them', 'reference/command-line.md#serve-the-admin-handler')}.`,
+  admin: `The routes through which the \`helios-raft\` program operates a running node. ${page('How to serve them', 'reference/command-line.md#serve-the-admin-handler')}.`,
   opentelemetry: `Traces of writes for OpenTelemetry. ${page('All spans', 'how-to/watch-a-cluster.md#traces')}.`,
   testing: `Tests what you build on the library: state machines, stores, transports, and whole clusters in virtual time. ${page('Which tool is for what', 'how-to/test-your-state-machine.md')}.`,
 }

@@ -4,6 +4,9 @@
 //
 // A voter is replaced in one step, because a crash between a promotion and a demotion would leave four voters, which
 // tolerate no more failures than three.
+//
+// Five voters may shrink to three. A rollout of three processes that starts the new ones first raises the voters to
+// five, and once the old ones have stopped, three of five would tolerate no failure.
 import { failureTolerance } from '../../node/reporting/failure-tolerance.js'
 import type { MemberHealth } from './member-health.js'
 import { hasResigned, MIN_VOTERS, requestedVoters } from './shrinking.js'

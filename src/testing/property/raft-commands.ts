@@ -29,6 +29,7 @@ export interface RaftCommandsOptions<Command, Result, Model extends object, SM =
   /**
    * Applies a command to the model as the state machine would, and returns the result. Must not change `command`. Not
    * called for a command that `beforePropose` or `validate` refuses. With `combine`, `version` is that of the command's part.
+   * It gets no `timestamp`, so a model can't predict what expires.
    */
   apply(model: Model, command: Command, context: { readonly version: number }): Result
   /** Throws unless the state machine agrees with the model. Must not modify either. */
