@@ -19,7 +19,7 @@ export async function proposeWithKey(node, key, command) {
     if (cause.code === 'RAFT_INVALID_OPTION') throw cause // HTTP 400
     // Report the outcome as unknown even if `cause` says `rejected`, because an earlier call with this key may have
     // been applied.
-    throw new RaftError(cause.code, `${cause.code}: retry with the key ${key}`, { cause, outcome: 'unknown' })
+    throw new RaftError(cause.code, `${cause.message}; a retry must use the key ${key}`, { cause, outcome: 'unknown' })
   })
   const { result } = await session.propose({ ...command, fingerprint: sent }, { sequence: 1 })
   const { fingerprint, ...answer } = result
