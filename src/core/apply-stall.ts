@@ -57,7 +57,8 @@ export function checkApplyStall(core: Core): void {
   const asked = applyStall.askedIn === state.currentTerm ? applyStall.asked : []
   const round = asked.length > 0 ? applyStall : nextRound(core)
   if (round === null) return
-  const successor = nextToOffer(core, state.quorum.incoming, asked)
+  // A leader that is only behind still completes commands, unlike one with a full disk.
+  const successor = nextToOffer(core, { worstDisk: applyStall.since === null ? 'reserve' : 'full', tried: asked })
   if (successor === null) {
     if (asked.length > 0) state.applyStall = { ...applyStall, asked: [] }
     return

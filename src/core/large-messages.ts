@@ -152,7 +152,7 @@ function successorOf(core: Core): NodeId | null {
   const longest = Math.max(...voters.map(matchOf))
   const equals = voters.filter((id) => matchOf(id) === longest)
   // The target of the previous leadership transfer may also be unable to send large messages.
-  return bestSuccessor(core, { candidates: equals, worstDisk: 'reserve', tried: [state.lostEntriesTransfer?.to] })
+  return bestSuccessor(core, { candidates: equals, tried: [state.lostEntriesTransfer?.to] })
 }
 
 /**

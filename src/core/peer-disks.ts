@@ -5,7 +5,10 @@ import type { SpaceReport } from './messages.js'
 import type { CoreOptions, CoreView } from './state.js'
 import type { NodeId } from './types.js'
 
-/** A disk inside its `reserve` has no space for additions, and a `full` one accepts no entries. */
+/**
+ * At `reserve`, a disk has no space for additions: it is inside its reserve, or its next snapshot needs the rest. A
+ * `full` one accepts no entries.
+ */
 export type DiskLevel = 'ok' | 'reserve' | 'full'
 
 /** A report of disk space expires after this many election timeouts. */

@@ -69,7 +69,7 @@ export function successorOf(context: SuccessorContext & { readonly rules: StallR
   )
   // The target of the last leadership transfer didn't take over, or leadership came back to this stalled node.
   const tried = [state.storageStall.handedOverTo]
-  return bestSuccessor(context, { candidates: ahead, worstDisk: 'reserve', tried })
+  return bestSuccessor(context, { candidates: ahead, tried })
 }
 
 type StallRules = Pick<Core['rules'], 'hasWon' | 'isAheadOfStall'>

@@ -76,7 +76,7 @@ export function continueTransfer(core: Core): void {
 export function transferBeforeLeaving(core: Core): boolean {
   const { state } = core
   if (state.transfer === null) {
-    const best = bestSuccessor(core, { worstDisk: 'full' })
+    const best = bestSuccessor(core)
     if (best === null) return true
     beginTransfer(core, 0, best)
   } else continueTransfer(core)
@@ -135,6 +135,6 @@ function targetOf(core: Core, to: NodeId | null): { readonly id: NodeId } | { re
   const others = state.quorum.incoming.filter((id) => id !== options.id && state.progress.has(id))
   if (to !== null) return others.includes(to) ? { id: to } : { refusal: to === options.id ? 'self' : 'notVoter' }
   if (others.length === 0) return { refusal: 'onlyVoter' }
-  const best = bestSuccessor(core, { worstDisk: 'full' })
+  const best = bestSuccessor(core)
   return best === null ? { refusal: 'nobodyHeard' } : { id: best }
 }

@@ -5,7 +5,7 @@
 import type { TransferEvent } from '../../core/event.js'
 import type { Output, TransferOutcome, TransferRefusal } from '../../core/output.js'
 import { isVoter } from '../../core/quorum.js'
-import { bestSuccessor, nextToOffer } from '../../core/successor.js'
+import { bestSuccessor, nextToOffer, type SuccessorChoice, type SuccessorContext } from '../../core/successor.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../base/errors.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
@@ -28,13 +28,13 @@ const OFFER_HEARTBEATS = 1.5
 interface TransferRequest {
   /** The voter that must win for the call to succeed; null if any other node will do. */
   readonly to: NodeId | null
-  /** The voters to offer leadership to. Null if leadership must move even if the named voter, or every voter, declines. */
-  readonly candidates: readonly NodeId[] | null
+  /** The voters to offer leadership to; null if it must move even if the named voter, or every voter, declines. */
+  readonly choice: SuccessorChoice | null
 }
 
 class TransferCall extends PendingCall<void> {
   readonly to: NodeId | null
-  readonly candidates: readonly NodeId[] | null
+  readonly choice: SuccessorChoice | null
   /** When this call's first transfer attempt began; null until then. */
   startedAt: number | null = null
   /** The voters that have declined leadership during this call. */
@@ -48,7 +48,7 @@ class TransferCall extends PendingCall<void> {
   constructor(calls: PendingCalls, options: ResolvedCallOptions, about: TransferRequest & { release: () => void }) {
     super(calls, options)
     this.to = about.to
-    this.candidates = about.candidates
+    this.choice = about.choice
     this.#release = about.release
   }
 
@@ -84,21 +84,23 @@ export class Transfers {
    */
   transfer(to: NodeId | null, options: ResolvedCallOptions): Promise<void> {
     const isOffer = to === null && this.#otherVoters().length > 1
-    return this.#begin({ to, candidates: null }, options, isOffer ? { to, isOffer } : { to })
+    return this.#begin({ to, choice: null }, options, isOffer ? { to, isOffer } : { to })
   }
 
-  /** Offers leadership to each of `candidates` in turn. Rejects with RAFT_TIMEOUT if none accepts. Never throws. */
+  /**
+   * Offers leadership in turn to each of `candidates` whose disk isn't full. Rejects with RAFT_TIMEOUT if none accepts.
+   * Never throws.
+   */
   async offer(candidates: readonly NodeId[], options: ResolvedCallOptions): Promise<void> {
-    const { state, settings } = this.#runtime
-    const first = nextToOffer({ state, options: settings }, candidates, [])
-    if (first === null) throw this.#refusal(state.role === 'leader' ? 'nobodyHeard' : 'notLeader', null)
-    await this.#begin({ to: null, candidates }, options, { to: first, isOffer: true })
+    const choice: SuccessorChoice = { candidates, worstDisk: 'reserve' }
+    const first = bestSuccessor(this.#context, choice)
+    if (first === null) throw this.#refusal('nobodyHeard', null)
+    await this.#begin({ to: null, choice }, options, { to: first, isOffer: true })
   }
 
   /** Leader only: returns whether a voter would be no worse than a healthy leader. */
   isFitToLead(id: NodeId): boolean {
-    const { state, settings } = this.#runtime
-    return bestSuccessor({ state, options: settings }, { candidates: [id], worstDisk: 'ok' }) !== null
+    return bestSuccessor(this.#context, { candidates: [id], worstDisk: 'ok' }) !== null
   }
 
   onOutput({ transfers }: Output): void {
@@ -133,6 +135,10 @@ export class Transfers {
     return call.promise
   }
 
+  get #context(): SuccessorContext {
+    return { state: this.#runtime.state, options: this.#runtime.settings }
+  }
+
   #otherVoters(): readonly NodeId[] {
     const { options, state } = this.#runtime
     return state.quorum.incoming.filter((voter) => voter !== options.id)
@@ -145,16 +151,15 @@ export class Transfers {
    */
   #tryNextVoter(call: TransferCall, { id, to }: Extract<TransferOutcome, { type: 'ended' }>): boolean {
     const { state, settings } = this.#runtime
-    const context = { state, options: settings }
-    const mustMove = call.candidates === null
+    const mustMove = call.choice === null
     call.declined.push(to)
-    const next = nextToOffer(context, call.candidates ?? state.quorum.incoming, call.declined)
+    const next = nextToOffer(this.#context, { ...call.choice, tried: call.declined })
     const startedAt = (mustMove ? call.startedAt : null) ?? state.now
     const leftMs = startedAt + settings.electionTimeoutMs - state.now
     if (next !== null && leftMs >= OFFER_HEARTBEATS * settings.heartbeatIntervalMs) {
       this.#runtime.push({ type: 'transfer', id, to: next, isOffer: true, startedAt })
     } else if (mustMove) {
-      const best = bestSuccessor(context, { candidates: call.declined, worstDisk: 'full' })
+      const best = bestSuccessor(this.#context, { candidates: call.declined })
       this.#runtime.push({ type: 'transfer', id, to: best ?? to, startedAt })
     } else {
       const text = `'${to}' did not accept leadership: check whether its state machine is stalled or behind`

@@ -8,7 +8,7 @@
 import { type BackoffPolicy, nextBackoffMs } from '../../core/handover-backoff.js'
 import type { Message } from '../../core/messages.js'
 import { hasQuorum } from '../../core/quorum.js'
-import { nextToOffer } from '../../core/successor.js'
+import { bestSuccessor } from '../../core/successor.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../base/errors.js'
 import { MARGIN_SHARE } from '../../base/volume-shares.js'
@@ -200,7 +200,7 @@ export class Reserve {
     // A new leader waits for its followers' reports.
     this.#handOverAt ??= state.now + 2 * settings.heartbeatIntervalMs
     if (state.now < this.#handOverAt || state.transfer !== null) return
-    const to = nextToOffer({ state, options: settings }, successors, [])
+    const to = bestSuccessor({ state, options: settings }, { candidates: successors })
     if (to === null) return
     const lastWaitMs = Math.max(this.#handoverBackoffMs, settings.electionTimeoutMs)
     this.#handoverBackoffMs = nextBackoffMs(lastWaitMs, HANDOVER_BACKOFF)

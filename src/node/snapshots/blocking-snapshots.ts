@@ -148,7 +148,10 @@ export class BlockingSnapshots {
     return 2 * heard.length > state.quorum.incoming.length
   }
 
-  /** Offers leadership once. The snapshot starts afterwards, whether or not another voter took over. */
+  /**
+   * Offers leadership once. The snapshot starts afterwards, whether or not another voter took over. Even a voter that is
+   * short of space will do, because it might otherwise win an election in which calls fail.
+   */
   #offerLeadership(): void {
     const { options, settings, state } = this.#runtime
     options.logger.info({ node: options.id }, 'Offering leadership before a snapshot that may block the event loop')

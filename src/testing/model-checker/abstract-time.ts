@@ -56,6 +56,7 @@ export function normalizeTime(state: CoreState, keeps: KeptTimes): void {
   // can fire that heartbeat at any time.
   state.indexBeforeBurst = Number.NEGATIVE_INFINITY
   state.committedAt = now
+  state.commitAtHeartbeats = [0, 0]
   state.commitBroadcastDeadline = Number.POSITIVE_INFINITY
   state.quorumCheckSince = now
   state.lateTickAt = Number.NEGATIVE_INFINITY

@@ -72,6 +72,25 @@ describe('a leader whose large messages are lost', () => {
     expect([cluster.leader?.id, termOf(cluster)]).toEqual(['c', 2])
   })
 
+  it.each([
+    { full: ['b'], successor: 'c' },
+    { full: ['c'], successor: 'b' },
+    { full: ['b', 'c'], successor: 'b' },
+  ])(
+    'with full disks on $full, a leader whose large messages are lost hands over to $successor',
+    ({ full, successor }) => {
+      const cluster = ledByA()
+      const leader = cluster.node('a')
+      leader.propose(LARGE)
+      run(cluster, 100, { lost: largeAt('a') })
+      for (const id of full) {
+        leader.receive(id, { type: 'spaceReport', term: 1, isAnnouncement: false, isFull: true, spareBytes: 0 })
+      }
+      run(cluster, 300, { lost: largeAt('a') })
+      expect(cluster.leader?.id).toBe(successor)
+    },
+  )
+
   it('a leader whose large messages are dropped reports the affected follower but keeps leading if the other nodes cannot form a quorum', () => {
     const cluster = ledByA()
     cluster.crash('c')

@@ -67,13 +67,19 @@ describe('a transfer without a target', () => {
     expect(requestTransfer(leader)).toBe('c')
   })
 
-  it('a voter inside its reserve goes before one that has stopped storing entries', () => {
-    const leader = leaderOf()
-    leader.propose('y')
-    leader.acknowledge('b', 3)
-    pass(leader, 90, { b: 'reserve', c: 'ok' })
-    expect(requestTransfer(leader)).toBe('b')
-  })
+  it.each(['reserve', 'full'] as const)(
+    'a voter whose disk is at %s goes before one that lags, although it makes progress',
+    (b) => {
+      const leader = leaderOf()
+      for (let count = 0; count < 20; count++) leader.propose('y')
+      leader.acknowledge('b', 22)
+      for (let index = 3; index < 12; index++) {
+        pass(leader, 10, { b, c: 'ok' })
+        leader.acknowledge('c', index)
+      }
+      expect(requestTransfer(leader)).toBe('b')
+    },
+  )
 
   it('a voter inside its reserve goes before one that has just fallen silent', () => {
     const leader = leaderOf()
@@ -83,11 +89,18 @@ describe('a transfer without a target', () => {
   })
 })
 
-describe('a leader that serves no clients', () => {
+describe("the core's own handovers", () => {
+  it('a leader with an apply backlog offers leadership to a voter inside its reserve, but not to a full one', () => {
+    const leader = leaderOf()
+    const disks = { b: 'full', c: 'reserve' } as const
+    leader.step({ type: 'applied', now: leader.clock, index: 1, backlogMs: 1_000 })
+    pass(leader, 1_500, disks)
+    expect(leader.take('timeoutNow').map(({ to }) => to)).toEqual(['c'])
+  })
+
   it.each([
     { b: 'reserve', c: 'ok', offers: ['c', 'b'] },
-    { b: 'full', c: 'ok', offers: ['c'] },
-    { b: 'full', c: 'full', offers: [] },
+    { b: 'full', c: 'reserve', offers: ['c', 'b'] },
   ] as const)('with the disks $b and $c, a stalled state machine causes offers to $offers', ({ offers, ...disks }) => {
     const leader = leaderOf()
     pass(leader, 1_000, disks)
@@ -99,7 +112,7 @@ describe('a leader that serves no clients', () => {
   it.each([
     { b: 'reserve', c: 'ok', successor: 'c' },
     { b: 'full', c: 'reserve', successor: 'c' },
-    { b: 'full', c: 'full', successor: undefined },
+    { b: 'full', c: 'full', successor: 'b' },
   ] as const)('with the disks $b and $c, a hung disk causes a transfer to $successor', ({ successor, ...disks }) => {
     const leader = leaderOf()
     leader.persistence = 'later'

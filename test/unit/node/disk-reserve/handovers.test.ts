@@ -1,6 +1,6 @@
 // Handovers of leadership among voters of which some are short of disk space.
 import { describe, expect, it } from 'vitest'
-import { ADD, MIB, SpaceCluster } from './space-cluster.js'
+import { ADD, DELETE, MIB, SpaceCluster } from './space-cluster.js'
 
 const FIVE = ['a', 'b', 'c', 'd', 'e']
 
@@ -43,6 +43,35 @@ describe('a stopping leader', () => {
     expect(leaders).toHaveLength(1)
   })
 
+  it('a stopping leader hands over to a voter that is short of space, if the other is far behind', async () => {
+    const cluster = await SpaceCluster.start(['a', 'b', 'c'])
+    await cluster.setFree(15 * MIB, 'b')
+    let arrivesAt = 0
+    cluster.network.isLost = ({ from, to, message }) => {
+      if (to !== 'c' || message.type !== 'appendEntries') return false
+      arrivesAt = Math.max(arrivesAt, cluster.clock.now()) + 1 + 15 * message.entries.length
+      cluster.clock.schedule(arrivesAt, () => cluster.network.inject(from, to, message))
+      return true
+    }
+    for (let count = 0; count < 100; count++) await cluster.propose('a', 'memory', DELETE)
+    const leaders = watchLeaders(cluster)
+    await cluster.settled(cluster.run('a').node.stop())
+    expect(leaders).toEqual(['b'])
+  })
+
+  it.each(['b', 'c'])(
+    'if all disks are full, a stopping leader asks the next voter when %s declines',
+    async (stalled) => {
+      const cluster = await SpaceCluster.start(['a', 'b', 'c'])
+      const resume = await stallApply(cluster, [stalled])
+      await cluster.setFree(MIB, 'a', 'b', 'c')
+      const leaders = watchLeaders(cluster)
+      await cluster.settled(cluster.run('a').node.stop())
+      resume()
+      expect(leaders).toEqual([stalled === 'b' ? 'c' : 'b'])
+    },
+  )
+
   it.each(['b', 'c'])('if all voters decline, %s is forced to take over when it alone has space', async (fit) => {
     const cluster = await SpaceCluster.start(['a', 'b', 'c'], { heartbeatIntervalMs: 10 })
     await cluster.setFree(15 * MIB, fit === 'b' ? 'c' : 'b')
@@ -51,6 +80,22 @@ describe('a stopping leader', () => {
     await cluster.settled(cluster.run('a').node.stop())
     resume()
     expect(leaders).toEqual([fit])
+  })
+})
+
+describe('a leader that loses its vote', () => {
+  it.each([
+    { short: ['b'], successor: 'c' },
+    { short: ['c'], successor: 'b' },
+    { short: ['b', 'c'], successor: expect.any(String) },
+  ])('with too little space on $short, a demoted leader hands over once', async ({ short, successor }) => {
+    const cluster = await SpaceCluster.start(['a', 'b', 'c'])
+    await cluster.setFree(15 * MIB, ...short)
+    const leaders = watchLeaders(cluster)
+    await cluster.settled(cluster.run('a').node.demote('a'))
+    // Shorter than an election timeout, so that only a handover can have brought the leader.
+    await cluster.clock.run(50)
+    expect(leaders).toEqual([successor])
   })
 })
 
