@@ -95,13 +95,6 @@ export function checkMs(name: string, value: unknown): number {
   return refuse(`${name} is ${show(value)}: use a non-negative number of ms`)
 }
 
-/** Validates a ratio from 0 to 1. @throws RaftError RAFT_INVALID_OPTION */
-export function checkRatio(name: string, value: unknown): void {
-  if (!(typeof value === 'number' && value >= 0 && value <= 1)) {
-    refuse(`${name} is ${show(value)}: use a number from 0 to 1`)
-  }
-}
-
 /** Checks that `value` is a safe integer of at least `min`. @throws RaftError RAFT_INVALID_OPTION */
 export function checkCount(name: string, value: unknown, min: number): void {
   if (!(Number.isSafeInteger(value) && (value as number) >= min)) {

@@ -7,7 +7,6 @@ import {
   checkGivenKeys,
   checkMs,
   checkObject,
-  checkRatio,
   oneOf,
   refuse,
   show,
@@ -171,5 +170,12 @@ function checkSpan(name: string, value: unknown): void {
 function optional(check: FieldCheck): FieldCheck {
   return (name, value) => {
     if (value !== undefined) check(name, value)
+  }
+}
+
+/** Validates a ratio from 0 to 1. @throws RaftError RAFT_INVALID_OPTION */
+function checkRatio(name: string, value: unknown): void {
+  if (!(typeof value === 'number' && value >= 0 && value <= 1)) {
+    refuse(`${name} is ${show(value)}: use a number from 0 to 1`)
   }
 }
