@@ -72,7 +72,9 @@ describe('npm test', () => {
   it('npm test leaves out slow tests, counts them, and ends with the commands that run them', () => {
     const { status, printed } = npmTest(WITH_SLOW)
     expect(printed).toMatch(/✓ paper .* 2 tests .* 1 slow\n/)
-    expect(printed).toMatch(/Skipped as slow: 1 test and 0 whole files\. .*\n +npm test -- --tagsFilter=slow .*\n.*\n +npm run test:all .*\n$/)
+    expect(printed).toMatch(
+      /Skipped as slow: 1 test and 0 whole files\. .*\n +npm test -- --tagsFilter=slow .*\n.*\n +npm run test:all .*\n$/,
+    )
     expect(status).toBe(0)
   })
 
@@ -82,11 +84,14 @@ describe('npm test', () => {
     expect(status).toBe(0)
   })
 
-  it.each(['--size=standard', '--tagsFilter=slow'])('npm test -- %s loads a file that is slow as a whole', (argument) => {
-    const { status, printed } = npmTest(WITH_SLOW_FILE, argument)
-    expect(printed).toContain('Error: the slow file was loaded')
-    expect(status).toBe(1)
-  })
+  it.each(['--size=standard', '--tagsFilter=slow'])(
+    'npm test -- %s loads a file that is slow as a whole',
+    (argument) => {
+      const { status, printed } = npmTest(WITH_SLOW_FILE, argument)
+      expect(printed).toContain('Error: the slow file was loaded')
+      expect(status).toBe(1)
+    },
+  )
 
   it.each(['test/paper', '-t=slow', '--project=!long*', '--tagsFilter=slow'])(
     'npm test -- %s runs slow tests',
