@@ -1,9 +1,14 @@
 // The client of docs/how-to/call-from-another-process.md, against three members that serve the guide's application.
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import type { RequestListener, ServerResponse } from 'node:http'
-import { expect, it } from 'vitest'
+import { join } from 'node:path'
+import { afterEach, expect, it } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
+import { tempDirectory } from '../../support/temp-directory.js'
+import { recordRun } from '../../unit/docs/check-report.js'
 import { ServedNodes, serve } from '../admin/served-nodes.js'
 import { importExample } from './guide-examples.js'
+import { cleanUp, root, run } from './samples.js'
 
 const { createClient } = (await importExample('sessions/client.mjs')) as any
 const { createPayments } = (await importExample('sessions/payments.mjs')) as any
@@ -24,6 +29,24 @@ async function payments() {
   }
   return { nodes, network, requests, urlOf }
 }
+
+afterEach(cleanUp)
+
+it("the page's program pays once, however often it runs", { tags: 'slow' }, async () => {
+  const page = 'docs/how-to/call-from-another-process.md'
+  const [, code = ''] = /```js\n(import \{ createClient \}[^]*?)```/.exec(readFileSync(join(root, page), 'utf8')) ?? []
+  const { urlOf } = await payments()
+  const urls = [await urlOf('a'), await urlOf('b'), await urlOf('c')]
+  const program = code.replace(/http:\/\/127\.0\.0\.1:\d+/g, () => urls.pop()!)
+  const directory = tempDirectory()
+  copyFileSync(join(root, 'examples/guides/sessions/client.mjs'), join(directory, 'client.mjs'))
+  writeFileSync(join(directory, 'pay.mjs'), program)
+  // The number is coloured if FORCE_COLOR is set.
+  const paid = { code: 0, printed: expect.stringMatching(/^\{ total: (?:\W\[\d+m)?5\D/) }
+  expect(await run(directory, ['pay.mjs'])).toEqual(paid)
+  expect(await run(directory, ['pay.mjs'])).toEqual(paid)
+  recordRun(page, code)
+})
 
 it.each<[string, (response: ServerResponse) => unknown]>([
   ['drops the connection', (response) => response.destroy()],
