@@ -1,14 +1,17 @@
 // Chooses the voter that takes over from this leader (thesis §3.10). Every handover asks here, whatever its reason, so
 // that none prefers a voter that would have to pass leadership on.
 import { type DiskLevel, diskLevelOf } from './peer-disks.js'
-import { heardAt, isResponsive } from './progress.js'
+import { heardAt, isResponsive, type Progress } from './progress.js'
 import type { CoreOptions, CoreView } from './state.js'
 import type { NodeId } from './types.js'
+import type { DeepReadonly } from './view.js'
 
-/** A voter that has missed this many heartbeats may be dead, although it still counts as responsive. */
-const SILENT_HEARTBEATS = 2
+/** How much later than the others a voter may respond without lagging, as a share of the heartbeat interval. */
+const LAG_SHARE = 1 / 4
 
 const DISK_RANKS: Readonly<Record<DiskLevel, number>> = { ok: 0, reserve: 1, full: 2 }
+/** A lagging voter ranks below every disk, because a transfer that times out is worse than a second handover. */
+const LAGGING_RANK = 3
 
 export interface SuccessorContext {
   readonly state: CoreView
@@ -36,19 +39,19 @@ export function bestSuccessor(context: SuccessorContext, choice: SuccessorChoice
   const { candidates = state.quorum.incoming, worstDisk = 'full', tried = [] } = choice
   const voters = [...state.progress].filter(([id]) => candidates.includes(id) && state.quorum.incoming.includes(id))
   const responsive = voters.filter(([, progress]) => isResponsive(context, progress))
+  const lastConfirmedAt = Math.max(...voters.map(([, { confirmedAt }]) => confirmedAt))
   const ranked = (responsive.length > 0 ? responsive : voters).flatMap(([id, progress]) => {
     const { matchIndex, confirmedAt } = progress
     const diskRank = DISK_RANKS[diskLevelOf(context, id)]
     const silentMs = state.now - heardAt(state, progress)
     if (silentMs >= options.electionTimeoutMs || diskRank > DISK_RANKS[worstDisk]) return []
-    const isSilent = silentMs > SILENT_HEARTBEATS * options.heartbeatIntervalMs
     // The first criterion that differs decides, and the lower value wins.
     const criteria = [
       Number(tried.includes(id)),
-      // A transfer to a voter that can't catch up times out, which is worse than a second handover.
-      Number(isSilent || matchIndex < state.commitAtHeartbeats[0]),
-      diskRank,
+      isLagging(context, progress, lastConfirmedAt) ? LAGGING_RANK : diskRank,
       -matchIndex,
+      // When entries get lost, every voter lags.
+      diskRank,
       -confirmedAt,
       // The voter that answered the latest heartbeat first is the nearest. Without an answer, recent contact counts.
       Number.isFinite(confirmedAt) ? -silentMs : silentMs,
@@ -67,6 +70,22 @@ export function bestSuccessor(context: SuccessorContext, choice: SuccessorChoice
 export function nextToOffer(context: SuccessorContext, choice: SuccessorChoice): NodeId | null {
   const best = bestSuccessor(context, choice)
   return choice.tried?.includes(best) ? null : best
+}
+
+/**
+ * Returns whether a voter may be disconnected, dead, distant or slow, and so might not take over in time.
+ * @param lastConfirmedAt - send time of the latest heartbeat that any candidate has answered
+ */
+function isLagging(
+  { state, options }: SuccessorContext,
+  progress: DeepReadonly<Progress>,
+  lastConfirmedAt: number,
+): boolean {
+  const toleranceMs = LAG_SHARE * options.heartbeatIntervalMs
+  if (progress.state !== 'replicate' || lastConfirmedAt - progress.confirmedAt > toleranceMs) return true
+  // Under load, even a healthy voter lacks the latest committed entries, but it keeps acknowledging.
+  const isAcknowledging = state.now - progress.waitingSince <= toleranceMs
+  return progress.matchIndex < (isAcknowledging ? state.commitAtHeartbeats[0] : state.commitIndex)
 }
 
 function compareCriteria(one: readonly number[], other: readonly number[]): number {

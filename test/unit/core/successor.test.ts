@@ -19,7 +19,7 @@ function pass(leader: SoloCore, ms: number, disks: Disks): void {
   for (let passed = 0; passed < ms; passed += 10) {
     leader.tick(10)
     for (const [peer, level] of Object.entries(disks)) {
-      leader.receive(peer, heartbeatResponse({ term: 1, sentMs: leader.clock }))
+      leader.receive(peer, heartbeatResponse({ term: 1, sentMs: leader.clock, echoMs: leader.clock }))
       const spareBytes = level === 'ok' ? 1 : 0
       leader.receive(peer, {
         type: 'spaceReport',
@@ -81,10 +81,26 @@ describe('a transfer without a target', () => {
     },
   )
 
-  it('a voter inside its reserve goes before one that has just fallen silent', () => {
+  it('a voter inside its reserve goes before one that has missed the latest heartbeat', () => {
     const leader = leaderOf()
     pass(leader, 50, { b: 'reserve', c: 'ok' })
-    pass(leader, 70, { b: 'reserve' })
+    pass(leader, 30, { b: 'reserve' })
+    expect(requestTransfer(leader)).toBe('b')
+  })
+
+  it('a voter inside its reserve goes before one whose connection has just closed', () => {
+    const leader = leaderOf()
+    pass(leader, 50, { b: 'reserve', c: 'ok' })
+    leader.peerStatus('c', 'closed')
+    expect(requestTransfer(leader)).toBe('b')
+  })
+
+  it('a voter inside its reserve goes before one whose disk has just begun to hang', () => {
+    const leader = leaderOf()
+    pass(leader, 50, { b: 'reserve', c: 'ok' })
+    leader.propose('y')
+    leader.acknowledge('b', 3)
+    pass(leader, 10, { b: 'reserve', c: 'ok' })
     expect(requestTransfer(leader)).toBe('b')
   })
 })
