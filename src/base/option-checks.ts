@@ -60,11 +60,6 @@ export function checkObject(name: string, value: unknown, use: string): Readonly
   return refuse(`${name} is ${show(value)}: use ${use}`)
 }
 
-/** Returns `value` if it is an array. @throws RaftError RAFT_INVALID_OPTION */
-export function checkArray(name: string, value: unknown, use: string): readonly unknown[] {
-  return Array.isArray(value) ? (value as readonly unknown[]) : refuse(`${name} is ${show(value)}: use ${use}`)
-}
-
 /** Checks that `value` is a function. @throws RaftError RAFT_INVALID_OPTION */
 export function checkFunction(name: string, value: unknown, use: string): void {
   if (typeof value !== 'function') refuse(`${name} is ${show(value)}: use ${use}`)

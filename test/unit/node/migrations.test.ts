@@ -11,7 +11,8 @@ import {
   type StateMachine,
 } from 'helios-raft'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { chunksOf, readAll } from '../../../src/node/application/snapshot-chunks.js'
+import { chunksOf } from '../../../src/node/application/snapshot-chunks.js'
+import { readAll } from '../../../src/testing/base/read-all.js'
 import { ComparedCluster, IDS, PLACEMENTS } from '../../support/compared-cluster.js'
 import { amountsOf, createPrices, hidden } from '../../support/migrated-state.js'
 import { TestClock } from '../../support/test-cluster.js'
