@@ -13,7 +13,7 @@ import { MAX_STALL_PATIENCE_MS } from './rules.js'
 import { send } from './send.js'
 import type { CoreView } from './state.js'
 import { clearStuck } from './stuck-peer.js'
-import { bestSuccessor } from './successor.js'
+import { bestSuccessor, responsivePeers } from './successor.js'
 import { beginTransfer } from './transfer.js'
 import type { NodeId } from './types.js'
 
@@ -87,7 +87,7 @@ export function peersWithoutEntries(state: CoreView, electionTimeoutMs: number):
 /** Returns whether this leader and its responsive peers, excluding `peers`, form a quorum. */
 export function commitsWithout(context: Context, peers: readonly NodeId[]): boolean {
   const { state, options, rules } = context
-  const reached = peersWhere(state, (progress) => isResponsive(context, progress)).filter((id) => !peers.includes(id))
+  const reached = responsivePeers(context).filter((id) => !peers.includes(id))
   return rules.hasWon(state.quorum, new Set([options.id, ...reached]))
 }
 
@@ -145,7 +145,7 @@ export function handleUnansweredForward(core: Core, from: NodeId, { term, sizeBy
  */
 function successorOf(core: Core): NodeId | null {
   const { state, rules } = core
-  const heard = peersWhere(state, (progress) => isResponsive(core, progress))
+  const heard = responsivePeers(core)
   if (!rules.hasWon(state.quorum, new Set(heard))) return null
   const voters = heard.filter((id) => state.quorum.incoming.includes(id))
   const matchOf = (id: NodeId): number => state.progress.get(id)?.matchIndex ?? 0

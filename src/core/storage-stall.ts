@@ -4,10 +4,9 @@
 // no leader would last when every disk is slow (H125). A follower with a stalled disk doesn't campaign.
 import type { Core } from './core.js'
 import type { StorageStalledEvent } from './event.js'
-import { isResponsive } from './progress.js'
 import { NO_STALL } from './stall-state.js'
 import type { CoreState } from './state.js'
-import { bestSuccessor, type SuccessorContext } from './successor.js'
+import { bestSuccessor, responsivePeers, type SuccessorContext } from './successor.js'
 import { beginTransfer } from './transfer.js'
 import type { NodeId } from './types.js'
 
@@ -62,10 +61,10 @@ export function checkStorageStall(core: Core): void {
  */
 export function successorOf(context: SuccessorContext & { readonly rules: StallRules }): NodeId | null {
   const { state, rules } = context
-  const heard = [...state.progress].filter(([, progress]) => isResponsive(context, progress))
-  if (!rules.hasWon(state.quorum, new Set(heard.map(([id]) => id)))) return null
-  const ahead = heard.flatMap(([id, { matchIndex }]) =>
-    rules.isAheadOfStall(matchIndex, state.persistedIndex) ? id : [],
+  const heard = responsivePeers(context)
+  if (!rules.hasWon(state.quorum, new Set(heard))) return null
+  const ahead = heard.filter((id) =>
+    rules.isAheadOfStall(state.progress.get(id)?.matchIndex ?? 0, state.persistedIndex),
   )
   // The target of the last leadership transfer didn't take over, or leadership came back to this stalled node.
   const tried = [state.storageStall.handedOverTo]

@@ -72,6 +72,14 @@ export function nextToOffer(context: SuccessorContext, choice: SuccessorChoice):
   return choice.tried?.includes(best) ? null : best
 }
 
+/** Returns the peers that have responded within an election timeout. A handover may need them to form a quorum. */
+export function responsivePeers(context: {
+  readonly state: CoreView
+  readonly options: Pick<CoreOptions, 'electionTimeoutMs'>
+}): NodeId[] {
+  return [...context.state.progress].flatMap(([id, progress]) => (isResponsive(context, progress) ? id : []))
+}
+
 /**
  * Returns whether a voter may be disconnected, dead, distant or slow, and so might not take over in time.
  * @param lastConfirmedAt - send time of the latest heartbeat that any candidate has answered

@@ -1,7 +1,9 @@
 // Makes a leader offer leadership to another voter before it takes a snapshot, if its previous snapshot blocked the
 // event loop for about an election timeout or longer. The followers would otherwise elect a new leader, and the calls
 // in flight would fail. Every wait here is bounded: a snapshot is delayed, never prevented.
-import { heardAt, isResponsive } from '../../core/progress.js'
+import { heardAt } from '../../core/progress.js'
+import { hasQuorum } from '../../core/quorum.js'
+import { responsivePeers } from '../../core/successor.js'
 import type { Transfers } from '../calls/transfers.js'
 import { reportProblem } from '../platform/fallback-logger.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
@@ -72,7 +74,7 @@ export class BlockingSnapshots {
   /** Returns whether the snapshot that is due may start now. If not, ask again in each turn of the node's main loop. */
   mayBegin(): boolean {
     if (this.#offer !== 'none') return this.#offer === 'over'
-    const { state, clock } = this.#runtime
+    const { state, clock, settings } = this.#runtime
     // With fewer than three voters, there is no quorum without this node, whichever node leads.
     if (!this.isBlockingLeader || state.quorum.incoming.length < 3) return true
     const now = clock.now()
@@ -80,7 +82,7 @@ export class BlockingSnapshots {
     // Wait for a follower that may be blocked by its own snapshot. If this node blocked too, the next leader would have
     // no quorum.
     if (this.#awaitsFollower(this.#dueAt, now)) return false
-    if (!this.#hasQuorumWithoutSelf(now)) return true
+    if (!hasQuorum(state.quorum, new Set(responsivePeers({ state, options: settings })))) return true
     this.#offerLeadership()
     return false
   }
@@ -138,14 +140,6 @@ export class BlockingSnapshots {
       if (progress.contactAt === null) return now - state.quorumCheckSince < settings.electionTimeoutMs
       return progress.confirmedAt < dueAt && now - progress.contactAt < waitMs
     })
-  }
-
-  #hasQuorumWithoutSelf(now: number): boolean {
-    const { state, settings } = this.#runtime
-    const heard = state.quorum.incoming.filter((id) =>
-      isResponsive({ state: { now }, options: settings }, state.progress.get(id)),
-    )
-    return 2 * heard.length > state.quorum.incoming.length
   }
 
   /**

@@ -8,7 +8,13 @@ import { SILENT } from '../../../support/fake-runtime.js'
 /** Returns the leader `a` of three voters, elected at time 0, with an election timeout of 1 s. */
 function newLeader() {
   const progress = new Map(['b', 'c'].map((id) => [id, newProgress(0, 0)]))
-  const state = { role: 'leader', now: 0, quorumCheckSince: 0, quorum: { incoming: ['a', 'b', 'c'] }, progress }
+  const state = {
+    role: 'leader',
+    now: 0,
+    quorumCheckSince: 0,
+    quorum: { incoming: ['a', 'b', 'c'], outgoing: [] },
+    progress,
+  }
   const runtime = {
     state,
     clock: { now: () => state.now },
