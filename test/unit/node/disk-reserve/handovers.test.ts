@@ -1,4 +1,5 @@
 // Handovers of leadership among voters of which some are short of disk space.
+// @module-tag slow
 import { describe, expect, it } from 'vitest'
 import { ADD, DELETE, MIB, SpaceCluster } from './space-cluster.js'
 
