@@ -35,7 +35,7 @@ const WANTED = [
   /^dist\/.+\.(js|d\.ts)$/,
   /^dist\/core\/build-id$/,
   /^dist\/commonjs\/[\w-]+\.(cjs|d\.cts)$/,
-  /^src\/.+(\.ts|\/README\.md)$/,
+  /^src\/.+\.(ts|md)$/,
 ]
 const UNWANTED = [/^(dist|src)\/.*\.(test|spec)\./, /tsbuildinfo/, /(^|\/)(test|node_modules|coverage|data)\//]
 const NEEDED = ['package.json', 'README.md', 'LICENSE', 'CHANGELOG.md', 'UPGRADING.md']

@@ -26,7 +26,7 @@ export const testing = [
   folder('world', ['base']),
   folder('disk', ['base', 'world'], { packages: ['abstract-level'], types: ['abstract-level'] }),
   folder('trace', ['base', 'world']),
-  { ...folder('states', []), values: [...LIBRARY, 'abstract-level'] },
+  { ...folder('states', []), values: [...LIBRARY, 'testing/base', 'abstract-level'] },
   folder('checkers', ['world', 'disk', 'states']),
   folder('cluster', ['base', 'world', 'disk', 'trace', 'checkers', 'states']),
   folder('liveness', ['base', 'world', 'disk', 'checkers', 'cluster']),
