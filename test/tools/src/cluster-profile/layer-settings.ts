@@ -1,5 +1,6 @@
 // The settings of one simulated run of the cluster layer, drawn from its seed. The heartbeat interval is close to the
 // election timeout, so that leases expire in nearly every run.
+import { NEWEST_VERSION } from '../../../../dist/cluster/state/versions.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { ClusterShape } from '../../../../dist/testing/cluster/fault-plan.js'
 import type { DiskSpeed } from '../../../../dist/testing/disk/virtual-disk.js'
@@ -93,7 +94,7 @@ export const LAYER_BUCKETS: readonly string[] = [
   'layer.queue.stalled',
   'layer.role.hung',
   'layer.role.rebalanced.version4',
-  'layer.role.rebalanced.version6',
+  `layer.role.rebalanced.version${NEWEST_VERSION}`,
   'layer.role.stoppedItself',
   'layer.try.abandoned',
   'layer.watch.delete',
