@@ -84,12 +84,6 @@ export function checkBoolean(name: string, value: unknown): void {
   if (typeof value !== 'boolean') refuse(`${name} is ${show(value)}: use true or false`)
 }
 
-/** Validates a simulated time or a duration, in ms. @throws RaftError RAFT_INVALID_OPTION */
-export function checkMs(name: string, value: unknown): number {
-  if (typeof value === 'number' && value >= 0 && Number.isFinite(value)) return value
-  return refuse(`${name} is ${show(value)}: use a non-negative number of ms`)
-}
-
 /** Checks that `value` is a safe integer of at least `min`. @throws RaftError RAFT_INVALID_OPTION */
 export function checkCount(name: string, value: unknown, min: number): void {
   if (!(Number.isSafeInteger(value) && (value as number) >= min)) {

@@ -7,6 +7,7 @@ const LIBRARY = [
   'interfaces',
   ...GROUND,
   'base/option-checks.ts',
+  'base/check-ms.ts',
   'codec',
   'stores',
   'transports',

@@ -1,7 +1,8 @@
 // Validates each field of a fault, so that a misspelled fault is never mistaken for a harmless one. Faults are injected
 // by `inject.ts`.
 import { FAULT_TYPES, type FaultKind } from './fault-plan.js'
-import { checkCount, checkGivenKeys, checkMs, checkObject, oneOf, refuse, show } from '../../base/option-checks.js'
+import { checkCount, checkGivenKeys, checkObject, oneOf, refuse, show } from '../../base/option-checks.js'
+import { checkMs } from '../../base/check-ms.js'
 import { checkArray } from '../base/check-array.js'
 import { withArticle } from '../../base/values.js'
 

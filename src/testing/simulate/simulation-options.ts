@@ -9,11 +9,11 @@ import {
   checkFunction,
   checkGivenKeys,
   checkMethods,
-  checkMs,
   checkObject,
   refuse,
   show,
 } from '../../base/option-checks.js'
+import { checkMs } from '../../base/check-ms.js'
 import { checkArray } from '../base/check-array.js'
 import type { SimulationOptions } from './report.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
