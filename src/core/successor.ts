@@ -6,12 +6,12 @@ import type { CoreOptions, CoreView } from './state.js'
 import type { NodeId } from './types.js'
 import type { DeepReadonly } from './view.js'
 
-/** How much later than the others a voter may respond without lagging, as a share of the heartbeat interval. */
-const LAG_SHARE = 1 / 4
+/** A voter lags if its last answered heartbeat is this many intervals older than another's. One may be in flight. */
+const LAG_HEARTBEATS = 1.5
 
 const DISK_RANKS: Readonly<Record<DiskLevel, number>> = { ok: 0, reserve: 1, full: 2 }
-/** A lagging voter ranks below every disk, because a transfer that times out is worse than a second handover. */
-const LAGGING_RANK = 3
+
+type PeerView = DeepReadonly<Progress>
 
 export interface SuccessorContext {
   readonly state: CoreView
@@ -28,39 +28,48 @@ export interface SuccessorChoice {
   readonly worstDisk?: DiskLevel
   /** The voters that have declined leadership, or failed to keep it. */
   readonly tried?: readonly (NodeId | null | undefined)[]
+  /** Whether to choose the voter that should take over soonest, even if another has more space. */
+  readonly ignoresSpace?: boolean
 }
 
 /**
  * Returns the best successor among the voters that responded within an election timeout, or null. Just after an
  * election, if none has responded yet, those in their grace period count.
+ *
+ * The voters are ordered by how soon they should take over. A later one wins only if it has more disk space and keeps
+ * up, because a transfer that times out is worse than a second handover.
  */
 export function bestSuccessor(context: SuccessorContext, choice: SuccessorChoice = {}): NodeId | null {
   const { state, options } = context
   const { candidates = state.quorum.incoming, worstDisk = 'full', tried = [] } = choice
   const voters = [...state.progress].filter(([id]) => candidates.includes(id) && state.quorum.incoming.includes(id))
   const responsive = voters.filter(([, progress]) => isResponsive(context, progress))
-  const lastConfirmedAt = Math.max(...voters.map(([, { confirmedAt }]) => confirmedAt))
   const ranked = (responsive.length > 0 ? responsive : voters).flatMap(([id, progress]) => {
     const { matchIndex, confirmedAt } = progress
     const diskRank = DISK_RANKS[diskLevelOf(context, id)]
     const silentMs = state.now - heardAt(state, progress)
     if (silentMs >= options.electionTimeoutMs || diskRank > DISK_RANKS[worstDisk]) return []
+    const wasTried = tried.includes(id)
     // The first criterion that differs decides, and the lower value wins.
     const criteria = [
-      Number(tried.includes(id)),
-      isLagging(context, progress, lastConfirmedAt) ? LAGGING_RANK : diskRank,
+      Number(wasTried),
       -matchIndex,
-      // When entries get lost, every voter lags.
-      diskRank,
+      // A closed connection restarts the probe.
+      Number(progress.state !== 'replicate'),
       -confirmedAt,
       // The voter that answered the latest heartbeat first is the nearest. Without an answer, recent contact counts.
       Number.isFinite(confirmedAt) ? -silentMs : silentMs,
       Number(!state.termVotes.has(id)),
     ]
-    return { id, criteria }
+    return { id, progress, diskRank, wasTried, criteria }
   })
-  ranked.sort((one, other) => compareCriteria(one.criteria, other.criteria))
-  return ranked[0]?.id ?? null
+  const [first] = ranked.sort((one, other) => compareCriteria(one.criteria, other.criteria))
+  if (first === undefined) return null
+  if (choice.ignoresSpace === true) return first.id
+  const rivals = ranked.filter(
+    (each) => each.wasTried === first.wasTried && keepsUp(context, each.progress, first.progress),
+  )
+  return rivals.reduce((best, each) => (each.diskRank < best.diskRank ? each : best), first).id
 }
 
 /**
@@ -80,20 +89,12 @@ export function responsivePeers(context: {
   return [...context.state.progress].flatMap(([id, progress]) => (isResponsive(context, progress) ? id : []))
 }
 
-/**
- * Returns whether a voter may be disconnected, dead, distant or slow, and so might not take over in time.
- * @param lastConfirmedAt - send time of the latest heartbeat that any candidate has answered
- */
-function isLagging(
-  { state, options }: SuccessorContext,
-  progress: DeepReadonly<Progress>,
-  lastConfirmedAt: number,
-): boolean {
-  const toleranceMs = LAG_SHARE * options.heartbeatIntervalMs
-  if (progress.state !== 'replicate' || lastConfirmedAt - progress.confirmedAt > toleranceMs) return true
-  // Under load, even a healthy voter lacks the latest committed entries, but it keeps acknowledging.
-  const isAcknowledging = state.now - progress.waitingSince <= toleranceMs
-  return progress.matchIndex < (isAcknowledging ? state.commitAtHeartbeats[0] : state.commitIndex)
+/** Returns false if a voter is known to be disconnected, dead, distant or slow, compared with the `first` in the order. */
+function keepsUp({ state, options }: SuccessorContext, voter: PeerView, first: PeerView): boolean {
+  if (voter.state !== 'replicate' && first.state === 'replicate') return false
+  if (first.confirmedAt > voter.confirmedAt + LAG_HEARTBEATS * options.heartbeatIntervalMs) return false
+  // Under load, even a healthy voter lacks the latest committed entries.
+  return voter.matchIndex >= Math.min(first.matchIndex, state.commitAtHeartbeats[0])
 }
 
 function compareCriteria(one: readonly number[], other: readonly number[]): number {

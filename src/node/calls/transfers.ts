@@ -2,7 +2,6 @@
 // none did. The core decides when a transfer begins and ends; this file turns the outcomes into promises. It needs no
 // timer, because each call has its own deadline. Unless the caller names a voter, leadership is offered to one voter
 // after another.
-import type { TransferEvent } from '../../core/event.js'
 import type { Output, TransferOutcome, TransferRefusal } from '../../core/output.js'
 import { isVoter } from '../../core/quorum.js'
 import { bestSuccessor, nextToOffer, type SuccessorChoice, type SuccessorContext } from '../../core/successor.js'
@@ -25,6 +24,9 @@ const MAX_PENDING_TRANSFERS = 1_024
  */
 const OFFER_HEARTBEATS = 1.5
 
+/** The share of an election timeout that a voter gets to take over, if only its disk space has put it first. */
+const TRIAL_SHARE = 1 / 2
+
 interface TransferRequest {
   /** The voter that must win for the call to succeed; null if any other node will do. */
   readonly to: NodeId | null
@@ -39,6 +41,8 @@ class TransferCall extends PendingCall<void> {
   startedAt: number | null = null
   /** The voters that have declined leadership during this call. */
   readonly declined: NodeId[] = []
+  /** Whether only its disk space has put the current target first, so that it gets less time. */
+  isOnTrial = false
   /** The target chosen by the core; null until the transfer begins. */
   target: NodeId | null = null
   /** Whether this node has stepped down and the call is waiting to learn the new leader. */
@@ -83,8 +87,7 @@ export class Transfers {
    * @throws RaftError when the transfer can't begin
    */
   transfer(to: NodeId | null, options: ResolvedCallOptions): Promise<void> {
-    const isOffer = to === null && this.#otherVoters().length > 1
-    return this.#begin({ to, choice: null }, options, isOffer ? { to, isOffer } : { to })
+    return this.#begin({ to, choice: null }, options)
   }
 
   /**
@@ -92,10 +95,7 @@ export class Transfers {
    * Never throws.
    */
   async offer(candidates: readonly NodeId[], options: ResolvedCallOptions): Promise<void> {
-    const choice: SuccessorChoice = { candidates, worstDisk: 'reserve' }
-    const first = bestSuccessor(this.#context, choice)
-    if (first === null) throw this.#refusal('nobodyHeard', null)
-    await this.#begin({ to: null, choice }, options, { to: first, isOffer: true })
+    await this.#begin({ to: null, choice: { candidates, worstDisk: 'reserve' } }, options)
   }
 
   /** Leader only: returns whether a voter would be no worse than a healthy leader. */
@@ -119,20 +119,33 @@ export class Transfers {
     }
   }
 
-  #begin(
-    request: TransferRequest,
-    options: ResolvedCallOptions,
-    first: Pick<TransferEvent, 'to' | 'isOffer'>,
-  ): Promise<void> {
-    const { to } = request
+  #begin({ to, choice }: TransferRequest, options: ResolvedCallOptions): Promise<void> {
     if (this.#runtime.state.role !== 'leader') throw this.#refusal('notLeader', to)
     if (this.#open.size >= MAX_PENDING_TRANSFERS) throw this.#refusal('transferring', to)
     this.#lastId += 1
     const id = this.#lastId
-    const call = new TransferCall(this.#calls, options, { ...request, release: () => this.#open.delete(id) })
+    const call = new TransferCall(this.#calls, options, { to, choice, release: () => this.#open.delete(id) })
     this.#open.set(id, call)
-    this.#runtime.push({ type: 'transfer', id, ...first })
+    const isOffer = choice !== null || (to === null && this.#otherVoters().length > 1)
+    const first = isOffer ? bestSuccessor(this.#context, { ...choice }) : null
+    if (first !== null) this.#offerTo(first, call, { id })
+    else if (choice === null) this.#runtime.push({ type: 'transfer', id, to })
+    else call.reject(this.#refusal('nobodyHeard', null))
     return call.promise
+  }
+
+  /**
+   * If leadership must move, a voter that was chosen for its disk space gets less time, which leaves some for another.
+   * The leader can't see that a voter has just died, or that its idle disk is slow.
+   */
+  #offerTo(to: NodeId, call: TransferCall, { id, startedAt }: { id: number; startedAt?: number }): void {
+    const { clock, settings } = this.#runtime
+    const quickest = bestSuccessor(this.#context, { tried: call.declined, ignoresSpace: true })
+    call.isOnTrial = call.choice === null && quickest !== to
+    // The core abandons a transfer one election timeout after its start, which by default is when it gets the event.
+    const backdatedTo = clock.now() - (1 - TRIAL_SHARE) * settings.electionTimeoutMs
+    const from = call.isOnTrial ? Math.min(startedAt ?? backdatedTo, backdatedTo) : startedAt
+    this.#runtime.push({ type: 'transfer', id, to, isOffer: true, startedAt: from })
   }
 
   get #context(): SuccessorContext {
@@ -145,19 +158,23 @@ export class Transfers {
   }
 
   /**
-   * Offers leadership to the next voter after one has declined. Returns whether the call continues. If leadership must
-   * move, all offers share one election timeout; when no voter or no time is left, the best of the voters that declined
-   * is forced to take over.
+   * Offers leadership to the next voter after one has declined, or used up its trial. Returns whether the call
+   * continues. If leadership must move, the offers share one election timeout; when no voter or no time is left, the
+   * best of the voters that declined is forced to take over.
    */
-  #tryNextVoter(call: TransferCall, { id, to }: Extract<TransferOutcome, { type: 'ended' }>): boolean {
+  #tryNextVoter(call: TransferCall, { id, to, wasDeclined }: Extract<TransferOutcome, { type: 'ended' }>): boolean {
     const { state, settings } = this.#runtime
     const mustMove = call.choice === null
     call.declined.push(to)
-    const next = nextToOffer(this.#context, { ...call.choice, tried: call.declined })
+    call.isOnTrial = false
+    // After an offer that got no answer, the transfer begins again with the quickest voter.
+    const ignoresSpace = wasDeclined !== true
+    if (ignoresSpace) call.startedAt = state.now
+    const next = nextToOffer(this.#context, { ...call.choice, tried: call.declined, ignoresSpace })
     const startedAt = (mustMove ? call.startedAt : null) ?? state.now
     const leftMs = startedAt + settings.electionTimeoutMs - state.now
     if (next !== null && leftMs >= OFFER_HEARTBEATS * settings.heartbeatIntervalMs) {
-      this.#runtime.push({ type: 'transfer', id, to: next, isOffer: true, startedAt })
+      this.#offerTo(next, call, { id, startedAt })
     } else if (mustMove) {
       const best = bestSuccessor(this.#context, { candidates: call.declined })
       this.#runtime.push({ type: 'transfer', id, to: best ?? to, startedAt })
@@ -192,13 +209,13 @@ export class Transfers {
       logger.info({ node, to }, 'Handing over leadership')
       return
     }
-    if (outcome.wasDeclined === true) {
+    const { reason, wasDeclined } = outcome
+    if (wasDeclined === true || (call?.isOnTrial === true && reason !== 'steppedDown')) {
       logger.info({ node, to }, 'Leadership offer not accepted')
       if (call === undefined || !this.#tryNextVoter(call, outcome)) this.#runtime.onTransferEnded()
       return
     }
     this.#runtime.onTransferEnded()
-    const { reason } = outcome
     if (reason === 'steppedDown') {
       if (call !== undefined) call.hasSteppedDown = true
       // The core hands over by itself (id 0) after a fault, such as a stalled disk, or when this node has lost its vote.

@@ -81,10 +81,10 @@ describe('a transfer without a target', () => {
     },
   )
 
-  it('a voter inside its reserve goes before one that has missed the latest heartbeat', () => {
+  it('a voter inside its reserve goes before one that has missed two heartbeats', () => {
     const leader = leaderOf()
     pass(leader, 50, { b: 'reserve', c: 'ok' })
-    pass(leader, 30, { b: 'reserve' })
+    pass(leader, 60, { b: 'reserve' })
     expect(requestTransfer(leader)).toBe('b')
   })
 
@@ -95,12 +95,20 @@ describe('a transfer without a target', () => {
     expect(requestTransfer(leader)).toBe('b')
   })
 
-  it('a voter inside its reserve goes before one whose disk has just begun to hang', () => {
+  it('a voter with space goes first, although its answer to the latest heartbeat is in flight', () => {
     const leader = leaderOf()
     pass(leader, 50, { b: 'reserve', c: 'ok' })
-    leader.propose('y')
-    leader.acknowledge('b', 3)
-    pass(leader, 10, { b: 'reserve', c: 'ok' })
+    pass(leader, 30, { b: 'reserve' })
+    expect(requestTransfer(leader)).toBe('c')
+  })
+
+  it('with enough space, the longest log goes first, although its answer to a heartbeat is in flight', () => {
+    const leader = leaderOf()
+    pass(leader, 50, { b: 'ok', c: 'ok' })
+    pass(leader, 30, { c: 'ok' })
+    for (let count = 0; count < 20; count++) leader.propose('y')
+    leader.acknowledge('b', 22)
+    leader.acknowledge('c', 3)
     expect(requestTransfer(leader)).toBe('b')
   })
 })

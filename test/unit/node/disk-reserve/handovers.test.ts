@@ -60,6 +60,24 @@ describe('a stopping leader', () => {
     expect(leaders).toEqual(['b'])
   })
 
+  it.each(['has just died', 'has a disk that has just begun to hang'])(
+    'a stopping leader falls back to a voter that is short of space, if the chosen one %s',
+    async (fault) => {
+      const cluster = await SpaceCluster.start(FIVE)
+      await cluster.setFree(15 * MIB, 'b', 'c', 'd')
+      const { promise: hung, resolve: resume } = Promise.withResolvers<void>()
+      const { logStore } = cluster.disk('e').storage
+      const write = logStore.write.bind(logStore)
+      if (fault === 'has just died') cluster.network.isLost = ({ from, to }) => from === 'e' || to === 'e'
+      else logStore.write = (batch) => hung.then(() => write(batch))
+      const leaders = watchLeaders(cluster)
+      await cluster.settled(cluster.run('a').node.stop())
+      resume()
+      expect(leaders).toHaveLength(1)
+      expect(cluster.lines).not.toContain('Stopping without a leadership transfer')
+    },
+  )
+
   it.each(['b', 'c'])(
     'if all disks are full, a stopping leader asks the next voter when %s declines',
     async (stalled) => {
