@@ -29,10 +29,6 @@ export function equalBytes(one: Uint8Array, other: Uint8Array): boolean {
   return true
 }
 
-export function hexOf(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
-}
-
 export function isArrayBuffer(value: unknown): value is ArrayBuffer {
   return value instanceof ArrayBuffer || isTagged(value, 'ArrayBuffer')
 }

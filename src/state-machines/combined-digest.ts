@@ -1,5 +1,4 @@
 // The digest of a combined state: each part that has a digest contributes its name and digest, so a mismatch shows which part differs.
-import { hexOf } from '../base/values.js'
 import { Sha256 } from '../codec/sha256.js'
 import { isThenable } from '../base/promises.js'
 import type { Part } from './part.js'
@@ -28,5 +27,5 @@ function digestOf(part: Part): string | Promise<string> {
 function joined(digests: readonly string[]): string {
   const text = digests.join(' ')
   if (text.length <= MAX_CHARACTERS) return text
-  return hexOf(new Sha256().update(new TextEncoder().encode(text)).digest())
+  return new Sha256().update(new TextEncoder().encode(text)).digest().toHex()
 }
