@@ -64,8 +64,7 @@ export function bestSuccessor(context: SuccessorContext, choice: SuccessorChoice
     return { id, progress, diskRank, wasTried, criteria }
   })
   const [first] = ranked.sort((one, other) => compareCriteria(one.criteria, other.criteria))
-  if (first === undefined) return null
-  if (choice.ignoresSpace === true) return first.id
+  if (first === undefined || choice.ignoresSpace === true) return first?.id ?? null
   const rivals = ranked.filter(
     (each) => each.wasTried === first.wasTried && keepsUp(context, each.progress, first.progress),
   )

@@ -103,7 +103,7 @@ export interface Members {
    * @param to - id of the voter, which takes over even if its state machine is stalled or behind, and may then pass
    *   leadership on. If omitted, the voters heard from recently are asked one after another, beginning with those that
    *   keep up and have disk space. A voter that is stalled or behind then takes over only if no other voter accepts in time.
-   *   One that was chosen for its disk space gets half an election timeout, and then the transfer begins again with another
+   *   One that was chosen for its disk space may get only half an election timeout, and then the transfer begins again with another
    * @throws RaftError RAFT_NOT_LEADER, RAFT_TRANSFERRING (another transfer is in progress), RAFT_TIMEOUT (the transfer was abandoned; if
    *   the outcome is `unknown`, `to` may still win), RAFT_LEADERSHIP_LOST (a third node won), RAFT_INVALID_OPTION (`to` isn't a voter, or
    *   this node is the only one), RAFT_ABORTED, RAFT_STOPPED

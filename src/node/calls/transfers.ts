@@ -3,8 +3,14 @@
 // timer, because each call has its own deadline. Unless the caller names a voter, leadership is offered to one voter
 // after another.
 import type { Output, TransferOutcome, TransferRefusal } from '../../core/output.js'
-import { isVoter } from '../../core/quorum.js'
-import { bestSuccessor, nextToOffer, type SuccessorChoice, type SuccessorContext } from '../../core/successor.js'
+import { hasQuorum, isVoter } from '../../core/quorum.js'
+import {
+  bestSuccessor,
+  nextToOffer,
+  responsivePeers,
+  type SuccessorChoice,
+  type SuccessorContext,
+} from '../../core/successor.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../base/errors.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
@@ -24,7 +30,10 @@ const MAX_PENDING_TRANSFERS = 1_024
  */
 const OFFER_HEARTBEATS = 1.5
 
-/** The share of an election timeout that a voter gets to take over, if only its disk space has put it first. */
+/**
+ * The share of an election timeout, or of the call's timeout if that is shorter, that a voter gets to take over if only
+ * its disk space has put it first.
+ */
 const TRIAL_SHARE = 1 / 2
 
 interface TransferRequest {
@@ -37,6 +46,7 @@ interface TransferRequest {
 class TransferCall extends PendingCall<void> {
   readonly to: NodeId | null
   readonly choice: SuccessorChoice | null
+  readonly timeoutMs: number
   /** When this call's first transfer attempt began; null until then. */
   startedAt: number | null = null
   /** The voters that have declined leadership during this call. */
@@ -53,6 +63,7 @@ class TransferCall extends PendingCall<void> {
     super(calls, options)
     this.to = about.to
     this.choice = about.choice
+    this.timeoutMs = options.timeoutMs
     this.#release = about.release
   }
 
@@ -139,11 +150,15 @@ export class Transfers {
    * The leader can't see that a voter has just died, or that its idle disk is slow.
    */
   #offerTo(to: NodeId, call: TransferCall, { id, startedAt }: { id: number; startedAt?: number }): void {
-    const { clock, settings } = this.#runtime
+    const { clock, options, settings, state } = this.#runtime
     const quickest = bestSuccessor(this.#context, { tried: call.declined, ignoresSpace: true })
-    call.isOnTrial = call.choice === null && quickest !== to
+    const others = responsivePeers(this.#context).filter((peer) => peer !== to)
+    // A voter that has begun to campaign votes for no other, so a second candidate must be able to win without it.
+    call.isOnTrial =
+      call.choice === null && quickest !== to && hasQuorum(state.quorum, new Set([options.id, ...others]))
     // The core abandons a transfer one election timeout after its start, which by default is when it gets the event.
-    const backdatedTo = clock.now() - (1 - TRIAL_SHARE) * settings.electionTimeoutMs
+    const trialMs = TRIAL_SHARE * Math.min(settings.electionTimeoutMs, call.timeoutMs)
+    const backdatedTo = clock.now() + trialMs - settings.electionTimeoutMs
     const from = call.isOnTrial ? Math.min(startedAt ?? backdatedTo, backdatedTo) : startedAt
     this.#runtime.push({ type: 'transfer', id, to, isOffer: true, startedAt: from })
   }
@@ -167,13 +182,15 @@ export class Transfers {
     const mustMove = call.choice === null
     call.declined.push(to)
     call.isOnTrial = false
-    // After an offer that got no answer, the transfer begins again with the quickest voter.
-    const ignoresSpace = wasDeclined !== true
-    if (ignoresSpace) call.startedAt = state.now
-    const next = nextToOffer(this.#context, { ...call.choice, tried: call.declined, ignoresSpace })
+    // After an offer that got no answer, the transfer begins again.
+    if (wasDeclined !== true) call.startedAt = state.now
     const startedAt = (mustMove ? call.startedAt : null) ?? state.now
-    const leftMs = startedAt + settings.electionTimeoutMs - state.now
-    if (next !== null && leftMs >= OFFER_HEARTBEATS * settings.heartbeatIntervalMs) {
+    const offersLeft =
+      (startedAt + settings.electionTimeoutMs - state.now) / (OFFER_HEARTBEATS * settings.heartbeatIntervalMs)
+    // The quickest voter gets the last chance, even if it is short of space.
+    const ignoresSpace = wasDeclined !== true || offersLeft < 2
+    const next = nextToOffer(this.#context, { ...call.choice, tried: call.declined, ignoresSpace })
+    if (next !== null && offersLeft >= 1) {
       this.#offerTo(next, call, { id, startedAt })
     } else if (mustMove) {
       const best = bestSuccessor(this.#context, { candidates: call.declined })

@@ -102,6 +102,42 @@ describe('a stopping leader', () => {
   })
 })
 
+describe('the fallback to a voter that is short of space', () => {
+  it('a stop with a short transferMs leaves time for the fallback', async () => {
+    const cluster = await SpaceCluster.start(FIVE, { electionTimeoutMs: 1_000 })
+    await cluster.setFree(15 * MIB, 'b', 'c', 'd')
+    cluster.network.isLost = ({ from, to }) => from === 'e' || to === 'e'
+    const leaders = watchLeaders(cluster)
+    await cluster.settled(cluster.run('a').node.stop({ transferMs: 200 }))
+    expect(leaders).toHaveLength(1)
+  })
+
+  it('a slow voter whose vote is needed gets the whole election timeout, and no rival', async () => {
+    const cluster = await SpaceCluster.start(['a', 'b', 'c', 'd'])
+    await cluster.stop(cluster.run('d'))
+    await cluster.setFree(15 * MIB, 'b')
+    const { logStore } = cluster.disk('c').storage
+    const write = logStore.write.bind(logStore)
+    logStore.write = async (batch) => {
+      await new Promise<void>((resolve) => cluster.clock.schedule(cluster.clock.now() + 100, resolve))
+      return write(batch)
+    }
+    const { currentTerm } = cluster.run('a').node.status()
+    await cluster.settled(cluster.run('a').node.transferLeadership())
+    expect(cluster.run('c').node.status()).toMatchObject({ role: 'leader', currentTerm: currentTerm + 1 })
+  })
+
+  it('a healthy voter that is short of space is asked before the time for offers runs out', async () => {
+    const cluster = await SpaceCluster.start(FIVE, { electionTimeoutMs: 200 })
+    await cluster.setFree(15 * MIB, 'b')
+    const resume = await stallApply(cluster, ['c', 'd', 'e'])
+    const leaders = watchLeaders(cluster)
+    await cluster.settled(cluster.run('a').node.transferLeadership())
+    resume()
+    expect(leaders).toEqual(['b'])
+  })
+})
+
 describe('a leader that loses its vote', () => {
   it.each([
     { short: ['b'], successor: 'c' },
