@@ -32,6 +32,11 @@ export class Sha256 {
   }
 }
 
+/** Returns the 32-byte SHA-256 digest of `bytes`. */
+export function sha256(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
+  return new Sha256().update(bytes).digest()
+}
+
 /**
  * Returns a factory for Node's SHA-256, or null if unavailable. Avoids an import, which would break browser bundlers.
  */

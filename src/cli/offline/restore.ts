@@ -4,7 +4,7 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { systemFolders } from '../../cluster/startup/folders.js'
 import { isRaftError } from '../../base/errors.js'
 import { resolveClusterId } from '../../node/options/options.js'
-import { requireEmpty, restoreInto } from '../../node/recovery/restore-backup.js'
+import { requireEmpty, restoreVerified } from '../../node/recovery/restore-backup.js'
 import { logKindIn } from '../../stores/files/log-kind.js'
 import { parseSnapshotFileName } from '../../stores/files/snapshot-names.js'
 import { CommandError, EXIT, parseArguments, UsageError } from '../command.js'
@@ -84,7 +84,7 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
   }
   await carryOut(plan, { ...flags, terminal }, async () => {
     const bytes = bytesOf(file, 'restoring the backup', terminal)
-    await restoreInto({ ...storageOf(target), member, backup: bytes, clusterId: newClusterId }, { isVerified: true })
+    await restoreVerified({ ...storageOf(target), member, backup: bytes, clusterId: newClusterId })
   })
   return EXIT.ok
 }

@@ -46,18 +46,18 @@ interface Beginning {
  *   message says where), RAFT_VERSION, RAFT_LOCKED, RAFT_STORAGE; errors thrown by the stream or the stores
  */
 export async function restoreBackup(options: RestoreBackupOptions): Promise<SnapshotMeta> {
-  return await restoreInto(options, { isVerified: false })
+  return await restoreInto(options, { ...resolveTarget(options), isVerified: false })
 }
 
 /**
- * Like `restoreBackup`. With `isVerified`, the backup is known to be intact: if the restore is interrupted, a node then
- * refuses the stores until they are restored again, instead of starting an empty cluster.
+ * Like `restoreBackup`, for a backup that is known to be intact. If it is interrupted, a node refuses the stores until
+ * they are restored again, instead of starting an empty cluster.
  */
-export async function restoreInto(
-  options: RestoreBackupOptions,
-  { isVerified }: Pick<Target, 'isVerified'>,
-): Promise<SnapshotMeta> {
-  const target = { ...resolveTarget(options), isVerified }
+export async function restoreVerified(options: RestoreBackupOptions): Promise<SnapshotMeta> {
+  return await restoreInto(options, { ...resolveTarget(options), isVerified: true })
+}
+
+async function restoreInto(options: RestoreBackupOptions, target: Target): Promise<SnapshotMeta> {
   const { logStore, snapshotStore, backup } = options
   const log = await logStore.open()
   try {

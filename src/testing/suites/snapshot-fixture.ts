@@ -1,6 +1,6 @@
 // Helpers for the snapshot store suite: a store under test that can be restarted or crashed, and factories for metadata
 // and content. The fixture closes every store that it opened.
-import { sha256 } from '../base/sha256-of.js'
+import { sha256 } from '../../codec/sha256.js'
 import type { Configuration, LogIndex, Member, TermStart } from '../../core/types.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'

@@ -1,6 +1,6 @@
 // Conformance cases for SnapshotStore, one per rule of its contract. Sources: interfaces/snapshot-store.ts, hazards
 // H53, H56, H60, H96, H119.
-import { sha256 } from '../base/sha256-of.js'
+import { sha256 } from '../../codec/sha256.js'
 import { type ConformanceCase, expectEqual, expectRejection, expectThat } from './conformance.js'
 import {
   collect,

@@ -2,8 +2,7 @@
 import { createHash } from 'node:crypto'
 import * as fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { PlainSha256, Sha256 } from '../../../src/codec/sha256.js'
-import { sha256 } from '../../../src/testing/base/sha256-of.js'
+import { PlainSha256, Sha256, sha256 } from '../../../src/codec/sha256.js'
 
 const bytesOf = (text: string) => new TextEncoder().encode(text)
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex')
@@ -79,6 +78,6 @@ describe('sha256', () => {
     vi.resetModules()
     const fresh = await import('../../../src/codec/sha256.js')
     expect(asked).toHaveBeenCalledWith('node:crypto')
-    expect(hex(new fresh.Sha256().update(bytesOf('abc')).digest())).toBe(VECTORS[1][1])
+    expect(hex(fresh.sha256(bytesOf('abc')))).toBe(VECTORS[1][1])
   })
 })

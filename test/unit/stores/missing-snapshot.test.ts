@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { sha256 } from '../../../src/testing/base/sha256-of.js'
+import { sha256 } from '../../../src/codec/sha256.js'
 import { RaftError } from '../../../src/base/errors.js'
 import { isCoveredBySnapshot } from '../../../src/node/snapshots/log-repair.js'
 import type { DirectoryGuard } from '../../../src/stores/files/directory.js'

@@ -1,6 +1,6 @@
 // A state machine that is slow to restore a snapshot. The node has to wait for it, but logs warnings.
 import { expect, it } from 'vitest'
-import { sha256 } from '../../../../src/testing/base/sha256-of.js'
+import { sha256 } from '../../../../src/codec/sha256.js'
 import type { StoredSnapshot } from '../../../../src/interfaces/snapshot-store.js'
 import { restore } from '../../../../src/node/snapshots/restore-state.js'
 import { TestClock, settle } from '../../../support/test-cluster.js'
