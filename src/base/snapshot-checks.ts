@@ -2,12 +2,10 @@
 // interface, and wrappers of the store wouldn't forward it.
 import { processWide } from './process-wide.js'
 
-/** What a check has found out about a snapshot's file. Other builds read these fields, so they must not change. */
+/** What a check has found out about a snapshot's file. Other builds read this, so its shape must not change. */
 export interface SnapshotFileStatus {
   /** The file's path, if it is known to be deleted or truncated. */
   readonly lostPath?: string
-  /** Why the file has only one of its two names. */
-  readonly linkProblem?: string
 }
 
 /** Never rejects. */

@@ -5,7 +5,7 @@ import { type SnapshotCheck, snapshotChecks } from '../../base/snapshot-checks.j
 import type { LogIndex, SnapshotMeta } from '../../core/types.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { NodeStorePlace } from '../../interfaces/node-log-options.js'
-import { reportMistake, reportMistakeOnce } from '../platform/fallback-logger.js'
+import { reportMistake } from '../platform/fallback-logger.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** Time between two checks of the latest snapshot, in ms. The log stores have their own timers. */
@@ -13,8 +13,6 @@ const CHECK_INTERVAL_MS = 1_000
 
 const ADVICE = 'Take a backup, and exclude the data directory from logrotate and cleanup jobs'
 const LOST_SNAPSHOT_TEXT = `Another program deleted or truncated the latest snapshot. The node is taking a new one, so keep it running until it has. ${ADVICE}`
-const UNLINKED_TEXT =
-  "Snapshot files can't be hard-linked. Before a rollback to helios-raft 0.1, stop the node and rename its .snapshot files to .snap"
 
 /** The requests for a snapshot that saves what a lost file held. */
 interface Rescue {
@@ -74,10 +72,9 @@ export class LostFiles {
   async #checkSnapshot(): Promise<void> {
     const check = this.#snapshotCheck
     if (check === undefined) return
-    const { lostPath, linkProblem } = await check()
-    const { id: node, logger } = this.#runtime.options
-    if (linkProblem !== undefined) reportMistakeOnce(logger, { node, reason: linkProblem }, UNLINKED_TEXT)
+    const { lostPath } = await check()
     if (lostPath === undefined || check !== this.#snapshotCheck) return
+    const { id: node, logger } = this.#runtime.options
     this.#snapshotCheck = undefined
     reportMistake(logger, { node, file: lostPath }, LOST_SNAPSHOT_TEXT)
     this.#rescue.replace()

@@ -20,7 +20,6 @@ interface Calls {
   fdatasync(fd: number): void
   ftruncate(fd: number, sizeBytes: number): void
   futimes(fd: number, accessed: number, modified: number): void
-  link(existing: string, added: string): void
   readdir(path: string): string[]
   rename(from: string, to: string): void
   unlink(path: string): void

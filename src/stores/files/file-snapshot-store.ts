@@ -12,8 +12,9 @@ import type { VolumeSpace } from '../../interfaces/volume-space.js'
 import { hasCode } from '../../base/values.js'
 import { checkMeta, checkSource, hex, sinkOpenError, type SnapshotSource } from '../snapshot-rules.js'
 import { changeFile, type DirectoryGuard, directoryOption, ensureDirectory, fileFailure } from './directory.js'
+import { fileCall } from './file-calls.js'
 import { readHeader, SnapshotFile } from './snapshot-file.js'
-import { parseSnapshotFileName, snapshotFileName, type SnapshotPosition } from './snapshot-names.js'
+import { parseSnapshotFileName, snapshotFileName, snapshotPaths, type SnapshotPosition } from './snapshot-names.js'
 import { namesIn, openFile, removeFile } from './open-file.js'
 import { FileSink } from './snapshot-sink.js'
 import { volumeSpaceOf } from './space.js'
@@ -128,7 +129,6 @@ export class FileSnapshotStore implements SnapshotStore {
     if (openState === null) return
     openState.closed = true
     for (const sink of [...openState.sinks.values()]) await sink?.suspend()
-    await newestOf(openState)?.check()
   }
 
   #begin(): Promise<OpenState> {
@@ -156,16 +156,20 @@ export class FileSnapshotStore implements SnapshotStore {
     if (isReadOnly) return openState
     const newest = newestOf(openState)
     await this.#removeObsoletePartials(names, newest?.position.index ?? 0)
-    await newest?.check()
+    if (newest !== null) await this.#renameSnapFile(newest.position, names)
     return openState
   }
 
+  /** Protects a lone `.snap` file from `jest -u`. It never replaces a file, because of two copies either may be intact. */
+  async #renameSnapFile(position: SnapshotPosition, names: readonly string[]): Promise<void> {
+    if (names.includes(snapshotFileName(position))) return
+    const [path, oldPath] = snapshotPaths(this.#directory, position)
+    // Either name opens, so this needs no sync, and a failure needn't prevent the start. The next start tries again.
+    await changeFile(this.#guard, () => fileCall('rename', oldPath, path)).catch(() => {})
+  }
+
   #fileAt(position: SnapshotPosition, openState: OpenState): SnapshotFile {
-    return new SnapshotFile(position, {
-      directory: this.#directory,
-      guard: this.#guard,
-      isClosed: () => openState.closed,
-    })
+    return new SnapshotFile(position, { directory: this.#directory, isClosed: () => openState.closed })
   }
 
   /** Creates the directory again, but not its parent: then the log is gone too, and a lone snapshot would fail the next start. */
@@ -203,8 +207,6 @@ export class FileSnapshotStore implements SnapshotStore {
   async #commit(openState: OpenState, position: SnapshotPosition): Promise<StoredSnapshot> {
     const file = this.#fileAt(position, openState)
     const stored = await file.snapshot()
-    // Add the second name before older snapshots go, so that release 0.1 finds a snapshot after a crash at any point.
-    await file.check()
     openState.files.set(snapshotFileName(position), file)
     const newest = newestOf(openState)
     for (const [name, older] of [...openState.files]) {

@@ -6,13 +6,13 @@ import { RaftError } from '../../base/errors.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { type SnapshotFileStatus, snapshotChecks } from '../../base/snapshot-checks.js'
-import { Serial } from '../serial.js'
 import { checkOffset } from '../snapshot-rules.js'
-import { type DirectoryGuard, fileFailure } from './directory.js'
+import { fileFailure } from './directory.js'
+import { EXACT, fileCall } from './file-calls.js'
 import { type OpenFile, openFile, readInto, removeFile } from './open-file.js'
 import { readAhead } from './read-ahead.js'
 import { decodeHeader, FIXED_HEADER_BYTES, headerLength, type SnapshotHeader } from './snapshot-header.js'
-import { checkAndLink, type SnapshotPaths, snapshotPaths, type SnapshotPosition } from './snapshot-names.js'
+import { type SnapshotPaths, snapshotPaths, type SnapshotPosition } from './snapshot-names.js'
 import { equalBytes, hasCode } from '../../base/values.js'
 import { builtInReads, fileDigests } from '../../base/store-traits.js'
 
@@ -32,7 +32,6 @@ export const RESUME_BYTES: number = 8 * READ_CHUNK_BYTES
 /** What a snapshot file needs from its store. */
 interface SnapshotFileContext {
   readonly directory: string
-  readonly guard: DirectoryGuard
   /** Whether the store was closed, which ends all reads. */
   readonly isClosed: () => boolean
 }
@@ -44,8 +43,6 @@ export class SnapshotFile {
   /** The path that was last opened, for errors. */
   #path: string
   readonly #context: SnapshotFileContext
-  /** Keeps a check from restoring a name that `retire` is removing. */
-  readonly #serial = new Serial()
   #header: SnapshotHeader | null = null
   #headerBytes = 0
   /** The saved running hash of the file's content at each multiple of `RESUME_BYTES` that has been read. */
@@ -73,14 +70,16 @@ export class SnapshotFile {
   async retire(): Promise<void> {
     this.#retired = true
     if (this.#readers > 0) return
-    for (const path of this.#paths) await this.#serial.run(() => removeFile(path))
+    for (const path of this.#paths) await removeFile(path)
   }
 
-  /** Checks that the file still exists, and restores a missing name. Never rejects. */
-  check(): Promise<SnapshotFileStatus> {
-    const sizeBytes = this.#headerBytes + (this.#header?.sizeBytes ?? 0)
-    const { guard } = this.#context
-    return this.#serial.run(async () => (this.#retired ? {} : await checkAndLink(this.#paths, { sizeBytes, guard })))
+  /** Checks that the file still exists, with at least `sizeBytes`. Never rejects. */
+  async #check(sizeBytes: number): Promise<SnapshotFileStatus> {
+    // An error such as EIO or ESTALE doesn't prove a loss.
+    const foundBytes = await sizeAt(this.#paths).catch(() => sizeBytes)
+    // The store itself may have removed the file meanwhile.
+    const isLost = foundBytes < sizeBytes && !this.#retired && !this.#context.isClosed()
+    return isLost ? { lostPath: this.#path } : {}
   }
 
   async #load(): Promise<SnapshotHeader> {
@@ -97,7 +96,7 @@ export class SnapshotFile {
       }
       this.#headerBytes = headerBytes
       this.#header = header
-      snapshotChecks.set(header.meta, async () => (this.#context.isClosed() ? {} : await this.check()))
+      snapshotChecks.set(header.meta, () => this.#check(headerBytes + header.sizeBytes))
       return header
     } catch (error) {
       throw fileFailure(`Reading the snapshot '${this.#path}' failed`, error)
@@ -225,6 +224,18 @@ class FileSnapshot implements StoredSnapshot {
     checkOffset(fromOffset, this.sizeBytes)
     return this.#read(fromOffset)
   }
+}
+
+/** Resolves to the size of the first of these files that exists, in bytes; -1 if none does. */
+async function sizeAt(paths: SnapshotPaths): Promise<number> {
+  for (const path of paths) {
+    try {
+      return Number((await fileCall('stat', path, EXACT)).size)
+    } catch (error) {
+      if (!hasCode(error, 'ENOENT')) throw error
+    }
+  }
+  return -1
 }
 
 /** Reads `length` bytes at `position` into a buffer of their own. Returns fewer only at the end of the file. */

@@ -89,8 +89,6 @@ async function startWithSnapshot(store: keyof typeof STORES, wrap?: typeof plain
   return { ...member, start }
 }
 
-const hasSnapshot = (folder: string): boolean => readdirSync(folder).some((name) => name.endsWith('.snap'))
-
 test.each(CASES)(
   'a leader with %sStorage whose snapshot %s was deleted warns, and sends a new snapshot to a member that needs it',
   async (store, deleted) => {
@@ -235,12 +233,4 @@ test('a node whose clock is paused stops although its snapshot is deleted', asyn
   DELETIONS.file(folder)
   await node.stop()
   expect(node.status().role).toBe('stopped')
-})
-
-test('a running node restores the .snap name that `jest -u` has deleted, without a warning', async () => {
-  const { warnings, folder } = await startWithSnapshot('wal')
-  const names = readdirSync(folder)
-  rmSync(join(folder, names.find((name) => name.endsWith('.snap'))!))
-  await poll(() => hasSnapshot(folder), PATIENT)
-  expect([readdirSync(folder).sort(), warnings]).toEqual([names.sort(), []])
 })

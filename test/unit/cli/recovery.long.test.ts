@@ -235,7 +235,7 @@ it('restore and recover warn to use one machine only, with and without --yes or 
 
 it("verify and restore name a compressed backup or a node's snapshot file as such, and not as damaged", async () => {
   await fill()
-  const snapshot = join(data, 'snapshots', readdirSync(join(data, 'snapshots')).find((name) => name.endsWith('.snap'))!)
+  const snapshot = join(data, 'snapshots', readdirSync(join(data, 'snapshots'))[0]!)
   writeFileSync(`${backup}.gz`, gzipSync(readFileSync(backup)))
   for (const [file, text] of [
     [`${backup}.gz`, 'is compressed'],

@@ -153,14 +153,14 @@ const meta = {
     votersOutgoing: [],
   },
 }
-const NAME = 'snapshot-0000004294967301-0000000000000001.snap'
+const NAME = 'snapshot-0000004294967301-0000000000000001.snapshot'
 
 test('FileSnapshotStore writes a snapshot file that matches the golden file byte for byte', async () => {
   const directory = tempDirectory('helios-golden-')
   const sink = await new FileSnapshotStore({ directory }).create(meta)
   await sink.write(Uint8Array.of(1, 2, 3))
   await sink.commit()
-  expect(await readdir(directory)).toEqual([NAME, `${NAME}shot`])
+  expect(await readdir(directory)).toEqual([NAME])
   const hex = (await readFile(join(directory, NAME))).toString('hex')
   await expect(`${hex.match(/.{1,64}/g)?.join('\n')}\n`).toMatchFileSnapshot(SNAPSHOT)
 })

@@ -54,10 +54,7 @@ describe.runIf(has('openFileChanges'))('a missing snapshot', () => {
 
   test('a snapshot that the store itself removed before its header was read is stale, not damaged', async () => {
     const { directory } = await storeWithSnapshot()
-    const file = new SnapshotFile(
-      { index: 5, sequence: 1 },
-      { directory, guard: { guard: (write) => write() }, isClosed: () => false },
-    )
+    const file = new SnapshotFile({ index: 5, sequence: 1 }, { directory, isClosed: () => false })
     await file.retire()
     await expect(file.snapshot()).rejects.toMatchObject({ code: 'RAFT_STALE' })
   })
