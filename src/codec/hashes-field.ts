@@ -36,21 +36,18 @@ const keyedHash: Field<readonly [key: number, hash: number]> = {
 
 export const hashList: Field<NonNullable<DigestResponse['hashes']>> = listOf(keyedHash, 8)
 
-export const flatWindow: Field<NonNullable<DigestRequest['window']>> = {
-  sizeOf: () => 12,
-  write(writer, { key, start, count }, name) {
-    for (const word of [key, start, count]) uint32.write(writer, word, name)
-  },
-  read: (reader, name) => ({ key: reader.uint32(name), start: reader.uint32(name), count: reader.uint32(name) }),
-}
-
 export const hashWindow: Field<NonNullable<DigestRequest['pathWindow']>> = {
-  sizeOf: (window) => flatWindow.sizeOf(window) + hashList.sizeOf(window.path),
-  write(writer, window, name) {
-    flatWindow.write(writer, window, name)
-    hashList.write(writer, window.path, name)
+  sizeOf: ({ path }) => 12 + hashList.sizeOf(path),
+  write(writer, { key, start, count, path }, name) {
+    for (const word of [key, start, count]) uint32.write(writer, word, name)
+    hashList.write(writer, path, name)
   },
-  read: (reader, name) => ({ ...flatWindow.read(reader, name), path: hashList.read(reader, name) }),
+  read: (reader, name) => ({
+    key: reader.uint32(name),
+    start: reader.uint32(name),
+    count: reader.uint32(name),
+    path: hashList.read(reader, name),
+  }),
 }
 
 const textList = listOf(text, 2)

@@ -12,11 +12,10 @@ export interface KeyedAnswer extends Answer {
   readonly windowKeys: readonly number[]
 }
 
-/** A member of helios-raft 0.1 reports no standing, and counts as established. */
 export function answerOf({
   digest,
   hashes: reported = [],
-  standing = 'established',
+  standing = 'partial',
 }: Pick<DigestResponse, 'digest' | 'hashes' | 'standing'>): KeyedAnswer {
   const all: Hashes = new Map(reported)
   const hashes: Hashes = new Map(reported.filter(([key]) => key > LAST_RESERVED_KEY))

@@ -33,7 +33,6 @@ const MAX_SENT_NAME_LENGTH = 100
 export interface DigestCheckRuntime extends NodeRuntime {
   readonly peers: {
     isConnected(peer: NodeId): boolean
-    supportsVerdicts(peer: NodeId): boolean
     maxMessageBytesOf(peer: NodeId): number
   }
   onDiverged(divergence: Divergence): void
@@ -77,8 +76,6 @@ export class Comparisons {
   #ledTerm: Term | null = null
   /** The last index at which this leader saw all members agree. */
   #agreedIndex: LogIndex = 0
-  /** The members that the last comparison has outvoted by their digests. A member of 0.1 learns that from a request. */
-  #outvotedByDigest: readonly NodeId[] = []
   #verdictCount = 0
   #nextAt = 0
 
@@ -163,7 +160,6 @@ export class Comparisons {
     this.#ledTerm = ledTerm
     this.#comparison = null
     this.#agreedIndex = 0
-    this.#outvotedByDigest = []
     this.windows.reset()
     if (ledTerm === null) this.#requests.clear()
     if (this.#isReporting) this.dispute = null
@@ -194,7 +190,7 @@ export class Comparisons {
   }
 
   #begin(): void {
-    const { options, state, settings, peers } = this.#runtime
+    const { options, state, settings } = this.#runtime
     const term = state.currentTerm
     const index = state.log.lastIndex
     // A lone node compares itself only to store its answer.
@@ -204,15 +200,15 @@ export class Comparisons {
       return
     }
     const window = this.#windowToRepeat(this.dispute) ?? this.windows.next
-    const request = { type: 'digestRequest', term, index, wantsHashes: true, outvotedAt: 0 } as const
-    const withWindow = { ...request, ...(window && { pathWindow: window }) }
-    for (const peer of state.progress.keys()) {
-      const outvotedAt = this.#outvotedByDigest.includes(peer) ? (this.#comparison?.index ?? 0) : 0
-      // A member of 0.1 can't read a window with a path, and so abstains.
-      this.#runtime.send(peer, peers.supportsVerdicts(peer) ? withWindow : { ...request, outvotedAt })
-    }
+    const request = {
+      type: 'digestRequest',
+      term,
+      index,
+      outvotedAt: 0,
+      ...(window && { pathWindow: window }),
+    } as const
+    for (const peer of state.progress.keys()) this.#runtime.send(peer, request)
     this.#requests.clear()
-    this.#outvotedByDigest = []
     this.#comparison = {
       term,
       index,
@@ -224,7 +220,7 @@ export class Comparisons {
       earlier: this.dispute,
       isOpen: true,
     }
-    this.#own.receive(withWindow)
+    this.#own.receive(request)
   }
 
   #isOver({ endsAt, answers }: Comparison): boolean {
@@ -268,8 +264,6 @@ export class Comparisons {
       this.#nextAt = Math.min(this.#nextAt, state.now + DISPUTE_TIMEOUTS * settings.electionTimeoutMs)
     }
     if (dispute !== null && evaluation.differingKeys.length > 0) {
-      const outvoted = [...evaluation.outcomes].filter(([, outcome]) => outcome === 'outvoted').map(([id]) => id)
-      this.#outvotedByDigest = dispute.fields === undefined ? outvoted : []
       // Under 'report', `windows` logs its own differences, because it remembers them from one pass to the next.
       const isLogged = describes(before, dispute) || (this.#isReporting && dispute.window !== undefined)
       if (!isLogged) this.#runtime.onDiverged(divergenceOf(dispute))
@@ -304,7 +298,7 @@ export class Comparisons {
   }
 
   #sendVerdicts({ term, index, told }: Comparison, { outcomes, majority }: Evaluation): void {
-    const { options, peers } = this.#runtime
+    const { options } = this.#runtime
     const { dispute } = this
     this.#verdictCount += 1
     const common = { type: 'digestVerdict', term, index, number: this.#verdictCount, hashes: [...majority] } as const
@@ -318,7 +312,7 @@ export class Comparisons {
       told.set(id, news)
       const verdict = { ...common, outcome }
       if (id === options.id) this.#own.receive(verdict)
-      else if (peers.supportsVerdicts(id)) this.#runtime.send(id, this.withDispute(id, verdict))
+      else this.#runtime.send(id, this.withDispute(id, verdict))
     }
   }
 

@@ -248,7 +248,7 @@ export function phaseAfterVerdict(phase: Phase, outcome: Outcome): Phase {
 /** The circumstances of a member that has caught up and waits for a verdict. */
 export interface Wait {
   readonly isSoleMember: boolean
-  /** Whether its state has nothing to compare, or its leader is of a release that sends no verdicts. */
+  /** Whether its state has nothing to compare. */
   readonly isFutile: boolean
   /** Election timeouts since it caught up. */
   readonly timeoutCount: number

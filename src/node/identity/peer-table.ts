@@ -38,8 +38,6 @@ export interface PeerHello extends Run, PeerTraits {
   readonly wasEmpty: boolean
   /** The largest message that the peer accepts. */
   readonly maxMessageBytes: number
-  /** The newest protocol version that the peer supports. */
-  readonly maxVersion: number
 }
 
 export class PeerTable {

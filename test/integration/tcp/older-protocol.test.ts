@@ -4,16 +4,16 @@ import { TcpTransport } from 'helios-raft/tcp'
 import { expect, onTestFinished, test } from 'vitest'
 import { Counter } from '../../support/counter.js'
 
-const OLD_VERSION = 9
+const OLD_VERSION = 10
 /** The offsets of a hello's range of versions, which follows the magic number and the format. */
 const MIN_VERSION_AT = 5
 const MAX_VERSION_AT = 7
 const REFUSAL = {
   code: 'RAFT_VERSION',
-  reason: expect.stringMatching(/'old' speaks versions 1 to 9 .* 0\.1 \(commit 94a8ceae8\).* or stop all members/),
+  reason: expect.stringMatching(/'old' speaks versions 1 to 10 .* helios-raft 0\.2 .* or stop all members/),
 }
 
-/** Starts a node without a cluster, whose handshakes are those of protocol version 9. */
+/** Starts a node without a cluster, whose handshakes are those of protocol version 10. */
 async function startOldPeer() {
   const transport = new TcpTransport({ listen: '127.0.0.1:0' })
   const address = await transport.listen()
@@ -56,14 +56,14 @@ async function startNode(options: { readonly join?: string }) {
   return { address, refusal }
 }
 
-test('a node that is dialled by a peer of protocol version 9 refuses it, and logs how to upgrade', async () => {
+test('a node that is dialled by a peer of protocol version 10 refuses it, and logs how to upgrade', async () => {
   const old = await startOldPeer()
   const { address, refusal } = await startNode({})
   await expect(old.transport.whoIsAt(address)).rejects.toThrow('RAFT_VERSION; its log says why')
   expect(await refusal).toMatchObject(REFUSAL)
 })
 
-test('a node that dials a peer of protocol version 9 refuses it, and logs how to upgrade', async () => {
+test('a node that dials a peer of protocol version 10 refuses it, and logs how to upgrade', async () => {
   const old = await startOldPeer()
   const { refusal } = await startNode({ join: old.address })
   expect(await refusal).toMatchObject(REFUSAL)

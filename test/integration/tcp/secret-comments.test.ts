@@ -25,7 +25,7 @@ async function started(id: string, options: Partial<TcpTransportOptions>): Promi
   return member
 }
 
-/** Whether a handshake succeeds with the key that 0.1 derives from `line`. */
+/** Whether a handshake succeeds with the key that is derived from `line`. */
 function accepts({ address }: Member, line: string): Promise<boolean> {
   const bytes = scryptSync(line, 'helios-raft tcp secret 1', 48)
   const socket = connect({

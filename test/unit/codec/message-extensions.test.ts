@@ -77,18 +77,24 @@ describe('hashes in digest messages', () => {
     expect(bytes.length).toBe(encodedSize(message))
   })
 
-  const flatWindow = { key: 2 ** 32 - 1, start: 1, count: 2 }
+  const window = { key: 2 ** 32 - 1, start: 1, count: 2 }
 
   it.each([
-    { window: flatWindow },
-    { pathWindow: { ...flatWindow, path: [] } },
-    { pathWindow: { ...flatWindow, path: [[1, 2 ** 32 - 1] as const] }, wantsHashes: true },
+    { pathWindow: { ...window, path: [] } },
+    { pathWindow: { ...window, path: [[1, 2 ** 32 - 1] as const] }, wantsHashes: true },
   ])('a digest request with %j round-trips', (fields) => {
     const message: Message = { type: 'digestRequest', term: 1, index: 2, outvotedAt: 0, ...fields }
     const bytes = encodeMessage(message)
     expect(decodeMessage(bytes)).toEqual(message)
     expect(bytes.length).toBe(encodedSize(message))
     expect(() => decodeMessage(bytes.with(2, 8))).toThrow(/its flags are 8/)
+  })
+
+  it("a digest request's window has the flag 4, as in 0.2, and the flag 2 is refused", () => {
+    const pathWindow = { ...window, path: [] }
+    const bytes = encodeMessage({ type: 'digestRequest', term: 1, index: 2, outvotedAt: 0, pathWindow })
+    expect(bytes[2]).toBe(4)
+    expect(() => decodeMessage(bytes.with(2, 2))).toThrow(/sets an unused flag/)
   })
 
   it('a digest response with more than 1,024 hashes is neither encoded nor decoded', () => {

@@ -3,7 +3,6 @@ import { prometheusInstrumentation, type PrometheusOptions } from 'helios-raft/p
 import parse from 'parse-prometheus-text-format'
 import { type Counter, Gauge, Registry, register as globalRegistry } from 'prom-client'
 import { describe, expect, test, vi } from 'vitest'
-import { withoutMeasurements } from '../../support/idle-status.js'
 import { samplesIn } from '../../support/samples.js'
 import { Adder, bytes, TestCluster, type TestNode } from '../../support/test-cluster.js'
 import { createSingleVoter } from '../node/single-voter.js'
@@ -258,7 +257,7 @@ describe('prometheusInstrumentation', () => {
   })
 })
 
-test('version 0.1 in the same process can report through the shared Prometheus metrics', async () => {
+test('another version in the same process can report through the shared Prometheus metrics', async () => {
   const register = new Registry()
   prometheusInstrumentation({ register })
   const shared = Reflect.get(globalThis, Symbol.for('helios-raft/metrics')).get(register)
@@ -267,7 +266,7 @@ test('version 0.1 in the same process can report through the shared Prometheus m
     shared.watch({ id, status: () => status, on() {}, once() {}, off() {} }, { node: id }, () => ({}), {})
   watch('old', leader.status())
   await leader.stop({ transferMs: 0 })
-  watch('idle', withoutMeasurements(leader.status()))
+  watch('idle', leader.status())
   shared.told.observe('raft_proposal_seconds', 0.1, { node: 'old' })
   const samples = await read(register)
   expect(shared.labelNames).toEqual([])

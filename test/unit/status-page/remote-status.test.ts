@@ -2,12 +2,21 @@
 import { diagnose, type RaftStatus } from 'helios-raft'
 import { afterEach, expect, test } from 'vitest'
 import { isStatus } from '../../../src/status-page/remote-status.js'
-import { MEASUREMENTS, withoutMeasurements } from '../../support/idle-status.js'
 import type { TestNode } from '../../support/test-cluster.js'
 import { startCluster, stopAllClusters } from '../node/diagnosis/clusters.js'
 import { renderPage } from './page-client.js'
 
 afterEach(stopAllClusters)
+
+const MEASUREMENTS = [
+  'wallTimeMs',
+  'slowestWriteMs',
+  'commitMs',
+  'connected',
+  'standstill',
+  'faultTolerance',
+  'largeMessagesLostTo',
+]
 
 async function withStoppedFollower() {
   const cluster = await startCluster()
@@ -30,11 +39,14 @@ test('a stopped node reports its clock, and no writes, links or fault tolerance'
   })
 })
 
-test("a running node's status is refused if it lacks a field that the diagnosis reads", async () => {
-  const status = (await startCluster()).leader.status()
-  expect(isStatus(JSON.parse(JSON.stringify(status)))).toBe(true)
-  for (const name of [...MEASUREMENTS, 'address', 'bootstrapId']) {
-    expect(isStatus({ ...status, [name]: undefined }), name).toBe(false)
+test('a status is refused if it lacks a field that the diagnosis reads', async () => {
+  const { leader, stopped } = await withStoppedFollower()
+  const status = leader.status()
+  for (const each of [status, stopped.status()]) {
+    expect(isStatus(JSON.parse(JSON.stringify(each)))).toBe(true)
+    for (const name of [...MEASUREMENTS, 'address', 'bootstrapId']) {
+      expect(isStatus({ ...each, [name]: undefined }), name).toBe(false)
+    }
   }
   for (const name of ['silent', 'behindMs', 'refusal', 'lostStore', 'roundTripMs', 'lagBytes', 'lostEntries']) {
     const peers = status.peers.map((peer) => ({ ...peer, [name]: undefined }))
@@ -45,17 +57,14 @@ test("a running node's status is refused if it lacks a field that the diagnosis 
 test.each([
   ['stopped', 'down', 'Stopped'],
   ['failed', 'failed', 'Failed'],
-] as const)(
-  'a %s node of version 0.1, which omits its measurements, gets only the finding %s',
-  async (role, kind, label) => {
-    const { leader, follower, stopped } = await withStoppedFollower()
-    const others: RaftStatus[] = [follower.status(), withoutMeasurements({ ...stopped.status(), role })]
-    expect(diagnose([leader.status(), ...others])).toMatchObject([{ kind, members: [stopped.id] }])
-    const { words } = await renderPage(leader, { others: () => others })
-    expect(words).toContain(label)
-    expect(words).not.toMatch(/NaN|undefined/)
-  },
-)
+] as const)('a %s node gets only the finding %s', async (role, kind, label) => {
+  const { leader, follower, stopped } = await withStoppedFollower()
+  const others: RaftStatus[] = [follower.status(), { ...stopped.status(), role }]
+  expect(diagnose([leader.status(), ...others])).toMatchObject([{ kind, members: [stopped.id] }])
+  const { words } = await renderPage(leader, { others: () => others })
+  expect(words).toContain(label)
+  expect(words).not.toMatch(/NaN|undefined/)
+})
 
 test("the clock in a stopped node's last status is not compared with those of the running nodes", async () => {
   const { cluster, leader, follower, stopped } = await withStoppedFollower()

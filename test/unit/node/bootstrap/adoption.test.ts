@@ -20,7 +20,7 @@ function createNode({ canProbe }: { canProbe: boolean }) {
   })
   const identity = identityOn(runtime, { ...waitingIdentity, bootstrapDigest })
   const hears = (nodeId: string, changes: Partial<Hello> = {}) => {
-    const common = { minVersion: 1, maxVersion: 10, clusterId: 'blue', bootCount: 1, maxMessageBytes: 8 << 20 }
+    const common = { minVersion: 1, maxVersion: 11, clusterId: 'blue', bootCount: 1, maxMessageBytes: 8 << 20 }
     identity.accept(
       encodeHello({ ...common, nodeId, storeId: `store-${nodeId}`, nonce: '', bootstrapDigest, ...changes }),
     )

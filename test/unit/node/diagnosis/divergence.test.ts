@@ -91,7 +91,7 @@ describe('an outvoted member', () => {
     )
   })
 
-  it("an outvoted member is one finding under 'report', where it keeps running and only the leader knows, as in 0.1", async () => {
+  it("an outvoted member is one finding under 'report', where it keeps running and only the leader knows", async () => {
     const cluster = await charge({ c: 0.9 }, 'report')
     expectOnlyDivergence(cluster.findings, /a, b \| c/)
     await cluster.kill('b')

@@ -80,6 +80,6 @@ it('each order of the parts that have a digest has a scope of its own, whatever 
 
   expect(new Set(orders.map((order) => scopeOf(...order.split(' ')))).size).toBe(orders.length)
   expect(scopeOf('z', 'plain', 'a')).toBe(scopeOf('plain', 'z', 'a'))
-  // Members of protocol version 10 send this sum for every order.
+  // Members of 0.2 send this sum, and stored answers contain it.
   expect(scopeOf('a', 'z', 'cluster')).toBe((hashOfText('a/') + hashOfText('z/') + hashOfText('cluster/')) >>> 0)
 })

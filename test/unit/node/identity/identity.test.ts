@@ -20,7 +20,7 @@ import type { TestClock } from '../../../support/test-cluster.js'
 
 const hello: Hello = {
   minVersion: 1,
-  maxVersion: 10,
+  maxVersion: 11,
   clusterId: 'blue',
   nonce: '',
   nodeId: 'b',
@@ -61,7 +61,7 @@ describe('Identity.accept (H47, H49)', () => {
     expect(hears(own, hello)).toBe('b')
     expect(hears(own, { ...hello, nodeId: 'stranger' })).toBe('stranger')
     expect(hears(own, { ...hello, clusterId: '', bootstrapDigest: '' })).toBe('b')
-    expect(hears(own, { ...hello, maxVersion: 11 })).toBe('b')
+    expect(hears(own, { ...hello, maxVersion: 12 })).toBe('b')
   })
 
   test.each([
@@ -77,7 +77,7 @@ describe('Identity.accept (H47, H49)', () => {
     ['our own store', { storeId: 'store-a' }, 'RAFT_IDENTITY', /copy/],
     ['a receive limit below our commands (H124)', { maxMessageBytes: 1024 }, 'RAFT_IDENTITY', /1024.*1048704/],
     ['only newer protocol versions', { minVersion: 12, maxVersion: 13 }, 'RAFT_VERSION', /12 to 13.*upgrade 'a'/],
-    ['only older protocol versions', { maxVersion: 9 }, 'RAFT_VERSION', /1 to 9.*94a8ceae8.*or stop all members/],
+    ['only older protocol versions', { maxVersion: 10 }, 'RAFT_VERSION', /1 to 10.*4a1f92602.*or stop all members/],
   ] as const)('the handshake check refuses a peer with %s', (_what, changes, code, message) => {
     const refused = refusal(own, { ...hello, ...changes })
     expect(refused?.code).toBe(code)
@@ -102,7 +102,6 @@ describe('Identity.accept (H47, H49)', () => {
     own.hello.fill(0)
     expect(decodeHello(own.hello)).toMatchObject({
       ...hello,
-      maxVersion: 11,
       nodeId: 'a',
       storeId: 'store-a',
       bootCount: 4,
