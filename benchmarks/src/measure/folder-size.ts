@@ -11,7 +11,7 @@ const BLOCK_BYTES = 512
 export function allocatedBytes(path: string): number {
   try {
     const stats = statSync(path)
-    // The two names of a snapshot share their blocks.
+    // Hard links share their blocks.
     if (!stats.isDirectory()) return (stats.blocks * BLOCK_BYTES) / Math.max(stats.nlink, 1)
     return readdirSync(path).reduce((total, name) => total + allocatedBytes(join(path, name)), 0)
   } catch (error) {

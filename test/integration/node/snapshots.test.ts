@@ -82,7 +82,7 @@ describe('snapshots on disk', () => {
     )
     await Promise.all(members.map(({ node }) => node.takeSnapshot()))
     await Promise.all(members.map(({ node }) => node.stop({ transferMs: 0 })))
-    for (const id of IDS) expect(await readdir(join(directory, id, 'snapshots'))).toHaveLength(2)
+    for (const id of IDS) expect(await readdir(join(directory, id, 'snapshots'))).toHaveLength(1)
 
     members = await startAll(ELECTING)
     for (const { machine, node } of members) {

@@ -30,10 +30,6 @@ const rejection = async (promise: Promise<unknown>) =>
 const names = async () => (await readdir(directory)).sort()
 const nameAt = (index: number, sequence: number) =>
   `snapshot-${String(index).padStart(16, '0')}-${String(sequence).padStart(16, '0')}.snapshot`
-const namesAt = (index: number, sequence: number) => [
-  nameAt(index, sequence).replace(/shot$/, ''),
-  nameAt(index, sequence),
-]
 
 async function commit(store: FileSnapshotStore, index: number, content: Uint8Array) {
   const sink = await store.create(metaAt(index))
@@ -49,7 +45,7 @@ describe('FileSnapshotStore directory', () => {
     await commit(store, 9, contentOf(100, 2))
     await commit(store, 7, contentOf(100, 3))
     await (await store.create(metaAt(12))).abort()
-    expect(await names()).toEqual(namesAt(9, 2))
+    expect(await names()).toEqual([nameAt(9, 2)])
   })
 
   test('a replaced snapshot file is deleted when its last reader finishes', async () => {
@@ -58,11 +54,11 @@ describe('FileSnapshotStore directory', () => {
     const reads = [old.read()[Symbol.asyncIterator](), old.read()[Symbol.asyncIterator]()]
     for (const read of reads) await read.next()
     await commit(store, 9, contentOf(100, 2))
-    expect(await names()).toEqual([...namesAt(5, 1), ...namesAt(9, 2)])
+    expect(await names()).toEqual([nameAt(5, 1), nameAt(9, 2)])
     await reads[0]?.return?.()
-    expect(await names()).toEqual([...namesAt(5, 1), ...namesAt(9, 2)])
+    expect(await names()).toEqual([nameAt(5, 1), nameAt(9, 2)])
     await reads[1]?.return?.()
-    expect(await names()).toEqual(namesAt(9, 2))
+    expect(await names()).toEqual([nameAt(9, 2)])
     const error = await rejection(collect(old.read()))
     expect(error).toMatchObject({ code: 'RAFT_STALE', retryable: true })
   })
@@ -88,7 +84,7 @@ describe('FileSnapshotStore directory', () => {
     await writeFile(join(directory, 'local-0b9d9a3e-0000-4000-8000-000000000000.tmp'), 'half')
     await writeFile(join(directory, 'notes.txt'), 'mine')
     expect((await make().latest())?.meta.lastIncludedIndex).toBe(5)
-    expect(await names()).toEqual(['notes.txt', ...namesAt(5, 1)])
+    expect(await names()).toEqual(['notes.txt', nameAt(5, 1)])
   })
 
   test('FileSnapshotStore uses the new snapshot after a crash between publishing the new file and deleting the old file', async () => {
@@ -100,7 +96,7 @@ describe('FileSnapshotStore directory', () => {
     const reopened = make()
     expect((await reopened.latest())?.meta.lastIncludedIndex).toBe(9)
     await commit(reopened, 10, contentOf(100, 3))
-    expect(await names()).toEqual(namesAt(10, 3))
+    expect(await names()).toEqual([nameAt(10, 3)])
   })
 
   test('FileSnapshotStore keeps a partly received snapshot across close(), and deletes it when a different snapshot starts to arrive', async () => {
@@ -152,9 +148,9 @@ describe('FileSnapshotStore directory', () => {
     await store.close()
     const [partial] = await names()
     await commit(store, 8, contentOf(100, 2))
-    expect(await names()).toEqual([partial, ...namesAt(8, 1)])
+    expect(await names()).toEqual([partial, nameAt(8, 1)])
     await commit(store, 9, contentOf(100, 2))
-    expect(await names()).toEqual(namesAt(9, 2))
+    expect(await names()).toEqual([nameAt(9, 2)])
   })
 
   test('startup removes a partial snapshot with a torn header, but keeps one from a newer release', async () => {
@@ -270,7 +266,7 @@ describe('FileSnapshotStore corruption', () => {
     for (const size of [length + 1, length - 1, length - 3000, FIXED_HEADER_BYTES + 5, FIXED_HEADER_BYTES, 10, 0]) {
       await truncate(path, size)
       expect(await rejection(make().latest()), `${size} bytes`).toMatchObject({ code: 'RAFT_CORRUPTION' })
-      expect(await names()).toEqual([nameAt(5, 1), ...namesAt(9, 2)])
+      expect(await names()).toEqual([nameAt(5, 1), nameAt(9, 2)])
     }
   })
 
@@ -358,7 +354,7 @@ describe('FileSnapshotStore misuse', () => {
     const other = await store.create(metaAt(6))
     await store.close()
     expect(await rejection(other.write(new Uint8Array(1)))).toMatchObject({ code: 'RAFT_STOPPED' })
-    expect(await names()).toEqual(namesAt(5, 1))
+    expect(await names()).toEqual([nameAt(5, 1)])
   })
 
   test('committing a snapshot throws RAFT_STORAGE on a disk error, closes the snapshot writer and publishes no snapshot (H78)', async () => {

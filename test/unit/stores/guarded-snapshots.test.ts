@@ -26,7 +26,7 @@ test('no snapshot is committed or deleted after another process has taken the di
   )
   await (await store.create(metaAt(5))).commit()
   const before = await readdir(directory)
-  expect(before).toHaveLength(2)
+  expect(before).toHaveLength(1)
   const late = await store.create(metaAt(9))
   isLost = true
   await expect(late.commit()).rejects.toMatchObject({ code: 'RAFT_LOCKED' })

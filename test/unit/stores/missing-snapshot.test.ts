@@ -8,7 +8,7 @@ import { isCoveredBySnapshot } from '../../../src/node/snapshots/log-repair.js'
 import type { DirectoryGuard } from '../../../src/stores/files/directory.js'
 import { FileSnapshotStore } from '../../../src/stores/files/index.js'
 import { SnapshotFile } from '../../../src/stores/files/snapshot-file.js'
-import { snapshotPaths } from '../../../src/stores/files/snapshot-names.js'
+import { snapshotFileName } from '../../../src/stores/files/snapshot-names.js'
 import { collect, contentOf, metaAt, writeAll } from '../../../src/testing/suites/snapshot-fixture.js'
 import { has } from '../../support/facilities.js'
 import { tempDirectory } from '../../support/temp-directory.js'
@@ -26,16 +26,16 @@ async function storeWithSnapshot(guard?: DirectoryGuard) {
     return sink
   }
   const snapshot = await (await write(5)).commit()
-  return { directory, store, snapshot, write, paths: snapshotPaths(directory, { index: 5, sequence: 1 }) }
+  return { directory, store, snapshot, write, path: join(directory, snapshotFileName({ index: 5, sequence: 1 })) }
 }
 
 describe.runIf(has('openFileChanges'))('a missing snapshot', () => {
   test('reading a snapshot whose file was deleted fails with RAFT_CORRUPTION, and names the file', async () => {
-    const { snapshot, paths } = await storeWithSnapshot()
-    for (const path of paths) rmSync(path)
+    const { snapshot, path } = await storeWithSnapshot()
+    rmSync(path)
     await expect(collect(snapshot.read())).rejects.toMatchObject({
       code: 'RAFT_CORRUPTION',
-      message: expect.stringContaining(`'${paths[0]}' is missing`),
+      message: expect.stringContaining(`'${path}' is missing`),
     })
   })
 
@@ -47,8 +47,8 @@ describe.runIf(has('openFileChanges'))('a missing snapshot', () => {
   })
 
   test('the repair of a log treats a deleted snapshot as damaged, instead of failing', async () => {
-    const { store, paths } = await storeWithSnapshot()
-    for (const path of paths) rmSync(path)
+    const { store, path } = await storeWithSnapshot()
+    rmSync(path)
     expect(await isCoveredBySnapshot(store, 5)).toBe(false)
   })
 
@@ -69,7 +69,7 @@ describe.runIf(has('openFileChanges'))('a missing snapshot', () => {
 
       await (await write(9, kind)).commit()
       expect(await collect((await store.latest())!.read())).toEqual(CONTENT)
-      expect(readdirSync(directory)).toHaveLength(2)
+      expect(readdirSync(directory)).toHaveLength(1)
     },
   )
 
