@@ -1,18 +1,23 @@
 // Finds the command of `helios-raft` among its arguments, so that flags may come before it. No I/O.
+import { parseArgs } from 'node:util'
+import { ALL_FLAGS } from './flags.js'
 import { isCommand } from './run-command.js'
-
-/** A flag whose value is the next argument. The exceptions are the boolean flags of all commands. */
-const TAKES_VALUE =
-  /^--(?!(allow-http|allow-stale|compact|exact|force|help|insecure|json|learner|new-keys|values|version|yes)$)[^=]+$/
 
 /** Moves the command to the front. A flag's value may be a command's name too, as in `--id vote` or `--out certs`. */
 export function commandFirst(args: readonly string[]): readonly string[] {
-  const firstOperand = args.findIndex((word, at) => !word.startsWith('-') && !TAKES_VALUE.test(args[at - 1] ?? ''))
-  // After an unknown flag, the command looks like a value. Run it anyway, so that the error names the flag.
-  const lastName = args.slice(0, firstOperand + 1).findLastIndex(isName)
-  const at = lastName < 0 ? firstOperand : lastName
-  const command = args[at]
-  return command === undefined ? args : [command, ...args.toSpliced(at, 1)]
+  const { tokens } = parseArgs({ args: [...args], options: ALL_FLAGS, strict: false, tokens: true })
+  const operands = tokens.filter((token) => token.kind === 'positional')
+  const [first] = operands
+  if (first === undefined) return args
+  // After a wrong flag, the first operand may be a value. Run the command anyway, so that the error names the flag.
+  const hasWrongFlag = tokens.some((token) => token.kind === 'option' && token.index < first.index && isWrong(token))
+  const command = hasWrongFlag ? (operands.find(({ value }) => isName(value)) ?? first) : first
+  return [command.value, ...args.toSpliced(command.index, 1)]
+}
+
+/** Whether a flag is unknown, or lacks its value and took the next flag for it. */
+function isWrong(flag: { name: string; value: string | undefined; inlineValue: boolean | undefined }): boolean {
+  return !Object.hasOwn(ALL_FLAGS, flag.name) || (flag.inlineValue === false && flag.value?.startsWith('-') === true)
 }
 
 function isName(word: string): boolean {

@@ -19,15 +19,7 @@ nodes and renews certificates; without --nodes it renews all.
   --new-keys            give these nodes new keys, too; the previous ones are kept as ID.key.old-N
   --json                report as JSON`
 
-const FLAGS = {
-  nodes: 'string',
-  cluster: 'string',
-  hosts: 'string',
-  out: 'string',
-  days: 'string',
-  'new-keys': 'boolean',
-  json: 'boolean',
-} as const
+const FLAGS = ['nodes', 'cluster', 'hosts', 'out', 'days', 'new-keys', 'json'] as const
 
 /** @throws UsageError */
 export function resolveOptions(argv: readonly string[]): CertificateRequest & { readonly json: boolean } {

@@ -15,7 +15,7 @@ uncommitted. It changes nothing.
   --values       print the commands too, which hold your users' data
   --json         print one JSON object per line; with --values, data is the payload in base64`
 
-const FLAGS = { from: 'string', to: 'string', values: 'boolean', json: 'boolean' } as const
+const FLAGS = ['from', 'to', 'values', 'json'] as const
 
 export async function run(args: readonly string[], terminal: Terminal): Promise<number> {
   const { flags, operands } = parseArguments(args, FLAGS, ['DIRECTORY'])

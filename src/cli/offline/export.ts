@@ -28,7 +28,7 @@ for db.batch. A backup is unpacked in TMPDIR.
   --database NAME   which database of a LevelState, if there are several
   --allow-stale     export a node's state even if its log has later commands for it, or is damaged`
 
-const FLAGS = { state: 'string', database: 'string', 'allow-stale': 'boolean' } as const
+const FLAGS = ['state', 'database', 'allow-stale'] as const
 /** Larger values are always in base64. Escaped as text, they could exceed the longest possible string. */
 const MAX_TEXT_BYTES = 16 * 1024 * 1024
 const UNKNOWN_FORMAT = 'it is neither from createStateMachine nor a LevelState'

@@ -14,7 +14,7 @@ and reads little: use verify to look for damage.
   --json   report as JSON`
 
 export async function run(args: readonly string[], terminal: Terminal): Promise<number> {
-  const { flags, operands } = parseArguments(args, { json: 'boolean' }, ['DIRECTORY'])
+  const { flags, operands } = parseArguments(args, ['json'], ['DIRECTORY'])
   return await withNode(await findNode(operands.DIRECTORY), terminal, async (node) => {
     const summary = await summaryOf(node)
     const { states, isDamaged } = await inspectStates(node, terminal)

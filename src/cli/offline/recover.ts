@@ -25,7 +25,7 @@ nodes had are gone. Without --yes, it only checks the survivor and shows what it
   --yes                 do it
   --json                report as JSON`
 
-const FLAGS = { address: 'string', id: 'string', yes: 'boolean', json: 'boolean' } as const
+const FLAGS = ['address', 'id', 'yes', 'json'] as const
 const COMPLETE_LOG_NOTE =
   '. The log is complete, so recoverCluster with your state machine may accept this node if that state is missing or old'
 

@@ -28,15 +28,7 @@ Without --yes, it only checks the backup and shows what it would do and what is 
   --yes                 do it
   --json                report as JSON`
 
-const FLAGS = {
-  id: 'string',
-  address: 'string',
-  store: 'string',
-  'cluster-id': 'string',
-  exact: 'boolean',
-  yes: 'boolean',
-  json: 'boolean',
-} as const
+const FLAGS = ['id', 'address', 'store', 'cluster-id', 'exact', 'yes', 'json'] as const
 /** The part that `openCluster` adds to the application's states. */
 const CLUSTER_PART = 'cluster'
 

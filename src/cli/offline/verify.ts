@@ -17,7 +17,7 @@ const REJOIN_ADVICE =
 type Report = Findings & { readonly facts: object; readonly unchecked?: readonly string[] }
 
 export async function run(args: readonly string[], terminal: Terminal): Promise<number> {
-  const { flags, operands } = parseArguments(args, { json: 'boolean' }, ['DIRECTORY|BACKUP'])
+  const { flags, operands } = parseArguments(args, ['json'], ['DIRECTORY|BACKUP'])
   const path = operands['DIRECTORY|BACKUP']
   const found = (await isFile(path)) ? null : await findNode(path)
   const verifying: Promise<Report> =

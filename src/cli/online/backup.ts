@@ -29,9 +29,7 @@ const STDOUT = '-'
 type Request = <T>(read: (chunks: AsyncIterable<Uint8Array>) => Promise<T>) => Promise<T>
 
 export async function run(args: readonly string[], terminal: Terminal): Promise<number> {
-  const { flags, operands } = parseArguments(args, { ...CONNECTION_FLAGS, member: 'string', force: 'boolean' }, [
-    'FILE',
-  ])
+  const { flags, operands } = parseArguments(args, [...CONNECTION_FLAGS, 'member', 'force'], ['FILE'])
   const file = operands.FILE
   const connection = await connectionOf(flags)
   if (file === STDOUT) checkOutput(terminal, flags.json)

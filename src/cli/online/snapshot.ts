@@ -15,7 +15,7 @@ Makes one member take a snapshot, which stays in its own directory. For a file, 
 ${CONNECTION_HELP}`
 
 export async function run(args: readonly string[], terminal: Terminal): Promise<number> {
-  const { flags } = parseArguments(args, { ...CONNECTION_FLAGS, member: 'string', compact: 'boolean' }, [])
+  const { flags } = parseArguments(args, [...CONNECTION_FLAGS, 'member', 'compact'], [])
   const call: MemberCall = {
     route: 'snapshot',
     fields: { compact: flags.compact },

@@ -1,4 +1,6 @@
 // The command line of `helios-raft try`.
+import { parseArgs } from 'node:util'
+import { optionsOf } from '../flags.js'
 
 export const HELP: string = `Usage: helios-raft try [--ids a,b,c] PROGRAM [ARGUMENT...]
 
@@ -30,15 +32,17 @@ export function argumentsOf(
   const [command, ...others] = given
   if (command === undefined || command === '--help' || command === '-h' || command === 'help') return { help: true }
   if (command !== 'try') return { problem: `helios-raft has no command '${command}'` }
+  // Not strict, because the flags after the program are its own.
+  const { tokens } = parseArgs({ args: others, options: optionsOf(['ids', 'help']), strict: false, tokens: true })
+  const programAt = tokens.find(({ kind }) => kind === 'positional')?.index ?? others.length
   let ids = DEFAULT_IDS
-  while (others[0]?.startsWith('-') === true) {
-    const [option = ''] = others.splice(0, 1)
-    if (option === '--help' || option === '-h') return { help: true }
-    const [name, value = others.shift()] = option.split('=', 2)
-    if (name !== '--ids') return { problem: `helios-raft try has no option '${name}'` }
-    ids = value ?? ''
+  for (const token of tokens) {
+    if (token.kind !== 'option' || token.index > programAt) continue
+    if (token.name === 'help') return { help: true }
+    if (token.name !== 'ids') return { problem: `helios-raft try has no option '${token.rawName}'` }
+    ids = token.value ?? ''
   }
-  const [program, ...rest] = others
+  const [program, ...rest] = others.slice(programAt)
   if (program === undefined) return { problem: 'helios-raft try needs a program, such as app.mjs' }
   const list = ids.split(',')
   const isRight = list.every((id) => ID.test(id)) && new Set(list).size === list.length && list.length <= MAX_COPIES

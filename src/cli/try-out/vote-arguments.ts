@@ -2,6 +2,7 @@
 import { parseArgs } from 'node:util'
 import type { ClusterOptions } from '../../cluster/options.js'
 import { textOf } from '../../base/errors.js'
+import { optionsOf } from '../flags.js'
 
 export const VOTE_HELP: string = `Usage: helios-raft vote --join HOST:PORT --directory DIR [OPTION...]
 
@@ -29,22 +30,21 @@ export interface VoteArguments {
 /** The start of `ID:HOST:PORT`, the other spelling of `ID=HOST:PORT`. */
 const ID_AND_COLON = /^([^=:[]+):(?=[^=]+:\d+$)/
 
-const TEXT = { type: 'string' } as const
-const OPTIONS = {
-  join: { type: 'string', multiple: true },
-  members: TEXT,
-  directory: TEXT,
-  id: TEXT,
-  listen: TEXT,
-  'secret-file': TEXT,
-  'tls-key': TEXT,
-  'tls-cert': TEXT,
-  'tls-ca': TEXT,
-  insecure: { type: 'boolean' },
-  zone: TEXT,
-  'alive-ms': TEXT,
-  help: { type: 'boolean', short: 'h' },
-} as const
+const FLAGS = [
+  'join',
+  'members',
+  'directory',
+  'id',
+  'listen',
+  'secret-file',
+  'tls-key',
+  'tls-cert',
+  'tls-ca',
+  'insecure',
+  'zone',
+  'alive-ms',
+  'help',
+] as const
 
 /**
  * Parses the command line of `helios-raft vote`.
@@ -54,7 +54,7 @@ export function voteArgumentsOf(
   given: readonly string[],
 ): VoteArguments | { readonly help: true } | { readonly problem: string } {
   try {
-    const { values } = parseArgs({ args: [...given], options: OPTIONS })
+    const { values } = parseArgs({ args: [...given], options: optionsOf(FLAGS) })
     if (values.help === true) return { help: true }
     const { join, members, directory, id = 'vote', listen, insecure, zone } = values
     if (join === undefined && members === undefined) throw new Error('give --join, the address of a server')

@@ -9,12 +9,20 @@ describe('the command line of helios-raft', () => {
     expect(argumentsOf(['try', '--ids=one', 'app.mjs'])).toMatchObject({ ids: ['one'] })
   })
 
+  it.each([[['--help']], [['-abc', '--ids=x']], [['--', '-1', '']]])(
+    'helios-raft try passes %j to the program unchanged',
+    (rest) => {
+      expect(argumentsOf(['try', 'app.mjs', ...rest])).toEqual({ ids: ['a', 'b', 'c'], program: 'app.mjs', rest })
+    },
+  )
+
   it.each([
     [['run'], "no command 'run'"],
     [['try'], 'needs a program'],
     [['try', '--port', '1', 'app.mjs'], "no option '--port'"],
     [['try', '--ids', 'a,a', 'app.mjs'], 'different ids'],
     [['try', '--ids', '../x', 'app.mjs'], 'different ids'],
+    [['try', '--ids=a=b', 'app.mjs'], "--ids is 'a=b'"],
     [['try', '--ids'], 'needs a program'],
   ])('helios-raft rejects %j and explains the problem', (given, problem) => {
     expect(argumentsOf(given)).toEqual({ problem: expect.stringContaining(problem) })
