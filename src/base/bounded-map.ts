@@ -16,4 +16,16 @@ export class BoundedMap<Key, Value> extends Map<Key, Value> {
     if (this.size > this.#limit && oldest.done !== true) this.delete(oldest.value)
     return this
   }
+
+  // The inherited methods insert without calling `set`, and would exceed the limit.
+  override getOrInsert(key: Key, value: Value): Value {
+    return this.getOrInsertComputed(key, () => value)
+  }
+
+  override getOrInsertComputed(key: Key, compute: (key: Key) => Value): Value {
+    if (this.has(key)) return this.get(key) as Value
+    const value = compute(key)
+    this.set(key, value)
+    return value
+  }
 }

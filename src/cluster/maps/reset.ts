@@ -117,5 +117,11 @@ function sealed<Value>(map: Map<string, Value>): ReadonlyMap<string, Value> {
   const value = (): never => {
     throw new TypeError('these entries are read-only: copy them with new Map(entries)')
   }
-  return Object.defineProperties(map, { set: { value }, delete: { value }, clear: { value } })
+  return Object.defineProperties(map, {
+    set: { value },
+    getOrInsert: { value },
+    getOrInsertComputed: { value },
+    delete: { value },
+    clear: { value },
+  })
 }

@@ -45,4 +45,12 @@ describe('BoundedMap', () => {
       ['c', 4],
     ])
   })
+
+  test('BoundedMap keeps its limit and its present values under getOrInsert and getOrInsertComputed', () => {
+    const map = new BoundedMap<string, number>(2)
+    expect(['a', 'b', 'c', 'b'].map((key, at) => map.getOrInsert(key, at))).toEqual([0, 1, 2, 1])
+    expect([...map.keys()]).toEqual(['b', 'c'])
+    expect(['c', 'long'].map((key) => map.getOrInsertComputed(key, ({ length }) => length))).toEqual([2, 4])
+    expect([...map.keys()]).toEqual(['c', 'long'])
+  })
 })

@@ -105,7 +105,10 @@ describe('watch', () => {
         ['large', `39 ${large}`],
         ['small', 1],
       ])
-      expect(() => (reset.entries as Map<string, unknown>).clear()).toThrow(/read-only/)
+      const entries = reset.entries as Map<string, unknown>
+      expect(() => entries.clear()).toThrow(/read-only/)
+      expect(() => entries.getOrInsert('added', 1)).toThrow(/read-only/)
+      expect(() => entries.getOrInsertComputed('added', () => 1)).toThrow(/read-only/)
       expect(await iterator.next()).toMatchObject({
         value: { type: 'delete', key: 'small', version: reset.version + 1 },
       })
