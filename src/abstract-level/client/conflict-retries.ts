@@ -49,8 +49,7 @@ export class ConflictRetries {
   #enqueue(key: string): { readonly queue: KeyQueue; readonly previous: Promise<void>; readonly end: () => void } {
     const queue = this.#queues.get(key) ?? { last: Promise.resolve(), successMs: 0 }
     const previous = queue.last
-    let resolveTurn: () => void
-    const turn = new Promise<void>((resolve) => (resolveTurn = resolve))
+    const { promise: turn, resolve: resolveTurn } = Promise.withResolvers<void>()
     queue.last = turn
     this.#queues.set(key, queue)
     const end = (): void => {

@@ -44,11 +44,13 @@ class ReadGroup implements PendingRead {
   isLinearizable = false
   isServed = false
   isPending = true
-  resolve!: () => void
+  readonly resolve: () => void
 
   constructor(number: number) {
     this.number = number
-    this.done = new Promise((resolve) => (this.resolve = resolve))
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.done = promise
+    this.resolve = resolve
   }
 }
 

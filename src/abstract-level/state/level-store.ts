@@ -79,8 +79,9 @@ export class LevelStore {
    * maintenance command: a wrapper or subclass might pass that command to `execute`, which would stop every node.
    */
   isReachable = false
+  readonly #reachable = Promise.withResolvers<void>()
   /** Resolves when `isReachable` is set. */
-  readonly reachable: Promise<void>
+  readonly reachable: Promise<void> = this.#reachable.promise
   /** The calls of this process that were refused, by cause. */
   readonly refusals: Record<'overloads' | 'conflicts' | 'feedGaps', number> = {
     overloads: 0,
@@ -95,7 +96,6 @@ export class LevelStore {
   readonly #databasesIn: LevelStoreOptions['databasesIn']
   readonly #generations = new Generations<VersionedDatabase>()
   readonly #views = new ViewBudget()
-  #resolveReachable: () => void = ignore
   #opened: Opened | null = null
   #scrubber: Scrubber | undefined
   #summary: Summary = { hash: 0, index: 0 }
@@ -103,7 +103,6 @@ export class LevelStore {
   constructor({ databasesIn, feedBytes }: LevelStoreOptions) {
     this.#databasesIn = databasesIn
     this.changes = new ChangeLog(feedBytes)
-    this.reachable = new Promise((resolve) => (this.#resolveReachable = resolve))
   }
 
   get isOpen(): boolean {
@@ -128,7 +127,7 @@ export class LevelStore {
   }
 
   markReachable(): void {
-    if (!this.isReachable) this.#resolveReachable()
+    if (!this.isReachable) this.#reachable.resolve()
     this.isReachable = true
   }
 

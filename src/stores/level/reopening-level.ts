@@ -30,11 +30,6 @@ const FLUSH_POLL_MS = 10
 /** Limits the wait for a flush, because a journal that LevelDB fails to delete looks like one. */
 const MAX_FLUSH_WAIT_MS = 10_000
 
-interface Gate {
-  readonly whenOpen: Promise<void>
-  readonly open: () => void
-}
-
 export class ReopeningLevel {
   readonly #folder: string
   readonly #open: () => Promise<OpenedLevel>
@@ -42,7 +37,7 @@ export class ReopeningLevel {
   /** Whether LevelDB must be reopened before it writes again. */
   #isRefusing = false
   /** Blocks reads from the first attempt to reopen the database until the write settles; otherwise null. */
-  #gate: Gate | null = null
+  #gate: PromiseWithResolvers<void> | null = null
   #iterators = 0
   /** Has at most two callbacks: for a reopen, and for a flush. */
   readonly #onIteratorsClosed: (() => void)[] = []
@@ -72,19 +67,19 @@ export class ReopeningLevel {
         })
       }, lacksFiles)
     } finally {
-      this.#gate?.open()
+      this.#gate?.resolve()
       this.#gate = null
     }
   }
 
   async get(key: Uint8Array, options: BytesOptions): Promise<Uint8Array | undefined> {
-    await this.#gate?.whenOpen
+    await this.#gate?.promise
     return await this.#opened.level.get(key, options)
   }
 
   async compactRange(first: Uint8Array, last: Uint8Array, options: BytesOptions): Promise<void> {
     await this.#waitForFlush()
-    await this.#gate?.whenOpen
+    await this.#gate?.promise
     const { level, journal } = this.#opened
     // The `Level` type declares only the methods that its browser build also has.
     const native = level as Pick<LevelDatabase, 'compactRange' | 'close'>
@@ -92,7 +87,7 @@ export class ReopeningLevel {
   }
 
   iterator(options: LevelRange): LevelIterator {
-    const begun = this.#gate === null ? this.#begin(options) : this.#beginAfter(this.#gate, options)
+    const begun = this.#gate === null ? this.#begin(options) : this.#beginAfter(this.#gate.promise, options)
     return {
       nextv: async (size) => await (await begun).nextv(size),
       close: async () => {
@@ -133,7 +128,7 @@ export class ReopeningLevel {
   async #reopen(): Promise<void> {
     // Check before closing anything, because an open that fails halfway wastes time and leaves files behind.
     await needDescriptors(this.#folder, OPENING_FILES)
-    this.#gate ??= closedGate()
+    this.#gate ??= Promise.withResolvers()
     // Closing would abort open iterators.
     await this.iteratorsClosed()
     await this.close()
@@ -141,7 +136,7 @@ export class ReopeningLevel {
     this.#isRefusing = false
   }
 
-  #beginAfter({ whenOpen }: Gate, options: LevelRange): Promise<LevelIterator> {
+  #beginAfter(whenOpen: Promise<void>, options: LevelRange): Promise<LevelIterator> {
     const begun = whenOpen.then(() => this.#begin(options))
     // Avoid an unhandled rejection. The caller gets the error from its first call on the iterator.
     begun.catch(() => undefined)
@@ -160,12 +155,4 @@ export class ReopeningLevel {
     this.#iterators -= 1
     if (this.#iterators === 0) for (const resolve of this.#onIteratorsClosed.splice(0)) resolve()
   }
-}
-
-function closedGate(): Gate {
-  let open = (): void => undefined
-  const whenOpen = new Promise<void>((resolve) => {
-    open = resolve
-  })
-  return { whenOpen, open }
 }

@@ -36,10 +36,7 @@ export class PeerCluster {
   async ask(peers: readonly Peer[]): Promise<Answer> {
     const { nodeId: id, raftListen } = this.#options
     this.#clusterId ??= await clusterIdOf(this.#options.peers)
-    let settle = (_: Answer): void => {}
-    const answer = new Promise<Answer>((resolve) => {
-      settle = resolve
-    })
+    const { promise: answer, resolve: settle } = Promise.withResolvers<Answer>()
     const listen = formatAddress({ host: isLoopback(raftListen) ? raftListen.host : '127.0.0.1', port: 0 })
     const transport: ObservedTransport = new ObservedTransport(
       // Ignore this temporary transport's warnings, because the node's main transport reports the same problems.

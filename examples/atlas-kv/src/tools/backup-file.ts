@@ -77,10 +77,7 @@ export async function verifyBackup(file: string): Promise<BackupSummary> {
 
 /** Verifies a backup while piping it to a stream, with backpressure. */
 async function pipeTo(body: AsyncIterable<Uint8Array>, to: Writable): Promise<BackupSummary> {
-  let fail: (error: Error) => void = () => {}
-  const failed = new Promise<never>((_resolve, reject) => {
-    fail = reject
-  })
+  const { promise: failed, reject: fail } = Promise.withResolvers<never>()
   failed.catch(() => {})
   to.on('error', fail)
   const write = (piece: Uint8Array): Promise<void> =>

@@ -17,21 +17,18 @@ export class DemoCluster {
   readonly nodes: readonly LocalNode[]
   readonly directory: string
   readonly #cluster: LocalCluster
+  readonly #failure = Promise.withResolvers<never>()
   /** Rejects if a node exits unexpectedly; never resolves. */
-  readonly failure: Promise<never>
+  readonly failure: Promise<never> = this.#failure.promise
   readonly #processes = new Map<string, NodeProcess>()
   readonly #clients = new Map<string, RespClient>()
   readonly #lines: string[] = []
   readonly #expected = new Set<NodeProcess>()
-  #fail: (error: Error) => void = () => {}
 
   constructor(cluster: LocalCluster) {
     this.nodes = cluster.nodes
     this.directory = cluster.directory
     this.#cluster = cluster
-    this.failure = new Promise<never>((_resolve, reject) => {
-      this.#fail = reject
-    })
     // Avoid an unhandled rejection while the demo isn't racing against this promise.
     this.failure.catch(() => {})
   }
@@ -50,7 +47,9 @@ export class DemoCluster {
     void process.exited.then(({ code, signal }) => {
       this.#clients.get(id)?.close()
       this.#clients.delete(id)
-      if (!this.#expected.has(process)) this.#fail(new Error(`${id} ended by itself (${signal ?? `status ${code}`})`))
+      if (!this.#expected.has(process)) {
+        this.#failure.reject(new Error(`${id} ended by itself (${signal ?? `status ${code}`})`))
+      }
     })
   }
 
