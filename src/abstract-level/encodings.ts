@@ -111,13 +111,11 @@ export function withFinalEncodings<Options extends object>(
 export function withStringKeys(options: object): object | null {
   const encoding = (options as Record<symbol, Coder<string> | undefined>)[KEY_ENCODING]
   if (encoding?.name !== 'utf8+buffer') return null
-  let decoder = stringDecoders.get(encoding)
-  if (decoder === undefined) {
+  const decoder = stringDecoders.getOrInsertComputed(encoding, () => {
     const decode = (key: string): string => (NOT_ASCII.test(key) ? encoding.decode(copyFor(encoding, key)) : key)
     // `seek` registers an iterator's encoding with the database by name, which must not replace `utf8` there.
-    decoder = Object.create(encoding, { name: { value: 'helios-string-keys' }, decode: { value: decode } }) as object
-    stringDecoders.set(encoding, decoder)
-  }
+    return Object.create(encoding, { name: { value: 'helios-string-keys' }, decode: { value: decode } }) as object
+  })
   return { ...options, [KEY_ENCODING]: decoder }
 }
 

@@ -80,9 +80,11 @@ export function bullmqBackend(cluster: Cluster, extra?: unknown): ReturnType<typ
     )
   }
   const engine = LocalCluster.engineOf(cluster, 'bullmqBackend')
-  const link = links.get(engine) ?? new Link(engine)
-  if (!links.has(engine)) LocalCluster.beforeClose(cluster, () => link.drain())
-  links.set(engine, link)
+  const link = links.getOrInsertComputed(engine, () => {
+    const created = new Link(engine)
+    LocalCluster.beforeClose(cluster, () => created.drain())
+    return created
+  })
   return (name, options, kind) => new Backend(link, name, options as BackendOptions, kind?.withBlockingConnection)
 }
 

@@ -47,8 +47,7 @@ export class Locks {
 
   set({ queue, id }: JobName, { token, run }: Omit<Lock, 'timer'>, durationMs: number): void {
     const { clock } = this.#link.engine
-    let locks = this.#all.get(queue)
-    if (locks === undefined) this.#all.set(queue, (locks = new Map<string, Lock>()))
+    const locks = this.#all.getOrInsertComputed(queue, () => new Map())
     locks.get(id)?.timer.cancel()
     const timer = clock.schedule(clock.now() + durationMs * (1 + GRACE), () => {
       this.release({ queue, id }, run)

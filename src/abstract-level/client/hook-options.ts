@@ -21,9 +21,7 @@ export function watchHook(prewrite: object): void {
   const wrapperOf = (given: HookFunction): HookFunction => {
     // abstract-level refuses what isn't a function.
     if (typeof given !== 'function') return given
-    const wrapper = wrappers.get(given) ?? watching(given)
-    wrappers.set(given, wrapper)
-    return wrapper
+    return wrappers.getOrInsertComputed(given, () => watching(given))
   }
   hook.add = (given) => add(wrapperOf(given))
   hook.delete = (given) => remove(wrapperOf(given))

@@ -11,8 +11,8 @@ export class RangeIndex<Item extends { readonly range: Range }> {
 
   add(item: Item): void {
     const prefix = prefixOf(item.range)
-    const byPrefix = this.#byLength.get(prefix.length) ?? new Map<string, Set<Item>>()
-    this.#byLength.set(prefix.length, byPrefix.set(prefix, (byPrefix.get(prefix) ?? new Set<Item>()).add(item)))
+    const byPrefix = this.#byLength.getOrInsert(prefix.length, new Map())
+    byPrefix.getOrInsert(prefix, new Set()).add(item)
   }
 
   delete(item: Item): void {

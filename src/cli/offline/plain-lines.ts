@@ -109,8 +109,7 @@ export class PlainLines {
   #countCopy(large: object, path: Path): Path | null {
     const { hash, isCyclic } = this.#json.summary(large)
     const identity = isCyclic ? large : hash
-    const copies = this.#printed.get(identity) ?? { path, count: 0 }
-    this.#printed.set(identity, copies)
+    const copies = this.#printed.getOrInsert(identity, { path, count: 0 })
     copies.count += 1
     return copies.count > (isCyclic ? 1 : MAX_COPIES) ? copies.path : null
   }

@@ -44,8 +44,7 @@ export class KeyvKeys {
   constructor(map: ReplicatedMap<unknown>, store: StoreMap | null) {
     this.#map = map
     this.#store = store
-    this.#opened = OPENED.get(store ?? map) ?? new BoundedMap(MAX_NAMESPACES)
-    OPENED.set(store ?? map, this.#opened)
+    this.#opened = OPENED.getOrInsert(store ?? map, new BoundedMap(MAX_NAMESPACES))
   }
 
   onOpened(prefix: string): void {

@@ -83,8 +83,7 @@ export class UsageMonitor {
     const name = `${budget} ${action}`
     this.#totals.set(name, (this.#totals.get(name) ?? 0) + count)
     if (isExpired || detail !== undefined) return
-    const tally = this.#tallies.get(name) ?? { last: pressure, count: 0, loggedAt: null }
-    this.#tallies.set(name, tally)
+    const tally = this.#tallies.getOrInsert(name, { last: pressure, count: 0, loggedAt: null })
     tally.last = pressure
     tally.count += count
     if (this.#isDue(tally)) this.#check()

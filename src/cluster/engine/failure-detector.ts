@@ -72,9 +72,7 @@ export class FailureDetector {
    * safe: a later time only delays its expiry.
    */
   #heardAtOf(process: Incarnation): number {
-    const heardAt = this.#heardAt.get(process) ?? this.#options.clock.now()
-    this.#heardAt.set(process, heardAt)
-    return heardAt
+    return this.#heardAt.getOrInsertComputed(process, () => this.#options.clock.now())
   }
 
   async #declareDead({ id, process, beats, aliveMs }: ProcessRecord, { term, signal }: Leadership): Promise<void> {

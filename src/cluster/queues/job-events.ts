@@ -75,8 +75,8 @@ export class JobEvents {
     checkResultOptions(options)
     const what = `job '${name.id}' of queue '${name.queue}'`
     const own: { end: Job | null | undefined } = { end: undefined }
-    const all = this.#awaited.get(name.number) ?? new Set()
-    this.#awaited.set(name.number, all.add(own))
+    const all = this.#awaited.getOrInsert(name.number, new Set())
+    all.add(own)
     const check = (): Job | null | undefined => (own.end === undefined ? this.#endOf(name) : own.end)
     const job = await this.#engine.liveness.waiters
       .until(check, { ...options, what: () => `${what}${this.#describeWait(name)}`, topic: all })

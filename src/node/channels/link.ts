@@ -167,9 +167,7 @@ export class Link {
       this.#counts.clear()
       this.#number = this.#owner.nextNumber()
     }
-    let count = this.#counts.get(name)
-    if (count === undefined) this.#counts.set(name, (count = { gone: 0, confirmed: 0 }))
-    return count
+    return this.#counts.getOrInsert(name, { gone: 0, confirmed: 0 })
   }
 
   #unconfirmed(): readonly (readonly [string, Count])[] {

@@ -67,9 +67,9 @@ const reportedMistakes = new WeakMap<Logger, BoundedMap<string, true>>()
 
 /** Like `reportMistake`, but only once per node and message. Returns whether it has warned now. */
 export function reportMistakeOnce(logger: Logger, fields: object, message: string): boolean {
-  const messages = reportedMistakes.get(logger) ?? new BoundedMap<string, true>(MAX_REPORTED)
+  const messages = reportedMistakes.getOrInsertComputed(logger, () => new BoundedMap(MAX_REPORTED))
   if (messages.has(message)) return false
-  reportedMistakes.set(logger, messages.set(message, true))
+  messages.set(message, true)
   reportMistake(logger, fields, message)
   return true
 }

@@ -42,8 +42,7 @@ export function credentialStatusOf(owner: TransportOwner): CredentialStatus | un
 
 /** Logs an error, throttled. A node without a logger shows only its first one. */
 export function logTransportError(owner: TransportOwner, peer: string, error: unknown): void {
-  const throttle = throttles.get(owner) ?? new LogThrottle(owner.clock)
-  throttles.set(owner, throttle)
+  const throttle = throttles.getOrInsertComputed(owner, () => new LogThrottle(owner.clock))
   if (!throttle.allows(TEXT)) return
   const fields = { node: owner.id, peer, reason: textOf(error), ...stackOf(error) }
   const isFirst = reportMistakeOnce(owner.logger, fields, TEXT)

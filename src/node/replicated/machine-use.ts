@@ -95,9 +95,7 @@ export class MachineUse {
 function usageOf({ given }: Subtree): Usage {
   const origin = given[ORIGIN]
   const machine = origin?.machine ?? given
-  const usage = usages.get(machine) ?? { reset: origin?.capture(), users: new Set() }
-  usages.set(machine, usage)
-  return usage
+  return usages.getOrInsertComputed(machine, () => ({ reset: origin?.capture(), users: new Set() }))
 }
 
 function isCombined({ given }: Subtree): boolean {

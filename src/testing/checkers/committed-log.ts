@@ -116,9 +116,8 @@ export class CommittedLog {
   appended({ entry, chain }: ChainedEntry): string | null {
     const { index, term } = entry
     const key = term * 0x1_0000_0000 + index
-    const held = this.#chains.get(key)
-    if (held === undefined) this.#chains.set(key, chain)
-    else if (held !== chain) return `two logs differ at or below entry ${index} of term ${term} (log matching)`
+    const held = this.#chains.getOrInsert(key, chain)
+    if (held !== chain) return `two logs differ at or below entry ${index} of term ${term} (log matching)`
     return null
   }
 

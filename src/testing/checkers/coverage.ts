@@ -8,9 +8,7 @@ export class Coverage {
   readonly #counters = new Map<string, { count: number }>()
 
   count(bucket: string): void {
-    const held = this.#counters.get(bucket)
-    if (held === undefined) this.#counters.set(bucket, { count: 1 })
-    else held.count += 1
+    this.#counters.getOrInsert(bucket, { count: 0 }).count += 1
   }
 
   /** Returns all buckets that were hit, sorted by name. */

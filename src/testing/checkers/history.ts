@@ -259,10 +259,9 @@ export class History {
       if (isOnce === true) continue
       for (const command of commands) {
         const key = keyOf(command)
-        const bound = bounds.get(key) ?? { least: 0, most: 0 }
+        const bound = bounds.getOrInsert(key, { least: 0, most: 0 })
         bound.least += outcome === 'ok' ? 1 : 0
         bound.most += outcome === 'rejected' ? 0 : 1
-        bounds.set(key, bound)
       }
     }
     for (const [key, count] of counts) {

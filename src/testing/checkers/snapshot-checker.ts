@@ -64,8 +64,7 @@ export class SnapshotChecker {
     const problem = this.#problemOf(meta)
     if (problem !== null) this.#fail('snapshot-place', `${id}: its snapshot of ${meta.lastIncludedIndex} ${problem}`)
     const omitted = ORIGINS.get(snapshot)?.omitted.join() ?? ''
-    const contents: Contents = this.#contents.get(omitted) ?? new Map()
-    this.#contents.set(omitted, contents)
+    const contents = this.#contents.getOrInsert(omitted, new Map())
     this.#compare(contents, id, { index: meta.lastIncludedIndex, digest })
   }
 
@@ -131,8 +130,7 @@ export class SnapshotChecker {
 
   #recordUserDigest(id: NodeId, index: LogIndex): void {
     if (this.userDigestOf === null) return
-    const texts = this.#userDigests.get(index) ?? new Set()
-    this.#userDigests.set(index, texts)
+    const texts = this.#userDigests.getOrInsert(index, new Set())
     try {
       const value = this.userDigestOf(id)
       // An asynchronous digest may see later commands, so it is compared only after the run.

@@ -172,8 +172,7 @@ export class Caller<Command, Result, SM extends StateMachine<Command, Result>> {
     const session = this.#sessions.get(id) ?? (await node.openSession({ id, timeoutMs }))
     // A concurrent call may have opened the same session in the meantime. Use its object if so, because two objects for
     // one session would assign duplicate sequence numbers.
-    const only = this.#sessions.get(id) ?? session
-    this.#sessions.set(id, only)
+    const only = this.#sessions.getOrInsert(id, session)
     try {
       return await only.propose(command, { timeoutMs: Math.max(1, endMs - timeline.nowMs) })
     } catch (error) {

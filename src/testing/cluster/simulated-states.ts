@@ -92,8 +92,11 @@ export class SimulatedStates implements StatesOnDisk {
   }
 
   #redirect(name: string, disk: StateDisk, gate: ProcessGate): StateDisk {
-    const stored = this.#stored.get(name) ?? { databases: this.#createDatabases(name), files: undefined, running: null }
-    this.#stored.set(name, stored)
+    const stored = this.#stored.getOrInsertComputed(name, () => ({
+      databases: this.#createDatabases(name),
+      files: undefined,
+      running: null,
+    }))
     const databases = (): ReturnType<VirtualDatabases['attach']> => stored.databases.attach(gate)
     const running = new RedirectedDisk({ name, disk, files: stored.files, databases, onRefusal: this.#world.refuse })
     stored.running = running

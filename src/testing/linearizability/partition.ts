@@ -38,8 +38,7 @@ export function partitionByKey<State, Input, Output>(
     if (typeof key === 'object' || typeof key === 'function') {
       refuse(`key of the model returned ${show(key)}: use a string`)
     }
-    let partition = found.get(key)
-    if (partition === undefined) found.set(key, (partition = { key, required: [], optional: [] }))
+    const partition = found.getOrInsertComputed(key, () => ({ key, required: [], optional: [] }))
     if (operation.outcome === 'ok') partition.required.push(operation)
     else partition.optional.push(operation)
   }

@@ -158,11 +158,7 @@ export class ClusterChecks {
   /** Checks that two logs with an entry of the same index and term agree on all preceding entries. */
   #checkMatching(one: NodeFacts, other: NodeFacts): void {
     const pair = `${one.log} ${other.log}`
-    let mismatch = this.#mismatches.get(pair)
-    if (mismatch === undefined) {
-      mismatch = mismatchOf(one.terms, other.terms)
-      this.#mismatches.set(pair, mismatch)
-    }
+    const mismatch = this.#mismatches.getOrInsertComputed(pair, () => mismatchOf(one.terms, other.terms))
     if (mismatch === 0) return
     const detail = `[${one.terms.join(' ')}] and [${other.terms.join(' ')}] differ at ${mismatch} and agree after it`
     throw new Violation('log matching', detail)

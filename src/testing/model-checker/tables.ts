@@ -152,8 +152,7 @@ export class Tables {
     const { core, disk } = state
     const terms = termsHeld(core, disk)
     const text = terms.join()
-    const log = this.#logNumbers.get(text) ?? this.#logNumbers.size
-    this.#logNumbers.set(text, log)
+    const log = this.#logNumbers.getOrInsert(text, this.#logNumbers.size)
     return {
       state,
       isLeader: core.role === 'leader',

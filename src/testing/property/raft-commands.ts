@@ -111,12 +111,7 @@ function worldOf<Command, Result, Model extends object>(
   return {
     print,
     check: (model, actual) => options.check(model, actual),
-    ledgerOf: (model) => {
-      const known = ledgers.get(model)
-      if (known !== undefined) return known
-      const ledger = new ModelLedger<Command, Result, Model>(model, { apply, clone, print })
-      ledgers.set(model, ledger)
-      return ledger
-    },
+    ledgerOf: (model) =>
+      ledgers.getOrInsertComputed(model, () => new ModelLedger<Command, Result, Model>(model, { apply, clone, print })),
   }
 }

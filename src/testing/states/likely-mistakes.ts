@@ -59,7 +59,7 @@ function instanceFieldsOf(replica: Replica): ReadonlyMap<string, ReadonlySet<str
     if (isPlainObject(object) || Array.isArray(object)) continue
     for (const [key, value] of ownStateOf(object)) {
       const name = `${object.constructor.name}.${key}`
-      fields.set(name, (fields.get(name) ?? new Set<string>()).add(textOfState(value)))
+      fields.getOrInsert(name, new Set()).add(textOfState(value))
     }
   }
   return fields

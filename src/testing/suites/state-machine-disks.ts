@@ -195,8 +195,7 @@ export class DiskDriver implements DiskOwner {
   /** Creates the folder only if the state asks for it. */
   #contextOf(name: string, given: StateOpenContext): LevelOpenContext {
     const root = this.#root
-    const databases = this.#databases.get(name) ?? memoryDatabases()
-    this.#databases.set(name, databases)
+    const databases = this.#databases.getOrInsertComputed(name, () => memoryDatabases())
     return {
       ...given,
       get folder() {
@@ -209,9 +208,7 @@ export class DiskDriver implements DiskOwner {
   }
 
   #historyOf(name: string): History {
-    const history = this.#histories.get(name) ?? { indexes: [], keepAfter: 0 }
-    this.#histories.set(name, history)
-    return history
+    return this.#histories.getOrInsert(name, { indexes: [], keepAfter: 0 })
   }
 
   /**

@@ -83,19 +83,18 @@ export class History {
     const from = version ?? (isLagging ? supportedVersion(this.#upgrades, 0) : null)
     const earlier = upgrade === undefined ? [] : [upgrade]
     const upgrades = from === null ? this.#upgrades : [...earlier, { from, afterCount: Number.POSITIVE_INFINITY }]
-    const start =
-      this.#starts.get(key) ?? positionOf(machine, { index: baseIndex, version: 1, commandCount: 0, upgrades })
-    this.#starts.set(key, start)
-    return start
+    return this.#starts.getOrInsertComputed(key, () =>
+      positionOf(machine, { index: baseIndex, version: 1, commandCount: 0, upgrades }),
+    )
   }
 
   /** Proposes a command on a state machine that is at `position`, unless another has already done so there. */
   propose(machine: Machine, position: Position, command: unknown): Proposal {
     const { version, upgrades, commandCount, proposals } = position
     const isCounted = supportedVersion(upgrades, commandCount) >= declaredVersionOf(machine)
-    const proposal = proposals.get(command) ?? this.#proposer.propose(machine, command, { version, isCounted })
-    proposals.set(command, proposal)
-    return proposal
+    return proposals.getOrInsertComputed(command, () =>
+      this.#proposer.propose(machine, command, { version, isCounted }),
+    )
   }
 
   /**

@@ -103,9 +103,7 @@ export class Proposer {
   #tallyOf(machine: Machine, command: unknown): Tally {
     const { part } = (command ?? {}) as { readonly part?: unknown }
     const path = 'through' in machine && typeof part === 'string' ? part : ''
-    const tally = this.#tallies.get(path) ?? newTally()
-    this.#tallies.set(path, tally)
-    return tally
+    return this.#tallies.getOrInsertComputed(path, newTally)
   }
 
   #decoderOf(prepared: unknown, generated: unknown): () => unknown {

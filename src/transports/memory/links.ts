@@ -47,8 +47,7 @@ export class Links {
   }
 
   cut(from: NodeId, to: NodeId): void {
-    const cuts = this.#cuts.get(from) ?? new Set()
-    this.#cuts.set(from, cuts.add(to))
+    this.#cuts.getOrInsert(from, new Set()).add(to)
   }
 
   heal(): void {

@@ -47,8 +47,7 @@ export class LoginThrottle {
    */
   recordFailure(address: string, digest: Buffer): Promise<void> {
     const key = this.#keyOf(address)
-    const guesses = this.#addresses.get(key) ?? new Map<string, Promise<void>>()
-    this.#addresses.set(key, guesses)
+    const guesses = this.#addresses.getOrInsert(key, new Map<string, Promise<void>>())
     const guess = digest.toString('base64')
     const known = guesses.get(guess)
     if (known !== undefined) return known

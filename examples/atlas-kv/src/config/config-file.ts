@@ -173,7 +173,7 @@ class Reader {
 
   #ignore(reason: string | null, where: string): void {
     if (reason === null) return
-    this.#ignoredKeys.set(reason, [...(this.#ignoredKeys.get(reason) ?? []), where])
+    this.#ignoredKeys.getOrInsert(reason, []).push(where)
   }
 
   #set(name: string, value: FileValue): void {

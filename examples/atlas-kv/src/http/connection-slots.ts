@@ -129,9 +129,7 @@ export class ConnectionSlots {
     const waiting = new Map<string | undefined, Socket[]>()
     for (const socket of this.#exchanges.keys()) {
       if (!this.#isStalled(socket) && !socket.readableEnded) continue
-      const others = waiting.get(socket.remoteAddress)
-      if (others === undefined) waiting.set(socket.remoteAddress, [socket])
-      else others.push(socket)
+      waiting.getOrInsert(socket.remoteAddress, []).push(socket)
     }
     let most: readonly Socket[] = []
     for (const sockets of waiting.values()) if (sockets.length > most.length) most = sockets

@@ -14,11 +14,10 @@ export interface CertificateExpiry {
 const known = new WeakMap<Pems, CertificateExpiry>()
 
 export function certificateExpiry(pems: Pems): CertificateExpiry {
-  const held = known.get(pems)
-  if (held !== undefined) return held
-  const ends = { cert: expiryTimesIn(pems.cert).at(0) ?? null, ca: expiryTimesIn(pems.ca ?? '').at(-1) ?? null }
-  known.set(pems, ends)
-  return ends
+  return known.getOrInsertComputed(pems, () => ({
+    cert: expiryTimesIn(pems.cert).at(0) ?? null,
+    ca: expiryTimesIn(pems.ca ?? '').at(-1) ?? null,
+  }))
 }
 
 /**

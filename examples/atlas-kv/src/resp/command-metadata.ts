@@ -95,7 +95,7 @@ export function keyUsesOf(name: string, flags: readonly string[]): readonly KeyU
 function index(texts: Readonly<Record<string, string>>): ReadonlyMap<string, readonly string[]> {
   const found = new Map<string, string[]>()
   for (const [text, names] of Object.entries(texts)) {
-    for (const name of names.split(/\s+/)) found.set(name, [...(found.get(name) ?? []), text])
+    for (const name of names.split(/\s+/)) found.getOrInsert(name, []).push(text)
   }
   return found
 }

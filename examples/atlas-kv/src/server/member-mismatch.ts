@@ -49,7 +49,7 @@ function duplicateAddresses(members: readonly Member[]): readonly Warning[] {
   const idsByAddress = new Map<string, string[]>()
   for (const member of members) {
     const { resp } = addressesOf(member)
-    if (resp !== '') idsByAddress.set(resp, [...(idsByAddress.get(resp) ?? []), member.id])
+    if (resp !== '') idsByAddress.getOrInsert(resp, []).push(member.id)
   }
   return [...idsByAddress].flatMap(([resp, ids]) => {
     if (ids.length < 2) return []
