@@ -1,5 +1,5 @@
 // Locates the project's TypeScript compiler: the native one, which is four times as fast. The `typescript` package is
-// an older JavaScript version, kept because the linter and the API reference generator parse the sources with it.
+// an older JavaScript version, kept because the API reference generator and other scripts parse the sources with it.
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, statSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join, sep } from 'node:path'

@@ -45,7 +45,7 @@ export function extractArchive(bytes, folder) {
   const name = '.extracted-archive'
   writeFileSync(join(folder, name), bytes, { flag: 'wx' })
   try {
-    // eslint-disable-next-line helios/portable-programs -- the one place that starts tar
+    // oxlint-disable-next-line helios/portable-programs -- the one place that starts tar
     execFileSync('tar', ['-xf', name], { cwd: folder, stdio: 'pipe' })
   } finally {
     unlinkSync(join(folder, name))

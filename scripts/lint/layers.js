@@ -50,7 +50,7 @@ function isTypeImport(node) {
   return specifiers.length > 0 && specifiers.every((each) => (each.importKind ?? each.exportKind) === 'type')
 }
 
-/** ESLint rule: every import, export-from, import() and import type obeys the rules of its tree. */
+/** Lint rule: every import, export-from, import() and import type obeys the rules of its tree. */
 export const layers = {
   meta: { type: 'problem', docs: { description: 'imports go down the layers only' }, schema: [] },
   create(context) {
@@ -74,7 +74,7 @@ export const layers = {
   },
 }
 
-/** ESLint rule: what plays the user (examples, benchmarks, integration and package tests) never reaches into src or dist. */
+/** Lint rule: what plays the user (examples, benchmarks, integration and package tests) never reaches into src or dist. */
 export const publicOnly = {
   meta: { type: 'problem', docs: { description: 'the library is imported by its public subpaths' }, schema: [] },
   create(context) {

@@ -1,16 +1,13 @@
-// `npm run lint`: runs the linters, and checks the format, the budgets and the generated files. Exits with 1 if any
+// `npm run lint`: runs the linter, and checks the format, the budgets and the generated files. Exits with 1 if any
 // check fails, after running all of them. Needs all projects built.
 import { GENERATED_PAGES } from '../docs/generated-pages.mjs'
 import { runChecks } from './run-checks.mjs'
 
-const ESLINT_CACHE = ['--cache', '--cache-strategy=content', '--cache-location=node_modules/.cache/eslint/']
-
 /** The slowest come first, so that the others run beside them. */
 const CHECKS = {
-  ESLint: ['eslint', '--concurrency=auto', ...ESLINT_CACHE, '.'],
+  oxlint: ['oxlint'],
   'package size': ['node', 'scripts/release/size-check.mjs'],
   'write budget': ['node', 'benchmarks/write-cost.mjs'],
-  oxlint: ['oxlint', '--type-aware'],
   knip: ['knip'],
   'API reports': ['node', 'scripts/release/api-report.mjs', '--check'],
   format: ['biome', 'format', '.'],

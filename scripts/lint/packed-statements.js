@@ -5,7 +5,7 @@ const PLAIN_ARRAY = 'ArrayExpression:not(:has(> SpreadElement))'
 const DESTRUCTURING = 'VariableDeclarator[id.type="ArrayPattern"]'
 const DECLARE_SEPARATELY = 'declare each variable in a statement of its own'
 
-/** ESLint rule: no `const [a, b] = [x, y]`, `...{ a, b }` or `...[a, b]`. A swap is an assignment, and so is allowed. */
+/** Lint rule: no `const [a, b] = [x, y]`, `...{ a, b }` or `...[a, b]`. A swap is an assignment, and so is allowed. */
 export const noPackedStatements = ruleAgainst({
   [`${DESTRUCTURING} > ${PLAIN_ARRAY}`]: DECLARE_SEPARATELY,
   [`${DESTRUCTURING} > TSAsExpression > ${PLAIN_ARRAY}`]: DECLARE_SEPARATELY,

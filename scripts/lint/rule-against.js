@@ -1,6 +1,6 @@
-// Builds an ESLint rule from selectors and their messages.
+// Builds a lint rule from selectors and their messages.
 
-/** Like `no-restricted-syntax`, whose list a later block of the configuration would replace. */
+/** Returns a rule that reports every node that one of the selectors matches. */
 export function ruleAgainst(messagesBySelector) {
   function create(context) {
     const listenerOf = ([selector, message]) => [selector, (node) => context.report({ node, message })]

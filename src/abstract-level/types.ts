@@ -180,12 +180,12 @@ export interface WriteCondition {
 /** Selects a sublevel, or encodings that differ from the database's. */
 export interface KeyspaceOptions<K, V> extends DatabaseEncodings<K, V> {
   /** A sublevel of this database, whose keys and encodings are used. @defaultValue the database itself */
-  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- for sublevels of any parent, as in abstract-level
+  // oxlint-disable-next-line typescript/no-explicit-any -- for sublevels of any parent, as in abstract-level
   readonly sublevel?: AbstractSublevel<any, any, K, V> | undefined
 }
 
 /** An operation that the function of `transact` returns. */
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- a batch may span sublevels of any types
+// oxlint-disable-next-line typescript/no-explicit-any -- a batch may span sublevels of any types
 export type TransactionOperation = AbstractBatchOperation<any, any, any> & ExpiryOptions
 
 /** A sublevel of a `ReplicatedLevel`, or of another such sublevel. */
@@ -197,7 +197,7 @@ export type ReplicatedSublevel<Parent, K = string, V = string> = SublevelMethods
  * Gives a sublevel's `db` the type of the root database, which abstract-level 3.1.0 doesn't. With later versions it adds
  * nothing, because a second declaration exceeds the compiler's depth limit.
  */
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- `db` is `any` only if its type depends on the parent
+// oxlint-disable-next-line typescript/no-explicit-any -- `db` is `any` only if its type depends on the parent
 type TypedRoot<Parent> = unknown extends AbstractSublevel<any, string, string, string>['db']
   ? unknown
   : { readonly db: Parent extends { readonly prefix: string; readonly db: infer Root } ? Root : Parent }
@@ -205,7 +205,7 @@ type TypedRoot<Parent> = unknown extends AbstractSublevel<any, string, string, s
 /** What a `ReplicatedSublevel` adds to abstract-level's sublevel. Writes run the sublevel's hooks and events. */
 export interface SublevelMethods<K, V> {
   /** abstract-level's hooks. Redeclared so that the sublevel is assignable to `AbstractLevel`. */
-  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- abstract-level's type parameter is invariant
+  // oxlint-disable-next-line typescript/no-explicit-any -- abstract-level's type parameter is invariant
   hooks: AbstractDatabaseHooks<any>
   /** abstract-level's `put`, with the additional options `ifUnchanged` and `ttlMs`. */
   put(key: K, value: V, options: AbstractPutOptions<K, V> & WriteCondition & ExpiryOptions): Promise<void>

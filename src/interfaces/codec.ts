@@ -4,7 +4,7 @@
  * The command type when a program specifies none. The default codec accepts any plain value, and only the state machine
  * knows its type, so this is `any`, as with `JSON.parse`.
  */
-// eslint-disable-next-line @typescript-eslint/no-explicit-any
+// oxlint-disable-next-line typescript/no-explicit-any
 export type AnyCommand = any
 
 /** Encodes values to bytes and decodes them. Must behave identically on every node. */

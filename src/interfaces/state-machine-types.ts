@@ -2,7 +2,7 @@
 import type { StateMachine } from './state-machine.js'
 
 /** Any state machine, whether its snapshots are bytes or streams. `CommandOf` and `ResultOf` extract its types. */
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- the contract's own type: unknown would refuse every real one
+// oxlint-disable-next-line typescript/no-explicit-any -- the contract's own type: unknown would refuse every real one
 export type AnyStateMachine<Command = any, Result = any> = StateMachine<Command, Result, any>
 /** The command type of the state machine. */
 export type CommandOf<SM extends AnyStateMachine> = Parameters<SM['apply']>[0]

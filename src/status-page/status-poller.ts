@@ -52,7 +52,7 @@ export class StatusPoller {
     })
     try {
       const given = this.#others({ members, signal: stop.signal })
-      // eslint-disable-next-line no-restricted-properties -- the deadline belongs to this call
+      // oxlint-disable-next-line no-restricted-properties -- the deadline belongs to this call
       const list = isPromise(given) ? await Promise.race([this.#count(given), deadline]) : given
       if (list === late) return failed(`they did not answer within ${this.#timeoutMs} ms.`)
       if (!Array.isArray(list)) return failed('others did not return an array.')
@@ -61,7 +61,7 @@ export class StatusPoller {
       const answers = await Promise.all(
         list.map(async (each: unknown) => {
           const answer = isPromise(each) ? this.#count(each).catch(onError) : each
-          // eslint-disable-next-line no-restricted-properties -- the deadline belongs to this call
+          // oxlint-disable-next-line no-restricted-properties -- the deadline belongs to this call
           return Promise.race([answer, deadline])
         }),
       )

@@ -2,15 +2,10 @@
 // import-rules.test.ts checks the paths of the import rules, and `npm test` those of full-size-only.txt.
 import { readdirSync } from 'node:fs'
 import { posix } from 'node:path'
-import ts from 'typescript'
 import { expect, it } from 'vitest'
 import { pathsBelow } from '../support/paths.js'
 import { read } from '../unit/docs/references.js'
-
-interface Section {
-  readonly files?: readonly string[]
-  readonly ignores?: readonly string[]
-}
+import { CONFIGURATION } from './oxlint.js'
 
 const ROOT = new URL('../../', import.meta.url)
 const BRACES = /\{([^{}]+)\}/g
@@ -24,13 +19,10 @@ const paths = readdirSync(ROOT, { withFileTypes: true })
   })
   .filter((path) => !path.split('/').some((name) => untracked.includes(name)))
 
-const eslint: readonly Section[] = (await import(new URL('eslint.config.js', ROOT).href)).default
-const oxlint = ts.parseConfigFileTextToJson('.oxlintrc.json', read('.oxlintrc.json')).config
-const patternsOf = ({ files = [], ignores = [] }: Section) => [...files, ...ignores]
+const overridePatterns = CONFIGURATION.overrides.flatMap(({ files, excludeFiles = [] }) => [...files, ...excludeFiles])
 
 it.each([
-  ['eslint.config.js', eslint.flatMap(patternsOf)],
-  ['.oxlintrc.json', [...oxlint.ignorePatterns, ...oxlint.overrides.flatMap(patternsOf)]],
+  ['.oxlintrc.json', [...CONFIGURATION.ignorePatterns, ...overridePatterns]],
   ['biome.json', JSON.parse(read('biome.json')).files.includes],
 ])('every file pattern in %s matches a file', { tags: 'slow' }, (_, patterns) => {
   expect(patterns).not.toEqual([])
@@ -63,7 +55,7 @@ function matchesAnyPath(pattern: string): boolean {
   return paths.some((path) => literals.every((part) => path.includes(part)) && posix.matchesGlob(path, pattern))
 }
 
-/** Returns a pattern's name alone, such as `dist`, in which the linters and .gitignore agree. */
+/** Returns a pattern's name alone, such as `dist`, in which oxlint, Biome and .gitignore agree. */
 function bare(pattern: string): string {
   return pattern.replace(/^!?(\*\*\/)?|\/$/g, '')
 }

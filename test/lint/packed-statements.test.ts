@@ -1,9 +1,8 @@
 // Tests that the project's lint configuration keeps one statement to one thing, and braces around multi-line bodies.
 // @module-tag slow
-import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
+import { lintText } from './oxlint.js'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
 const PACKED = 'helios/no-packed-statements'
 
 it.each([
@@ -12,8 +11,6 @@ it.each([
   ['scripts/a.mjs', 'f({ ...{ a, b } }, ...[a, b])', [PACKED, PACKED]],
   ['src/node/a.ts', 'if (a)\n  f()', ['curly']],
   ['src/node/a.ts', 'if (a) [a, b] = [b, a]\nconst [first] = [...set]\nf({ ...(a && { b }) })', []],
-])('in %s, the statements %j break the lint rules %j', async (file, text, rules) => {
-  const { ESLint } = await import('eslint')
-  const [result] = await new ESLint({ cwd: root }).lintText(text, { filePath: root + file })
-  expect(result?.messages.map(({ ruleId }) => ruleId)).toEqual(rules)
+])('in %s, the statements %j break the lint rules %j', (file, text, rules) => {
+  expect(lintText(file, text).map(({ rule }) => rule)).toEqual(rules)
 })

@@ -1,9 +1,8 @@
 // Tests that the project's lint configuration rejects the calls that fail on Windows, or in a path with a space.
 // @module-tag slow
-import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
+import { lintText } from './oxlint.js'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
 const PROGRAMS = 'helios/portable-programs'
 
 it.each([
@@ -14,8 +13,6 @@ it.each([
   ['examples/lock/src/a.ts', "run('tar', ['-xf', path])", [PROGRAMS]],
   ['scripts/build/a.mjs', 'rmSync(path)', ['helios/portable-files']],
   ['scripts/build/a.mjs', "spawn(...commandLine('npm', ['ci']), { cwd })", []],
-])('in %s, the code %s breaks the lint rules %j', async (file, text, rules) => {
-  const { ESLint } = await import('eslint')
-  const [result] = await new ESLint({ cwd: root }).lintText(text, { filePath: root + file })
-  expect(result?.messages.map(({ ruleId }) => ruleId)).toEqual(rules)
+])('in %s, the code %s breaks the lint rules %j', (file, text, rules) => {
+  expect(lintText(file, text).map(({ rule }) => rule)).toEqual(rules)
 })

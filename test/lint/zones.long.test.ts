@@ -1,17 +1,11 @@
 // Tests the lint zones. Invalid files are linted with the project's configuration, as if they were in the tree, and the
 // matching rule must reject each. Every zone also has a valid file, so that a rule that rejects everything fails the
 // test.
-import { fileURLToPath } from 'node:url'
-import { ESLint } from 'eslint'
 import { describe, expect, it } from 'vitest'
+import { lintText } from './oxlint.js'
 
-const root = fileURLToPath(new URL('../..', import.meta.url))
-
-const eslint = new ESLint({ cwd: root })
-
-async function rulesAgainst(file: string, text: string): Promise<string[]> {
-  const [result] = await eslint.lintText(text, { filePath: `${root}${file}`, warnIgnored: true })
-  return (result?.messages ?? []).map(({ ruleId, message }) => `${ruleId}: ${message}`)
+function rulesAgainst(file: string, text: string): string[] {
+  return lintText(file, text).map(({ rule, message }) => `${rule}: ${message}`)
 }
 
 interface Case {
@@ -60,12 +54,12 @@ const IN_CORE: readonly Omit<Case, 'file'>[] = [
     text: "import { a } from '../core/../node/calls.js'",
     by: 'helios/layers',
   },
-  { what: 'an async function', text: 'export async function f(): Promise<void> {}', by: 'no-restricted-syntax: async' },
-  { what: 'an async arrow', text: 'export const f = async (): Promise<void> => {}', by: 'no-restricted-syntax: async' },
+  { what: 'an async function', text: 'export async function f(): Promise<void> {}', by: 'helios/no-async' },
+  { what: 'an async arrow', text: 'export const f = async (): Promise<void> => {}', by: 'helios/no-async' },
   {
     what: 'an async method',
     text: 'export class A { async f(): Promise<void> {} }',
-    by: 'no-restricted-syntax: async',
+    by: 'helios/no-async',
   },
   { what: 'Date.now()', text: 'export const now: number = Date.now()', by: 'no-restricted-globals' },
   { what: 'new Date', text: 'export const now: unknown = new Date()', by: 'no-restricted-globals' },
@@ -73,11 +67,11 @@ const IN_CORE: readonly Omit<Case, 'file'>[] = [
   { what: 'Math.random by destructuring', text: 'export const { random } = Math', by: 'no-restricted-properties' },
   { what: 'a Promise', text: 'export const x: unknown = Promise.resolve()', by: 'no-restricted-globals' },
   { what: 'globalThis', text: "export const x: unknown = globalThis['Date']", by: 'no-restricted-globals' },
-  { what: 'localeCompare', text: 'export const x: number = a.localeCompare(b)', by: 'no-restricted-syntax' },
+  { what: 'localeCompare', text: 'export const x: number = a.localeCompare(b)', by: 'helios/no-locale' },
   {
     what: 'a throw outside assert',
     text: "export function f(): void { throw new Error('') }",
-    by: 'no-restricted-syntax',
+    by: 'helios/no-throw',
   },
 ]
 
@@ -156,7 +150,7 @@ const ELSEWHERE: readonly Case[] = [
   },
   ...['src/base/errors.ts', 'src/base/values.ts', 'src/index.ts'].flatMap((file) => [
     { what: `a Node.js global in ${file}`, file, text: 'void process.platform', by: 'no-restricted-globals' },
-    { what: `async code in ${file}`, file, text: 'void (async () => {})', by: 'no-restricted-syntax: async' },
+    { what: `async code in ${file}`, file, text: 'void (async () => {})', by: 'helios/no-async' },
   ]),
   {
     what: 'an interface that imports more than types',
@@ -204,43 +198,43 @@ const ELSEWHERE: readonly Case[] = [
     what: 'a default export',
     file: 'src/node/bad.ts',
     text: 'const x = 1\nexport default x',
-    by: 'no-restricted-syntax: no default exports',
+    by: 'helios/no-default-export',
   },
   {
     what: 'a type imported as a value',
     file: 'src/node/bad.ts',
     text: "import { Clock } from '../interfaces/clock.js'\nexport const c: Clock | null = null",
-    by: '@typescript-eslint/consistent-type-imports',
+    by: 'typescript/consistent-type-imports',
   },
   {
     what: 'an any',
     file: 'src/node/bad.ts',
     text: 'export const x: any = 1',
-    by: '@typescript-eslint/no-explicit-any',
+    by: 'typescript/no-explicit-any',
   },
   {
     what: 'a non-null assertion',
     file: 'src/node/bad.ts',
     text: 'export const x: number = [1][0]!',
-    by: '@typescript-eslint/no-non-null-assertion',
+    by: 'typescript/no-non-null-assertion',
   },
   {
     what: 'a ts-ignore comment',
     file: 'src/node/bad.ts',
     text: "// @ts-ignore\nexport const x: number = ''",
-    by: '@typescript-eslint/ban-ts-comment',
+    by: 'typescript/ban-ts-comment',
   },
   {
     what: 'instanceof of a built-in type, in a store',
     file: 'src/stores/level/bad.ts',
     text: 'export const is = (value: unknown): boolean => value instanceof Error',
-    by: 'no-restricted-syntax: false for values of another realm',
+    by: 'helios/no-builtin-instanceof',
   },
   {
     what: 'instanceof of a built-in type, in a codec',
     file: 'src/codec/bad.ts',
     text: 'export const is = (value: unknown): boolean => value instanceof Uint8Array',
-    by: 'no-restricted-syntax: false for values of another realm',
+    by: 'helios/no-builtin-instanceof',
   },
   {
     what: 'a race of promises, which can keep its results alive',
@@ -282,23 +276,23 @@ const VALID: Readonly<Record<string, string>> = {
 }
 
 describe('the lint zones', () => {
-  it.each(IN_CORE)('the linter rejects $what in the core', async ({ text, by }) => {
-    const said = await rulesAgainst('src/core/bad.ts', `${text}\n`)
+  it.each(IN_CORE)('the linter rejects $what in the core', ({ text, by }) => {
+    const said = rulesAgainst('src/core/bad.ts', `${text}\n`)
     expect(
       said.filter((line) => line.startsWith(by)),
       said.join('\n'),
     ).not.toEqual([])
   })
 
-  it.each(ELSEWHERE)('the linter rejects $what', async ({ file, text, by }) => {
-    const said = await rulesAgainst(file, `${text}\n`)
+  it.each(ELSEWHERE)('the linter rejects $what', ({ file, text, by }) => {
+    const said = rulesAgainst(file, `${text}\n`)
     expect(
       said.filter((line) => line.startsWith(by)),
       said.join('\n'),
     ).not.toEqual([])
   })
 
-  it.each(Object.entries(VALID))('the linter accepts %s', async (file, text) => {
-    expect(await rulesAgainst(file, text)).toEqual([])
+  it.each(Object.entries(VALID))('the linter accepts %s', (file, text) => {
+    expect(rulesAgainst(file, text)).toEqual([])
   })
 })

@@ -111,7 +111,7 @@ export async function connectionsTo(system: System, sandbox: Sandbox, clients: n
 
 /** Imports a third-party package from the folder in which it was installed for the benchmark. */
 export async function importPackage(folder: string | undefined, name: string) {
-  // eslint-disable-next-line helios/layers -- these packages are installed for a run, outside the project
+  // oxlint-disable-next-line helios/layers -- these packages are installed for a run, outside the project
   return (await import(pathToFileURL(join(String(folder), IMPORTER)).href)).default(name)
 }
 

@@ -16,7 +16,7 @@ export interface StartupTimes {
 const now = (): number => Number(process.hrtime.bigint()) / 1e6
 
 const firstLine = now()
-// eslint-disable-next-line helios/layers -- it is helios-raft/cluster, of this checkout or of the package that --package names
+// oxlint-disable-next-line helios/layers -- it is helios-raft/cluster, of this checkout or of the package that --package names
 const { openCluster } = (await import(process.argv[3] as string)) as typeof import('helios-raft/cluster')
 const loaded = now()
 const cluster = await openCluster(JSON.parse(process.argv[2] ?? '{}') as ClusterOptions)

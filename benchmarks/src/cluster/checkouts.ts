@@ -62,6 +62,6 @@ export function importFrom<Entry extends keyof Entries>(checkout: string, entry:
   const { exports } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as {
     exports: Record<Entry, { default: string }>
   }
-  // eslint-disable-next-line helios/layers -- it is helios-raft, of this checkout or of one that --checkouts names
+  // oxlint-disable-next-line helios/layers -- it is helios-raft, of this checkout or of one that --checkouts names
   return import(pathToFileURL(join(folder, exports[entry].default)).href)
 }

@@ -54,7 +54,7 @@ type Format = string | Buffer | Uint8Array
 /** The abstract-level class that `ReplicatedLevel` extends. */
 type Base<K, V> = AbstractLevel<Format, K, V>
 /** The type of the database that a sublevel or batch belongs to, which may be any Level. */
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- abstract-level's type parameter for a parent is invariant
+// oxlint-disable-next-line typescript/no-explicit-any -- abstract-level's type parameter for a parent is invariant
 type AnyLevel = any
 type ReadOptions = { readonly snapshot?: unknown }
 /** An operation as abstract-level passes it on: encoded, and with the options that the caller gave it. */

@@ -36,7 +36,7 @@ const Base = AbstractSublevel as unknown as new (parent: object, name: unknown, 
 
 export class Sublevel extends Base {
   /** Redeclared so that the class is assignable to `AbstractLevel`. */
-  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- abstract-level's type parameter is invariant
+  // oxlint-disable-next-line typescript/no-explicit-any -- abstract-level's type parameter is invariant
   declare hooks: AbstractDatabaseHooks<any>
   readonly #shared: Shared
   /** Aborted when the sublevel closes; null until a feed needs it. */

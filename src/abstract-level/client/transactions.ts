@@ -15,9 +15,9 @@ import { TrackedRead } from './snapshot.js'
 import { Conflict } from './write-queue.js'
 
 /** A database or one of its sublevels. */
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- abstract-level's type parameters are invariant
+// oxlint-disable-next-line typescript/no-explicit-any -- abstract-level's type parameters are invariant
 export type Keyspace = AbstractLevel<any, any, any>
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- a batch may span sublevels of any types
+// oxlint-disable-next-line typescript/no-explicit-any -- a batch may span sublevels of any types
 export type Prepare = (snapshot: ReplicatedSnapshot) => Promise<AbstractBatchOperation<any, any, any>[]>
 export type Change<Value> = (value: Value | undefined) => Value | Promise<Value>
 

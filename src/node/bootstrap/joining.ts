@@ -287,7 +287,7 @@ export class Joining {
     const probes = new Map(addresses.map((address) => [address, this.#probe(address)]))
     let failure: JoinFailure | null = null
     while (probes.size > 0 && this.#shouldContinue) {
-      // eslint-disable-next-line no-restricted-properties -- one race per address, and every probe times out
+      // oxlint-disable-next-line no-restricted-properties -- one race per address, and every probe times out
       const found = await Promise.race(probes.values())
       probes.delete(found.address)
       // Skip this node itself, since a host name in `join` may resolve to it too.

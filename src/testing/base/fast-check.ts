@@ -9,7 +9,7 @@ import { refuse, show } from '../../base/option-checks.js'
 // If fast-check is not installed, its types become `any`. The ts-ignore directive below stops the user's compiler from
 // rejecting all of `helios-raft/testing` in that case. It is written as JSDoc, because only that form is preserved in
 // the declaration files. All other modules import fast-check's types from here.
-// eslint-disable-next-line @typescript-eslint/ban-ts-comment
+// oxlint-disable-next-line typescript/ban-ts-comment
 /** @ts-ignore */
 import type * as fastCheck from 'fast-check'
 

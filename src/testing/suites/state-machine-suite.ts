@@ -85,7 +85,7 @@ const MAX_SEED = 0x7fff_ffff
  * await testStateMachine(() => new Counter(), { command: fc.nat() })
  */
 export async function testStateMachine<
-  // eslint-disable-next-line @typescript-eslint/no-explicit-any -- TypeScript checks the options once before it infers SM from `({ folder }) => …`
+  // oxlint-disable-next-line typescript/no-explicit-any -- TypeScript checks the options once before it infers SM from `({ folder }) => …`
   SM extends AnyStateMachine = any,
 >(
   factory: (() => SM | Promise<SM>) | ((context: { readonly folder: string }) => SM | Promise<SM>),

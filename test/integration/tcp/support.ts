@@ -4,7 +4,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net'
 import { crc32 } from 'node:zlib'
 import { RaftError, type Message, type TransportLocal } from 'helios-raft'
 import { TcpTransport, type TcpTransportOptions } from 'helios-raft/tcp'
-// eslint-disable-next-line helios/public-only -- no public option replaces the timers of a transport
+// oxlint-disable-next-line helios/public-only -- no public option replaces the timers of a transport
 import { platformOf, TCP_PLATFORM, type TcpPlatform } from '../../../src/transports/tcp/platform.js'
 import { poll } from '../../support/poll.mjs'
 import { append } from '../../support/solo-core.js'

@@ -2,7 +2,7 @@
 import { createStateMachine, memoryStorage, RaftNode, type TransportLocal } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { expect, it, onTestFinished, vi } from 'vitest'
-// eslint-disable-next-line helios/public-only -- no public option replaces the clock of a transport
+// oxlint-disable-next-line helios/public-only -- no public option replaces the clock of a transport
 import { platformOf, TCP_PLATFORM } from '../../../src/transports/tcp/platform.js'
 import { recordWarnings } from '../../support/process-warnings.js'
 import { control, RawServer, RawSocket, until } from './support.js'

@@ -53,7 +53,7 @@ it('on Windows, the npm beside node.exe is used if the PATH has none', () => {
   expect(commandLine('npm', [], { env: {}, execPath: node, platform: 'win32' })).toEqual([node, [npm]])
 })
 
-it.each(['vitest', 'eslint', 'biome', 'attw'])('the tool %s is started as a Node.js script', (tool) => {
+it.each(['vitest', 'oxlint', 'biome', 'attw'])('the tool %s is started as a Node.js script', (tool) => {
   const [file, [script = '', ...args]] = commandLine(tool, ['a b'])
   expect([file, args]).toEqual([execPath, ['a b']])
   expect(readFileSync(script, 'utf8')).toMatch(/^#!.*\bnode\b/)

@@ -127,7 +127,7 @@ const calls: MemberCalls = {
 
 async function load<Module>(name: string): Promise<Module> {
   const file = createRequire(join(library, 'package.json')).resolve(name)
-  // eslint-disable-next-line helios/layers -- the command line chooses the library
+  // oxlint-disable-next-line helios/layers -- the command line chooses the library
   return (await import(pathToFileURL(file).href)) as Module
 }
 

@@ -49,7 +49,7 @@ const PARTS: Readonly<Record<Edition, Parts>> = {
 
 export const cjson = (edition: Edition): string => codeOf(PARTS[edition])
 
-// eslint-disable-next-line max-lines-per-function -- it is one text, in Lua.
+// oxlint-disable-next-line max-lines-per-function -- it is one text, in Lua.
 const codeOf = ({ limits, sparse, number, writeDepth, readDepth, setters }: Parts): string => `
 local null = ...
 local type, error, pcall, next, tonumber, floor = type, error, pcall, next, tonumber, math.floor
