@@ -54,7 +54,7 @@ function startsOfNew(node) {
 }
 
 /** Returns an entry point and its transitive static imports. Dynamic `import()` is not followed. */
-export function filesOf(entry) {
+function filesOf(entry) {
   const files = new Set([entry])
   for (const file of files) {
     for (const [, path] of readFileSync(file, 'utf8').matchAll(IMPORT)) files.add(join(dirname(file), path))

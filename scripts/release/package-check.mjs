@@ -1,6 +1,5 @@
 // Checks the package as users will install it: packs it into a temporary directory, inspects its contents, and runs
 // publint on its package.json and attw on its types. Exits with 1 on any problem. Needs a built dist.
-// `--skip-size` leaves out the sizes, for a run in which `npm run lint` checks them.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -10,7 +9,6 @@ import { publint } from 'publint'
 import { formatMessage } from 'publint/utils'
 import { commandLine } from '../build/programs.mjs'
 import { COMMONJS } from '../build/compiler.mjs'
-import { problemsOfSize } from './package-size.mjs'
 import { JOINED } from '../build/bundle-library.mjs'
 import { isAlive, linksIn } from '../docs/links.mjs'
 import { packLibrary, unpack } from './packed-library.mjs'
@@ -128,7 +126,6 @@ function problemsByAttw(tarball) {
   return status === 0 ? [] : [`attw ended with ${status}:\n${stdout}${stderr}`]
 }
 
-const skipsSize = process.argv.includes('--skip-size')
 const directory = mkdtempSync(join(tmpdir(), 'helios-raft-package-'))
 try {
   const { tarball, paths, sizeBytes } = await packLibrary(directory)
@@ -139,7 +136,6 @@ try {
     ...problemsOfImports(contents, paths),
     ...problemsOfLinks(contents, paths),
     ...problemsOfManifest(manifest),
-    ...(skipsSize ? [] : problemsOfSize({ contents, manifest, paths, packedBytes: sizeBytes })),
     ...(await problemsByPublint(tarball)),
     ...problemsByAttw(tarball),
   ]

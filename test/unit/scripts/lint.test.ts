@@ -1,12 +1,12 @@
-// Tests how `npm run lint` reports failed checks, stale generated files and an exceeded size budget.
+// Tests how `npm run lint` reports failed checks, stale generated files and the sizes of the package.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const scriptUrl = (path: string): string => new URL(`../../../scripts/${path}`, import.meta.url).href
 const { runChecks } = await import(scriptUrl('lint/run-checks.mjs'))
-const { problemsOfSize, RECORDED_ROOT_BYTES } = await import(scriptUrl('release/package-size.mjs'))
+const { describeSizes } = await import(scriptUrl('release/package-size.mjs'))
 
 async function lint(checks: Record<string, readonly string[]>) {
   const lines: string[] = []
@@ -57,28 +57,19 @@ it('lint names each stale generated file and its command, and passes after that 
   expect((await lint(check)).hasPassed).toBe(true)
 })
 
-/** Checks a package whose two entry points load the given numbers of bytes. */
-function checkSizes({ rootBytes, coreBytes }: { rootBytes: number; coreBytes: number }) {
-  const log = vi.spyOn(console, 'log').mockImplementation(() => {})
-  onTestFinished(() => log.mockRestore())
+it("the root entry point's size counts only the code that its exports reach, and the package's size counts all", {
+  tags: 'slow',
+}, async () => {
   const contents = tempDirectory('helios-lint-')
-  writeFileSync(join(contents, 'root.js'), ';'.repeat(rootBytes))
-  writeFileSync(join(contents, 'core.js'), ';'.repeat(coreBytes))
-  const manifest = { name: 'helios-raft', exports: { '.': { default: 'root.js' }, './core': { default: 'core.js' } } }
-  const problems = problemsOfSize({ contents, manifest, paths: ['root.js', 'core.js'], packedBytes: 1e9 })
-  return { problems, printed: log.mock.calls.join('\n') }
-}
-
-it('the root entry point may exceed its recorded size by 10 %, and by no byte more', () => {
-  const budgetBytes = Math.floor(RECORDED_ROOT_BYTES * 1.1)
-  expect(checkSizes({ rootBytes: budgetBytes, coreBytes: 1 }).problems).toEqual([])
-  expect(checkSizes({ rootBytes: budgetBytes + 1, coreBytes: 1 }).problems).toEqual([
-    expect.stringMatching(/ 1 bytes above .*RECORDED_ROOT_BYTES/),
+  const files = {
+    'root.js': "export { used } from './shared.js'\nexport { pack } from 'msgpackr'\n",
+    'shared.js': `export const used = '${'u'.repeat(20_000)}'\nexport const unused = '${'x'.repeat(5_000_000)}'\n`,
+  }
+  for (const [path, text] of Object.entries(files)) writeFileSync(join(contents, path), text)
+  const manifest = { exports: { '.': { default: './root.js' } } }
+  expect(await describeSizes({ contents, manifest, paths: Object.keys(files), packedBytes: 1e9 })).toEqual([
+    expect.stringMatching(/^ +20,\d{3} bytes {2}the root entry point/),
+    '1,000,000,000 bytes  the packed file',
+    expect.stringMatching(/^ 5,020,\d{3} bytes {2}the unpacked package, in 2 files$/),
   ])
-})
-
-it('the sizes of the package and of the other entry points are printed, and fail no check', () => {
-  const { problems, printed } = checkSizes({ rootBytes: 1, coreBytes: 5_000_000 })
-  expect(problems).toEqual([])
-  expect(printed).toMatch(/1,000,000,000 .*\n.*5,000,001 .* 2 files\n.*\n.*5,000,000 .*helios-raft\/core/)
 })
