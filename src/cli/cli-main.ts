@@ -1,3 +1,4 @@
+#!/usr/bin/env node
 // The `helios-raft` program. `try` runs several copies of a program as one cluster on this machine, and `vote` the third
 // member of a cluster of two servers. The other commands are for operators.
 import { createRequire } from 'node:module'

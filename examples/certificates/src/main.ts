@@ -8,7 +8,7 @@ interface Report {
   readonly certificates: readonly { readonly name: string; readonly what: string; readonly until: string }[]
 }
 
-const PROGRAM = fileURLToPath(new URL('../../../dist/try-out/try-main.js', import.meta.url))
+const PROGRAM = fileURLToPath(new URL('../../../dist/cli/cli-main.js', import.meta.url))
 
 const args = process.argv.slice(2)
 const { status, stdout, stderr, error } = spawnSync(process.execPath, [PROGRAM, 'certs', '--json', ...args], {

@@ -42,7 +42,7 @@ function start(
   // Inside the package, so that importing its name resolves to the built package.
   folder = tempDirectory('try-', { parent: join(root, 'data') })
   writeFileSync(join(folder, 'app.mjs'), program)
-  const main = join(root, 'dist/try-out/try-main.js')
+  const main = join(root, 'dist/cli/cli-main.js')
   const [command = '', ...args] = [...runner, process.execPath, main, 'try', 'app.mjs']
   const env = { ...process.env, npm_lifecycle_event: runner.length > 0 ? 'npx' : undefined }
   const child = spawn(command, args, { cwd: folder, env, stdio: ['pipe', 'pipe', 'inherit'] })

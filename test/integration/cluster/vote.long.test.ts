@@ -10,7 +10,7 @@ import { Machine, Network, stopMachines } from '../support/machines/machine.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const TWO = { a: 'a:7100', b: 'b:7100' }
-const VOTE = ['node', join(root, 'dist/try-out/try-main.js'), 'vote', '--directory', 'data', '--alive-ms', '2000']
+const VOTE = ['node', join(root, 'dist/cli/cli-main.js'), 'vote', '--directory', 'data', '--alive-ms', '2000']
 const JOIN = [...VOTE, '--secret-file', '/secret/cluster', '--join', 'servers:7100']
 const BOOTSTRAP = [...VOTE, '--secret-file', '/secret/cluster', '--members', 'a=a:7100,b=b:7100,vote=vote:7100']
 const secret = 'known to the processes of these tests'

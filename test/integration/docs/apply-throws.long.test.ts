@@ -63,7 +63,7 @@ class UsersCluster {
   async dump({ member, index }: Failure): Promise<string> {
     const command = commandsOf(PAGE)[0]!.trim().replace('./data', member.id).replaceAll(INDEX_ON_PAGE, String(index))
     const args = command.replace('npx --no -- helios-raft ', '').split(' ')
-    return (await run(this.#disks, [join(root, 'dist/try-out/try-main.js'), ...args])).printed
+    return (await run(this.#disks, [join(root, 'dist/cli/cli-main.js'), ...args])).printed
   }
 
   async expectEmails(emails: readonly string[]): Promise<void> {

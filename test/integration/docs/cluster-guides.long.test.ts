@@ -19,7 +19,7 @@ interface Trial {
 }
 
 function tryOut(directory: string, program: string): Trial {
-  const args = [join(root, 'dist/try-out/try-main.js'), 'try', program]
+  const args = [join(root, 'dist/cli/cli-main.js'), 'try', program]
   const child = spawn(process.execPath, args, { cwd: directory, stdio: ['pipe', 'pipe', 'ignore'] })
   killOnCleanUp(child)
   const lines: Interface = createInterface({ input: child.stdout })

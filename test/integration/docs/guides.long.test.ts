@@ -65,7 +65,7 @@ describe('documentation samples', () => {
     const directory = copyOfExamples('maps', { into: clusterSamplesOf('docs/how-to/share-settings.md') })
     writeFileSync(join(directory, 'main.mjs'), MAPS)
     expect(await run(directory, ['main.mjs'])).toEqual({ code: 0, printed: 'b,2 online,here and a cached value\n' })
-    const main = join(root, 'dist/try-out/try-main.js')
+    const main = join(root, 'dist/cli/cli-main.js')
     const child = spawn(process.execPath, [main, 'try', 'settings.mjs'], {
       cwd: directory,
       stdio: ['pipe', 'pipe', 'inherit'],
@@ -229,7 +229,7 @@ console.log((await copy.keys().all()).length + ' keys, the last of ' + (await co
 function backupCommand(name: string): string {
   const page = readFileSync(join(root, 'docs/how-to/back-up-and-restore.md'), 'utf8')
   const [, args] = new RegExp(`npx --no -- helios-raft (${name} [^\`\n]+)`).exec(page) ?? []
-  return `"${process.execPath}" "${join(root, 'dist/try-out/try-main.js')}" ${args}`
+  return `"${process.execPath}" "${join(root, 'dist/cli/cli-main.js')}" ${args}`
 }
 
 /**

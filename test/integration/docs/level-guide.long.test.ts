@@ -63,7 +63,7 @@ async function oldDatabase(): Promise<{ folder: string; entries: [Buffer, Buffer
 
 describe('the guide to the replicated Level database', () => {
   it('when shop.mjs runs as three processes, the last one to write lists the keys of all three', async () => {
-    const args = [join(root, 'dist/try-out/try-main.js'), 'try', 'shop.mjs']
+    const args = [join(root, 'dist/cli/cli-main.js'), 'try', 'shop.mjs']
     const child = spawn(process.execPath, args, { cwd: clusterSamplesOf(PAGE), stdio: ['pipe', 'pipe', 'ignore'] })
     killOnCleanUp(child)
     const closed = once(child, 'close')

@@ -12,7 +12,7 @@ afterEach(cleanUp)
 async function drill() {
   const service = await embeddedService()
   const { cwd, argsOf, call } = service
-  const offline = (line: string) => run(cwd, [join(root, 'dist/try-out/try-main.js'), ...line.split(' ')])
+  const offline = (line: string) => run(cwd, [join(root, 'dist/cli/cli-main.js'), ...line.split(' ')])
   /** Runs a command with the endpoints of the members in `ids`, which are single letters. */
   const online = (ids: string, line: string) =>
     offline(`${line} --token-file admin-token --endpoints ${[...ids].map((id) => `127.0.0.1:${argsOf(id)[3]}`).join()}`)

@@ -85,7 +85,7 @@ export function commandsOf(page: string): readonly string[] {
 export function runShell(commands: string, cwd: string): ChildProcess {
   const env = { ...process.env, PATH: join(root, 'node_modules/.bin') + delimiter + process.env['PATH'] }
   // The compiler doesn't make the library's own program executable.
-  const own = `"${process.execPath}" "${join(root, 'dist/try-out/try-main.js')}" `
+  const own = `"${process.execPath}" "${join(root, 'dist/cli/cli-main.js')}" `
   const text = commands.replaceAll(/npx (?:--no -- )?helios-raft /g, own).replace(/(^|\s)npx /g, '$1')
   // Use a separate process group, because programs started with & outlive their shell.
   const child = spawn('sh', ['-c', text], { cwd, env, stdio: ['ignore', 'pipe', 'pipe'], detached: true })

@@ -10,7 +10,7 @@ import { helios } from './helios.js'
 const ROOT = new URL('../../../', import.meta.url)
 
 function outputOf(...args: readonly string[]): string {
-  const program = fileURLToPath(new URL('dist/try-out/try-main.js', ROOT))
+  const program = fileURLToPath(new URL('dist/cli/cli-main.js', ROOT))
   return execFileSync(process.execPath, [program, ...args], { encoding: 'utf8' })
 }
 

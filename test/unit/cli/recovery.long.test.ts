@@ -28,7 +28,7 @@ import { flipBit, hashesOf, helios } from './helios.js'
 
 type Store = 'wal' | 'level'
 
-const PROGRAM = fileURLToPath(new URL('../../../dist/try-out/try-main.js', import.meta.url))
+const PROGRAM = fileURLToPath(new URL('../../../dist/cli/cli-main.js', import.meta.url))
 const BINARY = { keyEncoding: 'buffer', valueEncoding: 'buffer' } as const
 const ENTRIES: readonly [Buffer, Buffer][] = [
   [Buffer.of(0, 0xff), Buffer.of(0xc1)],

@@ -8,7 +8,7 @@ import { onTestFinished } from 'vitest'
 import { poll } from '../../../support/poll.mjs'
 
 export const IDS = ['a', 'b', 'c'] as const
-const TRY = fileURLToPath(new URL('../../../../dist/try-out/try-main.js', import.meta.url))
+const TRY = fileURLToPath(new URL('../../../../dist/cli/cli-main.js', import.meta.url))
 
 export async function until(condition: () => Promise<boolean> | boolean, what: string): Promise<void> {
   await poll(condition, { description: what, timeoutMs: 60_000, intervalMs: 20 })
