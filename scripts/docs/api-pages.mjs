@@ -13,5 +13,4 @@ const pages = pagesOf(root)
 const existing = existsSync(join(root, FOLDER)) ? readdirSync(join(root, FOLDER)) : []
 const names = [...new Set([...pages.keys(), ...existing])]
 const files = new Map(names.map((name) => [`${FOLDER}/${name}`, pages.get(name) ?? null]))
-// `npm run api:docs` would leave the API reports stale.
 writeOrCheck(files, { root, command: 'npm run api' })

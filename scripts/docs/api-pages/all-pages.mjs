@@ -9,7 +9,7 @@ const NODE = 'RaftNode'
 const NODE_FILE = 'raft-node.md'
 const ROOT_FILE = 'helios-raft.md'
 const GROUPS = { function: 'Functions', class: 'Classes', value: 'Values', type: 'Types' }
-const NOTE = '<!-- Written by `npm run api:docs` from the types and their comments: change those. -->'
+const NOTE = '<!-- Written by `npm run api` from the types and their comments: change those. -->'
 
 /** Returns a `Map` from file name to page text. */
 export function pagesOf(root) {

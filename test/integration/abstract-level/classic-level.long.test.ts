@@ -1,6 +1,6 @@
 // Compares classic-level with ReplicatedLevel on three nodes, by random calls. Many databases are compared
 // concurrently, so that they share log entries and syncs.
-//   LEVEL_CALLS=100000 LEVEL_SEED=1 npm run test:long -- classic-level
+//   LEVEL_CALLS=100000 LEVEL_SEED=1 npm run test:all -- classic-level
 import { join } from 'node:path'
 import { MemoryNetwork, RaftNode } from 'helios-raft'
 import { LevelState, ReplicatedLevel } from 'helios-raft/abstract-level'

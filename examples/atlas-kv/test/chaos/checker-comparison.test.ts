@@ -1,4 +1,5 @@
-// Tests the parts of `npm run judges` that don't need Go: injecting faults into histories, and counting verdicts.
+// Tests the parts of `npm run linearizability:compare` that don't need Go: injecting faults into histories, and
+// counting verdicts.
 import { expect, test } from 'vitest'
 import { SimulationRandom } from '../../../../src/testing/base/prng.js'
 import { correctHistory } from '../../../../test/tools/src/linearizability/bench-history.js'

@@ -1,5 +1,5 @@
-// Writes the history files that `npm run sim` and `npm run chaos` produce with `--histories`, and that `npm run judges`
-// reads: one JSON line per operation. The format is in test/tools/porcupine.md.
+// Writes the history files that `npm run sim` and `npm run chaos` produce with `--histories`, and that
+// `npm run linearizability:compare` reads: one JSON line per operation. The format is in test/tools/porcupine.md.
 import { accessSync, constants, mkdirSync, writeFileSync } from 'node:fs'
 import { textOf } from '../../../../dist/base/errors.js'
 import { UsageError } from '../base/command-line.js'

@@ -37,7 +37,7 @@ export const SIM_USAGE: string = `usage: npm run sim -- [--seeds N] [--seed S] [
   --bug NAME     switch a seeded bug on: ${Object.keys(BUGS).join(', ')}
   --trace FILE   write every event of one seed as lines of JSON
   --corpus FILE  write the seeds that were the first to hit some bucket of the coverage
-  --histories DIR  write what the clients of each run saw, for npm run judges
+  --histories DIR  write what the clients of each run saw, for npm run linearizability:compare
   --shrink       make the run of one failing seed small, and write it as a script to shrunk-S.txt
   --shrink-runs N  most runs of a shrink (default ${DEFAULT_SHRINK_RUNS})
   --script FILE  run a script in place of seeds`

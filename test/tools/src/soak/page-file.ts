@@ -10,14 +10,14 @@ export function defaultPageIn(directory: string): string {
 }
 
 /**
- * Writes the parts saved in `directories` to the page, and returns whether the page changed.
+ * Writes the parts saved in `directory` to the page, and returns whether the page changed.
  * @throws UsageError if a page other than the default is missing, because its name is probably mistyped
  */
-export function updatePage(file: string, directories: readonly [string, ...string[]]): boolean {
+export function updatePage(file: string, directory: string): boolean {
   const exists = existsSync(file)
-  if (!exists && file !== defaultPageIn(directories[0])) throw new UsageError(`there is no page ${file}`)
+  if (!exists && file !== defaultPageIn(directory)) throw new UsageError(`there is no page ${file}`)
   const page = exists ? readFileSync(file, 'utf8') : EMPTY_PAGE
-  const updatedPage = withParts(page, directories.flatMap(partsIn))
+  const updatedPage = withParts(page, partsIn(directory))
   if (updatedPage === page) return false
   replaceFile(file, updatedPage)
   return true

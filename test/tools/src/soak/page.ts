@@ -5,10 +5,6 @@ import type { Part } from './part.js'
 
 const BEGIN = '<!-- begin: npm run soak -->'
 const END = '<!-- end: npm run soak -->'
-/**
- * Matches the comments that delimit the table, if the page was written by `npm run years`, an alias of `npm run soak`.
- */
-const ALIAS_MARKERS = /<!-- (begin|end): npm run years -->/g
 const HEAD = [
   '| part | commit | runs | simulated hours | faults | operations | violations |',
   '|---:|---|---:|---:|---:|---:|---:|',
@@ -30,8 +26,7 @@ interface Line {
  * Returns the page with a row for each of these parts, unless the existing row has more runs.
  * @throws UsageError, the same as `checkContinues`
  */
-export function withParts(given: string, parts: readonly Part[]): string {
-  const page = withCurrentMarkers(given)
+export function withParts(page: string, parts: readonly Part[]): string {
   const lines = new Map(linesOf(page).map((line) => [line.number, line]))
   for (const part of parts) {
     const known = lines.get(part.number)
@@ -44,7 +39,7 @@ export function withParts(given: string, parts: readonly Part[]): string {
 
 /** @throws UsageError if the page has already counted this part's next runs, or can't be parsed */
 export function checkContinues(page: string, part: Part): void {
-  const known = linesOf(withCurrentMarkers(page)).find(({ number }) => number === part.number)
+  const known = linesOf(page).find(({ number }) => number === part.number)
   checkCommit(known, part)
   const [runs = 0] = known?.figures ?? []
   if (runs <= part.sums.runs) return
@@ -71,10 +66,6 @@ function checkCommit(known: Line | undefined, { number, commit }: Part): void {
   throw new UsageError(
     `the page has part ${number} for commit ${known.commit}, not ${commit}: remove its file if there is one, and take another --part`,
   )
-}
-
-function withCurrentMarkers(page: string): string {
-  return page.replace(ALIAS_MARKERS, (_, side) => (side === 'begin' ? BEGIN : END))
 }
 
 function linesOf(page: string): readonly Line[] {

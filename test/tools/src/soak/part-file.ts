@@ -36,15 +36,6 @@ export function fileOf(directory: string, { number, bug }: Pick<Part, 'number' |
 }
 
 /**
- * Returns the path of the file that holds this part of the soak test. For a new part, returns a path in the first
- * directory.
- */
-export function findFile(directories: readonly [string, ...string[]], part: Pick<Part, 'number' | 'bug'>): string {
-  const files = directories.map((directory) => fileOf(directory, part))
-  return files.find((file) => existsSync(file)) ?? fileOf(directories[0], part)
-}
-
-/**
  * Loads the soak test results saved in a directory, except those of runs with an injected bug. Returns an empty list if
  * the directory is missing.
  */

@@ -12,17 +12,13 @@ export interface SoakArguments {
   readonly maxRuns: number
   readonly threadCount: number
   readonly bug: string | null
-  /**
-   * The directories that are searched for saved results. The results of a new part are saved in the first directory.
-   */
-  readonly directories: readonly [string, ...string[]]
+  /** Where the results of the parts are saved. */
+  readonly directory: string
   readonly pageFile: string
   readonly wantsHelp: boolean
 }
 
 const DIRECTORY = 'data/soak'
-/** The directory in which `npm run years`, an alias of `npm run soak`, saves its results. */
-const ALIAS_DIRECTORY = 'data/years'
 const MAX_PART = 1_000_000
 const MAX_THREADS = 64
 const MS_PER_MINUTE = 60_000
@@ -36,7 +32,7 @@ export const SOAK_USAGE: string = `usage: npm run soak -- --part N [--minutes M 
   --threads N      default: one for each processor
   --bug NAME       switch a seeded bug on; such a search stays off the page
   --sum            search nothing, and write the parts in the directory to the page
-  --directory DIR  where parts are saved (default ${DIRECTORY}; parts in ${ALIAS_DIRECTORY} are found too)
+  --directory DIR  where parts are saved (default ${DIRECTORY})
   --page FILE      the page that gets the table of results (default ${defaultPageIn('DIR')})`
 
 /** @throws UsageError that names the argument and the value */
@@ -45,7 +41,7 @@ export function parseSoakArguments(argv: readonly string[]): SoakArguments {
   const flag = { type: 'boolean' } as const
   const ofSearch = { part: text, minutes: text, hours: text, runs: text, threads: text, bug: text }
   const given = parseOptions(argv, { ...ofSearch, directory: text, page: text, sum: flag, help: flag })
-  const { part, runs = String(SEEDS_PER_PART), bug = null, help: wantsHelp = false } = given
+  const { part, runs = String(SEEDS_PER_PART), bug = null, directory = DIRECTORY, help: wantsHelp = false } = given
   const { threads = String(Math.min(availableParallelism(), MAX_THREADS)) } = given
   const stray = Object.keys(ofSearch).find((name) => name in given)
   if (given.sum === true && stray !== undefined) throw new UsageError(`--sum searches nothing: leave --${stray} out`)
@@ -61,8 +57,8 @@ export function parseSoakArguments(argv: readonly string[]): SoakArguments {
     maxRuns: parseCount('--runs', runs, { most: SEEDS_PER_PART }),
     threadCount: parseCount('--threads', threads, { most: MAX_THREADS }),
     bug,
-    directories: given.directory === undefined ? [DIRECTORY, ALIAS_DIRECTORY] : [given.directory],
-    pageFile: given.page ?? defaultPageIn(given.directory ?? DIRECTORY),
+    directory,
+    pageFile: given.page ?? defaultPageIn(directory),
     wantsHelp,
   }
 }

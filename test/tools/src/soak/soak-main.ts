@@ -12,7 +12,7 @@ import { currentCommit } from './commit.js'
 import { checkContinues, summaryOf } from './page.js'
 import { updatePage } from './page-file.js'
 import { countRun, newPart, type Part, replayOf, takeBatch } from './part.js'
-import { fileOf, findFile, loadPart, savePart } from './part-file.js'
+import { fileOf, loadPart, savePart } from './part-file.js'
 import { parseSoakArguments, SOAK_USAGE, type SoakArguments } from './soak-arguments.js'
 
 const PROGRESS_MS = 60_000
@@ -25,13 +25,13 @@ async function main(argv: readonly string[]): Promise<number> {
     console.log(SOAK_USAGE)
     return 0
   }
-  const { number, bug, directories } = options
-  mkdirSync(directories[0], { recursive: true })
+  const { number, bug, directory } = options
+  mkdirSync(directory, { recursive: true })
   // Write the page before searching too: a killed search wrote nothing, and a problem with the page shouldn't surface
   // only hours later.
   if (bug === null) writePage(options)
   if (number === null) return 0
-  const file = findFile(directories, { number, bug })
+  const file = fileOf(directory, { number, bug })
   const part = openPart(file, number, options)
   for (const finding of part.findings) report(finding)
   await search(part, file, options)
@@ -90,8 +90,8 @@ function report({ violation, replay }: Part['findings'][number]): void {
   console.error(`violation: ${violation}\n  replay: ${replay}`)
 }
 
-function writePage({ directories, pageFile }: SoakArguments): void {
-  if (updatePage(pageFile, directories)) console.error(`wrote ${pageFile}`)
+function writePage({ directory, pageFile }: SoakArguments): void {
+  if (updatePage(pageFile, directory)) console.error(`wrote ${pageFile}`)
 }
 
 try {

@@ -8,7 +8,7 @@ import type { SeedRequest } from '../../../tools/src/sim/seed-thread.js'
 import { parseSimArguments } from '../../../tools/src/sim/sim-arguments.js'
 import { checkContinues, withParts } from '../../../tools/src/soak/page.js'
 import { updatePage } from '../../../tools/src/soak/page-file.js'
-import { fileOf, findFile, loadPart, partsIn, savePart } from '../../../tools/src/soak/part-file.js'
+import { fileOf, loadPart, partsIn, savePart } from '../../../tools/src/soak/part-file.js'
 import {
   countRun,
   MAX_FINDINGS,
@@ -94,14 +94,6 @@ describe('a part of the soak run', () => {
     expect(resumed).toEqual(part)
   })
 
-  it('the soak test continues a saved shard in the directory that holds it, and saves a new shard in the first configured directory', () => {
-    const directories = [join(directory, 'missing'), directory] as const
-    savePart(fileOf(directory, fresh(5)), fresh(5))
-    expect(findFile(directories, fresh(5))).toBe(join(directory, 'part-5.ndjson'))
-    expect(findFile(directories, fresh(6))).toBe(join(directory, 'missing', 'part-6.ndjson'))
-    expect(directories.flatMap(partsIn)).toContainEqual(fresh(5))
-  })
-
   it('the soak test rejects a checkpoint file that was edited, and leaves shards that ran with a seeded bug out of its results', () => {
     const part = newPart({ number: 9, commit: 'abc', bug: 'any-log-may-lead' })
     const file = fileOf(directory, part)
@@ -147,25 +139,16 @@ describe('soak.md', () => {
     expect(() => withParts('', [])).toThrow(/no lines/)
   })
 
-  it('the soak test keeps and counts the rows of an older results page, whose marker comments name `npm run years`', () => {
-    const page = withParts(EMPTY, [after(1, fresh(1))])
-    const older = page
-      .replaceAll('run soak', 'run years')
-      .replace('<!-- end', '\nThat is 0.01 simulated years.\n<!-- end')
-    expect(withParts(older, [])).toBe(page)
-    expect(() => checkContinues(older, fresh(1))).toThrow(/has 64 runs of part 1/)
-  })
-
   it('the soak test creates its default results page next to the saved parts, but refuses a missing --page', () => {
     const directory = tempDirectory('helios-soak-')
     const part = after(1, fresh(1))
     savePart(fileOf(directory, part), part)
-    const { pageFile, directories } = parseSoakArguments(['--sum', '--directory', directory])
+    const { pageFile } = parseSoakArguments(['--sum', '--directory', directory])
     expect(pageFile).toBe(join(directory, 'results.md'))
-    expect(updatePage(pageFile, directories)).toBe(true)
+    expect(updatePage(pageFile, directory)).toBe(true)
     expect(readFileSync(pageFile, 'utf8')).toContain('| 1 | `abc` | 64 |')
-    expect(updatePage(pageFile, directories)).toBe(false)
-    expect(() => updatePage(join(directory, 'mistyped.md'), directories)).toThrow(/there is no page/)
+    expect(updatePage(pageFile, directory)).toBe(false)
+    expect(() => updatePage(join(directory, 'mistyped.md'), directory)).toThrow(/there is no page/)
   })
 
   it('the committed soak test results page (soak.md) is formatted exactly as its generator writes it', () => {
@@ -183,14 +166,9 @@ it.each([
   expect(parseSoakArguments(['--part', '1', ...argv])).toMatchObject({ forMs, threadCount })
 })
 
-it('`npm run years` is an alias of `npm run soak` that saves its shards in data/years, where `npm run soak` also finds them', () => {
-  const { scripts } = JSON.parse(readFileSync(new URL('../../../../package.json', import.meta.url), 'utf8'))
-  const [before, added] = scripts.years.split(`${scripts.soak} `)
-  const directoriesOf = (...argv: string[]) => parseSoakArguments([...argv, '--sum']).directories
-  expect(before).toBe('')
-  expect(directoriesOf(...added.split(' '))).toEqual(['data/years'])
-  expect(directoriesOf(...added.split(' '), '--directory', 'mine')).toEqual(['mine'])
-  expect(directoriesOf()).toEqual(['data/soak', 'data/years'])
+it('the soak test saves its parts in data/soak, unless --directory names another', () => {
+  expect(parseSoakArguments(['--sum']).directory).toBe('data/soak')
+  expect(parseSoakArguments(['--sum', '--directory', 'mine']).directory).toBe('mine')
 })
 
 it.each([

@@ -28,7 +28,7 @@ export const CHAOS_USAGE: string = `usage: npm run chaos -- [--minutes M | --sec
   --break NAME     plant a bug that the run must find: ${SEEDED_BUGS.join(', ')}
   --keep           keep histories, logs and data even if the run passes
   --proxies        cut links with proxies even where network namespaces are available
-  --histories DIR  write the history of each round there, for npm run judges
+  --histories DIR  write the history of each round there, for npm run linearizability:compare
 kinds: ${FAULT_KINDS.join(', ')}
 With certificate, every port has TLS. With upgrade, the cluster starts on the previous release, which is built from git.`
 

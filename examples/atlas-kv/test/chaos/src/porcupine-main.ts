@@ -1,6 +1,6 @@
-// `npm run judges`: cross-checks our linearizability checker against Porcupine on the same histories. Prints a table
-// and a key=value line on stdout. Exits with 0 if both always agree and match every expected verdict, 1 otherwise, and
-// 2 on a usage error.
+// `npm run linearizability:compare`: cross-checks our linearizability checker against Porcupine on the same histories.
+// Prints a table and a key=value line on stdout. Exits with 0 if both always agree and match every expected verdict,
+// 1 otherwise, and 2 on a usage error.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -11,13 +11,13 @@ import { buildPorcupine, ourDecision } from './cross-check/both-checkers.js'
 import { type Case, generatedCases, recordedCases } from './cross-check/cases.js'
 import { Comparison } from './cross-check/comparison.js'
 
-const USAGE = `usage: npm run judges -- [--count N] [--seed S] [--histories DIR]
+const USAGE = `usage: npm run linearizability:compare -- [--count N] [--seed S] [--histories DIR]
   --count N        how many histories (default 1000, or all with --histories)
   --seed S         the first seed of the simulator, and of the changes (default 1)
   --histories DIR  judge what npm run sim or npm run chaos wrote there with this flag`
 
 const MAX_COUNT = 1_000_000
-const WORK = fileURLToPath(new URL('../../../../../data/judges', import.meta.url))
+const WORK = fileURLToPath(new URL('../../../../../data/porcupine', import.meta.url))
 
 async function main(argv: readonly string[]): Promise<number> {
   const text = { type: 'string' } as const
@@ -65,6 +65,6 @@ try {
   process.exitCode = await main(process.argv.slice(2))
 } catch (error) {
   const isUsage = error instanceof UsageError
-  console.error(isUsage ? `${error.message}\n${USAGE}` : `judges: ${textOf(error)}`)
+  console.error(isUsage ? `${error.message}\n${USAGE}` : `linearizability:compare: ${textOf(error)}`)
   process.exitCode = isUsage ? 2 : 1
 }
