@@ -1,7 +1,6 @@
 // One change feed: the changes in a range of one database, as fast as the application consumes them.
 import { rejectWithCallerStack } from '../../base/caller-stack.js'
 import type { LogIndex } from '../../core/types.js'
-import { decodedBytesOf } from '../../base/heap.js'
 import { unlessAborted, unwatchAbort, watchAbort } from '../../base/abort-watch.js'
 import { withAnySignal } from '../../base/any-signal.js'
 import { ignore } from '../../base/promises.js'
@@ -14,7 +13,8 @@ import { LEVEL_LIMITS, WRITE_OVERHEAD_BYTES } from '../limits.js'
 import type { LevelStore } from '../state/level-store.js'
 import type { LevelChange } from '../types.js'
 import { type Pair, sizeOfPair } from '../write-command.js'
-import { ChangeReader, checkCursor, checkHeap, Gap } from './change-reader.js'
+import { ChangeLimit } from './change-limit.js'
+import { ChangeReader, checkCursor, Gap } from './change-reader.js'
 import { type Cursor, cursorOf } from './cursor.js'
 import { FeedHub, type Match, Subscription } from './feed-hub.js'
 import type { FeedProbe } from './feed-probe.js'
@@ -77,6 +77,7 @@ class Feed<K, V> {
   readonly #options: FeedOptions<K, V>
   readonly #database: string
   readonly #shared: Shared
+  readonly #limit: ChangeLimit
   /** The index up to which the changes have been read. */
   #position: LogIndex
   /** The index of the last change that was yielded. */
@@ -89,6 +90,7 @@ class Feed<K, V> {
     this.#options = options
     this.#database = databaseOf(options.range.gte)
     this.#shared = sharedOf(link)
+    this.#limit = new ChangeLimit(options)
     this.#position = options.after.position.index
     this.#yielded = this.#position
   }
@@ -166,9 +168,15 @@ class Feed<K, V> {
     for (let readBytes = 0, count = 0; !this.#hasEnded && !reader.isAtHead();) {
       const change = await reader.next()
       const writes: Pair[] = []
+      let countedBytes = 0
       for await (const slice of reader.slicesOf(change, isWanted)) {
-        for (const pair of slice) if (isWanted(pair[0])) writes.push(pair)
-        if (writes.length > LEVEL_LIMITS.stepKeys) checkHeap(change, writes.length)
+        for (const pair of slice) {
+          if (!isWanted(pair[0])) continue
+          writes.push(pair)
+          countedBytes += this.#limit.bytesOf(pair)
+        }
+        // The writes of a huge change would fill the heap even before they are decoded.
+        this.#limit.check(change, countedBytes)
         await this.#shared.reading.admit(sizeOf(slice))
       }
       if (writes.length > 0) matches.push({ change, writes })
@@ -220,14 +228,13 @@ class Feed<K, V> {
   }
 
   async #decode({ change, writes }: Match): Promise<Box<K, V>> {
+    const countedBytes = writes.reduce((sum, pair) => sum + this.#limit.bytesOf(pair), 0)
+    this.#limit.check(change, countedBytes)
     const operations: LevelChange<K, V>['operations'] = []
     const positions = Buffer.isBuffer(change.content) ? null : new Map<string, number>()
     for (const slice of slicesOf(writes)) {
-      const sizeBytes = sizeOf(slice)
-      await this.#shared.decoding.admit(sizeBytes)
+      await this.#shared.decoding.admit(sizeOf(slice))
       if (this.#hasEnded) return []
-      // A small change is always delivered. Only the last value of a full slice can be large.
-      if (sizeBytes >= LEVEL_LIMITS.feedTurnBytes) checkHeap(change, operations.length, this.#heapOf(slice.at(-1)?.[1]))
       for (const [key, value] of slice) {
         // Only an upload can write a key twice.
         const position = positions?.get(key) ?? operations.length
@@ -237,14 +244,6 @@ class Feed<K, V> {
     }
     this.#yielded = change.index
     return [{ index: change.index, cursor: cursorOf(change), operations }]
-  }
-
-  /** Estimates a decoded value. Bytes, and large hex and base64 strings, stay outside the heap. */
-  #heapOf(value: Buffer | null | undefined): number {
-    const { name } = this.#options.values
-    return value && name.endsWith('+buffer') && name !== 'view+buffer'
-      ? decodedBytesOf(value, name === 'json+buffer')
-      : 0
   }
 
   #operationOf(stored: string, value: Buffer | null): LevelChange<K, V>['operations'][number] {

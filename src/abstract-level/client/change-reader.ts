@@ -1,6 +1,5 @@
 // Reads the changes of one database in log order: recent ones from memory, and older ones from its history.
 import type { LogIndex } from '../../core/types.js'
-import { fitsInHeap } from '../../base/heap.js'
 import { Queue } from '../../base/queue.js'
 import { LevelError, notOpenError } from '../errors.js'
 import { successor } from '../keys.js'
@@ -18,8 +17,6 @@ export interface StoredChange extends Summary {
 }
 
 const PAGE_CHANGES = 256
-/** What the arrays and maps that collect a change allocate at once when they grow, per write. */
-const GROWTH_BYTES = 64
 const ADVICE = 'read a snapshot, and continue after its cursor()'
 
 /** The error for a feed whose next change is neither in memory nor in the history, or is too large. */
@@ -27,13 +24,6 @@ export class Gap extends LevelError {
   constructor(problem: string) {
     super('LEVEL_FEED_GAP', `${problem}: ${ADVICE}`)
   }
-}
-
-/** Checks that a change can grow beyond `count` writes. @throws LevelError LEVEL_FEED_GAP */
-export function checkHeap({ index }: StoredChange, count: number, valueBytes = 0): void {
-  if (fitsInHeap(count * GROWTH_BYTES + valueBytes)) return
-  const remedies = "raise --max-old-space-size, narrow the feed, or use valueEncoding: 'buffer'"
-  throw new Gap(`the change at index ${index} exceeds the free heap. To get it, ${remedies}. To skip it`)
 }
 
 export class ChangeReader {

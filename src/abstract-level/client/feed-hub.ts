@@ -5,11 +5,12 @@ import type { LogIndex } from '../../core/types.js'
 import { Queue } from '../../base/queue.js'
 import { buildWide } from '../../base/process-wide.js'
 import type { Range } from '../keys.js'
-import { LEVEL_LIMITS, WRITE_OVERHEAD_BYTES } from '../limits.js'
+import { WRITE_OVERHEAD_BYTES } from '../limits.js'
 import type { LevelStore } from '../state/level-store.js'
 import type { Summary } from '../state/records.js'
 import type { Pair } from '../write-command.js'
-import { ChangeReader, checkHeap, type StoredChange } from './change-reader.js'
+import { ChangeLimit } from './change-limit.js'
+import { ChangeReader, type StoredChange } from './change-reader.js'
 import { cursorOf } from './cursor.js'
 import type { Link } from './link.js'
 import { RangeIndex } from './range-index.js'
@@ -70,6 +71,7 @@ export class FeedHub {
   readonly #nextTurn: Link['nextTurn']
   readonly #database: string
   readonly #subscriptions = new RangeIndex<Subscription>()
+  readonly #limit = new ChangeLimit(null)
   /** Whether the database has changes that the feeds haven't been given yet. */
   #isBehind = false
   /** The last change that the feeds have been given. */
@@ -139,15 +141,18 @@ export class FeedHub {
     const wanting = (key: string): Subscription[] =>
       this.#subscriptions.matching(key).filter(({ position }) => position < change.index)
     const matched = new Map<Subscription, Pair[]>()
-    let count = 0
+    let countedBytes = 0
     for await (const slice of reader.slicesOf(change, (key) => wanting(key).length > 0)) {
       for (const pair of slice) {
-        for (const subscription of wanting(pair[0])) {
+        const subscriptions = wanting(pair[0])
+        // The feeds share a write, so it counts once.
+        if (subscriptions.length > 0) countedBytes += this.#limit.bytesOf(pair)
+        this.#limit.check(change, countedBytes)
+        for (const subscription of subscriptions) {
           const writes = matched.get(subscription)
           if (writes === undefined) matched.set(subscription, [pair])
           else writes.push(pair)
           this.#passedCount += 1
-          if (++count % LEVEL_LIMITS.stepKeys === 0) checkHeap(change, writes?.length ?? 0)
         }
         if (this.#passedCount < TURN_WRITES) continue
         this.#passedCount = 0

@@ -167,8 +167,8 @@ export class ReplicatedLevel<K = string, V = string> extends AbstractLevel<Forma
   /**
    * Yields the changes of this database, or of a key or range, in log order, whichever process made them. A slow
    * consumer delays neither writes nor other feeds. The feed ends when the database closes.
-   * @throws LevelError from the iteration: LEVEL_FEED_GAP if the next change is no longer kept or doesn't fit into
-   * the heap, and LEVEL_CONNECTION_LOST if this process has reached no majority for `timeoutMs`
+   * @throws LevelError from the iteration: LEVEL_FEED_GAP if the next change is no longer kept or is too large for
+   * the heap limit, and LEVEL_CONNECTION_LOST if this process has reached no majority for `timeoutMs`
    */
   changes<Key = K, Value = V>(options: ChangesOptions<Key, Value> = {}): AsyncGenerator<LevelChange<Key, Value>, void> {
     checkOptions('changes', options, this.#link)

@@ -1,20 +1,14 @@
 // Computes the limits that this process requests, from the option `limits` and from defaults based on its available
 // memory.
 import { totalmem } from 'node:os'
-import { getHeapStatistics } from 'node:v8'
-import { spaceFlag } from '../../base/heap.js'
+import { oldGenerationBytes, PROGRAM_BYTES } from '../../base/heap-limit.js'
 import { checkCount, checkGivenKeys, checkObject, refuse } from '../../base/option-checks.js'
 import { DEFAULT_LIMITS, LIMIT_NAMES, type StateLimits } from '../state/budgets.js'
-import { MAX_TICKETS } from '../state/locks.js'
 import type { ClusterLimits } from './types.js'
 
 const MIB = 1024 * 1024
-/** The part of V8's heap limit that is reserved for the young generation. */
-const YOUNG_BYTES = 48 * MIB
 /** The memory that a process needs besides its heap: code, stacks, the log cache and buffers. */
 const NATIVE_BYTES = 128 * MIB
-/** Heap reserved for the application's code, and for log entries and calls in flight. */
-const RESERVED_BYTES = 64 * MIB
 /**
  * The fraction of the usable memory that the application's data may take. Together with sessions, caches and rate
  * limits, the state takes about half, because a process that receives a snapshot briefly holds the state twice.
@@ -36,9 +30,6 @@ const SHARES: Partial<StateLimits> = { sessionBytes: 0.15, cacheBytes: 0.06, rat
 const RAISABLE: readonly string[] = ['memoryBytes', 'sessionBytes', 'cacheBytes', 'doneJobBytes']
 /** The smallest accepted byte limit. A smaller number was probably meant as MiB, and would evict every session. */
 const MIN_BYTES = 1_024
-/** Measured heap of a waiting lock call, in the process that made it. */
-const LOCK_WAITER_BYTES = 4_500
-const MIN_LOCK_WAITERS = 1_000
 
 export interface OwnLimits {
   readonly limits: StateLimits
@@ -47,7 +38,7 @@ export interface OwnLimits {
 }
 
 export interface Memory {
-  /** V8's `heap_size_limit`. */
+  /** The heap that long-lived objects may take. */
   readonly heapBytes: number
   /** The container's memory limit, or else the machine's total memory. */
   readonly totalBytes: number
@@ -92,29 +83,11 @@ function memoryBytesFor(memory: Memory): number {
 
 /** Returns the memory that is available for data. It is negative in a very small heap. */
 export function usableBytesOf({ heapBytes, totalBytes }: Memory = memoryOfProcess()): number {
-  return Math.min(heapBytes - YOUNG_BYTES, totalBytes - NATIVE_BYTES) - RESERVED_BYTES
-}
-
-/**
- * Returns how many lock calls may wait in this process before its heap is measured: as many as fill half of the usable
- * heap. From a heap of 1 GiB that exceeds the cluster's own limit, which then applies alone.
- */
-export function maxLockWaiters(heapBytes: number = heapLimit()): number {
-  const count = Math.floor((heapBytes - YOUNG_BYTES - RESERVED_BYTES) / 2 / LOCK_WAITER_BYTES)
-  return count >= MAX_TICKETS ? Number.POSITIVE_INFINITY : Math.max(count, MIN_LOCK_WAITERS)
+  return Math.min(heapBytes, totalBytes - NATIVE_BYTES) - PROGRAM_BYTES
 }
 
 function memoryOfProcess(): Memory {
   // Without a container limit, `constrainedMemory` returns 0 or a huge number.
   const constrained = process.constrainedMemory() || Number.POSITIVE_INFINITY
-  return { heapBytes: heapLimit(), totalBytes: Math.min(constrained, totalmem()) }
-}
-
-/** Returns V8's heap limit, including the young generation. */
-function heapLimit(): number {
-  // Bun has no heap limit. What it reports is a multiple of the memory that the process has used so far.
-  if ('bun' in process.versions) return Number.POSITIVE_INFINITY
-  // Prefer `--max-old-space-size` to V8's reported heap limit. That limit exceeds the flag's value by more than
-  // `YOUNG_BYTES`, and long-lived data can't use that space.
-  return Math.min(getHeapStatistics().heap_size_limit, (spaceFlag('old') || Number.POSITIVE_INFINITY) + YOUNG_BYTES)
+  return { heapBytes: oldGenerationBytes(), totalBytes: Math.min(constrained, totalmem()) }
 }

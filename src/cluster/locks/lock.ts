@@ -4,13 +4,12 @@
 // A task that requests its own lock isn't refused, because that deadlocks only if it awaits the call.
 // `AsyncLocalStorage` couldn't tell whether it does.
 import { isRaftError, RaftError } from '../../base/errors.js'
-import { fitsInHeap } from '../../base/heap.js'
+import { heapAllowanceBytes } from '../../base/heap-limit.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { BoundedMap } from '../../base/bounded-map.js'
 import { rejectThrottled } from '../../node/platform/retry-throttle.js'
 import { checkFunction, checkKeys, refuse, show } from '../../base/option-checks.js'
 import { oneLine } from '../../base/values.js'
-import { maxLockWaiters } from '../budgets/own-limits.js'
 import type { Engine } from '../engine/engine.js'
 import { withCallContext } from '../engine/call-errors.js'
 import { type Holding, Tickets } from './tickets.js'
@@ -28,12 +27,8 @@ const MAX_WARNED = 256
  */
 const SELF_DEADLOCK_HINT =
   "If the task that has the lock awaits this call, it waits for itself: a lock can't be taken twice"
-/** A measurement of the heap holds for this many further calls, and this long. It may take a garbage collection. */
-const MEASUREMENT = { calls: 500, ms: 5_000 }
-/** The heap that a waiting call takes later, when the cluster responds or the call times out, with a margin. */
-const GROWTH_BYTES = 2_300
-/** A heap holds at most twice `maxWaiters` plus this many calls, so more aren't deferred, which takes memory too. */
-const SPARE_WAITERS = 10_000
+/** The heap that a waiting call takes in its own process, as measured. */
+const WAITER_BYTES = 4_500
 
 type Task<T> = (held: Grant) => Promise<T> | T
 
@@ -42,15 +37,8 @@ export class ClusterLocks {
   readonly engine: Engine
   readonly tickets: Tickets
   /** The replicated limit counts only a waiter's ticket, which is a tenth of what the call takes in its own process. */
-  readonly maxWaiters: number = maxLockWaiters()
+  readonly maxWaiters: number = Math.floor(heapAllowanceBytes() / WAITER_BYTES)
   waiterCount = 0
-  /** The calls that await `admitWaiter`. Later calls must not overtake them. */
-  deferredCount = 0
-  #lastAdmission = Promise.resolve(true)
-  /** The latest measurement of the heap: its result, how many calls may wait, and when it expires. */
-  #fits = true
-  #limit = 0
-  #measureAtMs = 0
   #refusal: Promise<never> | null = null
   readonly #warned = new BoundedMap<string, true>(MAX_WARNED)
 
@@ -63,35 +51,13 @@ export class ClusterLocks {
     return new ClusterLock(this, name)
   }
 
-  /**
-   * Resolves with whether a call beyond `maxWaiters` may wait. Each call gets a microtask of its own, so that the heap is
-   * measured after a synchronous burst has ended and the earlier calls have allocated their memory.
-   */
-  admitWaiter(): Promise<boolean> {
-    this.#lastAdmission = this.#lastAdmission.then(this.#hasSpace)
-    return this.#lastAdmission
-  }
-
-  readonly #hasSpace = (): boolean => {
-    const { waiterCount } = this
-    const { clock } = this.engine
-    // Only a measurement that found space is repeated at its limit.
-    if (clock.now() >= this.#measureAtMs || (this.#fits && waiterCount >= this.#limit)) {
-      const wanted = waiterCount + MEASUREMENT.calls
-      this.#fits = fitsInHeap(wanted * GROWTH_BYTES)
-      this.#limit = this.#fits ? wanted : waiterCount
-      this.#measureAtMs = clock.now() + MEASUREMENT.ms
-    }
-    return waiterCount < this.#limit
-  }
-
-  /** Rejects a call that isn't admitted. The calls of a burst share one rejection, or they would fill the heap. */
+  /** Rejects a call beyond `maxWaiters`. The calls of a burst share one rejection, or they would fill the heap. */
   refuseWaiter(): Promise<never> {
     this.#refusal ??= rejectThrottled(
       this.engine.clock,
       new RaftError(
         'RAFT_OVERLOADED',
-        'so many calls of this process wait for locks that its heap is nearly full: await some first, or raise --max-old-space-size',
+        `${this.maxWaiters} calls of this process wait for locks, which is the limit for its heap: await some first, or raise --max-old-space-size`,
       ),
     ).finally(() => (this.#refusal = null))
     return this.#refusal
@@ -137,14 +103,7 @@ class ClusterLock implements Lock {
     if (!(typeof waitMs === 'number' && waitMs >= 0)) {
       refuse(`waitMs is ${show(waitMs)}: use a non-negative number of ms`)
     }
-    const locks = this.#locks
-    if (waitMs > 0 && (locks.waiterCount >= locks.maxWaiters || locks.deferredCount > 0)) {
-      if (locks.deferredCount >= locks.maxWaiters + SPARE_WAITERS) return locks.refuseWaiter()
-      locks.deferredCount += 1
-      const isAdmitted = await locks.admitWaiter()
-      locks.deferredCount -= 1
-      if (!isAdmitted) return locks.refuseWaiter()
-    }
+    if (waitMs > 0 && this.#locks.waiterCount >= this.#locks.maxWaiters) return this.#locks.refuseWaiter()
     const held = await this.#take(waitMs, signal)
     try {
       return await this.#engine.run(this.#name, held, task, 'lock')

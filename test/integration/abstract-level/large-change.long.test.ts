@@ -1,34 +1,34 @@
-// A change feed in a process with a small heap meets changes of 40 to 130 MB when decoded.
+// A change feed in a process with a small heap meets changes of up to 140 MB when decoded.
 import { execFile } from 'node:child_process'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { Worker } from 'node:worker_threads'
 import { expect, it } from 'vitest'
+import { percentageFlag } from '../../support/heap-limit.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const PROGRAM = fileURLToPath(new URL('large-change.mjs', import.meta.url))
 const GAP = { code: 'LEVEL_FEED_GAP', message: expect.stringMatching(/heap.*--max-old-space-size.*read a snapshot/) }
 
 async function run(heapMib: number, ...args: string[]): Promise<unknown> {
-  const { stdout } = await promisify(execFile)(process.execPath, [`--max-old-space-size=${heapMib}`, PROGRAM, ...args])
+  const { stdout } = await promisify(execFile)(process.execPath, [percentageFlag(heapMib), PROGRAM, ...args])
   return stdout && JSON.parse(stdout)
 }
 
 it.each([
-  { shape: 'records', count: 250_000, enoughMib: 192 },
-  { shape: 'texts', count: 600, enoughMib: 112 },
-  { shape: 'documents', count: 1_000, enoughMib: 128 },
-  { shape: 'one-text', count: 1, enoughMib: 96 },
-  { shape: 'one-array', count: 1, enoughMib: 160 },
-  { shape: 'one-object', count: 1, enoughMib: 160 },
+  { shape: 'records', count: 160_000 },
+  { shape: 'documents', count: 300 },
+  { shape: 'empty-objects', count: 1 },
+  { shape: 'unique-keys', count: 1 },
+  { shape: 'wide-texts', count: 150 },
 ])(
-  'a change of $shape ends a resumed feed in a small heap, and arrives twice in $enoughMib MiB',
-  async ({ shape, count, enoughMib }) => {
+  'a change of $shape ends a resumed feed in a heap of 40 MiB, and arrives twice in one of 240 MiB',
+  async ({ shape, count }) => {
     const folder = tempDirectory()
     await run(1_024, 'write', folder, shape)
     expect(await run(40, 'read', folder, shape)).toEqual({ all: GAP, one: [1, 1], feedGaps: 1 })
-    expect(await run(enoughMib, 'read', folder, shape)).toEqual({ all: [count, count], one: [1, 1], feedGaps: 0 })
+    expect(await run(240, 'read', folder, shape)).toEqual({ all: [count, count], one: [1, 1], feedGaps: 0 })
   },
   300_000,
 )

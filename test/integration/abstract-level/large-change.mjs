@@ -4,14 +4,13 @@ import { encodeBatch, tickCommand, writeCommand } from '../../../dist/abstract-l
 import { openBare } from './bare-state.mjs'
 
 const list = (length, create) => Array.from({ length }, (_, at) => create(at))
-/** The number of records, and the value of each. */
+/** The number of records, and the value of each. Each change is just within the limit of a heap of 240 MiB. */
 const SHAPES = {
-  records: [250_000, () => ({ n: 1 })],
-  texts: [600, () => 'x'.repeat(100_000)],
-  documents: [1_000, () => list(1_000, (id) => ({ id, tags: [] }))],
-  'one-text': [1, () => 'x'.repeat(40_000_000)],
-  'one-array': [1, () => list(600_000, (id) => ({ id, name: `product number ${id}`, tags: [] }))],
-  'one-object': [1, () => Object.fromEntries(list(800_000, (id) => [`key ${id}`, id]))],
+  records: [160_000, () => ({ n: 1 })],
+  documents: [300, () => list(1_000, (id) => ({ id, tags: [] }))],
+  'empty-objects': [1, () => list(2_200_000, () => ({}))],
+  'unique-keys': [1, () => list(440_000, (id) => ({ [`k${id}`]: {} }))],
+  'wide-texts': [150, () => `—${'x'.repeat(44_000)}`],
 }
 const [mode, folder, shape] = process.argv.slice(2)
 const [count, create] = SHAPES[shape]

@@ -1,10 +1,9 @@
-// `node lock-burst.mjs COUNT`, for lock-burst.test.ts: fills the heap with garbage, makes COUNT lock calls in one
-// synchronous burst, and prints their distinct outcomes.
+// `node lock-burst.mjs COUNT`, for lock-burst.test.ts: makes COUNT lock calls in one synchronous burst, and prints
+// their distinct outcomes.
 import { MemoryNetwork, memoryStorage } from 'helios-raft'
 import { openCluster } from 'helios-raft/cluster'
 
 const cluster = await openCluster({ id: 'a', storage: memoryStorage(), transport: new MemoryNetwork().transport('a') })
-Array.from({ length: 4_000 }, () => new Array(1_000).fill(0))
 const calls = Array.from({ length: Number(process.argv[2]) }, (_, at) =>
   cluster
     .lock(`lock ${at % 100}`)

@@ -4,17 +4,19 @@ import { execFile } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
+import { percentageFlag } from '../../support/heap-limit.js'
 
 const PROGRAM = fileURLToPath(new URL('./lock-burst.mjs', import.meta.url))
 
 it.each([
-  [3_000, 'ran'],
-  [30_000, 'ran,RAFT_OVERLOADED'],
+  { heap: '64 MiB', flag: '--max-old-space-size=64', count: 3_000, outcomes: 'ran' },
+  { heap: '64 MiB', flag: '--max-old-space-size=64', count: 30_000, outcomes: 'ran,RAFT_OVERLOADED' },
+  { heap: '240 MiB given as a percentage', flag: percentageFlag(240), count: 100_000, outcomes: 'ran,RAFT_OVERLOADED' },
 ])(
-  'with a heap of 64 MiB, a burst of %i lock calls has the outcomes %s',
+  'with a heap of $heap, a burst of $count lock calls has the outcomes $outcomes',
   { timeout: 120_000 },
-  async (count, outcomes) => {
-    const running = promisify(execFile)(process.execPath, ['--max-old-space-size=64', PROGRAM, String(count)])
+  async ({ flag, count, outcomes }) => {
+    const running = promisify(execFile)(process.execPath, [flag, PROGRAM, String(count)])
     onTestFinished(() => void running.child.kill())
     expect((await running).stdout.trim()).toBe(outcomes)
   },

@@ -2,10 +2,9 @@
 // all the data, so the lowest limit applies. Each member publishes its limits in its metadata, so every node knows them
 // even while that member is down. Only writes that haven't been proposed yet are rejected: entries already in the log
 // are applied everywhere.
-import { totalmem } from 'node:os'
 import type { Configuration, Member } from 'helios-raft'
 import type { KvState } from '../state-machine/kv-state.js'
-import { oldGenerationBytes } from './heap-size.js'
+import { machineBytes, oldGenerationBytes } from './heap-size.js'
 
 /** Memory limits for the data, in bytes. Infinity means no limit. */
 export interface DataLimits {
@@ -36,8 +35,7 @@ const SESSION_REFUSAL_MS = 60_000
 export function limitsOfProcess(wantedBytes: number | null): DataLimits {
   if (wantedBytes === 0) return NO_LIMITS
   const heapBytes = Math.max(MIN_BYTES, DATA_SHARE * (oldGenerationBytes() - PROGRAM_BYTES))
-  const machineBytes = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY)
-  return { allBytes: wantedBytes ?? inMegabytes(MACHINE_SHARE * machineBytes), heapBytes: inMegabytes(heapBytes) }
+  return { allBytes: wantedBytes ?? inMegabytes(MACHINE_SHARE * machineBytes()), heapBytes: inMegabytes(heapBytes) }
 }
 
 /** Rounds down to whole MiB, so that a restarted node publishes the same limits. */

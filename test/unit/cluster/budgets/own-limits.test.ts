@@ -1,12 +1,17 @@
 // Tests the option `limits`, and the default limits that are derived from a process's memory.
 import { readFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
-import { expect, it, onTestFinished } from 'vitest'
-import { maxLockWaiters, resolveLimits } from '../../../../src/cluster/budgets/own-limits.js'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { resolveLimits } from '../../../../src/cluster/budgets/own-limits.js'
+import { stubHeapSetting } from '../../../support/heap-limit.js'
 import { jobOf } from '../../bullmq/replica.js'
 import { BudgetReplica } from '../state/budget-replica.js'
 
+vi.mock('node:v8', { spy: true })
+vi.mock('node:os', { spy: true })
+
 const MIB = 1024 * 1024
+/** The young generation of a large machine exceeds the reserve for it by 48 MiB. */
 const limitsFor = (oldSpace: number, total = 65_536) =>
   resolveLimits({}, { heapBytes: (oldSpace + 48) * MIB, totalBytes: total * MIB }).limits
 
@@ -30,10 +35,28 @@ it("on Bun, which has no real heap limit, the default limits are based on the ma
   expect(resolveLimits()).toEqual(resolveLimits({}, { heapBytes: Number.POSITIVE_INFINITY, totalBytes }))
 })
 
-it('the default limits are based on --max-old-space-size if V8 reports a much larger heap', () => {
-  process.execArgv.push('--max-old-space-size=256')
-  onTestFinished(() => void process.execArgv.pop())
-  expect(resolveLimits().limits).toEqual(limitsFor(256))
+// The lowest limit of all members applies, so a lower default would evict data after the first member's upgrade.
+it.each([
+  ['no flag', 1_632, 1_632],
+  ['no flag and 4 GiB of memory', 1_280, 1_280],
+  ['no flag and 2.5 GiB of memory', 505, 505],
+  ['no flag and 2 GiB of memory', 384, 384],
+  ['no flag and 1 GiB of memory', 169, 169],
+  ['no flag and 512 MiB of memory', 62, 62],
+  ['--max-old-space-size=384 and 512 MiB of memory', 113, 113],
+  ['--max-old-space-size=64', 19, 8],
+  ['--max-old-space-size=128', 44, 25],
+  ['--max-old-space-size=240', 89, 70],
+  ['--max-old-space-size=512', 198, 179],
+  ['--max-old-space-size=1024', 403, 384],
+  ['--max-old-space-size=2048', 1_280, 1_280],
+  ['240 MiB from --max-old-space-size-percentage', 89, 89],
+  ['--max-heap-size=300', 75, 75],
+] as const)('with %s, the default memoryBytes is %i MiB, no less than the %i of 0.2', (setting, nowMib, beforeMib) => {
+  stubHeapSetting(setting)
+  const { memoryBytes } = resolveLimits().limits
+  expect(memoryBytes).toBe(nowMib * MIB)
+  expect(memoryBytes).toBeGreaterThanOrEqual(beforeMib * MIB)
 })
 
 it('the default limits for a 2 GiB heap allow a million jobs of 200 bytes in one cluster.queue or BullMQ queue', () => {
@@ -70,13 +93,4 @@ it.each([
   [{ jobs: 1_000_001 }, 'can only be lowered'],
 ])('the option limits rejects the invalid value %j', (limits, text) => {
   expect(() => resolveLimits(limits as never)).toThrow(text)
-})
-
-it('the limit on waiting lock calls follows the heap, and from 1 GiB only the replicated limit applies', () => {
-  const limits = [32, 256, 512].map((oldSpace) => maxLockWaiters((oldSpace + 48) * MIB))
-  expect(limits).toEqual([1_000, 22_369, 52_195])
-  expect([maxLockWaiters(1_024 * MIB), maxLockWaiters(Number.POSITIVE_INFINITY)]).toEqual([
-    Number.POSITIVE_INFINITY,
-    Number.POSITIVE_INFINITY,
-  ])
 })

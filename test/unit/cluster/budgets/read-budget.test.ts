@@ -1,17 +1,19 @@
 // Calls that return everything decoded fail before they exhaust the heap.
 import { sessionStore } from 'helios-raft/cluster'
-import { afterEach, expect, it, vi } from 'vitest'
+import { expect, it, vi } from 'vitest'
+import { stubHeapLimit } from '../../../support/heap-limit.js'
 import { a, add, produceIn, queue, sim, useCluster } from '../../bullmq/bullmq-cluster.js'
+
+vi.mock('node:v8', { spy: true })
 
 /** About 4 MB when decoded. */
 const BULKY = Array.from({ length: 70_000 }, () => [])
 const TOO_LARGE = { code: 'RAFT_TOO_LARGE' }
 
 useCluster()
-afterEach(() => void vi.unstubAllEnvs())
 
 function shrinkHeap(): void {
-  vi.stubEnv('NODE_OPTIONS', '--max-old-space-size=64')
+  stubHeapLimit(112)
 }
 
 it("a session store's all fails only if the decoded sessions exceed the spare memory", { tags: 'slow' }, async () => {
