@@ -23,7 +23,7 @@ export type LockAnswer =
   | { readonly type: 'full'; readonly limit?: 'memory' }
 
 /** Maximum number of tickets across all locks. */
-export const MAX_TICKETS = 100_000
+const MAX_TICKETS = 100_000
 /** Measured memory of one lock request (ticket) that holds its lock, in bytes, excluding the lock's name. */
 const TICKET_BYTES = 400
 
