@@ -1,3 +1,3 @@
 // Names the previous release. It imports nothing, so that any test can use it without depending on the build scripts.
 
-export const PREVIOUS_RELEASE = '94a8ceae8'
+export const PREVIOUS_RELEASE = '4a1f92602'

@@ -27,7 +27,7 @@ answerCalls({
     await node.start()
     db = new ReplicatedLevel({ node, machine }, 'db')
     await node.ready({ timeoutMs: 60_000 })
-    // A feed asks for a history, which needs format 2.
+    // A feed makes the state keep a history, which both releases must then maintain.
     db.changes({ sublevel: db.sublevel('idle') })
       .next()
       .catch(() => {})
@@ -39,12 +39,7 @@ answerCalls({
     return sequence
   },
   read: async ({ id }) => (await db.keys({ gt: `${id}/`, lt: `${id}0` }).all()).length,
-  writeLarge: ({ key }) =>
-    db.put(key, LARGE_VALUE, { ttlMs: 3_600_000 }).then(
-      () => 'stored',
-      ({ code }) => code,
-    ),
+  writeLarge: ({ key }) => db.put(key, LARGE_VALUE, { ttlMs: 3_600_000 }),
   countLarge: async ({ keys }) => (await db.getMany(keys)).filter((value) => value === LARGE_VALUE).length,
-  format: async () => machine.stats().format ?? 1,
   stop: () => node.stop(),
 })

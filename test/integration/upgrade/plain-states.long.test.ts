@@ -51,9 +51,7 @@ describe.runIf(has('gitHistory'))('a plain state in the previous release and thi
           }
         }
       }
-      // The previous release logs that it can't compare a nested Map.
-      const lines = cluster.lines.filter(({ reason }) => !String(reason).includes('too large'))
-      expect([lines, cluster.alarms]).toEqual([[], []])
+      expect([cluster.lines, cluster.alarms]).toEqual([[], []])
     },
   )
 

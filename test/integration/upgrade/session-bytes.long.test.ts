@@ -80,7 +80,7 @@ const steps = fc.array(
 
 type Step = typeof steps extends fc.Arbitrary<(infer Item)[]> ? Item : never
 
-const RULES = { isSessionExpired: (idleMs: number, ttlMs: number) => idleMs > ttlMs, isSessionAnswerKept: () => true }
+const RULES = { isSessionExpired: (idleMs: number, ttlMs: number) => idleMs > ttlMs }
 
 /** Returns the replies, and the snapshots, which are encoded only after all steps. */
 async function runSteps(build: ReturnType<typeof loadBuild>, given: readonly Step[]) {
@@ -111,16 +111,13 @@ async function runSteps(build: ReturnType<typeof loadBuild>, given: readonly Ste
 
 describe.runIf(has('gitHistory'))('sessions in the previous release and this one', { timeout: 180_000 }, () => {
   test.each(['msgpackCodec', 'jsonCodec'])('%s stores any result as the same bytes, or fails alike', async (name) => {
-    const [previous, current] = loadBoth()
+    const builds = loadBoth()
     const property = fc.property(results, (result) => {
-      fc.pre(result !== undefined)
-      const before = outcomeOf(() => [...previous.resultCodecOf(previous[name]).encode(result)])
-      const { type, data } = current.encodeResult(current.resultCodecOf(current[name]), result)
-      expect(type === 'value' ? [...data] : new TextDecoder().decode(data)).toEqual(before)
-      const [asCommandBefore, asCommand] = [previous, current].map((build) =>
-        outcomeOf(() => [...build[name].encode(result)]),
-      )
-      expect(asCommand).toEqual(asCommandBefore)
+      const [before, now] = builds.map((build) => {
+        const { type, data } = build.encodeResult(build.resultCodecOf(build[name]), result)
+        return { type, data: [...data], asCommand: outcomeOf(() => [...build[name].encode(result)]) }
+      })
+      expect(now).toEqual(before)
     })
     await fc.assert(property, { seed: SEED, numRuns: 1_000 })
   })

@@ -110,6 +110,8 @@ export class ChaosCluster {
         `--listen=${host}:${resp}`,
         `--raft-addr=${host}:${raft}`,
         `--http=${host}:${http}`,
+        // Clients may be in another network namespace.
+        '--protected-mode=false',
         this.#clusterFlag(member),
         `--data-dir=${disks.directory(id)}`,
         ...(this.authority?.flagsOf(member) ?? []),

@@ -35,8 +35,6 @@ export class ServerProcess {
       stdio: ['ignore', log, log, 'ipc'],
       env: {
         ...cleanEnvironment(),
-        // Clients may be in another network namespace. The previous release would refuse the flag.
-        ATLAS_PROTECTED_MODE: 'false',
         NODE_OPTIONS: `--import=${PRELOAD}`,
         [INITIAL_FAULTS_VARIABLE]: JSON.stringify(beginning),
       },
