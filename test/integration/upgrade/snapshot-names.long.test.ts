@@ -1,14 +1,13 @@
 // Moves one directory of `openCluster` between the previous release and this one. Its log is compacted, so a release
 // that finds no snapshot can't use the directory.
-import fs, { readdirSync, renameSync, rmSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
-import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { THIS_BUILD } from '../../support/compared-cluster.js'
 import { has } from '../../support/facilities.js'
 import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
-import { withoutFileThreads } from '../../support/without-file-threads.js'
 import { buildRelease, PREVIOUS_RELEASE, PREVIOUS_VERSION } from './release.mjs'
 
 type Build = typeof THIS_BUILD
@@ -21,8 +20,6 @@ function loadPrevious(): Build {
 function deployment() {
   const directory = tempDirectory('helios-names-')
   const folder = join(directory, 'node-a', 'snapshots')
-  const warnings: string[] = []
-  const warn = (_: object, text: string) => void warnings.push(text)
   let runCount = 0
   /** Starts a release, checks the earlier runs' writes, and adds one that only a snapshot holds. */
   const run = async (build: Build, { takesSnapshot = true } = {}): Promise<void> => {
@@ -36,7 +33,7 @@ function deployment() {
         // As UPGRADING.md advises, this keeps a rollback possible after the upgrade.
         maxVersion: PREVIOUS_VERSION,
         snapshot: { trailingEntries: 0 },
-        logger: { ...build.consoleLogger('silent'), warn },
+        logger: build.consoleLogger('silent'),
       },
     })
     try {
@@ -58,7 +55,7 @@ function deployment() {
   const updateJestSnapshots = (): void => {
     for (const path of pathsWith('.snap')) rmSync(path)
   }
-  return { directory, warnings, run, pathsWith, updateJestSnapshots }
+  return { directory, run, pathsWith, updateJestSnapshots }
 }
 
 describe.runIf(has('gitHistory'))('snapshot files in the previous release and this one', { timeout: 180_000 }, () => {
@@ -66,10 +63,34 @@ describe.runIf(has('gitHistory'))('snapshot files in the previous release and th
     const previous = loadPrevious()
     const { directory, run, pathsWith } = deployment()
     for (const build of [THIS_BUILD, previous, previous, THIS_BUILD, previous, THIS_BUILD]) await run(build)
-    expect([readdirSync(directory), pathsWith('').length]).toEqual([['node-a'], 2])
+    expect([readdirSync(directory), pathsWith('').length]).toEqual([['node-a'], 1])
   })
 
-  test('a snapshot of the previous release survives `jest -u` after one start, and rolls back after another', async () => {
+  test('the previous release starts on a directory that has only a .snapshot file', async () => {
+    const { directory, run, pathsWith } = deployment()
+    await run(THIS_BUILD)
+    expect(pathsWith('')).toEqual([expect.stringMatching(/\.snapshot$/)])
+
+    await run(loadPrevious(), { takesSnapshot: false })
+    expect(readdirSync(directory)).toEqual(['node-a'])
+  })
+
+  test('the previous release prefers a newer .snapshot file to a .snap file that it left behind', async () => {
+    const previous = loadPrevious()
+    const { directory, run, pathsWith } = deployment()
+    await run(previous)
+    const [stalePath] = pathsWith('.snap')
+    const staleBytes = readFileSync(stalePath!)
+    await run(THIS_BUILD)
+    // As after a crash between the new snapshot and the removal of the old one.
+    writeFileSync(stalePath!, staleBytes)
+
+    await run(previous)
+    await run(THIS_BUILD, { takesSnapshot: false })
+    expect(readdirSync(directory)).toEqual(['node-a'])
+  })
+
+  test('a snapshot of the previous release survives `jest -u` after the upgrade, and rolls back', async () => {
     const previous = loadPrevious()
     const { directory, run, updateJestSnapshots } = deployment()
     await run(previous)
@@ -77,22 +98,6 @@ describe.runIf(has('gitHistory'))('snapshot files in the previous release and th
     updateJestSnapshots()
     await run(THIS_BUILD, { takesSnapshot: false })
     await run(previous)
-    expect(readdirSync(directory)).toEqual(['node-a'])
-  })
-
-  test('a node without hard links warns once, and rolls back after the rename that it advises', async () => {
-    const previous = loadPrevious()
-    const { directory, warnings, run, pathsWith } = deployment()
-    withoutFileThreads()
-    const refusal = Object.assign(new Error('not supported'), { code: 'ENOTSUP' })
-    const link = vi.spyOn(fs, 'link').mockImplementation((_existing, _added, done) => done(refusal))
-    onTestFinished(() => link.mockRestore())
-    await run(THIS_BUILD)
-    expect(warnings.filter((text) => text.includes('rename its .snapshot files to .snap'))).toHaveLength(1)
-
-    for (const path of pathsWith('.snapshot')) renameSync(path, path.replace(/\.snapshot$/, '.snap'))
-    await run(previous)
-    await run(THIS_BUILD)
     expect(readdirSync(directory)).toEqual(['node-a'])
   })
 })
