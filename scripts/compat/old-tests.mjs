@@ -55,8 +55,6 @@ function runTests(files) {
   // With these, the programs that tests start get today's build too, whether they import it by name or by path.
   copyFileSync(join(ROOT, 'package.json'), join(checkout, 'package.json'))
   cpSync(join(ROOT, 'dist'), join(checkout, 'dist'), { recursive: true })
-  // The tests are written for fast-check 4. The build is a copy, because through a link it would find version 5.
-  cpSync(join(ROOT, 'node_modules/fast-check-4'), join(checkout, 'node_modules/fast-check'), { recursive: true })
   writeFileSync(join(checkout, 'selected.json'), JSON.stringify(files))
   console.log(`Running ${files.length} test files of ${PREVIOUS_RELEASE} on today's build`)
   for (const { step, file, titles } of EXCLUSIONS.filter(({ file }) => files.includes(file))) {

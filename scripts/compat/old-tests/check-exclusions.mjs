@@ -8,11 +8,15 @@ const BOLD_TITLE = /\*\*(.+?)\.?\*\*/g
  * @param sources - maps the path of each selected test file to its text
  */
 export function faultsOf(exclusions, { changelog, sources }) {
-  const steps = Array.from(changelog.replaceAll('`', '').matchAll(BOLD_TITLE), ([, title]) => title)
+  // The steps of later sections are from older releases, so the previous release's programs have taken them.
+  const newestSteps = changelog.split(/^## /m).find((section) => section.startsWith('Upgrade from ')) ?? ''
+  const steps = Array.from(newestSteps.replaceAll('`', '').matchAll(BOLD_TITLE), ([, title]) => title)
   const faults = []
   for (const { step, file, titles } of exclusions) {
     if (!steps.includes(step)) {
-      faults.push(`CHANGELOG.md has no step with the bold title "${step}". Add it, or keep ${file} passing.`)
+      faults.push(
+        `The newest upgrade in CHANGELOG.md has no step with the bold title "${step}". Add it, or keep ${file} passing.`,
+      )
     }
     for (const title of titles.filter((each) => !sources.get(file)?.includes(each))) {
       faults.push(`No selected test in ${file} has the title "${title}". Correct or remove the exclusion.`)

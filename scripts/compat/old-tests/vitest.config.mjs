@@ -21,7 +21,6 @@ const buildForSources = {
 export default {
   root: checkout,
   plugins: [buildForSources],
-  resolve: { alias: { '@opentelemetry/sdk-trace-node': join(import.meta.dirname, 'sdk-trace-node.mjs') } },
   // The tests' own tsconfig.json refers to projects that the copy doesn't have.
   oxc: { tsconfig: false },
   test: {
