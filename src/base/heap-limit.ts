@@ -1,5 +1,5 @@
 // The limits that follow from the size of V8's heap. They depend only on `heap_size_limit`, which reflects every way of
-// setting that size. The heap's use is never measured, because it includes garbage until a collection.
+// setting that size.
 import { getHeapStatistics } from 'node:v8'
 
 const MIB = 1024 * 1024
@@ -13,6 +13,8 @@ const YOUNG_BYTES = 48 * MIB
 export const PROGRAM_BYTES: number = 64 * MIB
 /** The reserves exceed a very small heap, which must still serve ordinary calls. */
 const MIN_ALLOWANCE_BYTES = 16 * MIB
+/** About three quarters of the heap. V8 aborts the process if live objects take more than four fifths for long. */
+const MAX_USED_ALLOWANCES = 1.5
 
 /** Returns the heap that long-lived objects may take, in bytes. It is negative in a very small heap. */
 export function oldGenerationBytes(): number {
@@ -22,9 +24,17 @@ export function oldGenerationBytes(): number {
 }
 
 /**
- * Returns the heap that the waiting lock calls may take, and likewise one change of a feed, in bytes. The other half is
+ * Returns the heap that the waiting lock calls may take, and likewise the changes of feeds, in bytes. The other half is
  * for the application's data.
  */
 export function heapAllowanceBytes(): number {
   return Math.max(MIN_ALLOWANCE_BYTES, (oldGenerationBytes() - PROGRAM_BYTES) / 2)
+}
+
+/**
+ * Whether the heap certainly has space for this many more bytes. Its use includes garbage, so a denial proves nothing,
+ * and may decide only beyond the allowance.
+ */
+export function hasSpareHeap(sizeBytes: number): boolean {
+  return getHeapStatistics().used_heap_size + sizeBytes <= MAX_USED_ALLOWANCES * heapAllowanceBytes()
 }

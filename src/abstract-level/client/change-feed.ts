@@ -82,6 +82,8 @@ class Feed<K, V> {
   #position: LogIndex
   /** The index of the last change that was yielded. */
   #yielded: LogIndex
+  /** What that change counts. A `for await` loop holds it until the next one has arrived. */
+  #yieldedBytes = 0
   #resume: () => void = ignore
   readonly #wake = (): void => this.#resume()
 
@@ -108,6 +110,7 @@ class Feed<K, V> {
       this.#link.store.log({ reason: error.message }, 'Change feed ended')
       throw error
     } finally {
+      this.#limit.release()
       for (const signal of signals) unwatchAbort(signal, this.#wake)
     }
   }
@@ -170,13 +173,14 @@ class Feed<K, V> {
       const writes: Pair[] = []
       let countedBytes = 0
       for await (const slice of reader.slicesOf(change, isWanted)) {
-        for (const pair of slice) {
-          if (!isWanted(pair[0])) continue
-          writes.push(pair)
-          countedBytes += this.#limit.bytesOf(pair)
-        }
+        const wanted = slice.filter(([key]) => isWanted(key))
+        for (const pair of wanted) writes.push(pair)
+        const wantedBytes = this.#limit.sumOf(wanted)
+        countedBytes += wantedBytes
+        this.#limit.hold(wantedBytes)
         // The writes of a huge change would fill the heap even before they are decoded.
         this.#limit.check(change, countedBytes)
+        if (writes.length > LEVEL_LIMITS.stepKeys) this.#limit.checkAllFeeds(change, 0)
         await this.#shared.reading.admit(sizeOf(slice))
       }
       if (writes.length > 0) matches.push({ change, writes })
@@ -190,8 +194,10 @@ class Feed<K, V> {
   async *#follow(hub: FeedHub, subscription: Subscription): AsyncGenerator<Box<K, V>, void> {
     for (let isProgressDue = false; !this.#hasEnded;) {
       const match = subscription.take()
-      if (match !== undefined) yield* this.#deliver(match)
-      else if (!subscription.isAttached) return
+      if (match !== undefined) {
+        this.#limit.hold(this.#limit.sumOf(match.writes))
+        yield* this.#deliver(match)
+      } else if (!subscription.isAttached) return
       else {
         const progress: FeedHub['progress'] = isProgressDue ? hub.progress : null
         if (progress === null || progress.index <= this.#yielded) isProgressDue = await this.#wait()
@@ -228,13 +234,16 @@ class Feed<K, V> {
   }
 
   async #decode({ change, writes }: Match): Promise<Box<K, V>> {
-    const countedBytes = writes.reduce((sum, pair) => sum + this.#limit.bytesOf(pair), 0)
+    const countedBytes = this.#limit.sumOf(writes)
     this.#limit.check(change, countedBytes)
     const operations: LevelChange<K, V>['operations'] = []
     const positions = Buffer.isBuffer(change.content) ? null : new Map<string, number>()
     for (const slice of slicesOf(writes)) {
-      await this.#shared.decoding.admit(sizeOf(slice))
+      const sizeBytes = sizeOf(slice)
+      await this.#shared.decoding.admit(sizeBytes)
       if (this.#hasEnded) return []
+      // A small change is always delivered.
+      if (sizeBytes >= LEVEL_LIMITS.feedTurnBytes) this.#limit.checkAllFeeds(change, this.#limit.sumOf(slice))
       for (const [key, value] of slice) {
         // Only an upload can write a key twice.
         const position = positions?.get(key) ?? operations.length
@@ -243,6 +252,8 @@ class Feed<K, V> {
       }
     }
     this.#yielded = change.index
+    this.#limit.release(this.#yieldedBytes)
+    this.#yieldedBytes = countedBytes
     return [{ index: change.index, cursor: cursorOf(change), operations }]
   }
 

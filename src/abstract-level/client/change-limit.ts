@@ -1,6 +1,7 @@
-// Counts a change toward the heap that a feed may take for it. The count follows from the stored sizes and the feed's
-// encodings alone, so that a change is refused before it is decoded, and regardless of what else is on the heap.
-import { heapAllowanceBytes } from '../../base/heap-limit.js'
+// Counts changes toward the heap that feeds may take for them. The count follows from the stored sizes and a feed's
+// encodings alone, so that a change is refused before it is decoded.
+import { hasSpareHeap, heapAllowanceBytes } from '../../base/heap-limit.js'
+import { buildWide } from '../../base/process-wide.js'
 import type { Coder } from '../encodings.js'
 import type { Pair } from '../write-command.js'
 import { Gap, type StoredChange } from './change-reader.js'
@@ -8,11 +9,10 @@ import { Gap, type StoredChange } from './change-reader.js'
 const MIB = 1024 * 1024
 /** What each write counts. It covers the largest form of a write, which has a `Buffer` each for its key and its value. */
 const WRITE_BYTES = 512
-/**
- * What a stored byte of text counts. It takes up to two bytes in a string, and a `for await` loop still holds the
- * previous change while the next one is decoded.
- */
-const TEXT_WEIGHT = 4
+/** What a stored byte of text counts. It takes up to two bytes in a string. */
+const TEXT_WEIGHT = 2
+/** What a byte of a key counts at least. It is a string as it is stored, and often again when decoded. */
+const MIN_KEY_WEIGHT = 2 * TEXT_WEIGHT
 /**
  * What a stored byte of JSON counts, or of a custom encoding, which may build objects too. Typical JSON takes 1 to 5
  * times its size when parsed. Empty objects take up to 24 times, which exceeds the allowance but fits into the heap.
@@ -27,16 +27,21 @@ const WEIGHT_OF_ENCODING: ReadonlyMap<string, number> = new Map([
   ['base64', TEXT_WEIGHT],
 ])
 
-/** The limit on the writes that a feed collects from one change. */
+const NARROW = "narrow the feed, or, if its values are large, use valueEncoding: 'buffer'"
+
+/** What the changes that all feeds hold count together. */
+const allFeeds = buildWide('feed-heap', () => ({ heldBytes: 0 }))
+
+/** The limit on one change of a feed, and on the changes that all feeds hold together. */
 export class ChangeLimit {
   readonly #maxBytes = heapAllowanceBytes()
   readonly #keyWeight: number
   readonly #valueWeight: number
+  #heldBytes = 0
 
   /** @param encodings - null if the writes are only collected, not decoded */
   constructor(encodings: Record<'keys' | 'values', Coder<unknown>> | null) {
-    // A stored key is a string, whatever it is decoded to.
-    this.#keyWeight = Math.max(TEXT_WEIGHT, weightOf(encodings?.keys))
+    this.#keyWeight = Math.max(MIN_KEY_WEIGHT, weightOf(encodings?.keys))
     this.#valueWeight = weightOf(encodings?.values)
   }
 
@@ -45,13 +50,47 @@ export class ChangeLimit {
     return WRITE_BYTES + key.length * this.#keyWeight + (value?.length ?? 0) * this.#valueWeight
   }
 
+  /** Returns what these writes count, in bytes. */
+  sumOf(writes: readonly Pair[]): number {
+    return writes.reduce((sum, pair) => sum + this.bytesOf(pair), 0)
+  }
+
+  /** Counts writes as held by this feed, until it releases them. */
+  hold(countedBytes: number): void {
+    this.#heldBytes += countedBytes
+    allFeeds.heldBytes += countedBytes
+  }
+
+  /** By default, releases all that this feed holds. */
+  release(countedBytes: number = this.#heldBytes): void {
+    this.hold(-Math.min(countedBytes, this.#heldBytes))
+  }
+
   /** Checks what the writes of a change count together. @throws LevelError LEVEL_FEED_GAP */
   check({ index }: StoredChange, countedBytes: number): void {
     if (countedBytes <= this.#maxBytes) return
-    const limit = `the ${Math.floor(this.#maxBytes / MIB)} MiB of heap that a feed allows for one change`
-    const remedies =
-      "raise --max-old-space-size, narrow the feed, or, if its values are large, use valueEncoding: 'buffer'"
-    throw new Gap(`the change at index ${index} may need more than ${limit}. To get it, ${remedies}. To skip it`)
+    throw this.#refusal(`the change at index ${index} may need more than ${this.#text} for one change`, NARROW)
+  }
+
+  /**
+   * Checks that the feeds may take `addedBytes` more of the heap. Typical changes count several times their size, and an
+   * application may have dropped those that it was given, so the count alone refuses nothing.
+   * @throws LevelError LEVEL_FEED_GAP
+   */
+  checkAllFeeds({ index }: StoredChange, addedBytes: number): void {
+    if (allFeeds.heldBytes <= this.#maxBytes || hasSpareHeap(addedBytes)) return
+    const problem = `the change at index ${index} and those that feeds still hold may need more than ${this.#text}`
+    throw this.#refusal(`${problem}, and the heap is nearly full`, `use fewer feeds, ${NARROW}`)
+  }
+
+  get #text(): string {
+    return `the ${Math.floor(this.#maxBytes / MIB)} MiB of heap that is allowed`
+  }
+
+  #refusal(problem: string, remedies: string): Gap {
+    // The feed takes a few microtasks to end, and others would be refused meanwhile for what it holds.
+    this.release()
+    return new Gap(`${problem}. To get it, raise --max-old-space-size, ${remedies}. To skip it`)
   }
 }
 

@@ -19,6 +19,8 @@ import { RangeIndex } from './range-index.js'
 const MAX_QUEUED_BYTES = 1024 * 1024
 /** A hub passes this many writes to feeds in one turn of the event loop. */
 const TURN_WRITES = 16_384
+/** What an element takes in an array that is still growing. */
+const REFERENCE_BYTES = 16
 
 /** The writes of a change that are in a feed's range. */
 export interface Match {
@@ -145,8 +147,8 @@ export class FeedHub {
     for await (const slice of reader.slicesOf(change, (key) => wanting(key).length > 0)) {
       for (const pair of slice) {
         const subscriptions = wanting(pair[0])
-        // The feeds share a write, so it counts once.
-        if (subscriptions.length > 0) countedBytes += this.#limit.bytesOf(pair)
+        // The feeds share a write, so it counts once, and a reference to it for each of them.
+        if (subscriptions.length > 0) countedBytes += this.#limit.bytesOf(pair) + REFERENCE_BYTES * subscriptions.length
         this.#limit.check(change, countedBytes)
         for (const subscription of subscriptions) {
           const writes = matched.get(subscription)

@@ -1,5 +1,6 @@
 // `write FOLDER SHAPE` stores two large changes. `read FOLDER SHAPE` resumes feeds before them, and `follow FOLDER SHAPE`
 // follows one that is uploaded meanwhile. Both print what a feed of all keys and a feed of one key have delivered.
+// A fourth argument gives the number of feeds of all keys.
 import { encodeBatch, tickCommand, writeCommand } from '../../../dist/abstract-level/write-command.js'
 import { openBare } from './bare-state.mjs'
 
@@ -12,7 +13,7 @@ const SHAPES = {
   'unique-keys': [1, () => list(440_000, (id) => ({ [`k${id}`]: {} }))],
   'wide-texts': [150, () => `—${'x'.repeat(44_000)}`],
 }
-const [mode, folder, shape] = process.argv.slice(2)
+const [mode, folder, shape, feedCount] = process.argv.slice(2)
 const [count, create] = SHAPES[shape]
 const { state, db, apply, commit } = await openBare(folder, { verifiedBytes: 0 })
 
@@ -38,10 +39,12 @@ async function countsOf(options, changeCount) {
   const feed = db.changes({ ...options, valueEncoding: 'json' })
   const counts = []
   try {
-    while (counts.length < changeCount) counts.push(await feed.next().then(({ value }) => value.operations.length))
+    for await (const change of feed) {
+      if (counts.push(change.operations.length) === changeCount) break
+    }
     return counts
   } catch ({ code, message }) {
-    return { code, message }
+    return [...counts, { code, message }]
   }
 }
 
@@ -56,7 +59,8 @@ if (mode === 'write') {
   await upload()
 } else {
   const [after, changeCount] = mode === 'read' ? [await db.get('cursor'), 2] : [undefined, 1]
-  const feeds = [countsOf({ after, gte: 'p' }, changeCount), countsOf({ after, key: 'marker' }, changeCount)]
+  const wideFeeds = list(Number(feedCount ?? 1), () => countsOf({ after, gte: 'p' }, changeCount))
+  const feeds = [Promise.all(wideFeeds), countsOf({ after, key: 'marker' }, changeCount)]
   if (mode === 'follow') await upload()
   const [all, one] = await Promise.all(feeds)
   console.log(JSON.stringify({ all, one, feedGaps: state.stats().feedGaps }))

@@ -1,6 +1,7 @@
-// The limit on one change of a feed, with the smallest allowance: 16 MiB.
+// The limits on the changes of feeds, with the smallest allowance: 16 MiB.
+import { getHeapStatistics } from 'node:v8'
 import type { ChangesOptions } from 'helios-raft/abstract-level'
-import { beforeEach, expect, it, vi } from 'vitest'
+import { beforeEach, expect, it, onTestFinished, vi } from 'vitest'
 import { stubHeapLimit } from '../../support/heap-limit.js'
 import { Driver } from '../../support/level-driver.js'
 
@@ -21,10 +22,22 @@ async function opened() {
   await db.open()
   const after = await db.snapshot().cursor()
   const countOf = async (options: object): Promise<number | undefined> => {
-    const { value } = await db.changes({ ...(options as ChangesOptions<string, string>), after }).next()
-    return value?.operations.length
+    const changes = db.changes({ ...(options as ChangesOptions<string, string>), after })
+    for await (const { operations } of changes) return operations.length
+    return undefined
   }
-  return { db, countOf }
+  return { db, after, countOf }
+}
+
+/** Opens a feed until the end of the test, because what it holds counts for all feeds of the process. */
+function feedOf(db: Awaited<ReturnType<typeof opened>>['db'], options: ChangesOptions<string, unknown>) {
+  const feed = db.changes(options)
+  onTestFinished(async () => void (await feed.return()))
+  return feed
+}
+
+function stubUsedHeap(usedMib: number): void {
+  vi.mocked(getHeapStatistics).mockReturnValue({ ...getHeapStatistics(), used_heap_size: usedMib * MIB })
 }
 
 /** Returns JSON of this size. */
@@ -33,9 +46,9 @@ const jsonOf = (sizeBytes: number): string => `"${'x'.repeat(sizeBytes - 2)}"`
 it.each([
   { name: 'json', valueEncoding: 'json', weight: 16 },
   { name: 'a custom encoding', valueEncoding: CUSTOM, weight: 16 },
-  { name: 'utf8', valueEncoding: 'utf8', weight: 4 },
-  { name: 'hex', valueEncoding: 'hex', weight: 4 },
-  { name: 'base64', valueEncoding: 'base64', weight: 4 },
+  { name: 'utf8', valueEncoding: 'utf8', weight: 2 },
+  { name: 'hex', valueEncoding: 'hex', weight: 2 },
+  { name: 'base64', valueEncoding: 'base64', weight: 2 },
 ])('a byte of a value counts $weight toward the limit of a change with $name', async ({ valueEncoding, weight }) => {
   // The stored key is `db`, a separator, and the key.
   const largestBytes = Math.floor((16 * MIB - 512 - 4 * 'db\0k'.length) / weight)
@@ -49,7 +62,7 @@ it.each([
 
 it('a value above the limit of a change ends only the waiting feeds that would decode it', async () => {
   const { db } = await opened()
-  const [text, ...bytes] = ['utf8', 'buffer', 'view'].map((valueEncoding) => db.changes({ valueEncoding }).next())
+  const [text, ...bytes] = ['utf8', 'buffer', 'view'].map((valueEncoding) => feedOf(db, { valueEncoding }).next())
   const refused = expect(text).rejects.toMatchObject(GAP)
   await db.put('k', 'x'.repeat(17 * MIB))
   await refused
@@ -63,4 +76,54 @@ it('a change with too many writes ends a feed of buffers too, but not a narrower
   // Each write counts 512 bytes, and 32 for its key.
   expect(await countOf({ valueEncoding: 'buffer', lt: keys[30_840] })).toBe(30_840)
   await expect(countOf({ valueEncoding: 'buffer', lt: keys[30_841] })).rejects.toMatchObject(GAP)
+})
+
+/** Returns a database with changes that each count 6 MiB, and a function that opens a feed before them. */
+async function withLargeChanges(count: number) {
+  const { db, after } = await opened()
+  for (let written = 0; written < count; written += 1) await db.put('k', jsonOf((6 * MIB) / 16))
+  return () => feedOf(db, { after, valueEncoding: 'json' })
+}
+
+const DELIVERED = { done: false }
+const SHARED_GAP = { code: 'LEVEL_FEED_GAP', message: expect.stringMatching(/feeds still hold.*use fewer feeds/) }
+
+it('a feed delivers any number of changes in a full heap, if each fits into the allowance with the previous one', async () => {
+  const feed = (await withLargeChanges(5))()
+  stubUsedHeap(99)
+  for (let count = 0; count < 5; count += 1) expect(await feed.next()).toMatchObject(DELIVERED)
+})
+
+it('feeds that together exceed the allowance are refused in a full heap, until another one has ended', async () => {
+  const open = await withLargeChanges(1)
+  stubUsedHeap(99)
+  const first = open()
+  for (const feed of [first, open()]) expect(await feed.next()).toMatchObject(DELIVERED)
+  await expect(open().next()).rejects.toMatchObject(SHARED_GAP)
+  await first.return()
+  expect(await open().next()).toMatchObject(DELIVERED)
+})
+
+it('the change that a feed yielded last counts toward the allowance while the next one is decoded', async () => {
+  const open = await withLargeChanges(2)
+  stubUsedHeap(99)
+  const first = open()
+  for (const feed of [first, open()]) expect(await feed.next()).toMatchObject(DELIVERED)
+  await expect(first.next()).rejects.toMatchObject(SHARED_GAP)
+})
+
+it('feeds that together exceed the allowance are all served while the heap has space', async () => {
+  const open = await withLargeChanges(1)
+  stubUsedHeap(10)
+  for (let count = 0; count < 10; count += 1) expect(await open().next()).toMatchObject(DELIVERED)
+})
+
+it('a small change is delivered although the feeds exceed the allowance in a full heap', async () => {
+  const open = await withLargeChanges(1)
+  stubUsedHeap(10)
+  for (let count = 0; count < 3; count += 1) await open().next()
+  stubUsedHeap(99)
+  const { db, countOf } = await opened()
+  await db.put('k', 'small')
+  expect(await countOf({})).toBe(1)
 })
