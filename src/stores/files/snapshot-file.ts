@@ -73,13 +73,15 @@ export class SnapshotFile {
     for (const path of this.#paths) await removeFile(path)
   }
 
-  /** Checks that the file still exists, with at least `sizeBytes`. Never rejects. */
-  async #check(sizeBytes: number): Promise<SnapshotFileStatus> {
-    // An error such as EIO or ESTALE doesn't prove a loss.
-    const foundBytes = await sizeAt(this.#paths).catch(() => sizeBytes)
+  /** Checks that the file is still at `path`, with at least `sizeBytes`. Never rejects. */
+  async #check(path: string, sizeBytes: number): Promise<SnapshotFileStatus> {
+    const isLost = await fileCall('stat', path, EXACT).then(
+      ({ size }) => size < sizeBytes,
+      // An error such as EIO or ESTALE doesn't prove a loss.
+      (error: unknown) => hasCode(error, 'ENOENT'),
+    )
     // The store itself may have removed the file meanwhile.
-    const isLost = foundBytes < sizeBytes && !this.#retired && !this.#context.isClosed()
-    return isLost ? { lostPath: this.#path } : {}
+    return isLost && !this.#retired && !this.#context.isClosed() ? { lostPath: path } : {}
   }
 
   async #load(): Promise<SnapshotHeader> {
@@ -96,7 +98,8 @@ export class SnapshotFile {
       }
       this.#headerBytes = headerBytes
       this.#header = header
-      snapshotChecks.set(header.meta, () => this.#check(headerBytes + header.sizeBytes))
+      const path = this.#path
+      snapshotChecks.set(header.meta, () => this.#check(path, size))
       return header
     } catch (error) {
       throw fileFailure(`Reading the snapshot '${this.#path}' failed`, error)
@@ -224,18 +227,6 @@ class FileSnapshot implements StoredSnapshot {
     checkOffset(fromOffset, this.sizeBytes)
     return this.#read(fromOffset)
   }
-}
-
-/** Resolves to the size of the first of these files that exists, in bytes; -1 if none does. */
-async function sizeAt(paths: SnapshotPaths): Promise<number> {
-  for (const path of paths) {
-    try {
-      return Number((await fileCall('stat', path, EXACT)).size)
-    } catch (error) {
-      if (!hasCode(error, 'ENOENT')) throw error
-    }
-  }
-  return -1
 }
 
 /** Reads `length` bytes at `position` into a buffer of their own. Returns fewer only at the end of the file. */

@@ -91,12 +91,20 @@ test('the next snapshot removes both names of a hard-linked one', async () => {
   expect(names()).toEqual(['9.snapshot'])
 })
 
-test.each(['snapshot', 'snap'] as const)('a hard-linked snapshot is not lost with its .%s name', async (suffix) => {
+test('a hard-linked snapshot is not lost with its .snap name', async () => {
   const { paths, check, read } = await storeWithSnapshot()
   linkSync(paths.snapshot, paths.snap)
-  rmSync(paths[suffix])
+  rmSync(paths.snap)
   expect(await check()).toEqual({})
   expect(await read()).toEqual(CONTENT)
+})
+
+test('a snapshot that has only its .snap link left is readable, but reported as lost, because Jest would delete it', async () => {
+  const { paths, check, read } = await storeWithSnapshot()
+  linkSync(paths.snapshot, paths.snap)
+  rmSync(paths.snapshot)
+  expect(await read()).toEqual(CONTENT)
+  expect(await check()).toEqual({ lostPath: paths.snapshot })
 })
 
 test('a newer .snap file wins over an older .snapshot file', async () => {
