@@ -171,16 +171,12 @@ class Feed<K, V> {
     for (let readBytes = 0, count = 0; !this.#hasEnded && !reader.isAtHead();) {
       const change = await reader.next()
       const writes: Pair[] = []
-      let countedBytes = 0
       for await (const slice of reader.slicesOf(change, isWanted)) {
         const wanted = slice.filter(([key]) => isWanted(key))
         for (const pair of wanted) writes.push(pair)
-        const wantedBytes = this.#limit.sumOf(wanted)
-        countedBytes += wantedBytes
-        this.#limit.hold(wantedBytes)
+        this.#limit.hold(this.#limit.sumOf(wanted))
         // The writes of a huge change would fill the heap even before they are decoded.
-        this.#limit.check(change, countedBytes)
-        if (writes.length > LEVEL_LIMITS.stepKeys) this.#limit.checkAllFeeds(change, 0)
+        if (writes.length > LEVEL_LIMITS.stepKeys) this.#limit.check(change, 0)
         await this.#shared.reading.admit(sizeOf(slice))
       }
       if (writes.length > 0) matches.push({ change, writes })
@@ -235,7 +231,6 @@ class Feed<K, V> {
 
   async #decode({ change, writes }: Match): Promise<Box<K, V>> {
     const countedBytes = this.#limit.sumOf(writes)
-    this.#limit.check(change, countedBytes)
     const operations: LevelChange<K, V>['operations'] = []
     const positions = Buffer.isBuffer(change.content) ? null : new Map<string, number>()
     for (const slice of slicesOf(writes)) {
@@ -243,7 +238,7 @@ class Feed<K, V> {
       await this.#shared.decoding.admit(sizeBytes)
       if (this.#hasEnded) return []
       // A small change is always delivered.
-      if (sizeBytes >= LEVEL_LIMITS.feedTurnBytes) this.#limit.checkAllFeeds(change, this.#limit.sumOf(slice))
+      if (sizeBytes >= LEVEL_LIMITS.feedTurnBytes) this.#limit.check(change, this.#limit.sumOf(slice))
       for (const [key, value] of slice) {
         // Only an upload can write a key twice.
         const position = positions?.get(key) ?? operations.length

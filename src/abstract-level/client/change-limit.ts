@@ -1,5 +1,5 @@
 // Counts changes toward the heap that feeds may take for them. The count follows from the stored sizes and a feed's
-// encodings alone, so that a change is refused before it is decoded.
+// encodings alone, so that a change can be refused before it is decoded.
 import { hasSpareHeap, heapAllowanceBytes } from '../../base/heap-limit.js'
 import { buildWide } from '../../base/process-wide.js'
 import type { Coder } from '../encodings.js'
@@ -27,12 +27,13 @@ const WEIGHT_OF_ENCODING: ReadonlyMap<string, number> = new Map([
   ['base64', TEXT_WEIGHT],
 ])
 
-const NARROW = "narrow the feed, or, if its values are large, use valueEncoding: 'buffer'"
+const REMEDIES =
+  "raise --max-old-space-size, narrow the feed, use fewer feeds, or, if its values are large, use valueEncoding: 'buffer'"
 
 /** What the changes that all feeds hold count together. */
 const allFeeds = buildWide('feed-heap', () => ({ heldBytes: 0 }))
 
-/** The limit on one change of a feed, and on the changes that all feeds hold together. */
+/** One feed's part of the limit on the changes that all feeds hold. */
 export class ChangeLimit {
   readonly #maxBytes = heapAllowanceBytes()
   readonly #keyWeight: number
@@ -66,31 +67,18 @@ export class ChangeLimit {
     this.hold(-Math.min(countedBytes, this.#heldBytes))
   }
 
-  /** Checks what the writes of a change count together. @throws LevelError LEVEL_FEED_GAP */
-  check({ index }: StoredChange, countedBytes: number): void {
-    if (countedBytes <= this.#maxBytes) return
-    throw this.#refusal(`the change at index ${index} may need more than ${this.#text} for one change`, NARROW)
-  }
-
   /**
    * Checks that the feeds may take `addedBytes` more of the heap. Typical changes count several times their size, and an
    * application may have dropped those that it was given, so the count alone refuses nothing.
    * @throws LevelError LEVEL_FEED_GAP
    */
-  checkAllFeeds({ index }: StoredChange, addedBytes: number): void {
+  check({ index }: StoredChange, addedBytes: number): void {
     if (allFeeds.heldBytes <= this.#maxBytes || hasSpareHeap(addedBytes)) return
-    const problem = `the change at index ${index} and those that feeds still hold may need more than ${this.#text}`
-    throw this.#refusal(`${problem}, and the heap is nearly full`, `use fewer feeds, ${NARROW}`)
-  }
-
-  get #text(): string {
-    return `the ${Math.floor(this.#maxBytes / MIB)} MiB of heap that is allowed`
-  }
-
-  #refusal(problem: string, remedies: string): Gap {
     // The feed takes a few microtasks to end, and others would be refused meanwhile for what it holds.
     this.release()
-    return new Gap(`${problem}. To get it, raise --max-old-space-size, ${remedies}. To skip it`)
+    const allowance = `the ${Math.floor(this.#maxBytes / MIB)} MiB of heap that are allowed for feeds`
+    const problem = `the change at index ${index}, with those that feeds still hold, may need more than ${allowance}, and more than is free`
+    throw new Gap(`${problem}. To get it, ${REMEDIES}. To skip it`)
   }
 }
 

@@ -149,7 +149,6 @@ export class FeedHub {
         const subscriptions = wanting(pair[0])
         // The feeds share a write, so it counts once, and a reference to it for each of them.
         if (subscriptions.length > 0) countedBytes += this.#limit.bytesOf(pair) + REFERENCE_BYTES * subscriptions.length
-        this.#limit.check(change, countedBytes)
         for (const subscription of subscriptions) {
           const writes = matched.get(subscription)
           if (writes === undefined) matched.set(subscription, [pair])
@@ -158,6 +157,7 @@ export class FeedHub {
         }
         if (this.#passedCount < TURN_WRITES) continue
         this.#passedCount = 0
+        this.#checkHeap(change, countedBytes)
         await this.#nextTurn()
       }
     }
@@ -165,6 +165,13 @@ export class FeedHub {
       if (!subscription.offer({ change, writes })) this.#detach(subscription, served)
     }
     this.#served = { index: change.index, hash: change.hash }
+  }
+
+  /** The collected writes count only during this check. Otherwise they could get the feeds' previous change refused. */
+  #checkHeap(change: StoredChange, countedBytes: number): void {
+    this.#limit.hold(countedBytes)
+    this.#limit.check(change, 0)
+    this.#limit.release()
   }
 
   #detach(subscription: Subscription, position: LogIndex): void {

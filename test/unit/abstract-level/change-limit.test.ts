@@ -1,4 +1,4 @@
-// The limits on the changes of feeds, with the smallest allowance: 16 MiB.
+// The limit on the changes of feeds, with the smallest allowance, 16 MiB, and by default in a full heap.
 import { getHeapStatistics } from 'node:v8'
 import type { ChangesOptions } from 'helios-raft/abstract-level'
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest'
@@ -14,7 +14,10 @@ const GAP = {
 }
 const CUSTOM = { name: 'custom', format: 'buffer', encode: (bytes: Buffer) => bytes, decode: (bytes: Buffer) => bytes }
 
-beforeEach(() => stubHeapLimit(100))
+beforeEach(() => {
+  stubHeapLimit(100)
+  stubUsedHeap(99)
+})
 
 /** Returns a database, and a function that opens a feed at its current position. */
 async function opened() {
@@ -86,30 +89,26 @@ async function withLargeChanges(count: number) {
 }
 
 const DELIVERED = { done: false }
-const SHARED_GAP = { code: 'LEVEL_FEED_GAP', message: expect.stringMatching(/feeds still hold.*use fewer feeds/) }
 
 it('a feed delivers any number of changes in a full heap, if each fits into the allowance with the previous one', async () => {
   const feed = (await withLargeChanges(5))()
-  stubUsedHeap(99)
   for (let count = 0; count < 5; count += 1) expect(await feed.next()).toMatchObject(DELIVERED)
 })
 
 it('feeds that together exceed the allowance are refused in a full heap, until another one has ended', async () => {
   const open = await withLargeChanges(1)
-  stubUsedHeap(99)
   const first = open()
   for (const feed of [first, open()]) expect(await feed.next()).toMatchObject(DELIVERED)
-  await expect(open().next()).rejects.toMatchObject(SHARED_GAP)
+  await expect(open().next()).rejects.toMatchObject(GAP)
   await first.return()
   expect(await open().next()).toMatchObject(DELIVERED)
 })
 
 it('the change that a feed yielded last counts toward the allowance while the next one is decoded', async () => {
   const open = await withLargeChanges(2)
-  stubUsedHeap(99)
   const first = open()
   for (const feed of [first, open()]) expect(await feed.next()).toMatchObject(DELIVERED)
-  await expect(first.next()).rejects.toMatchObject(SHARED_GAP)
+  await expect(first.next()).rejects.toMatchObject(GAP)
 })
 
 it('feeds that together exceed the allowance are all served while the heap has space', async () => {
@@ -126,4 +125,14 @@ it('a small change is delivered although the feeds exceed the allowance in a ful
   const { db, countOf } = await opened()
   await db.put('k', 'small')
   expect(await countOf({})).toBe(1)
+})
+
+it('a batch beyond the allowance is delivered while the heap has space, but not a value that may need more', async () => {
+  stubUsedHeap(10)
+  const batch = await opened()
+  await batch.db.batch(Array.from({ length: 40 }, (_, at) => ({ type: 'put', key: `${at}`, value: jsonOf(100_000) })))
+  expect(await batch.countOf({ valueEncoding: 'json' })).toBe(40)
+  const single = await opened()
+  await single.db.put('k', jsonOf(4_000_000))
+  await expect(single.countOf({ valueEncoding: 'json' })).rejects.toMatchObject(GAP)
 })
