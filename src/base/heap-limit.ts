@@ -1,4 +1,4 @@
-// The limits that follow from the size of V8's heap. They depend only on `heap_size_limit`, which reflects every way of
+// The limits that follow from the size of V8's heap. They are derived from `heap_size_limit`, which reflects every way of
 // setting that size.
 import { getHeapStatistics } from 'node:v8'
 

@@ -86,6 +86,11 @@ class Feed<K, V> {
   #yieldedBytes = 0
   #resume: () => void = ignore
   readonly #wake = (): void => this.#resume()
+  /** A feed that is suspended at a `yield` may never resume, and so never reach its `finally`. */
+  readonly #onAbort = (): void => {
+    this.#limit.release()
+    this.#resume()
+  }
 
   constructor(link: Link, options: FeedOptions<K, V>) {
     this.#link = link
@@ -99,7 +104,7 @@ class Feed<K, V> {
 
   async *changes(): AsyncGenerator<Box<K, V>, void> {
     const { signals } = this.#options
-    for (const signal of signals) watchAbort(signal, this.#wake)
+    for (const signal of signals) watchAbort(signal, this.#onAbort)
     try {
       await this.#checkStart()
       while (!this.#hasEnded) yield* this.#catchUpAndFollow()
@@ -111,7 +116,7 @@ class Feed<K, V> {
       throw error
     } finally {
       this.#limit.release()
-      for (const signal of signals) unwatchAbort(signal, this.#wake)
+      for (const signal of signals) unwatchAbort(signal, this.#onAbort)
     }
   }
 
@@ -199,7 +204,7 @@ class Feed<K, V> {
         if (progress === null || progress.index <= this.#yielded) isProgressDue = await this.#wait()
         else {
           isProgressDue = false
-          this.#yielded = progress.index
+          this.#recordYield(progress.index, 0)
           yield [{ ...progress, operations: [] }]
         }
       }
@@ -246,10 +251,14 @@ class Feed<K, V> {
         operations[position] = this.#operationOf(key, value)
       }
     }
-    this.#yielded = change.index
+    this.#recordYield(change.index, countedBytes)
+    return [{ index: change.index, cursor: cursorOf(change), operations }]
+  }
+
+  #recordYield(index: LogIndex, countedBytes: number): void {
+    this.#yielded = index
     this.#limit.release(this.#yieldedBytes)
     this.#yieldedBytes = countedBytes
-    return [{ index: change.index, cursor: cursorOf(change), operations }]
   }
 
   #operationOf(stored: string, value: Buffer | null): LevelChange<K, V>['operations'][number] {

@@ -2,10 +2,15 @@
 import { getHeapStatistics } from 'node:v8'
 import type { ChangesOptions } from 'helios-raft/abstract-level'
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest'
+import { captureTimers } from '../../support/capture-timers.js'
 import { stubHeapLimit } from '../../support/heap-limit.js'
-import { Driver } from '../../support/level-driver.js'
+import { Driver, turn } from '../../support/level-driver.js'
 
 vi.mock('node:v8', { spy: true })
+vi.mock('../../../src/node/platform/system-clock.js', async (original) => {
+  const actual = await original<typeof import('../../../src/node/platform/system-clock.js')>()
+  return { ...actual, systemClock: { ...actual.systemClock } }
+})
 
 const MIB = 1024 * 1024
 const GAP = {
@@ -85,7 +90,7 @@ it('a change with too many writes ends a feed of buffers too, but not a narrower
 async function withLargeChanges(count: number) {
   const { db, after } = await opened()
   for (let written = 0; written < count; written += 1) await db.put('k', jsonOf((6 * MIB) / 16))
-  return () => feedOf(db, { after, valueEncoding: 'json' })
+  return (signal?: AbortSignal) => feedOf(db, { after, valueEncoding: 'json', signal })
 }
 
 const DELIVERED = { done: false }
@@ -102,6 +107,30 @@ it('feeds that together exceed the allowance are refused in a full heap, until a
   await expect(open().next()).rejects.toMatchObject(GAP)
   await first.return()
   expect(await open().next()).toMatchObject(DELIVERED)
+})
+
+it('a feed that is aborted after it has yielded a change no longer counts, although it is never resumed', async () => {
+  const open = await withLargeChanges(1)
+  const controller = new AbortController()
+  for (const feed of [open(controller.signal), open()]) expect(await feed.next()).toMatchObject(DELIVERED)
+  controller.abort()
+  expect(await open().next()).toMatchObject(DELIVERED)
+})
+
+it('a change no longer counts once its feed has yielded progress after it', async () => {
+  const fire = captureTimers()
+  const { db, after } = await opened()
+  const value = jsonOf((12 * MIB) / 16)
+  const feed = feedOf(db, { after, key: 'k', valueEncoding: 'json', progress: true })
+  await db.put('k', value)
+  await feed.next()
+  const progress = feed.next()
+  await db.put('other', '')
+  await turn()
+  await fire()
+  expect(await progress).toMatchObject({ value: { operations: [] } })
+  await db.put('k', value)
+  expect((await feed.next()).value?.operations).toHaveLength(1)
 })
 
 it('the change that a feed yielded last counts toward the allowance while the next one is decoded', async () => {

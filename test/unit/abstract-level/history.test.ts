@@ -7,7 +7,7 @@ import { RaftError } from 'helios-raft'
 import { type LevelChange, LevelState } from 'helios-raft/abstract-level'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { ChangeReader } from '../../../src/abstract-level/client/change-reader.js'
-import { systemClock } from '../../../src/node/platform/system-clock.js'
+import { captureTimers } from '../../support/capture-timers.js'
 import { Driver, gate, smallDriver, turn } from '../../support/level-driver.js'
 import { errorOf } from '../../support/test-cluster.js'
 
@@ -31,17 +31,6 @@ vi.mock('../../../src/node/platform/system-clock.js', async (original) => {
   const actual = await original<typeof import('../../../src/node/platform/system-clock.js')>()
   return { ...actual, systemClock: { ...actual.systemClock } }
 })
-
-/** Returns a function that fires the timers of the feeds' probes. */
-function captureTimers(): () => Promise<void> {
-  const timers: (() => void)[] = []
-  const spy = vi.spyOn(systemClock, 'schedule').mockImplementation((_, fire) => (timers.push(fire), { cancel() {} }))
-  onTestFinished(() => spy.mockRestore())
-  return async () => {
-    await turn()
-    for (const fire of timers.splice(0)) fire()
-  }
-}
 
 describe('feeds with a history', () => {
   it('a feed reports only its key or range, also within a sublevel', async () => {
