@@ -8,7 +8,9 @@ import { expectNoFaults } from '../../unit/docs/check-report.js'
 import { pages, locationOf } from '../../unit/docs/pages.js'
 import { root } from './samples.js'
 
-const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { scripts: Record<string, string> }
+const ATLAS = 'examples/atlas-kv'
+const scriptsIn = (folder: string): string[] =>
+  Object.keys(JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8')).scripts)
 /** Scripts that support `--help`. Others might ignore the flag and run. */
 const SCRIPTS_WITH_HELP = [
   'sim',
@@ -40,7 +42,8 @@ it('every npm script and option that the docs mention exists', () => {
   })
   const faults = commands.flatMap(({ page, text, name, options }) => {
     const place = locationOf(page, text)
-    if (!(name in scripts)) return [`${place}: package.json has no script '${name}'`]
+    const folders = page.startsWith(ATLAS) ? ['.', ATLAS] : ['.']
+    if (!folders.flatMap(scriptsIn).includes(name)) return [`${place}: package.json has no script '${name}'`]
     const help = helps.get(name)
     const named = options.slice(' -- '.length).match(/--(?!help)[a-z][a-z-]*/g) ?? []
     const unknown = help === undefined ? [] : named.filter((option) => !help.includes(option))
