@@ -274,13 +274,11 @@ class Feed<K, V> {
 }
 
 function sharedOf({ store, nextTurn }: Link): Shared {
-  const shared = sharedOfStore.get(store) ?? {
+  return sharedOfStore.getOrInsertComputed(store, () => ({
     catchUps: new Serial(),
     reading: new Pacer(nextTurn),
     decoding: new Pacer(nextTurn),
-  }
-  sharedOfStore.set(store, shared)
-  return shared
+  }))
 }
 
 /** Removes the writes in slices that each take about one event loop turn to decode, and can then be freed. */

@@ -15,7 +15,7 @@ const TEXT_WEIGHT = 2
 const MIN_KEY_WEIGHT = 2 * TEXT_WEIGHT
 /**
  * What a stored byte of JSON counts, or of a custom encoding, which may build objects too. Typical JSON takes 1 to 5
- * times its size when parsed. Empty objects take up to 24 times, which exceeds the allowance but fits into the heap.
+ * times its size when parsed. Empty objects take up to 24 times, but counting that would refuse more ordinary JSON.
  */
 const OBJECT_WEIGHT = 16
 /** The built-in encodings that build no objects, as a database of buffers names them. Bytes stay outside the heap. */
