@@ -21,6 +21,8 @@ export class CatchUpWatch {
   /** The highest position of each member that the change waits for, which may include voters that lag. */
   readonly #positions = new Map<NodeId, Position>()
   #latest: Report | null = null
+  /** The highest index that the member is known to have applied. */
+  #lastApplied = 0
   #preparationMark = ''
   /** Set when the leader's first snapshot for the member is written. Writing others that it refuses is no progress. */
   #isPrepared = false
@@ -33,6 +35,16 @@ export class CatchUpWatch {
 
   /** Records a report of the leader. Returns whether it shows progress. */
   record(report: Report): boolean {
+    const hasStoredMore = this.#recordPosition(report)
+    const { id, lastApplied } = report
+    if (id !== this.#id || lastApplied === undefined) return hasStoredMore
+    // Entries keep arriving at a member whose apply hangs.
+    const hasAppliedMore = lastApplied > this.#lastApplied
+    this.#lastApplied = Math.max(this.#lastApplied, lastApplied)
+    return hasAppliedMore
+  }
+
+  #recordPosition(report: Report): boolean {
     const { id, matchIndex, snapshotOffset = 0 } = report
     const { currentTerm: term } = this.#node.status()
     const highest = this.#positions.get(id) ?? { term, matchIndex: 0, snapshotOffset: 0 }
@@ -60,7 +72,10 @@ export class CatchUpWatch {
     const { configuration, quorumOk } = this.#node.status()
     const isLearner = configuration.members.some(({ id, suffrage }) => id === this.#id && suffrage === 'learner')
     if (!quorumOk || !isLearner || this.#latest === null) return null
-    const { matchIndex, lastIndex } = this.#latest
+    const { matchIndex, lastIndex, lastApplied } = this.#latest
+    if (lastApplied !== undefined) {
+      return `'${this.#id}' has the log, but stays a learner until it has applied it and its state has been compared. See its log and, unless its apply hangs, ${RETRY_ADVICE}`
+    }
     if (matchIndex >= lastIndex) return null
     return `'${this.#id}' has ${matchIndex} of ${lastIndex} entries, and stays a learner. ${this.#advice()}`
   }

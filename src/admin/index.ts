@@ -40,11 +40,11 @@ export type AdminResponse = ServerResponse | { readonly raw: ServerResponse; hij
  * Send the header `Authorization: Bearer TOKEN`. These are the routes, with the fields of their JSON bodies:
  *
  * - `GET status` answers with the node's status; with `openCluster`, also with `excluded`.
- * - `POST members/add` takes `id` and `address`, and optionally `suffrage` and `metadata`. Like all routes under
+ * - `POST members/add` takes `id` and `address`, and optionally `suffrage`, `metadata` and `force`. Like all routes under
  *   `members`, it answers with the configuration.
  * - `POST members/update` takes `id`, and `address` or `metadata`. It adds a `warning` if the member doesn't answer there.
- * - `POST members/remove` and `members/demote` take `id`, and optionally `force`.
- * - `POST members/promote`, `members/exclude` and `members/readmit` take `id`.
+ * - `POST members/remove`, `members/promote` and `members/demote` take `id`, and optionally `force`.
+ * - `POST members/exclude` and `members/readmit` take `id`.
  * - `POST transfer-leader` optionally takes `to`, and answers with `leader`.
  * - `POST snapshot` optionally takes `compact`, and answers with `id`, `index`, `term` and the log's `firstIndex`.
  * - `POST backup` streams one backup at a time. If it fails midway, the connection breaks.

@@ -3,7 +3,7 @@ import { RaftError } from '../base/errors.js'
 import type { Configuration } from '../core/types.js'
 import type { SnapshotMeta } from '../interfaces/state-machine.js'
 import type { LayerAccess } from '../node/layer-access.js'
-import type { CallOptions } from '../node/options/call-options.js'
+import type { CallOptions, MembershipOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import { refuse } from '../base/option-checks.js'
 import { addressWarning } from './address-check.js'
@@ -48,7 +48,7 @@ export interface Route {
 
 export const ROUTES: Readonly<Record<string, Route>> = {
   'members/add': {
-    fields: ['id', 'address', 'suffrage', 'metadata'],
+    fields: ['id', 'address', 'suffrage', 'metadata', 'force'],
     run: addMember,
   },
   'members/update': {
@@ -61,8 +61,8 @@ export const ROUTES: Readonly<Record<string, Route>> = {
       plainNode(target, id).removeMember(id, { ...options, force }),
   },
   'members/promote': {
-    fields: ['id'],
-    run: ({ fields: { id }, options, ...target }) => plainNode(target, id).promote(id, options),
+    fields: ['id', 'force'],
+    run: promote,
   },
   'members/demote': {
     fields: ['id', 'force'],
@@ -88,19 +88,35 @@ export const ROUTES: Readonly<Record<string, Route>> = {
   },
 }
 
-function addMember({ fields, options, onProgress, onStall, ...target }: Call): Promise<Configuration> {
-  const node = plainNode(target, null)
-  const watch = new CatchUpWatch(node, fields.id)
+function addMember(call: Call): Promise<Configuration> {
+  const node = plainNode(call, null)
+  const { force: _, ...member } = call.fields
+  return whileCatchingUp(call, (options) => node.addMember(member, options))
+}
+
+function promote(call: Call): Promise<Configuration> {
+  const { id } = call.fields
+  const node = plainNode(call, id)
+  return whileCatchingUp(call, (options) => node.promote(id, options))
+}
+
+/** Makes a change that waits for a learner. Only the time without progress counts toward the deadline. */
+function whileCatchingUp(
+  { node, fields: { id, force }, options, onProgress, onStall }: Call,
+  change: (options: MembershipOptions) => Promise<Configuration>,
+): Promise<Configuration> {
+  const watch = new CatchUpWatch(node, id)
   onStall(() => watch.explainStall())
   const endPoll = pollProgress(() => watch.hasPreparedMore(), onProgress)
-  const adding = node.addMember(fields, {
+  const changing = change({
     ...options,
+    force,
     timeoutMs: MAX_TIMEOUT_MS,
     onProgress(report) {
       if (watch.record(report)) onProgress()
     },
   })
-  return adding.finally(endPoll)
+  return changing.finally(endPoll)
 }
 
 async function updateMember({ fields: { id, ...changes }, options, ...target }: Call): Promise<UpdatedConfiguration> {

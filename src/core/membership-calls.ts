@@ -11,7 +11,7 @@ import type { MembershipRequest, MembershipResponse } from './messages.js'
 import { buildResponse } from './membership-responses.js'
 import type { ChangeOutcome } from './output.js'
 import { send } from './send.js'
-import type { ChangeOrigin } from './state.js'
+import type { ChangeOrigin, CoreView } from './state.js'
 import type { NodeId } from './types.js'
 
 /** Maximum number of nodes whose last request a leader remembers in one term. More than a cluster has members. */
@@ -33,13 +33,18 @@ export function onChangeMembership(core: Core, { id, change: asked, force }: Cha
   } else if (state.forwardedChange === null) {
     state.forwardedChange = { id, asked, force, sentAt: state.now }
     sendChangeToLeader(core, state.leaderId)
-  } else if (droppedMember(state, asked) !== undefined || (force && awaitedVoters(state).length > 0)) {
+  } else if (droppedMember(state, asked) !== undefined || (force && awaitsCheck(state))) {
     // Only the leader knows whether the earlier change can still be cancelled, so its answer must come first.
     sendCancellation(core, state.forwardedChange.id)
     output.changes.push({ type: 'retry', id })
   } else {
     output.changes.push(pendingRefusal(state, id))
   }
+}
+
+/** Whether the change that this node has forwarded waits for a check that `force` skips. */
+function awaitsCheck(state: CoreView): boolean {
+  return awaitedVoters(state).length > 0 || state.forwardedChange?.checksLearner === true
 }
 
 /** Cancels a membership change that a local client requested. */
@@ -156,7 +161,8 @@ export function handleMembershipResponse(core: Core, message: MembershipResponse
   if (forwardedChange === null || message.boot !== options.boot || message.number !== forwardedChange.id) return
   output.changes.push(outcomeOf(message))
   const awaited = [...new Set(forwardedChange.awaited).add(message.member)]
-  state.forwardedChange = message.outcome === 'progress' ? { ...forwardedChange, awaited } : null
+  const check = message.lastApplied !== undefined && { checksLearner: true }
+  state.forwardedChange = message.outcome === 'progress' ? { ...forwardedChange, awaited, ...check } : null
 }
 
 function sendChangeToLeader(core: Core, leader: NodeId): void {
@@ -173,6 +179,7 @@ function outcomeOf({
   member,
   index,
   lastIndex,
+  lastApplied,
   configuration,
 }: MembershipResponse): ChangeOutcome {
   switch (outcome) {
@@ -187,6 +194,7 @@ function outcomeOf({
         matchIndex: index,
         lastIndex,
         ...(snapshotOffset > 0 && { snapshotOffset }),
+        ...(lastApplied !== undefined && { lastApplied }),
       }
     }
     case 'notLeader':
@@ -197,6 +205,6 @@ function outcomeOf({
     case 'invalid':
       return { type: 'refused', id, reason: outcome, problem }
     default:
-      return { type: 'ended', id, reason: outcome, member }
+      return { type: 'ended', id, reason: outcome, member, ...(problem && { problem }) }
   }
 }

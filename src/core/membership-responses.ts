@@ -45,11 +45,12 @@ function fieldsOf(outcome: ChangeOutcome): Fields {
         member: outcome.member,
         index: outcome.matchIndex,
         lastIndex: outcome.lastIndex,
+        ...(outcome.lastApplied !== undefined && { lastApplied: outcome.lastApplied }),
       }
     case 'done':
       return { ...EMPTY_FIELDS, index: outcome.index, configuration: outcome.configuration }
     case 'ended':
-      return { ...EMPTY_FIELDS, outcome: outcome.reason, member: outcome.member }
+      return { ...EMPTY_FIELDS, outcome: outcome.reason, member: outcome.member, problem: outcome.problem ?? '' }
     case 'retry':
       return { ...EMPTY_FIELDS, outcome: 'notLeader' }
   }

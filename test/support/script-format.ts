@@ -69,6 +69,7 @@ function describeMessage(message: Message): string {
     case 'digestVerdict':
       return `${term} index=${message.index} ${message.outcome}`
     case 'digestCheckRequest':
+    case 'digestProgress':
     case 'digestRequest':
       return `${term} index=${message.index}`
     case 'digestResponse':

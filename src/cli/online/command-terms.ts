@@ -5,7 +5,7 @@ const COMMAND_TERMS: Readonly<Record<string, string>> = {
   updateMember: 'members update',
   removeMember: 'members remove',
   'status().configuration': 'members list',
-  'with force': 'with --force, which only members remove and demote take,',
+  'with force': 'with --force',
 }
 
 /** Also matches a quoted word, which is an id or another value of the user's, so that nothing within it is replaced. */

@@ -12,14 +12,14 @@ import type { MemberUpdate } from '../options/member-spec.js'
  */
 export interface Members {
   /**
-   * Adds a member. It joins as a learner, which has no vote, and becomes a voter when it has caught up with the log. Start the new node
-   * without `bootstrap`, before this call or soon after it. If it never responds or is too slow, or if the call ends first, it stays a
-   * learner: `promote` it later.
+   * Adds a member. It joins as a learner, which has no vote, and becomes a voter when it has applied the log and its state has
+   * agreed with the voters'. Start the new node without `bootstrap`, before this call or soon after it. If it never responds, stalls or
+   * differs, or if the call ends first, it stays a learner: `promote` it later.
    * @param member - its id, the address at which the others reach it, and `suffrage: 'learner'` if it should never vote
    * @throws RaftError RAFT_CONFIGURATION_PENDING (another change is in progress), RAFT_INVALID_CONFIGURATION (no voter would be left, an id
    *   is listed twice, an address is wrong, or too few voters could be reached), RAFT_IDENTITY (the id is a member with a different store),
-   *   RAFT_TIMEOUT (the deadline passed, or the member didn't catch up), RAFT_ABORTED (also if another call removes or demotes a member
-   *   that this one waits for),
+   *   RAFT_TIMEOUT (the deadline passed, or the member didn't apply the log), RAFT_DIVERGED (its state differs), RAFT_ABORTED (also if
+   *   another call removes or demotes a member that this one waits for),
    *   RAFT_TRANSFERRING, RAFT_INVALID_OPTION, RAFT_NOT_MEMBER, RAFT_STOPPED
    * @example
    * await newNode('d').start()
@@ -41,14 +41,14 @@ export interface Members {
   updateMember(id: NodeId, changes: MemberUpdate, options?: CallOptions): Promise<Configuration>
 
   /**
-   * Gives a learner a vote, once it has caught up with the log.
+   * Gives a learner a vote, once it has applied the log and its state has agreed with the voters'.
    * @throws RaftError as `addMember`
    * @example
    * await node.demote('c')
    * const { members } = await node.promote('c')
    * console.log(members.find(({ id }) => id === 'c').suffrage) // voter
    */
-  promote(id: NodeId, options?: CallOptions): Promise<Configuration>
+  promote(id: NodeId, options?: MembershipOptions): Promise<Configuration>
 
   /**
    * Removes a member's vote: it becomes a learner, which still receives the log and serves reads. A demoted leader then transfers leadership.
@@ -71,7 +71,7 @@ export interface Members {
 
   /**
    * Sets the members to exactly these nodes in one step, so you can replace a dead node with a new one without ever being short of a vote.
-   * New voters catch up with the log first.
+   * New voters first apply the log, and their states must agree with the voters'.
    * @throws RaftError as `addMember`
    * @example
    * await newNode('d').start()

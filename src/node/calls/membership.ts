@@ -128,7 +128,7 @@ export class Membership {
     } else if (outcome.type === 'retry') this.#retryLater(call)
     else if (outcome.type === 'refused') call.reject(this.#refusalError(outcome.reason, outcome.problem))
     else if (outcome.reason === 'steppedDown') this.#retryLater(call)
-    else call.reject(this.#endError(call, outcome.reason, outcome.member))
+    else call.reject(this.#endError(call, outcome.reason, outcome))
   }
 
   #submit(call: ChangeCall): void {
@@ -226,7 +226,7 @@ export class Membership {
   }
 
   #onProgress(call: ChangeCall, outcome: Extract<ChangeOutcome, { type: 'progress' }>): void {
-    const { member, matchIndex, lastIndex, snapshotOffset } = outcome
+    const { member, matchIndex, lastIndex, snapshotOffset, lastApplied } = outcome
     const { id: node, logger } = this.#runtime.options
     if (isVoter(this.#runtime.state.quorum, member)) call.awaitedVoter = member
     try {
@@ -235,6 +235,7 @@ export class Membership {
         matchIndex,
         lastIndex,
         ...(snapshotOffset !== undefined && { snapshotOffset }),
+        ...(lastApplied !== undefined && { lastApplied }),
       })
     } catch (error) {
       reportError(logger, { node }, 'onProgress failed', error)
@@ -256,7 +257,11 @@ export class Membership {
     })
   }
 
-  #endError({ awaitedVoter }: ChangeCall, reason: Exclude<ChangeEndReason, 'steppedDown'>, member: NodeId): RaftError {
+  #endError(
+    { awaitedVoter }: ChangeCall,
+    reason: Exclude<ChangeEndReason, 'steppedDown'>,
+    { member, problem: cause = '' }: Extract<ChangeOutcome, { type: 'ended' }>,
+  ): RaftError {
     const { electionTimeoutMs } = this.#runtime.settings
     switch (reason) {
       case 'unreachable':
@@ -266,6 +271,10 @@ export class Membership {
           'RAFT_TIMEOUT',
           `'${member}' did not catch up in ${CATCH_UP_ROUNDS} rounds, the last of them within ${electionTimeoutMs} ms: it stays a learner; ask again when it has caught up further, or under less load`,
         )
+      case 'diverged':
+        return new RaftError('RAFT_DIVERGED', cause)
+      case 'unchecked':
+        return new RaftError('RAFT_TIMEOUT', cause)
       case 'noQuorum': {
         const problem =
           member === ''

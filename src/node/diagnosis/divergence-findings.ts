@@ -1,11 +1,11 @@
 // Findings for members whose states differ. Every member may report the same difference, and one that stops for it
 // looks like any other that is down, so the other findings ask here what the difference already explains.
 import type { Member, NodeId } from '../../core/types.js'
-import { DIVERGENCE_ADVICE, divergenceText } from '../failures/divergence-text.js'
+import { DIVERGENCE_ADVICE, divergenceText, isReplayDifference, REPLAY_ADVICE } from '../failures/divergence-text.js'
 import { failureTolerance } from '../reporting/failure-tolerance.js'
 import type { RaftStatus } from '../reporting/status.js'
 import type { Evidence } from './evidence.js'
-import { type Finding, finding, formatIds } from './finding.js'
+import { duration, type Finding, finding, formatIds } from './finding.js'
 
 /** Reports the latest difference once, and once more for the members that only their own status explains. */
 export function divergenceFindings(evidence: Evidence): readonly Finding[] {
@@ -29,10 +29,28 @@ export function divergenceFindings(evidence: Evidence): readonly Finding[] {
   return [finding('diverged', 'error', { cause, fix, members }), ...ownReport(unknownToOthers)]
 }
 
-/** Returns the newest difference that any of the nodes knows of; null if there is none. */
+/** Reports the members that serve although their replay check has failed. */
+export function replayFindings({ running }: Evidence): readonly Finding[] {
+  return running.flatMap(({ id, divergence }) => {
+    if (divergence === null || !isReplayDifference(divergence)) return []
+    return finding('diverged', 'error', { cause: divergenceText(divergence), fix: `${REPLAY_ADVICE}.`, members: [id] })
+  })
+}
+
+export function uncomparedVoterFindings({ leader }: Evidence): readonly Finding[] {
+  return (leader?.uncomparedVoters ?? []).map(({ id, forMs }) =>
+    finding('uncomparedVoter', 'warning', {
+      cause: `The state of '${id}' hasn't been compared for ${duration(forMs)}, so a difference would go unnoticed.`,
+      fix: 'See its log: its digest may fail, or it may be far behind in applying entries. Fix the digest, or reduce the load.',
+      members: [id],
+    }),
+  )
+}
+
+/** Returns the newest difference between members that any of the nodes knows of; null if there is none. */
 export function latestDivergence({ running, reference }: Evidence): RaftStatus['divergence'] {
   const known = [reference, ...running].flatMap(({ divergence }) => divergence ?? [])
-  return known.toSorted((one, other) => other.index - one.index)[0] ?? null
+  return known.filter((each) => !isReplayDifference(each)).toSorted((one, other) => other.index - one.index)[0] ?? null
 }
 
 /** Whether the node was outvoted, failed its replay check, or stays off after either. */

@@ -1,14 +1,21 @@
 // The leader's side of a comparison: asks each member to summarize its state at the log's last index, and sends each its
 // verdict. Under load no member can have passed that index, and in an idle cluster every member has reached it. A member
-// that is past the index, or doesn't reach it soon, is asked again later. `divergence-rules.ts` decides the verdicts.
+// with a backlog answers late, even after later comparisons. `divergence-rules.ts` decides the verdicts.
 import { encodedSize } from '../../codec/message-codec.js'
-import type { DigestRequest, DigestResponse, DigestVerdict, Dispute } from '../../core/digest-messages.js'
+import type {
+  DigestProgress,
+  DigestRequest,
+  DigestResponse,
+  DigestVerdict,
+  Dispute,
+} from '../../core/digest-messages.js'
 import { heardAt } from '../../core/progress.js'
 import { hasQuorum, isVoter } from '../../core/quorum.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import { isCompared } from '../application/machine-tree.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import { answerOf, type KeyedAnswer } from './answers.js'
+import { ComparisonSchedule, type UncomparedVoter } from './comparison-schedule.js'
 import { type Divergence, groupByKeys, type UncomparedField } from './divergence.js'
 import {
   ANSWER_TIMEOUTS,
@@ -18,13 +25,12 @@ import {
   type Evaluation,
   isConclusive,
 } from './divergence-rules.js'
+import { PromotionCheck } from './promotion-check.js'
 import type { Hashes } from './state-hashes.js'
 import type { StateSummaries } from './state-summary.js'
 import { WindowComparison } from './window-comparison.js'
 import { type HashWindow, idOfWindow } from './window-hash.js'
 
-/** Interval between two comparisons, in election timeouts. */
-const INTERVAL_TIMEOUTS = 20
 /** What other members are told of a difference is limited to this many fields, with names of this length. */
 const MAX_SENT_FIELDS = 8
 const MAX_SENT_NAME_LENGTH = 100
@@ -33,6 +39,7 @@ const MAX_SENT_NAME_LENGTH = 100
 export interface DigestCheckRuntime extends NodeRuntime {
   readonly peers: {
     isConnected(peer: NodeId): boolean
+    hasNewProtocol(peer: NodeId): boolean
     maxMessageBytesOf(peer: NodeId): number
   }
   onDiverged(divergence: Divergence): void
@@ -49,7 +56,7 @@ interface Comparison {
   readonly term: Term
   readonly index: LogIndex
   readonly window: HashWindow | undefined
-  readonly endsAt: number
+  endsAt: number
   readonly answers: Map<NodeId, KeyedAnswer>
   /** The hashes as they were reported, from which the next window is chosen. */
   readonly hashes: Map<NodeId, Hashes>
@@ -64,10 +71,14 @@ export class Comparisons {
   readonly windows: WindowComparison
   readonly #runtime: DigestCheckRuntime
   readonly #own: OwnMember
+  readonly #schedule: ComparisonSchedule
+  readonly #promotions: PromotionCheck
   readonly #isCompared: boolean
   readonly #isReporting: boolean
   /** The members that have asked for a comparison, each with the index that it must cover. */
   readonly #requests = new Map<NodeId, LogIndex>()
+  /** The comparison that each member with a backlog is working toward. It may be older than the latest. */
+  readonly #pending = new Map<NodeId, Comparison>()
   #comparison: Comparison | null = null
   #dispute: Dispute | null = null
   /** The index of the last dispute that this node has seen end. */
@@ -77,12 +88,13 @@ export class Comparisons {
   /** The last index at which this leader saw all members agree. */
   #agreedIndex: LogIndex = 0
   #verdictCount = 0
-  #nextAt = 0
 
   constructor(runtime: DigestCheckRuntime, own: OwnMember) {
     const { stateMachine, onDivergence } = runtime.options
     this.#runtime = runtime
     this.#own = own
+    this.#schedule = new ComparisonSchedule(runtime, own.summaries)
+    this.#promotions = new PromotionCheck(runtime)
     this.#isCompared = isCompared(stateMachine.tree.given)
     this.#isReporting = onDivergence === 'report'
     this.windows = new WindowComparison(
@@ -113,22 +125,31 @@ export class Comparisons {
     return this.windows.fieldsWithOtherKeys
   }
 
+  get uncomparedVoters(): readonly UncomparedVoter[] {
+    return this.#ledTerm !== null && this.#isCompared ? this.#schedule.overdueVoters(this.#awaited) : []
+  }
+
   /** On the leader: whether enough voters are up for a comparison to agree. */
   get mayAgree(): boolean {
     return hasQuorum(this.#runtime.state.quorum, new Set(this.#awaited))
   }
 
-  /** Evaluates and begins comparisons as they become due. Called in each turn. */
-  advance(): void {
-    const { state, settings } = this.#runtime
+  /**
+   * Evaluates and begins comparisons as they become due. Called in each turn.
+   * @param isServing - whether this node has caught up, and takes proposals
+   */
+  advance(isServing: boolean): void {
+    const { state } = this.#runtime
     const ledTerm = state.role === 'leader' ? state.currentTerm : null
     if (ledTerm !== this.#ledTerm) this.#onLeadership(ledTerm)
     const comparison = this.#comparison
+    this.#promotions.advance(comparison)
     if (comparison?.isOpen === true && this.#isOver(comparison)) this.#close(comparison)
     if (this.#comparison?.isOpen === true) return
-    const isDue = state.now >= this.#nextAt && this.#isCompared
-    if (isDue) this.#nextAt = state.now + INTERVAL_TIMEOUTS * settings.electionTimeoutMs
-    if (ledTerm !== null && (isDue || this.#requests.size > 0)) this.#begin()
+    const isDue = this.#isCompared && this.#schedule.takeInterval()
+    if (ledTerm === null) return
+    const isEarly = this.#isCompared && isServing && this.#schedule.takeEarly()
+    if (isDue || isEarly || this.#requests.size > 0 || this.#promotions.isComparisonNeeded) this.#begin()
   }
 
   onCheckRequest(from: NodeId, index: LogIndex): void {
@@ -138,28 +159,66 @@ export class Comparisons {
     this.#runtime.wake()
   }
 
+  onProgress(from: NodeId, progress: DigestProgress): void {
+    const { state, settings, options } = this.#runtime
+    if (!this.#leads(from, progress.term)) return
+    this.#promotions.onProgress(from, progress.lastApplied)
+    const pending = this.#comparisonAt(from, progress.index)
+    if (pending !== null) this.#pending.set(from, pending)
+    const comparison = this.#comparison
+    if (comparison?.isOpen !== true || !isVoter(state.quorum, from) || comparison.answers.has(from)) return
+    // A member that has started since can form a majority with this leader only in a new comparison.
+    const isSuperseded = this.#requests.size > 0 && comparison.answers.has(options.id)
+    if (isSuperseded || this.#hasQuorum(comparison)) return
+    comparison.endsAt = state.now + ANSWER_TIMEOUTS * settings.electionTimeoutMs
+  }
+
   onResponse(from: NodeId, response: DigestResponse): void {
     const { state } = this.#runtime
-    const comparison = this.#comparison
-    if (comparison?.term !== response.term || comparison.index !== response.index) return
-    if (state.role !== 'leader' || state.currentTerm !== comparison.term || !this.#members.includes(from)) return
-    comparison.answers.set(from, answerOf(response))
+    if (!this.#leads(from, response.term)) return
+    const answer = answerOf(response)
+    this.#promotions.onAnswer(from, response.index, answer)
+    const comparison = this.#comparisonAt(from, response.index)
+    this.#pending.delete(from)
+    if (comparison === null) return
+    comparison.answers.set(from, answer)
     comparison.hashes.set(from, new Map(response.hashes))
+    if (answer.standing !== 'partial') this.#schedule.onCompared(from)
+    if (comparison !== this.#comparison) comparison.earlier = this.dispute
     // A member may know of a difference that an earlier leader has found, or may have missed the end of one.
     const { dispute } = response
     const knownIndex = Math.max(this.#agreedIndex, this.#resolvedIndex, comparison.earlier?.index ?? 0)
     if (dispute !== undefined && dispute.index > knownIndex) comparison.earlier = dispute
-    if (!comparison.isOpen) this.#evaluate(comparison)
-    else if (this.#isOver(comparison)) this.#close(comparison)
     // An established learner waits for nothing, and a hundred of them would each cost an evaluation.
-    else if (isVoter(state.quorum, from) || response.standing !== 'established') this.#evaluateIfConclusive(comparison)
+    const isWaiting = isVoter(state.quorum, from) || answer.standing !== 'established' || this.#promotions.awaits(from)
+    if (!comparison.isOpen) this.#evaluateLateAnswer(comparison)
+    else if (this.#isOver(comparison)) this.#close(comparison)
+    else if (isWaiting) this.#evaluateIfConclusive(comparison)
     this.#runtime.wake()
+  }
+
+  /** Whether this node leads that member in that term. */
+  #leads(id: NodeId, term: Term): boolean {
+    const { state, options } = this.#runtime
+    const isLeader = state.role === 'leader' && state.currentTerm === term && this.#ledTerm === term
+    return isLeader && (id === options.id || state.progress.has(id))
+  }
+
+  /** Returns the comparison at an index in which a member's answer would still count; null if there is none. */
+  #comparisonAt(id: NodeId, index: LogIndex): Comparison | null {
+    if (this.#comparison?.index === index) return this.#comparison
+    const pending = this.#pending.get(id)
+    // Once it or a later comparison has found a difference, its verdicts could undo those that have followed.
+    const isOutdated = Math.max(this.dispute?.index ?? 0, this.#resolvedIndex) >= index
+    return pending?.index === index && !isOutdated ? pending : null
   }
 
   #onLeadership(ledTerm: Term | null): void {
     this.#ledTerm = ledTerm
     this.#comparison = null
     this.#agreedIndex = 0
+    this.#pending.clear()
+    this.#schedule.reset()
     this.windows.reset()
     if (ledTerm === null) this.#requests.clear()
     if (this.#isReporting) this.dispute = null
@@ -194,7 +253,7 @@ export class Comparisons {
     const term = state.currentTerm
     const index = state.log.lastIndex
     // A lone node compares itself only to store its answer.
-    if (state.progress.size === 0 && (this.#isReporting || options.logStore.markers === undefined)) {
+    if (state.progress.size === 0 && options.logStore.markers === undefined) {
       this.dispute = null
       this.#requests.clear()
       return
@@ -209,6 +268,9 @@ export class Comparisons {
     } as const
     for (const peer of state.progress.keys()) this.#runtime.send(peer, request)
     this.#requests.clear()
+    this.#schedule.onAsked(this.#awaited)
+    this.#promotions.onAsked()
+    for (const id of this.#pending.keys()) if (!this.#leads(id, term)) this.#pending.delete(id)
     this.#comparison = {
       term,
       index,
@@ -223,10 +285,17 @@ export class Comparisons {
     this.#own.receive(request)
   }
 
-  #isOver({ endsAt, answers }: Comparison): boolean {
+  #hasQuorum({ answers }: Comparison): boolean {
+    return hasQuorum(this.#runtime.state.quorum, new Set(answers.keys()))
+  }
+
+  #isOver(comparison: Comparison): boolean {
     const { state } = this.#runtime
-    if (state.now >= endsAt) return true
-    return hasQuorum(state.quorum, new Set(answers.keys())) && this.#awaited.every((id) => answers.has(id))
+    if (state.now >= comparison.endsAt) return true
+    // A learner that waits for the next comparison may have joined too late for this one.
+    const awaitsNext = (id: NodeId): boolean =>
+      !isVoter(state.quorum, id) && (this.#requests.has(id) || this.#promotions.needsComparison(id))
+    return this.#hasQuorum(comparison) && this.#awaited.every((id) => comparison.answers.has(id) || awaitsNext(id))
   }
 
   #close(comparison: Comparison): void {
@@ -246,12 +315,20 @@ export class Comparisons {
     if (isConclusive(this.#ballotOf(comparison), this.#awaited)) this.#evaluate(comparison)
   }
 
+  #evaluateLateAnswer(comparison: Comparison): void {
+    this.#evaluate(comparison)
+    const latest = this.#comparison
+    if (latest === null || latest === comparison) return
+    // The latest comparison began before this result, and must neither forget a difference nor revive one.
+    if ((latest.earlier?.index ?? 0) <= comparison.index) latest.earlier = this.dispute
+  }
+
   #evaluate(comparison: Comparison): void {
     const { state, settings } = this.#runtime
     if (this.#missesDisputedWindow(comparison)) {
       // Its answers would clear the suspects, so another comparison replaces it.
       if ((comparison.earlier?.index ?? 0) > (this.dispute?.index ?? 0)) this.dispute = comparison.earlier
-      this.#nextAt = state.now
+      this.#schedule.hurry(state.now)
       return
     }
     const ballot = this.#ballotOf(comparison)
@@ -259,15 +336,16 @@ export class Comparisons {
     const before = this.dispute
     const dispute = this.#disputeOf(comparison, evaluation)
     this.dispute = dispute
-    if (dispute === null && ballot.answers.size === ballot.members.length) this.#agreedIndex = comparison.index
-    if (this.#hasRunningSuspect(dispute)) {
-      this.#nextAt = Math.min(this.#nextAt, state.now + DISPUTE_TIMEOUTS * settings.electionTimeoutMs)
-    }
+    if (dispute === null && ballot.answers.size === ballot.members.length)
+      this.#agreedIndex = Math.max(this.#agreedIndex, comparison.index)
+    if (this.#hasRunningSuspect(dispute))
+      this.#schedule.hurry(state.now + DISPUTE_TIMEOUTS * settings.electionTimeoutMs)
     if (dispute !== null && evaluation.differingKeys.length > 0) {
       // Under 'report', `windows` logs its own differences, because it remembers them from one pass to the next.
       const isLogged = describes(before, dispute) || (this.#isReporting && dispute.window !== undefined)
       if (!isLogged) this.#runtime.onDiverged(divergenceOf(dispute))
     }
+    this.#promotions.onEvaluated(comparison.index, { ballot, evaluation, fields: dispute?.fields })
     this.#sendVerdicts(comparison, evaluation)
   }
 

@@ -10,7 +10,7 @@ import type { LogIndex, NodeId } from '../../core/types.js'
 import { groupsOf } from './divergence.js'
 import type { Hashes } from './state-hashes.js'
 
-/** How long a leader waits for answers, in election timeouts. A member gives up on its answer a little earlier. */
+/** How long a leader waits for answers, in election timeouts. It waits longer while voters that it needs advance. */
 export const ANSWER_TIMEOUTS = 2.5
 /** How long a starting member that has caught up waits for its first verdict, in election timeouts. */
 export const STARTUP_TIMEOUTS = 6
@@ -208,6 +208,34 @@ function differencesOf(answers: Ballot['answers']): Map<number, readonly Group[]
   }
   const differing = [...byKey].filter(([, holders]) => new Set(holders.values()).size > 1)
   return new Map(differing.map(([key, holders]) => [key, groupsOf(holders)]))
+}
+
+/** Whether a member's state isn't compared: it has no digest and no plain state, or abstains. */
+export function hasNothingToCompare({ hashes, standing }: Answer): boolean {
+  return hashes.size === 0 && standing !== 'partial'
+}
+
+/**
+ * Decides whether a learner that has answered may get a vote; null if this comparison can't tell. While no state has a
+ * majority, the leader's counts, because a repair replaces the other members' states by it.
+ */
+export function promotionOf(
+  id: NodeId,
+  { ballot, evaluation, leader }: { readonly ballot: Ballot; readonly evaluation: Evaluation; readonly leader: NodeId },
+): 'agrees' | 'differs' | null {
+  const outcome = evaluation.outcomes.get(id)
+  if (outcome === 'agreed') return 'agrees'
+  if (outcome === 'outvoted') return 'differs'
+  const { answers, quorum } = ballot
+  const own = answers.get(id)
+  const leaders = answers.get(leader)
+  if (own === undefined || leaders === undefined || evaluation.outcomes.get(leader) === 'outvoted') return null
+  if (conflictingKeys(own.hashes, { hashes: [...leaders.hashes] }).length > 0) return 'differs'
+  if (own.standing !== 'partial') return 'agrees'
+  // Its digest fails. That is no reason to refuse it while the voters' digests fail too.
+  const voters = [...answers].filter(([each]) => isVoter(quorum, each))
+  const whole = voters.filter(([, { standing }]) => standing !== 'partial').map(([each]) => each)
+  return whole.length < voters.length && !hasQuorum(quorum, new Set(whole)) ? 'agrees' : null
 }
 
 /** Returns the keys that both have, with different hashes. */

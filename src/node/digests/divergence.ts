@@ -8,7 +8,7 @@ export interface Divergence {
   readonly index: LogIndex
   /** The last index at which this leader saw them agree; 0 for none. */
   readonly agreedIndex: LogIndex
-  /** Members grouped by state, largest group first. */
+  /** Members grouped by state, largest group first. After a failed replay check, just that member. */
   readonly groups: readonly (readonly NodeId[])[]
   /**
    * The top-level fields that differ, such as `count`, or `orders/total` in a part. Set only for a `createStateMachine`

@@ -1,13 +1,11 @@
 // Checks that replaying the log gives the answer on which a majority has agreed before the restart. It needs no peer, so
 // it catches a release that changes the effect of a command even on a lone node, or when all members restart together.
 import { isPromise } from '../../base/values.js'
-import type { Timer } from '../../interfaces/clock.js'
-import { divergedError } from '../failures/failures.js'
-import { replayText } from '../failures/divergence-text.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import { answerOf } from './answers.js'
+import type { Divergence } from './divergence.js'
 import { conflictingKeys } from './divergence-rules.js'
-import { type StateSummaries, type Summary, SUMMARY_TIMEOUTS } from './state-summary.js'
+import type { StateSummaries, Summary } from './state-summary.js'
 import type { StoredAnswer } from './stored-answer.js'
 
 interface ReplayCheckContext {
@@ -15,15 +13,15 @@ interface ReplayCheckContext {
   readonly storedAnswer: StoredAnswer
   /** Called with the part of the stored answer that the replay has reproduced. */
   onPassed(kept: StoredAnswer): void
+  onFailed(divergence: Divergence): void
 }
 
 export class ReplayCheck {
-  /** Resolves when the check has passed, or the node has stopped. */
+  /** Resolves when the check has ended, or the node has stopped. */
   readonly ended: Promise<void>
   readonly #runtime: NodeRuntime
   readonly #context: ReplayCheckContext
   #end: (() => void) | null = null
-  #timer: Timer | undefined
 
   constructor(runtime: NodeRuntime, context: ReplayCheckContext) {
     this.#runtime = runtime
@@ -38,7 +36,7 @@ export class ReplayCheck {
    * promise, unless it is null.
    */
   betweenApplies(): Promise<void> | null {
-    const { appliedIndex, clock, settings } = this.#runtime
+    const { appliedIndex } = this.#runtime
     const { summaries, storedAnswer } = this.#context
     if (appliedIndex !== storedAnswer.index) return null
     const summary = summaries.summarize({ keys: new Set(storedAnswer.hashes.map(([key]) => key)) })
@@ -46,16 +44,11 @@ export class ReplayCheck {
       this.#compare(summary)
       return null
     }
-    this.#timer = clock.schedule(clock.now() + SUMMARY_TIMEOUTS * settings.electionTimeoutMs, () => {
-      summaries.reportSlowDigest()
-      this.#compare({ digest: '', hashes: [], isPartial: true })
-    })
     void summary.then((settled) => this.#compare(settled))
     return this.ended
   }
 
   close(): void {
-    this.#timer?.cancel()
     this.#end?.()
     this.#end = null
   }
@@ -72,7 +65,7 @@ export class ReplayCheck {
       return
     }
     const names = keys.filter((key) => key !== digestKey).map((key) => summaries.names.get(key) ?? '…')
-    const fields = names.length === 0 ? undefined : [...new Set(names)]
-    this.#runtime.fail(divergedError(replayText(this.#runtime.options.id, { index, fields })))
+    const fields = names.length > 0 && { fields: [...new Set(names)] }
+    this.#context.onFailed({ index, agreedIndex: 0, groups: [[this.#runtime.options.id]], ...fields })
   }
 }

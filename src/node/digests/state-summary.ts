@@ -2,6 +2,7 @@
 // Its caller keeps the state from changing meanwhile.
 import type { DigestResponse } from '../../core/digest-messages.js'
 import { isRaftError, textOf } from '../../base/errors.js'
+import type { Timer } from '../../interfaces/clock.js'
 import { reportMistake, reportProblem } from '../platform/fallback-logger.js'
 import { LogThrottle } from '../platform/logger.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
@@ -10,8 +11,8 @@ import { DIGEST_SCOPE, digestScopeOf, type HashSelection, StateHashes } from './
 
 /** Maximum length of a valid digest, in characters. */
 export const MAX_DIGEST_LENGTH = 256
-/** How long a member may take to reach a comparison's index and summarize its state, in election timeouts. */
-export const SUMMARY_TIMEOUTS = 2
+/** How long an asynchronous digest may take, in election timeouts. */
+const DIGEST_TIMEOUTS = 2
 
 export interface Summary extends Required<Pick<DigestResponse, 'digest' | 'hashes'>> {
   /** Whether the limit on the work has postponed some fields to the next summary. */
@@ -26,6 +27,10 @@ export class StateSummaries {
   readonly #throttle: LogThrottle
   /** The uncompared fields that have been logged. Only those of `initialState` have names, which bounds the set. */
   readonly #warnedFields = new Set<string>()
+  /** The deadlines of the asynchronous digests in progress. */
+  readonly #timers = new Set<Timer>()
+  /** How long the last two summaries took, in ms. */
+  #durationsMs: readonly [number, number] = [0, 0]
 
   constructor(runtime: NodeRuntime) {
     this.#runtime = runtime
@@ -49,9 +54,15 @@ export class StateSummaries {
     return [...this.#hashes.uncompared].map(([field, reason]) => ({ field, reason }))
   }
 
+  /** How long a summary takes, in ms. A single slow one doesn't count, because the process may have paused. */
+  get durationMs(): number {
+    return Math.min(...this.#durationsMs)
+  }
+
   /** Summarizes the current state. Only an asynchronous digest makes it return a promise, which never rejects. */
   summarize({ window, keys }: HashSelection): Summary | Promise<Summary> {
-    const { options, settings } = this.#runtime
+    const { options, settings, delays } = this.#runtime
+    const beganAt = delays.clock.now()
     const { stateDigest, tree } = options.stateMachine
     const hashes = this.#hashes.compute(settings.electionTimeoutMs, window, keys)
     const { isPartial } = this.#hashes
@@ -59,6 +70,7 @@ export class StateSummaries {
       if (typeof digest !== 'string' || digest.length > MAX_DIGEST_LENGTH) {
         return onFailed(new Error(`digest must return a string of at most ${MAX_DIGEST_LENGTH} characters`))
       }
+      this.#durationsMs = [this.#durationsMs[1], delays.clock.now() - beganAt]
       // Only now is it known which parts have abstained.
       if (digest !== '') hashes.set(DIGEST_SCOPE, digestScopeOf(tree))
       return { digest, hashes: [...hashes], isPartial }
@@ -70,17 +82,14 @@ export class StateSummaries {
     }
     try {
       const digest = stateDigest === undefined ? '' : stateDigest()
-      return typeof digest === 'string' ? withDigest(digest) : Promise.resolve(digest).then(withDigest, onFailed)
+      return typeof digest === 'string' ? withDigest(digest) : this.#inTime(digest).then(withDigest, onFailed)
     } catch (error) {
       return onFailed(error)
     }
   }
 
-  /** Called when its caller has given up on an asynchronous digest. */
-  reportSlowDigest(): void {
-    this.#reportFailure(
-      new Error(`it took more than ${SUMMARY_TIMEOUTS} election timeouts: keep it up to date in apply`),
-    )
+  close(): void {
+    for (const timer of this.#timers) timer.cancel()
   }
 
   warnOnce(uncompared: UncomparedField): void {
@@ -92,6 +101,21 @@ export class StateSummaries {
       { node, ...uncompared },
       'A field of the state is not compared: give its state machine a digest',
     )
+  }
+
+  /** Rejects if the digest takes too long, because no entry is applied meanwhile. */
+  #inTime(digest: unknown): Promise<unknown> {
+    const { clock, settings } = this.#runtime
+    const { promise, resolve, reject } = Promise.withResolvers<unknown>()
+    const timer = clock.schedule(clock.now() + DIGEST_TIMEOUTS * settings.electionTimeoutMs, () =>
+      reject(new Error(`it took more than ${DIGEST_TIMEOUTS} election timeouts: keep it up to date in apply`)),
+    )
+    this.#timers.add(timer)
+    Promise.resolve(digest).then(resolve, reject)
+    return promise.finally(() => {
+      timer.cancel()
+      this.#timers.delete(timer)
+    })
   }
 
   #reportFailure(error: unknown): void {

@@ -3,7 +3,7 @@
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import { textOf } from '../../base/errors.js'
 import type { LogMarkers } from '../../interfaces/log-store.js'
-import { AGREED_STATE_MARKER } from '../failures/markers.js'
+import { AGREED_STATE_MARKER, REPORTED_STATE_MARKER } from '../failures/markers.js'
 import { divergedError } from '../failures/failures.js'
 import type { FixedOptions } from '../options/options.js'
 import { stayOffText } from '../failures/divergence-text.js'
@@ -40,21 +40,25 @@ export async function answerToReproduce(
   }: Pick<FixedOptions, 'id' | 'logger' | 'logStore' | 'onDivergence'>,
   { storeId, restoredIndex, holds }: Restored,
 ): Promise<StoredAnswer | null> {
-  const text = (await markers?.read(AGREED_STATE_MARKER)) ?? null
-  if (markers === undefined || text === null) return null
-  if (onDivergence === 'report') {
-    // It would go stale, and stop the node after a repair.
-    await markers.write(AGREED_STATE_MARKER, null)
-    return null
+  if (markers === undefined) return null
+  const isReporting = onDivergence === 'report'
+  const texts = new Map<string, string>()
+  for (const name of isReporting ? [AGREED_STATE_MARKER, REPORTED_STATE_MARKER] : [AGREED_STATE_MARKER]) {
+    const text = await markers.read(name)
+    if (text !== null) texts.set(name, text)
+    // It would go stale, and stop the node after a repair, or report a change that has been accepted.
+    if (text !== null && isReporting) await markers.write(name, null)
   }
+  const [found] = texts
+  if (found === undefined) return null
+  const [name, text] = found
   const stored = parseStoredAnswer(text)
   if (stored === null) {
-    const marker = markers.describe(AGREED_STATE_MARKER)
-    logger.warn({ node: id, marker }, 'Stored answer damaged, so the replay is not checked')
+    logger.warn({ node: id, marker: markers.describe(name) }, 'Stored answer damaged, so the replay is not checked')
   }
   if (stored?.storeId !== storeId) return null
   const plan = replayPlanOf(stored, { restoredIndex, isInLog: holds(stored) })
-  if (plan === 'refuse') throw divergedError(stayOffText(id, stored))
+  if (plan === 'refuse' && !isReporting) throw divergedError(stayOffText(id, stored))
   return plan === 'check' ? stored : null
 }
 
@@ -72,6 +76,7 @@ function markerTextOf(answer: StoredAnswer): string {
 /** Writes the marker, one write at a time. A write that is superseded while it waits is left out. */
 export class AnswerWriter {
   readonly #runtime: NodeRuntime
+  readonly #marker: string
   /** What the marker should hold, and what it holds; undefined if that is unknown. */
   #wanted: string | null = null
   #written: string | null | undefined
@@ -79,7 +84,9 @@ export class AnswerWriter {
 
   constructor(runtime: NodeRuntime, stored: StoredAnswer | null) {
     this.#runtime = runtime
-    this.#written = stored === null ? undefined : markerTextOf(stored)
+    const isReporting = runtime.options.onDivergence === 'report'
+    this.#marker = isReporting ? REPORTED_STATE_MARKER : AGREED_STATE_MARKER
+    this.#written = stored === null || isReporting ? undefined : markerTextOf(stored)
   }
 
   /** Resolves when the answer is durable, or has failed to be stored. Null deletes the marker. */
@@ -101,7 +108,7 @@ export class AnswerWriter {
     if (text === this.#written) return
     try {
       this.#written = undefined
-      await markers.write(AGREED_STATE_MARKER, text)
+      await markers.write(this.#marker, text)
       this.#written = text
     } catch (error) {
       // The earlier answer is still true, so a full disk is no reason to stop. The next verdict tries again.

@@ -17,6 +17,8 @@ export const KNOWN_COMMIT_MARKER = 'known-commit'
 export const DAMAGED_STATE_MARKER = 'damaged-state'
 /** The marker with the last answer on which a majority agreed, which the node must reproduce at its next start. */
 export const AGREED_STATE_MARKER = 'agreed-state'
+/** The same under `onDivergence: 'report'`. It is kept apart, so that it never stops a node after a repair. */
+export const REPORTED_STATE_MARKER = 'reported-state'
 
 /** The part of a store's `LogMarkers` that startup uses. */
 interface StoredMarkers {

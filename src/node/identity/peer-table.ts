@@ -38,6 +38,8 @@ export interface PeerHello extends Run, PeerTraits {
   readonly wasEmpty: boolean
   /** The largest message that the peer accepts. */
   readonly maxMessageBytes: number
+  /** Whether the peer speaks this release's version of the protocol, and not just the previous one. */
+  readonly hasNewProtocol: boolean
 }
 
 export class PeerTable {
@@ -126,6 +128,11 @@ export class PeerTable {
   /** Returns the peer's latest valid hello; null if there is none. */
   helloOf(peer: NodeId): PeerHello | null {
     return this.#hellos.get(peer) ?? null
+  }
+
+  /** Whether the peer is known to speak this release's version of the protocol. */
+  hasNewProtocol(peer: NodeId): boolean {
+    return this.helloOf(peer)?.hasNewProtocol === true
   }
 
   /** The latest valid hello of each peer, oldest first. */

@@ -131,7 +131,8 @@ export function resolveStopOptions(options: StopOptions, electionTimeoutMs: numb
 export interface MembershipOptions extends CallOptions {
   /**
    * Called about once per heartbeat interval while a future voter catches up with the leader's log, whether or not it
-   * has advanced. While it receives a snapshot, `snapshotOffset` is the number of bytes that it has.
+   * has advanced. While it receives a snapshot, `snapshotOffset` is the number of bytes that it has. Once it has the log,
+   * `lastApplied` says how far it has applied it.
    */
   onProgress?:
     | ((progress: {
@@ -139,12 +140,14 @@ export interface MembershipOptions extends CallOptions {
         readonly matchIndex: LogIndex
         readonly lastIndex: LogIndex
         readonly snapshotOffset?: number
+        readonly lastApplied?: LogIndex
       }) => void)
     | undefined
   /**
-   * Skips the check that a majority of the future voters responds and has the committed entries, and cancels a change that
-   * is waiting for that check. The check fails if a needed voter makes no progress for two election timeouts, or keeps
-   * falling behind. A follower whose disk is full doesn't count.
+   * Skips two checks, and cancels a change that is waiting for one. The first is that a new voter has applied the log, and
+   * that its state agrees. The second is that a majority of the future voters responds and has the committed entries. It
+   * fails if a needed voter makes no progress for two election timeouts, or keeps falling behind. A follower whose disk
+   * is full doesn't count.
    * @defaultValue false
    */
   force?: boolean | undefined

@@ -15,7 +15,12 @@ import { findDisks } from '../states-on-disk/find-disks.js'
 import { DISK_RULES } from '../rules/disk-rules.js'
 import { makeRecoveredNonce } from '../identity/store-identity.js'
 import { resolveMember } from '../options/member-spec.js'
-import { AGREED_STATE_MARKER, CONFLICT_MARKER, KNOWN_COMMIT_MARKER } from '../failures/markers.js'
+import {
+  AGREED_STATE_MARKER,
+  CONFLICT_MARKER,
+  KNOWN_COMMIT_MARKER,
+  REPORTED_STATE_MARKER,
+} from '../failures/markers.js'
 import { ignore } from '../../base/promises.js'
 import { isCoveredBySnapshot } from '../snapshots/log-repair.js'
 import { checkKeys, checkMethods, refuse, show } from '../../base/option-checks.js'
@@ -277,7 +282,7 @@ async function takeOver(
   // The recovered node's log is now authoritative, so the markers that record a history conflict, a known commit index
   // and the majority's state are obsolete. Delete them last, so that they still protect the node if a crash interrupts
   // the recovery.
-  for (const name of [CONFLICT_MARKER, KNOWN_COMMIT_MARKER, AGREED_STATE_MARKER]) {
+  for (const name of [CONFLICT_MARKER, KNOWN_COMMIT_MARKER, AGREED_STATE_MARKER, REPORTED_STATE_MARKER]) {
     await logStore.markers?.write(name, null)
   }
 }

@@ -7,7 +7,7 @@ import type { Configuration, LogIndex, NodeId } from '../../core/types.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { Divergence } from '../digests/divergence.js'
 import { reportProblem } from '../platform/fallback-logger.js'
-import { DIVERGENCE_ADVICE } from '../failures/divergence-text.js'
+import { DIVERGENCE_ADVICE, isReplayDifference, REPLAY_ADVICE } from '../failures/divergence-text.js'
 import { ElectionMeter, RoleSpans } from './elections.js'
 import type { NodeLogger } from './node-logger.js'
 import type { RaftNodeEvents } from './node-events.js'
@@ -83,10 +83,11 @@ export class EventDispatcher {
 
   onDiverged(divergence: Divergence): void {
     const { id, logger } = this.#runtime.options
-    const fields = { node: id, ...divergence, advice: DIVERGENCE_ADVICE }
-    reportProblem(logger, 'error', fields, 'Members have different states')
-    // A listener may stop the node, which only the application's own digest should cause.
-    if (divergence.fields === undefined) this.#add(() => this.#emit('diverged', structuredClone(divergence)))
+    const [text, advice] = isReplayDifference(divergence)
+      ? ['Replaying the log gave another state than the majority had', REPLAY_ADVICE]
+      : ['Members have different states', DIVERGENCE_ADVICE]
+    reportProblem(logger, 'error', { node: id, ...divergence, advice }, text)
+    this.#add(() => this.#emit('diverged', structuredClone(divergence)))
   }
 
   /** Queues an event for a configuration that was committed since the last call. */

@@ -11,7 +11,7 @@ import { successorOf } from '../../core/storage-stall.js'
 import type { SuccessorContext } from '../../core/successor.js'
 import { oneLine } from '../../base/values.js'
 import { LARGE_MESSAGES_ADVICE, largeMessagesText } from './large-message-text.js'
-import { DIVERGENCE_ADVICE, DIVERGENCE_GUIDE, divergenceText } from '../failures/divergence-text.js'
+import { DIVERGENCE_ADVICE, DIVERGENCE_GUIDE, divergenceText, isReplayDifference } from '../failures/divergence-text.js'
 import { spaceText } from '../free-space/space-status.js'
 import { standstillText } from './rollback-text.js'
 import { explainSnapshot } from './snapshot-explanation.js'
@@ -107,7 +107,7 @@ function explainUnreached(state: CoreView, { options, connected, digests }: Stat
   const away = votersOf(state).filter((id) => id !== options.id && !connected.includes(id))
   if (away.length === 0) return ''
   const places = away.map((id) => `'${id}' (last known at ${memberOf(state, id).address})`).join(', ')
-  if (digests.divergence !== null) {
+  if (digests.divergence !== null && !isReplayDifference(digests.divergence)) {
     return ` It has no connection to ${places}. ${divergenceText(digests.divergence)} ${DIVERGENCE_ADVICE}.`
   }
   return ` It has no connection to ${places}: start any that are not running, and tell this node where they are if they have moved.`
@@ -148,7 +148,12 @@ function explainComparison(state: CoreView, { digests, options }: StatusFacts): 
     return "This node has caught up, and waits until its state has been compared with the others'."
   }
   // Applications may treat an explanation as ill health, which only their own digest should cause on a node that serves.
-  if (state.role === 'leader' && divergence !== null && divergence.fields === undefined) {
+  if (
+    state.role === 'leader' &&
+    divergence !== null &&
+    divergence.fields === undefined &&
+    !isReplayDifference(divergence)
+  ) {
     return divergenceText(divergence)
   }
   if (outvotedAt === 0) return null

@@ -23,7 +23,10 @@ export interface RaftNodeEvents {
   applied: [index: LogIndex]
   /** A snapshot is durable, so the log may discard the entries that it covers. `local` means that this node took it. */
   snapshot: [meta: SnapshotMeta, origin: 'local' | 'leader']
-  /** On the leader: members have different digests after applying the same entries, or the set of members that differ has changed. */
+  /**
+   * On the leader: members have different states after applying the same entries, or the set of members that differ has
+   * changed. Under `onDivergence: 'report'`, also on a node whose replay check has failed.
+   */
   diverged: [divergence: Divergence]
   /** The node has stopped because of a fatal error. It persists and sends nothing further. */
   fatal: [error: RaftError]

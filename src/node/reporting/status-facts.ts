@@ -3,6 +3,7 @@ import { findMember } from '../../core/configuration.js'
 import { currentConfiguration } from '../../core/core.js'
 import type { CoreView } from '../../core/state.js'
 import type { LogIndex, Member, NodeId } from '../../core/types.js'
+import type { UncomparedVoter } from '../digests/comparison-schedule.js'
 import type { Phase } from '../digests/divergence-rules.js'
 import type { Divergence, UncomparedField } from '../digests/divergence.js'
 import type { FixedOptions } from '../options/options.js'
@@ -25,6 +26,7 @@ export interface StatusFacts extends PeerStatusFacts {
     readonly phase: Phase
     readonly refusal: string | null
     readonly uncomparedFields?: readonly UncomparedField[]
+    readonly uncomparedVoters?: readonly UncomparedVoter[]
   }
   readonly pendingProposals: number
   readonly uncommittedBytes: number

@@ -94,6 +94,7 @@ export function decodeEvent(value: unknown): CoreEvent {
     case 'transfer':
     case 'changeMembership':
     case 'cancelChange':
+    case 'learnerChecked':
     case 'found':
     case 'reconfigure':
       return event as unknown as CoreEvent

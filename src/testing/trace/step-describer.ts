@@ -38,6 +38,7 @@ const EVENT_STEPS: Readonly<Record<Exclude<CoreEvent['type'], 'tick'>, string>> 
   transfer: 'transfer',
   changeMembership: 'changeMembership',
   cancelChange: 'cancelChange',
+  learnerChecked: 'learnerChecked',
   found: 'found',
   reconfigure: 'reconfigure',
 })

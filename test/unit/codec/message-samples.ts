@@ -110,7 +110,7 @@ export const arbConfiguration: fc.Arbitrary<Configuration> = fc.record({
   votersOutgoing: fc.oneof(fc.constant([]), members),
 })
 const changeOutcomes = ['progress', 'done', 'notLeader', 'pending', 'transferring', 'invalid', 'unreachable'] as const
-const moreOutcomes = ['tooSlow', 'noQuorum', 'cancelled', 'steppedDown'] as const
+const moreOutcomes = ['tooSlow', 'noQuorum', 'cancelled', 'steppedDown', 'diverged', 'unchecked'] as const
 
 /** Any message that a node may send. */
 export const arbMessage: fc.Arbitrary<Message> = fc.oneof(
@@ -211,6 +211,7 @@ export const arbMessage: fc.Arbitrary<Message> = fc.oneof(
   fc.record({ type: fc.constant('replicasResponse'), ...forwarded, count: integer }),
   fc.record({ type: fc.constant('digestRequest'), term: integer, index: integer, outvotedAt: integer }),
   fc.record({ type: fc.constant('digestResponse'), term: integer, index: integer, digest: fc.string() }),
+  fc.record({ type: fc.constant('digestProgress'), term: integer, index: integer, lastApplied: integer }),
   fc.record({ type: fc.constant('traceContext'), ...forwarded, position: integer, parent: fc.string() }),
   fc.record({
     type: fc.constant('spaceReport'),

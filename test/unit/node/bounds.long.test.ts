@@ -200,6 +200,7 @@ async function outboundOf20() {
     cache,
     reader: new LogReader(store),
     traced: null,
+    table: { hasNewProtocol: () => true },
     addresses: { destination: (id) => ({ id }) },
   })
   return { outbound, store, sent }

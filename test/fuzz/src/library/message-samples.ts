@@ -78,6 +78,7 @@ export const samples: { readonly [M in Message as M['type']]: M } = {
   stateVersionResponse: { type: 'stateVersionResponse', term: 7, addedAt: 2, boot: 3, version: 2 },
   digestRequest: { type: 'digestRequest', term: 7, index: 9, outvotedAt: 3 },
   digestResponse: { type: 'digestResponse', term: 7, index: 9, digest: 'd1' },
+  digestProgress: { type: 'digestProgress', term: 7, index: 9, lastApplied: 3 },
   digestCheckRequest: { type: 'digestCheckRequest', term: 7, index: 9 },
   digestVerdict: { type: 'digestVerdict', term: 7, index: 9, number: 2, outcome: 'outvoted', hashes: [[5, 6]] },
   spaceReport: { type: 'spaceReport', term: 7, isAnnouncement: true, isFull: false, spareBytes: 5_000 },

@@ -33,6 +33,7 @@ const MESSAGE_FIELDS: { readonly [Type in Message['type']]: readonly (keyof Extr
   replicasResponse: ['type', 'term', 'boot', 'number', 'count'],
   digestRequest: ['type', 'term', 'index', 'outvotedAt'],
   digestResponse: ['type', 'term', 'index', 'digest'],
+  digestProgress: ['type', 'term', 'index', 'lastApplied'],
   digestCheckRequest: ['type', 'term', 'index'],
   digestVerdict: ['type', 'term', 'index', 'number', 'outcome', 'hashes'],
   spaceReport: ['type', 'term', 'isAnnouncement', 'isFull', 'spareBytes'],

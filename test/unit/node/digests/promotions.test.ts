@@ -1,0 +1,274 @@
+// A learner gets its vote only when it has applied the log, and its state has agreed with the voters'.
+import * as raft from 'helios-raft'
+import { describe, expect, it } from 'vitest'
+import { Counter } from '../../../support/counter.js'
+import { bank, Cluster, DIVERGED, slowBank, TIMEOUT_MS } from './bank-cluster.js'
+
+const member = (id: string) => ({ id, address: id })
+const suffrageOf = (cluster: Cluster, id: string) =>
+  cluster.nodes['a']!.status().configuration.members.find((each) => each.id === id)?.suffrage
+const withDigest = (digest: (state: { cents: number }) => string | Promise<string>) =>
+  raft.createStateMachine({
+    initialState: { cents: 0 },
+    apply: (state, cents: number) => (state.cents += cents),
+    digest,
+  })
+const failingDigest = () =>
+  withDigest(() => {
+    throw new Error('no digest')
+  })
+
+async function writeMany(cluster: Cluster, count: number) {
+  await cluster.settled(cluster.nodes['a']!.proposeMany(Array.from({ length: count }, () => 1)))
+}
+
+describe('a learner whose state differs', () => {
+  it.each(['a', 'b'])('stays a learner, and the voters keep serving, if %s is asked to add it', async (asked) => {
+    const cluster = await new Cluster().startAll()
+    await cluster.startNew('d', { stateMachine: bank(2) })
+
+    await expect(cluster.settled(cluster.nodes[asked]!.addMember(member('d')))).rejects.toMatchObject({
+      ...DIVERGED,
+      message: expect.stringMatching(/^'d' stays a learner, because its state differs from the voters' in 'cents'/),
+    })
+
+    expect(suffrageOf(cluster, 'd')).toBe('learner')
+    expect((await cluster.settled(cluster.nodes['a']!.propose(1))).result).toBe(1_001)
+  })
+
+  it('does not take the majority of a lone voter', async () => {
+    const cluster = await new Cluster(['a']).startAll()
+    await cluster.startNew('b', { stateMachine: bank(2) })
+
+    await expect(cluster.settled(cluster.nodes['a']!.addMember(member('b')))).rejects.toMatchObject(DIVERGED)
+
+    expect((await cluster.settled(cluster.nodes['a']!.propose(1))).result).toBe(1_001)
+  })
+
+  it('keeps the other learners of its change from voting too', async () => {
+    const cluster = await new Cluster().startAll()
+    for (const id of ['d', 'e', 'f']) await cluster.startNew(id, { stateMachine: bank(id === 'f' ? 2 : 1) })
+
+    const change = cluster.nodes['a']!.changeMembership(['d', 'e', 'f'].map(member))
+
+    await expect(cluster.settled(change)).rejects.toMatchObject(DIVERGED)
+    expect(['a', 'd', 'e', 'f'].map((id) => suffrageOf(cluster, id))).toEqual([
+      'voter',
+      'learner',
+      'learner',
+      'learner',
+    ])
+  })
+
+  it('gets no vote by joining, and logs why', async () => {
+    const cluster = await new Cluster().startAll()
+
+    const node = await cluster.startNew('d', { stateMachine: bank(2), join: 'a', onDivergence: 'report' })
+    await cluster.compare()
+
+    expect(node.status().suffrage).toBe('learner')
+    expect(cluster.lines).toContain('d: Not added to the cluster yet')
+  })
+
+  it('is compared again when it is promoted, although it has agreed before', async () => {
+    const cluster = await new Cluster().startAll()
+    await cluster.startNew('d')
+    await cluster.settled(cluster.nodes['a']!.addMember({ ...member('d'), suffrage: 'learner' }))
+    await cluster.settled(cluster.nodes['d']!.ready())
+    cluster.states['d']!.cents += 1
+
+    await expect(cluster.settled(cluster.nodes['a']!.promote('d'))).rejects.toMatchObject(DIVERGED)
+  })
+
+  it('is promoted with force', async () => {
+    const cluster = await new Cluster().startAll()
+    await cluster.startNew('d', { stateMachine: bank(2), onDivergence: 'report' })
+    await expect(cluster.settled(cluster.nodes['a']!.addMember(member('d')))).rejects.toMatchObject(DIVERGED)
+
+    await cluster.settled(cluster.nodes['a']!.promote('d', { force: true }))
+
+    expect(suffrageOf(cluster, 'd')).toBe('voter')
+  })
+
+  it("is promoted under onDivergence: 'report'", async () => {
+    const cluster = await new Cluster().startAll(() => ({ onDivergence: 'report' }))
+    await cluster.startNew('d', { stateMachine: bank(2), onDivergence: 'report' })
+
+    await cluster.settled(cluster.nodes['a']!.addMember(member('d')))
+
+    expect(cluster.states['d']!.cents).toBe(2_000)
+  })
+})
+
+describe('a learner that has not applied the log', () => {
+  it.each(['a', 'b'])('is awaited through a long replay, whose progress %s reports', async (asked) => {
+    const cluster = await new Cluster().startAll()
+    await writeMany(cluster, 100)
+    await cluster.startNew('d', { stateMachine: slowBank(cluster.clock, TIMEOUT_MS) })
+    const positions = new Set<number | undefined>()
+
+    const onProgress: raft.MembershipOptions['onProgress'] = ({ lastApplied }) => void positions.add(lastApplied)
+    await cluster.settled(cluster.nodes[asked]!.addMember(member('d'), { onProgress }))
+
+    expect(cluster.states['d']!.cents).toBe(1_100)
+    expect(positions.size).toBeGreaterThan(90)
+  })
+
+  it('stays a learner if its apply throws late in the replay', async () => {
+    const cluster = await new Cluster(['a']).startAll()
+    await writeMany(cluster, 10)
+    await cluster.startNew('b', { stateMachine: slowBank(cluster.clock, 100, { throwsAt: 1_008 }) })
+
+    await expect(cluster.settled(cluster.nodes['a']!.addMember(member('b')))).rejects.toMatchObject({
+      code: 'RAFT_TIMEOUT',
+      message: expect.stringMatching(
+        /^'b' stays a learner.*its apply may have thrown.*It had applied \d+ of \d+ entries/,
+      ),
+    })
+
+    expect((await cluster.settled(cluster.nodes['a']!.propose(1))).result).toBe(1_011)
+  })
+
+  it('stays a learner if its apply hangs, even in a state that is not compared', async () => {
+    const cluster = await new Cluster(['a']).startAll(() => ({ stateMachine: new Counter() }))
+    await cluster.startNew('b', { stateMachine: Object.assign(new Counter(), { apply: () => new Promise(() => {}) }) })
+
+    await expect(cluster.settled(cluster.nodes['a']!.addMember(member('b')))).rejects.toMatchObject({
+      code: 'RAFT_TIMEOUT',
+      message: expect.stringContaining('its apply may hang'),
+    })
+  })
+
+  it.each([
+    ['a', 'a'],
+    ['b', 'b'],
+    ['b', 'c'],
+  ])('is promoted by force while a call on %s waits for it, if %s is asked', async (first, second) => {
+    const cluster = await new Cluster().startAll()
+    await writeMany(cluster, 100)
+    await cluster.startNew('d', { stateMachine: slowBank(cluster.clock, TIMEOUT_MS) })
+    const adding = cluster.nodes[first]!.addMember(member('d')).catch((error) => error)
+    await cluster.clock.run(4 * TIMEOUT_MS)
+
+    await cluster.settled(cluster.nodes[second]!.promote('d', { force: true }))
+
+    expect(await adding).toMatchObject({ code: 'RAFT_ABORTED' })
+    expect(suffrageOf(cluster, 'd')).toBe('voter')
+    expect(cluster.states['d']!.cents).toBeLessThan(1_100)
+  })
+})
+
+describe('a correct learner', () => {
+  it('is promoted within an election timeout', async () => {
+    const cluster = await new Cluster().startAll()
+    await cluster.startNew('d')
+    const askedAt = cluster.clock.now()
+
+    await cluster.settled(cluster.nodes['a']!.addMember(member('d')))
+
+    expect(cluster.clock.now() - askedAt).toBeLessThan(TIMEOUT_MS)
+  })
+
+  it('is promoted if its state is not compared, and no member stores an answer', async () => {
+    const cluster = await new Cluster().startAll(() => ({ stateMachine: new Counter() }))
+    await cluster.startNew('d', { stateMachine: new Counter() })
+
+    await cluster.settled(cluster.nodes['a']!.addMember(member('d')))
+
+    expect(await cluster.markersOf('d').read('agreed-state')).toBeNull()
+  })
+
+  it.each([
+    ['throw', failingDigest],
+    ['hang', () => withDigest(() => new Promise(() => {}))],
+  ])("is promoted while the voters' digests %s too", async (_, create) => {
+    const cluster = await new Cluster().startAll(() => ({ stateMachine: create() }))
+    await cluster.startNew('d', { stateMachine: create() })
+
+    await cluster.settled(cluster.nodes['a']!.addMember(member('d')))
+
+    expect(suffrageOf(cluster, 'd')).toBe('voter')
+  })
+
+  it('stays a learner if only its own digest fails', async () => {
+    const cluster = await new Cluster().startAll(() => ({ stateMachine: withDigest(({ cents }) => String(cents)) }))
+    await cluster.startNew('d', { stateMachine: failingDigest() })
+
+    await expect(cluster.settled(cluster.nodes['a']!.addMember(member('d')))).rejects.toMatchObject({
+      code: 'RAFT_TIMEOUT',
+      message: expect.stringContaining('its digest may fail'),
+    })
+  })
+})
+
+describe('while no state has a majority', () => {
+  it("a learner with the leader's state is promoted", async () => {
+    const cluster = await new Cluster().startAll()
+    await cluster.split()
+    await cluster.startNew('d')
+
+    await cluster.settled(cluster.nodes['a']!.addMember(member('d')))
+
+    expect(suffrageOf(cluster, 'd')).toBe('voter')
+  })
+
+  it('a learner with another state is refused', async () => {
+    const cluster = await new Cluster().startAll()
+    await cluster.split()
+    await cluster.startNew('d', { stateMachine: bank(2) })
+
+    await expect(cluster.settled(cluster.nodes['a']!.addMember(member('d')))).rejects.toMatchObject({
+      ...DIVERGED,
+      message: expect.stringContaining("differs from the leader's"),
+    })
+  })
+})
+
+describe('with a member of the previous protocol version', () => {
+  /** Records each message to `old` that the previous release would refuse, and drops its progress reports. */
+  function watchMessagesTo(cluster: Cluster, old: string) {
+    const refused: raft.Message[] = []
+    cluster.rewrite = (message, to, from) => {
+      const isNewResponse =
+        message.type === 'membershipResponse' &&
+        ('lastApplied' in message || ['diverged', 'unchecked'].includes(message.outcome))
+      if (to === old && (isNewResponse || message.type === 'digestProgress')) refused.push(message)
+      return from === old && message.type === 'digestProgress' ? null : message
+    }
+    return refused
+  }
+
+  it('a caller gets the cause in a message that it can read', async () => {
+    const cluster = await new Cluster().startAll((id) => ({ isPreviousRelease: id === 'b' }))
+    const refused = watchMessagesTo(cluster, 'b')
+    await cluster.startNew('d', { stateMachine: slowBank(cluster.clock, TIMEOUT_MS, { rate: 2 }) })
+
+    await expect(cluster.settled(cluster.nodes['b']!.addMember(member('d')))).rejects.toMatchObject({
+      code: 'RAFT_INVALID_CONFIGURATION',
+      message: expect.stringContaining('its state differs'),
+    })
+    expect(refused).toEqual([])
+  })
+
+  it('a leader gets no progress reports', async () => {
+    const cluster = await new Cluster().startAll((id) => ({ isPreviousRelease: id === 'a' }))
+    const refused = watchMessagesTo(cluster, 'a')
+    await writeMany(cluster, 10)
+    await cluster.startNew('d', { stateMachine: slowBank(cluster.clock, 100) })
+
+    await cluster.settled(cluster.nodes['a']!.addMember(member('d')))
+
+    expect(refused).toEqual([])
+  })
+
+  it('a learner gets more time, because it cannot report progress', async () => {
+    const cluster = await new Cluster().startAll()
+    watchMessagesTo(cluster, 'd')
+    await writeMany(cluster, 60)
+    await cluster.startNew('d', { stateMachine: slowBank(cluster.clock, TIMEOUT_MS), isPreviousRelease: true })
+
+    await cluster.settled(cluster.nodes['a']!.addMember(member('d')))
+
+    expect(cluster.states['d']!.cents).toBe(1_060)
+  })
+})
