@@ -7,6 +7,7 @@ import type { SnapshotTakenEvent } from './event.js'
 import { compactUpTo } from './log-trail.js'
 import { heardAt, needSnapshot } from './progress.js'
 import { settleFreshness } from './read-index.js'
+import { checkSnapshotNeed } from './snapshot-need.js'
 import { firstIndexAfterTransfer } from './snapshot-transfer.js'
 import type { LogIndex } from './types.js'
 
@@ -44,6 +45,8 @@ export function onSnapshotTaken(core: Core, event: SnapshotTakenEvent): void {
   state.compactableIndex = Math.max(state.compactableIndex, compactableIndex)
   state.expendableIndex = Math.max(state.expendableIndex, expendableIndex)
   compactLog(core)
+  // The snapshot may be the first to cover an activation.
+  for (const progress of state.progress.values()) checkSnapshotNeed(state, progress)
 }
 
 /** Compacts the log as far as currently allowed. Entries that a peer still needs are checked again on each tick. */

@@ -8,7 +8,8 @@ import type { Core } from './core.js'
 import { dropCachedResponses } from './forward-origins.js'
 import { lastTerm } from './log-trail.js'
 import type { AppendEntries, Heartbeat, HeartbeatResponse, RequestVote } from './messages.js'
-import { becomeProbe, type LostEntries, needSnapshot, type Progress, type AppendRejection } from './progress.js'
+import { becomeProbe, type LostEntries, type Progress, type AppendRejection } from './progress.js'
+import { checkSnapshotNeed } from './snapshot-need.js'
 import type { CoreView } from './state.js'
 import type { NodeId, Term } from './types.js'
 
@@ -68,7 +69,7 @@ export function mayLead(core: { readonly state: CoreView; readonly rules: Core['
  */
 export function deniesMatch({ state, rules }: Core, peer: NodeId, answer: HeartbeatResponse): boolean {
   const progress = state.progress.get(peer)
-  // Ignore a peer that is being sent a snapshot. Its matchIndex is already compacted, so it counts toward no new commit,
+  // Ignore a peer that is being sent a snapshot. Its matchIndex is already committed, so it counts toward no new commit,
   // and the snapshot replaces whatever it has lost.
   if (progress === undefined || progress.state === 'snapshot') return false
   return rules.isMatchDenied(answer.index, progress.matchIndex) && isSameStore(state, peer, progress)
@@ -96,7 +97,7 @@ export function resetMatch(core: Core, progress: Progress): void {
   progress.toldCommit = 0
   progress.transfer = 0
   becomeProbe(progress, progress.deniedIndex + 1)
-  needSnapshot(progress, state.log.baseIndex)
+  checkSnapshotNeed(state, progress)
 }
 
 /**

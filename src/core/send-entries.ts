@@ -6,6 +6,7 @@ import { lastSendableIndex } from './learner-batches.js'
 import { termAt } from './log-trail.js'
 import { maySend, type Progress, sentRange } from './progress.js'
 import { sendRange } from './send.js'
+import { lastWithheldIndex } from './snapshot-need.js'
 import type { LogIndex, NodeId } from './types.js'
 
 /** Leader only: sends entries to every peer whose window is not full. */
@@ -39,7 +40,7 @@ export function sendEmptyAppend(core: Core, peer: NodeId, progress: Progress): v
 }
 
 function firstToSend({ state }: Core, progress: Progress): LogIndex {
-  return progress.state === 'snapshot' ? state.log.baseIndex + 1 : progress.nextIndex
+  return progress.state === 'snapshot' ? lastWithheldIndex(state, progress) + 1 : progress.nextIndex
 }
 
 /**

@@ -1,9 +1,10 @@
-// Decides when a leader sends a snapshot (§7): as soon as it hears from a peer that needs compacted entries. Each peer
+// Decides when a leader sends a snapshot (§7): as soon as it hears from a peer that needs one. Each peer
 // has one transfer at a time, which stays open while the peer is unresponsive, until the log after it is compacted.
 // The backoff doubles with each consecutive failure (H57). The driver opens the latest snapshot and sends the bytes.
 import type { Core } from './core.js'
 import type { SnapshotUnsentEvent } from './event.js'
-import { heardAt, type Progress } from './progress.js'
+import { becomeProbe, heardAt, type Progress } from './progress.js'
+import { lastWithheldIndex } from './snapshot-need.js'
 import type { LogIndex, NodeId } from './types.js'
 
 /** Maximum backoff after failed snapshot transfers to a peer, in ms; an election timeout if that is longer. */
@@ -59,6 +60,10 @@ export function failTransfer(core: Core, progress: Progress): void {
   const longestMs = Math.max(electionTimeoutMs, MAX_TRANSFER_PAUSE_MS)
   progress.transferPauseMs = Math.min(Math.max(electionTimeoutMs, 2 * progress.transferPauseMs), longestMs)
   wait(core, progress, progress.transferPauseMs)
+  // A peer that needed the snapshot only because of an activation may now get the entries instead.
+  if (progress.state === 'snapshot' && progress.nextIndex > lastWithheldIndex(core.state, progress)) {
+    becomeProbe(progress, progress.nextIndex)
+  }
 }
 
 /** Resets the snapshot backoff, because the peer no longer needs a snapshot or has restarted. */

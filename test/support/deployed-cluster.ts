@@ -200,7 +200,9 @@ export class DeployedCluster {
     const watch = (node: Node) => node.on('fatal', (error) => void this.failures.push({ id, error }))
     if (states !== undefined) {
       const members = Object.fromEntries(this.ids.map((each) => [each, each]))
-      const cluster = await openCluster({ id, members, storage, transport, states, signals: false, node: options })
+      const { bootstrap: _, join: contact, ...node } = options
+      const membership = contact === undefined ? { members } : { join: contact }
+      const cluster = await openCluster({ id, ...membership, storage, transport, states, signals: false, node })
       const add = (cents: number) => cluster.state('main').propose(cents)
       this.#members.set(id, { node: cluster.node, layer: cluster, program, add, close: () => cluster.close() })
       watch(cluster.node)

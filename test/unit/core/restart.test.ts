@@ -25,8 +25,8 @@ describe('after a restart', () => {
   const start = (more: Partial<RestoredState> = {}) =>
     new RaftCore({ ...new SoloCore().options, boot: 2 }, { ...restored, ...more }, 0).state
 
-  it('a restarted node restores the cluster configuration from its snapshot plus later log entries, ignoring older configurations in the log', () => {
-    expect(start().log.configurations.map(({ index }) => index)).toEqual([5, 8])
+  it('a restarted node restores the configurations of its snapshot and its log in order, and uses the latest', () => {
+    expect(start().log.configurations.map(({ index }) => index)).toEqual([2, 5, 8])
     expect(start().quorum.incoming).toEqual(['a', 'b', 'c', 'd'])
   })
 
