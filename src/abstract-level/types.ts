@@ -81,7 +81,10 @@ export interface TransactionDatabase<K, V> {
   put(key: K, value: V): void
   /** Deletes a key, if it exists. */
   del(key: K): void
-  /** Reads a range into memory. Later commands wait for the read, so set `limit` if the range may be large. */
+  /**
+   * Reads a range into memory, as it is at the call. A command's reads finish in call order. Later commands wait for the
+   * read, so set `limit` if the range may be large.
+   */
   entries(options?: EntriesOptions<K>): Promise<[K, V][]>
 }
 

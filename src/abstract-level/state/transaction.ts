@@ -30,6 +30,8 @@ export class Transaction {
   #failure: { readonly error: unknown } | null = null
   /** The ranges that are being read. */
   readonly #reading = new Set<Range>()
+  /** Resolves when the latest range read has ended. Never rejects. */
+  #lastRead: Promise<void> | null = null
   #stage: 'active' | 'returned' | 'failed' = 'active'
 
   constructor(store: LevelStore, draft: Draft) {
@@ -58,10 +60,16 @@ export class Transaction {
     }
   }
 
+  /**
+   * Reads a range as it is at the call. Reads run one at a time, in call order: otherwise the disk's timing would decide
+   * the order of the writes that follow them, and the digest depends on that order.
+   */
   entries(range: Range, limit: number): Promise<readonly ValueEntry[]> {
     if (!this.#isActive(range.gte, 'read')) return new Promise(ignore)
     this.#reading.add(range)
-    const entries = this.#read(range, limit)
+    const read = this.#read(range, limit, this.#lastRead)
+    this.#lastRead = read.then(ignore, ignore)
+    const entries = read
       .catch((error: unknown) => this.#fail(error))
       .finally(() => {
         this.#reading.delete(range)
@@ -99,9 +107,11 @@ export class Transaction {
     throw new TypeError(`${error.message} (${hint})`, { cause: error })
   }
 
-  async #read(range: Range, limit: number): Promise<readonly ValueEntry[]> {
+  async #read(range: Range, limit: number, previous: Promise<void> | null): Promise<readonly ValueEntry[]> {
+    // Open the view before waiting, so that it shows no write that the command makes in the meantime.
     const view = new MergedView(this.#draft.view(range), this.#draft.catalog)
     try {
+      if (previous !== null) await previous
       const pages: (readonly ValueEntry[])[] = []
       for await (const page of view.pages(range, limit)) pages.push(page)
       return pages.flat()

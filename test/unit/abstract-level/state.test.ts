@@ -76,6 +76,43 @@ describe('a command of a LevelState', () => {
     },
   )
 
+  it.each(['buffered', 'committed'])(
+    "a LevelState command's range reads of %s data finish in call order, and each sees only the writes before its call",
+    async (kind) => {
+      const driver = await Driver.open(new Scripted())
+      await run(driver, (transaction) => {
+        for (let at = 0; at < 3_000; at++) transaction.database('large').put(String(at), 'value')
+        transaction.database('small').put('first', 'value')
+      })
+      if (kind === 'committed') await driver.commit()
+      const finished: string[] = []
+      await run(driver, async (transaction) => {
+        const read = async (name: string, limit?: number) => {
+          const { length } = await transaction.database(name).entries({ limit })
+          finished.push(`${name} ${length}`)
+        }
+        const reads = [read('large').then(() => read('small', 1)), read('small'), read('large', 0), read('none')]
+        transaction.database('small').put('second', 'value')
+        await Promise.all([...reads, read('small')])
+      })
+      expect(finished).toEqual(['large 3000', 'small 1', 'large 0', 'none 0', 'small 2', 'small 1'])
+      expect(driver.state.stats().openViews).toBe(0)
+    },
+  )
+
+  it('a LevelState command may await its range reads in any order, and read more while others wait', async () => {
+    const driver = await Driver.open(new Scripted())
+    const result = await run(driver, async (transaction) => {
+      const db = transaction.database('db')
+      db.put('a', '1')
+      const first = db.entries()
+      db.put('b', '2')
+      const nested = await Promise.all((await db.entries()).map(([gte]) => db.entries({ gte })))
+      return [...nested, await first].map(({ length }) => length)
+    })
+    expect(result).toEqual([2, 1, 1])
+  })
+
   it("a LevelState command's writes are invisible until it returns, and are discarded if it throws", async () => {
     const driver = await Driver.open(new Scripted())
     const db = driver.level()
