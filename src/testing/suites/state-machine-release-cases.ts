@@ -3,8 +3,9 @@
 import { textOf } from '../../base/errors.js'
 import { refuse } from '../../base/option-checks.js'
 import { isBytes } from '../../base/values.js'
+import { readAll } from '../../node/application/snapshot-chunks.js'
 import { type Contrast, type Pair, print } from '../states/difference.js'
-import { hasSameBytes } from '../states/snapshot-difference.js'
+import { hasSameBytes, writesDifferenceOf } from '../states/snapshot-difference.js'
 import { warnOnce } from '../states/warn-once.js'
 import type { Proposal } from './state-machine-proposals.js'
 import { type Replica, streamOf } from './state-machine-replica.js'
@@ -22,6 +23,9 @@ const CONTRACT = 'until the version rises, nodes of both releases apply one log 
 const KEEP_RULE =
   'raise `version` for a new rule, and keep the old one for a lower `context.version`; refuse a new command with `sinceVersion` ' +
   '(if nodes have stopped at a command, follow docs/how-to/recover-when-apply-throws.md instead)'
+const KEEP_WRITES =
+  "a LevelState's digest covers each write, in order, so the nodes would report a divergence: keep the writes of each command and their order, " +
+  'or raise `version`, and keep them for a lower `context.version`'
 const WRITE_OLD = '`snapshot({ version })` must write the old format until the version rises'
 const READ_OLD = '`restore` must read the old format too'
 const KEEP_MIGRATIONS =
@@ -43,6 +47,7 @@ export const RELEASE_CASES: readonly StateMachineCase[] = [
     }
     const digests = [await current.digest(), await previous.digest()] as const
     if (digests.includes(undefined)) return
+    if (digests[0] !== digests[1]) await expectSameWrites([current, previous], version)
     await withAdvice(`, as in the previous release: ${KEEP_RULE}; keep the old \`digest\` too`, async () => {
       fixture.expectEqual(`at version ${version}, the digest`, ...digests)
     })
@@ -68,6 +73,13 @@ export const RELEASE_CASES: readonly StateMachineCase[] = [
   }),
   { name: 'previous, if given: both releases migrate a state of an older version alike', body: compareMigrations },
 ]
+
+/** Explains different digests of a `LevelState` that holds the same data in both releases. */
+async function expectSameWrites([current, previous]: Pair<Replica>, version: number): Promise<void> {
+  const bytesOf = async (replica: Replica): Promise<Uint8Array> => await readAll(streamOf(await replica.snapshot()))
+  const difference = await writesDifferenceOf([await bytesOf(current), await bytesOf(previous)], BY_THIS_AND_PREVIOUS)
+  if (difference !== null) throw new Error(`at version ${version}, ${difference}: ${KEEP_WRITES}`)
+}
 
 async function compareMigrations(fixture: Fixture): Promise<void> {
   const previous = await fixture.previousTraits()

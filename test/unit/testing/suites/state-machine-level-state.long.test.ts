@@ -85,6 +85,40 @@ describe('testStateMachine on a LevelState', { timeout: 600_000 }, () => {
     },
   )
 
+  const RELEASES = 'both releases give the same results and digests'
+  const writing = (keys: readonly string[]) => new Wiki((pages, title) => keys.forEach((key) => pages.put(key, title)))
+
+  it.each<[string, (wiki: Wiki) => object, object]>([
+    ['', (wiki) => wiki, {}],
+    ['', (wiki) => wiki, { digest: (wiki: Wiki) => wiki.database('pages').get('a') }],
+    [
+      "in the part 'wiki', ",
+      (wiki) => combine({ wiki }),
+      { command: command.map((title) => ({ part: 'wiki', command: title })) },
+    ],
+  ])('testStateMachine names the order of the writes if a release swaps two of them (%#)', async (part, wrap, more) => {
+    const previous = () => wrap(writing(['a', 'b']))
+    const found = await outcome(RELEASES, () => wrap(writing(['b', 'a'])), { previous, ...more })
+    expect(found).toContain(`${part}the digest is `)
+    expect(found).toMatch(/the keys and values are equal, .+ keep the writes of each command and their order/)
+    expect(await outcome(RELEASES, previous, { previous, ...more })).toBe('passed')
+  })
+
+  it("testStateMachine doesn't blame the order of the writes if a release stores other keys", async () => {
+    const found = await outcome(RELEASES, () => writing(['a', 'c']), { previous: () => writing(['a', 'b']) })
+    expect(found).toContain('as in the previous release')
+    expect(found).not.toContain('order')
+  })
+
+  it('testStateMachine accepts a LevelState that writes after each of several concurrent range reads', async () => {
+    const count = async (pages: Pages, gte: string) => pages.put(gte, (await pages.entries({ gte })).length)
+    const edit = async (pages: Pages, title: string) => {
+      pages.put(title, 0)
+      await Promise.all(['a', 'z', 'p'].map((gte) => count(pages, gte)))
+    }
+    expect(await outcome(ALL_NODES, () => new Wiki(edit))).toBe('passed')
+  })
+
   it.each<[string, (pages: Pages, title: string) => unknown, RegExp]>([
     [
       'entries()',
