@@ -111,12 +111,15 @@ describe('testStateMachine on a LevelState', { timeout: 600_000 }, () => {
   })
 
   it('testStateMachine accepts a LevelState that writes after each of several concurrent range reads', async () => {
-    const count = async (pages: Pages, gte: string) => pages.put(gte, (await pages.entries({ gte })).length)
-    const edit = async (pages: Pages, title: string) => {
-      pages.put(title, 0)
-      await Promise.all(['a', 'z', 'p'].map((gte) => count(pages, gte)))
+    const count = async (pages: Pages, title: string) => {
+      const { length } = await pages.entries({ gt: `${title}/`, lt: `${title}0` })
+      pages.put(`count/${title}`, length)
     }
-    expect(await outcome(ALL_NODES, () => new Wiki(edit))).toBe('passed')
+    const edit = async (pages: Pages, title: string, { index }: ApplyContext) => {
+      if (index % 3 === 0) await Promise.all(['one', 'two', 'none'].map((each) => count(pages, each)))
+      else pages.put(`${title}/${index}`, 0)
+    }
+    expect(await outcome('commands that were not committed', () => new Wiki(edit))).toBe('passed')
   })
 
   it.each<[string, (pages: Pages, title: string) => unknown, RegExp]>([
