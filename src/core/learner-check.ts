@@ -9,14 +9,16 @@ import type { Change, CoreView } from './state.js'
 import type { NodeId } from './types.js'
 
 /**
- * Returns the change with its check begun, or null if it needs none. Called once its learners have stored the log.
- * The change that creates a cluster needs none, because no command has been applied yet.
+ * Begins the check, and returns whether the change needed one. Called once the future voters have confirmed the change,
+ * so that a hopeless one fails soon. The change that creates a cluster needs none, because it precedes every command.
  */
-export function withLearnerCheck({ state, options }: Core, change: Change): Change | null {
-  const isNeeded = options.checksLearners === true && !change.force && state.founding === null
-  if (!isNeeded || change.learnerCheck !== undefined || change.catchUps.length === 0) return null
+export function beginLearnerCheck({ state, options }: Core, change: Change): boolean {
+  const isNeeded = options.checksLearners === true && state.founding === null
+  if (!isNeeded || change.learnerCheck !== undefined || change.catchUps.length === 0) return false
   const awaited = change.catchUps.map(({ id }) => ({ id, lastApplied: 0 }))
-  return { ...change, learnerCheck: { index: state.log.lastIndex, awaited } }
+  // The voters must confirm again afterwards, because they may die during a long replay.
+  state.change = { ...change, confirmation: undefined, learnerCheck: { index: state.log.lastIndex, awaited } }
+  return true
 }
 
 export function awaitsLearnerCheck({ learnerCheck }: Change): boolean {

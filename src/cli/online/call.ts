@@ -13,7 +13,7 @@ import { type Answer, type ClusterSurvey, statusOf, surveyCluster } from './surv
 /** Interval between two polls of a call's progress, and between two attempts. */
 const POLL_MS = 1_000
 /** The calls that the handler lets run as long as they make progress. */
-const OPEN_ENDED: readonly string[] = ['members/add', 'snapshot', 'backup']
+const OPEN_ENDED: readonly string[] = ['members/add', 'members/promote', 'snapshot', 'backup']
 
 export interface MemberCall {
   readonly route: string

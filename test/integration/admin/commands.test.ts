@@ -87,7 +87,7 @@ it('members fails for an unknown id or wrong arguments, and changes nothing', as
     ['remove', 'b', 'c'],
     ['add', 'd'],
     ['list', 'a'],
-    ['promote', 'c', '--force'],
+    ['promote', 'c', '--learner'],
     ['update', 'c', '--metadata', 'x'],
   ]) {
     expect((await served.run('members', ...args)).code, args.join(' ')).toBe(2)

@@ -2,7 +2,7 @@
 // @module-tag slow
 import { buffer } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Clock, memoryStorage, type RaftStorage, type StateMachine } from 'helios-raft'
+import { type Clock, createStateMachine, memoryStorage, type RaftStorage, type StateMachine } from 'helios-raft'
 import { expect, it, vi } from 'vitest'
 import { poll } from '../../support/poll.mjs'
 import { SlowState } from '../../support/slow-snapshots.js'
@@ -134,4 +134,34 @@ it('members add says that a restore needs a longer timeout, with which it succee
   expect(await adding).toMatchObject({ code: 0 })
   expect(await updating).toMatchObject({ code: 0, stderr: expect.stringMatching(/trying again: .* waits for 'd'/) })
   expect(served.members).toBe('a:voter b:voter c:voter d:voter')
+})
+
+it.each([
+  ['add', 'd=d'],
+  ['promote', 'd'],
+])('members %s refuses a member whose state differs, unless it has --force', async (action, member) => {
+  const served = await ServedNodes.of('abc')
+  await served.nodes['a']!.propose(1)
+  const stateMachine = createStateMachine({ initialState: { count: 0 }, apply: (state) => void (state.count += 2) })
+  await served.start('d', { stateMachine, onDivergence: 'report' })
+  await served.nodes['a']!.addMember({ id: 'd', address: 'd', suffrage: 'learner' })
+  const run = (...flags: string[]) => command([served.endpoints['a']!], 'members', action, member, ...flags)
+
+  expect(await run()).toMatchObject({ code: 1, stderr: expect.stringContaining('its state differs') })
+  expect(served.members).toBe('a:voter b:voter c:voter d:learner')
+  expect(await run('--force')).toMatchObject({ code: 0 })
+  expect(served.members).toBe('a:voter b:voter c:voter d:voter')
+})
+
+it('members add outlasts its timeout while the new member replays the log', async () => {
+  const served = await ServedNodes.of('abc')
+  await served.nodes['a']!.proposeMany(Array.from({ length: CHUNK_COUNT }, () => 1))
+  const stateMachine = createStateMachine({
+    initialState: { count: 0 },
+    apply: async (state, by: number) => (state.count += await sleep(SLOW_MS, by)),
+  })
+  await served.start('d', { stateMachine })
+
+  expect(await addThrough(served, 'b')).toMatchObject({ code: 0 })
+  expect(stateMachine.state.count).toBe(CHUNK_COUNT)
 })

@@ -38,3 +38,10 @@ it("the leader's writing of a snapshot counts as progress, but not again until t
   record(7)
   expect(prepare(3)).toBe(true)
 })
+
+it('once the member has the log, only the entries that it applies count as progress', () => {
+  const watch = new CatchUpWatch({ status: () => ({ currentTerm: 1 }) } as never, 'd')
+  const record = (lastApplied: number, at: number) =>
+    watch.record({ id: 'd', matchIndex: 100 + at, lastIndex: 100 + at, lastApplied })
+  expect([0, 5, 5, 0, 6].map(record)).toEqual([false, true, false, false, true])
+})

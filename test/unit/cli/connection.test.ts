@@ -49,7 +49,7 @@ it.each(['127.0.0.1:9001,9002', '127.0.0.1: 9001', 'localhost', 'localhost/admin
 
 it("a node's error names commands and flags, and leaves the user's values and other code as they are", () => {
   expect(inCommandTerms("addMember: correct that of 'updateMember' with updateMember first; with force it isn't")).toBe(
-    "members add: correct that of 'updateMember' with members update first; with --force, which only members remove and demote take, it isn't",
+    "members add: correct that of 'updateMember' with members update first; with --force it isn't",
   )
   expect(inCommandTerms('see status().configuration, or ask again')).toBe('see members list, or ask again')
   const untouched = 'it is at updateMember:7000, or call node.addMember'

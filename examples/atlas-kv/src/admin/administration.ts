@@ -104,15 +104,16 @@ export class Administration {
   }
 
   /**
-   * A node that is down still gets added, as a learner. Report that case as an unknown outcome, because a rejection
-   * would imply that nothing changed.
+   * A node that is down, or whose state differs, still gets added, as a learner. Report that case as an unknown outcome,
+   * because a rejection would imply that nothing changed.
    */
   async #throwPartialAdd(error: unknown, added: string | null): Promise<never> {
-    if (added === null || !isRaftError(error, 'RAFT_TIMEOUT') || error.outcome === 'unknown') throw error
+    if (added === null || !isRaftError(error, 'RAFT_TIMEOUT', 'RAFT_DIVERGED') || error.outcome === 'unknown')
+      throw error
     const isIn = await this.#confirmQuorum()
       .then(() => this.#find(added) !== null)
       .catch(() => true)
-    throw isIn ? new HttpError(504, error.code, error.message, 'unknown') : error
+    throw isIn ? new HttpError(error.code === 'RAFT_TIMEOUT' ? 504 : 503, error.code, error.message, 'unknown') : error
   }
 
   /** Changes the address of a member that keeps its store. @throws HttpError 404 for an unknown id, RaftError */

@@ -107,6 +107,12 @@ export class Cluster {
     return this.start(id, options)
   }
 
+  /** Writes so many entries that no further one causes a comparison. */
+  async passEarlyComparisons() {
+    await this.settled(this.nodes['a']!.proposeMany(Array.from({ length: 256 }, () => 0)))
+    await this.clock.run(TIMEOUT_MS)
+  }
+
   /** Makes all three states differ, and waits until the members know it. */
   async split() {
     this.states['b']!.cents += 1

@@ -116,7 +116,7 @@ it("a difference in a nested part is named by its path, although another part's 
   for (const part of ['inner', 'broken']) await cluster.propose({ part, command: 1 })
   await cluster.compare()
   expect(cluster.node('a').status().divergence?.fields).toEqual(['main/inner/count'])
-  expect(cluster.alarms).toMatchObject([{ code: 'RAFT_DIVERGED' }])
+  expect(cluster.alarms).toMatchObject([{ code: 'RAFT_DIVERGED' }, { fields: ['main/inner/count'] }])
 })
 
 it('a field that only some members skip as too large raises no alarm, and its size is still compared', {

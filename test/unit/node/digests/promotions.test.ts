@@ -169,6 +169,15 @@ describe('a correct learner', () => {
     expect(cluster.clock.now() - askedAt).toBeLessThan(TIMEOUT_MS)
   })
 
+  it('is promoted although a test no longer advances its clock', async () => {
+    const cluster = await new Cluster().startAll()
+    await cluster.startNew('d')
+
+    await cluster.nodes['a']!.addMember(member('d'))
+
+    expect(suffrageOf(cluster, 'd')).toBe('voter')
+  })
+
   it('is promoted if its state is not compared, and no member stores an answer', async () => {
     const cluster = await new Cluster().startAll(() => ({ stateMachine: new Counter() }))
     await cluster.startNew('d', { stateMachine: new Counter() })

@@ -43,7 +43,7 @@ describe("the replay check under onDivergence: 'report'", () => {
 
   it('covers the writes just before a graceful stop', async () => {
     const cluster = await new Cluster(['a']).startAll(() => REPORT)
-    await cluster.settled(cluster.nodes['a']!.proposeMany(Array.from({ length: 300 }, () => 0)))
+    await cluster.passEarlyComparisons()
     await cluster.settled(cluster.nodes['a']!.propose(-5))
     const apply = (state: { cents: number }, cents: number) => (state.cents += Math.abs(cents))
 
@@ -81,7 +81,10 @@ it.each([
 
   const node = await restart(cluster, { stateMachine: bank(2) })
 
-  const { code, message } = node.status().failure!
+  const { code, message } = await node.ready().then(
+    () => expect.unreachable(),
+    (error) => error.cause,
+  )
   expect(code).toBe('RAFT_DIVERGED')
   expect(/delete its directory.*onDivergence: 'report'/.test(message)).toBe(isNamed)
 })

@@ -166,6 +166,8 @@ describe('while one member is down, and another starts with a bad release', () =
 describe.each([[ABC], [['a']]])('a write just before %j restart together with a bad release', (ids) => {
   async function justWritten(): Promise<DeployedCluster> {
     const cluster = await new DeployedCluster({ ids }).begin(good)
+    // A new leader's first entries are compared early.
+    await Promise.all(Array.from({ length: 256 }, () => cluster.add('a', 0)))
     await cluster.add('a', 1_000)
     return cluster
   }

@@ -46,7 +46,9 @@ describe('a starting member', () => {
     const cluster = new Cluster()
     for (const id of IDS) await cluster.start(id, { stateMachine: create(1) })
     await cluster.settled(cluster.nodes['a']!.propose(1_000))
-    const node = await cluster.restart('c', { stateMachine: create(0.9) })
+    await cluster.crash('c')
+    await cluster.markersOf('c').write(AGREED_STATE_MARKER, null)
+    const node = await cluster.start('c', { stateMachine: create(0.9) })
     await expect(cluster.settled(node.ready())).rejects.toThrow(/differs from the majority's in 'cents'/)
   })
 
@@ -280,6 +282,7 @@ describe('an outvoted member', { tags: 'slow' }, () => {
 
   it("an outvoted member stays off if its snapshot is past the verdict, until it is started with 'report'", async () => {
     const cluster = await new Cluster().startAll()
+    await cluster.passEarlyComparisons()
     cluster.states['c']!.cents += 1
     let verdict: raft.Message | undefined
     cluster.rewrite = (message, to) => {
@@ -357,6 +360,7 @@ describe('a clean stop', () => {
     { limit: 'as long as a comparison lasts', transferMs: 30_000, limitMs: 2.5 * TIMEOUT_MS },
   ])('waits for its comparison at most $limit', async ({ transferMs, limitMs }) => {
     const cluster = await new Cluster().startAll()
+    await cluster.passEarlyComparisons()
     await cluster.settled(cluster.nodes['c']!.propose(1))
     cluster.rewrite = withoutVerdicts
     const beganAt = cluster.clock.now()

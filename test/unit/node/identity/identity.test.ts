@@ -20,7 +20,7 @@ import type { TestClock } from '../../../support/test-cluster.js'
 
 const hello: Hello = {
   minVersion: 1,
-  maxVersion: 11,
+  maxVersion: 12,
   clusterId: 'blue',
   nonce: '',
   nodeId: 'b',
@@ -61,7 +61,8 @@ describe('Identity.accept (H47, H49)', () => {
     expect(hears(own, hello)).toBe('b')
     expect(hears(own, { ...hello, nodeId: 'stranger' })).toBe('stranger')
     expect(hears(own, { ...hello, clusterId: '', bootstrapDigest: '' })).toBe('b')
-    expect(hears(own, { ...hello, maxVersion: 12 })).toBe('b')
+    expect(hears(own, { ...hello, maxVersion: 13 })).toBe('b')
+    expect(hears(own, { ...hello, maxVersion: 11 })).toBe('b')
   })
 
   test.each([
@@ -76,7 +77,7 @@ describe('Identity.accept (H47, H49)', () => {
     ['our own id', { nodeId: 'a' }, 'RAFT_IDENTITY', /id of its own/],
     ['our own store', { storeId: 'store-a' }, 'RAFT_IDENTITY', /copy/],
     ['a receive limit below our commands (H124)', { maxMessageBytes: 1024 }, 'RAFT_IDENTITY', /1024.*1048704/],
-    ['only newer protocol versions', { minVersion: 12, maxVersion: 13 }, 'RAFT_VERSION', /12 to 13.*upgrade 'a'/],
+    ['only newer protocol versions', { minVersion: 13, maxVersion: 14 }, 'RAFT_VERSION', /13 to 14.*upgrade 'a'/],
     ['only older protocol versions', { maxVersion: 10 }, 'RAFT_VERSION', /1 to 10.*4a1f92602.*or stop all members/],
   ] as const)('the handshake check refuses a peer with %s', (_what, changes, code, message) => {
     const refused = refusal(own, { ...hello, ...changes })

@@ -16,6 +16,7 @@ it('failing snapshots are printed once, and appear in the status, diagnose and a
   const machine = createStateMachine({
     initialState: { price: 0 as unknown },
     apply: (state, isPlain: boolean) => void (state.price = isPlain ? 1 : new Decimal()),
+    digest: () => '',
   })
   const node = await start(machine, { instrumentation: [prometheusInstrumentation({ register })] })
   await node.propose(false)
