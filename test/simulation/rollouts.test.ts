@@ -1,4 +1,4 @@
-// The simulator profile in which a release with another `apply` is rolled out and back.
+// The simulator profile in which a release with another `apply` is rolled out and back, and members with it are added.
 // @module-tag slow
 import { describe, expect, it } from 'vitest'
 import { bySize } from '../support/test-size.js'

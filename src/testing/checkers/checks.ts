@@ -220,6 +220,8 @@ export type Check =
   | 'change-is-contained'
   /** After a rollback, a member didn't serve the acknowledged state. */
   | 'rollback-repairs'
+  /** A learner became a voter before it had applied the log with the voters' result. */
+  | 'voter-has-state'
   // Checks on the cluster as a whole, such as liveness and agreement between nodes
   | 'liveness'
   | 'leader-changes'

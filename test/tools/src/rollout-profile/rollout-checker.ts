@@ -27,10 +27,11 @@ export const ROLLOUT_EXCUSES = [
   'copiedVote',
   'changedSnapshot',
   'lastCopy',
+  'changeAfterAddition',
 ] as const
 
 /** The signs that a rule came into play. Each counts once in a run. */
-export const ROLLOUT_WITNESSES = [
+const DEPLOYMENT_WITNESSES = [
   'replayStopped',
   'outvoted',
   'contradicted',
@@ -41,8 +42,14 @@ export const ROLLOUT_WITNESSES = [
   'recovered',
 ] as const
 
+/** Likewise, for the members that are added after the recovery. */
+const ADDITION_WITNESSES = ['promoted', 'slowPromoted', 'changedRefused', 'brokenRefused', 'repairedPromoted'] as const
+
+export const ROLLOUT_WITNESSES = [...DEPLOYMENT_WITNESSES, ...ADDITION_WITNESSES] as const
+
 type Excuse = (typeof ROLLOUT_EXCUSES)[number]
-type Witness = (typeof ROLLOUT_WITNESSES)[number]
+type Witness = (typeof DEPLOYMENT_WITNESSES)[number]
+type AdditionWitness = (typeof ADDITION_WITNESSES)[number]
 
 /** How long a starting member waits for a verdict. It isn't imported, so that a change of the rule is noticed. */
 const STARTUP_MS = 6 * UNIT_MS
@@ -59,7 +66,7 @@ interface Vote {
 }
 
 export class RolloutChecker {
-  /** Whether a majority has agreed on a changed state. From then on, the rules protect that state instead. */
+  /** Whether the voters have, or may get, a changed state. From then on, the rules protect that state instead. */
   isChangeAdopted = false
   /** The last time at which the network was faulty; Infinity while it is. */
   disturbedAtMs = 0
@@ -89,14 +96,24 @@ export class RolloutChecker {
     return this.#cluster.ids.filter((id) => this.#changedAtOnDisk(id) === 0)
   }
 
-  /** Counts something that happened, once in a run. */
-  witness(name: Witness | `excuse.${Excuse}`): void {
-    if (!this.#counted.has(name)) this.#cluster.coverage.count(`rollouts.${name}`)
-    this.#counted.add(name)
+  /** Counts something that happened up to the recovery. The members that are added later would hide a lack of it. */
+  witness(name: Witness): void {
+    if (!this.#counted.has('recovered')) this.countOnce(name)
   }
 
   excuse(name: Excuse): void {
-    this.witness(`excuse.${name}`)
+    this.countOnce(`excuse.${name}`)
+  }
+
+  /** Ends the run, because the rules can't keep the changed release from the voters. */
+  adopt(excuse: Excuse): void {
+    this.isChangeAdopted = true
+    this.excuse(excuse)
+  }
+
+  countOnce(name: Witness | AdditionWitness | `excuse.${Excuse}`): void {
+    if (!this.#counted.has(name)) this.#cluster.coverage.count(`rollouts.${name}`)
+    this.#counted.add(name)
   }
 
   onStart(member: MemberRecord): void {
@@ -166,7 +183,7 @@ export class RolloutChecker {
       this.#fail('change-is-contained', `${id} ${verb} a state that differs since index ${changedAt}, ${reason}`)
     if (member.contradiction !== null) fail('although it has been contradicted')
     else if (member.couldNoticeInReplay(changedAt)) fail('although its stored answer covers that index')
-    else if (this.#voterCount === 1 && isVoter) this.#adopt('soleVoter')
+    else if (this.#voterCount === 1 && isVoter) this.adopt('soleVoter')
     else if (member.isEstablished) this.excuse('beforeComparison')
     else if (this.#cluster.nowMs - atMs >= STARTUP_MS / this.#cluster.clockRates.fastest) this.excuse('startupTimeout')
     else fail('before its first comparison')
@@ -231,12 +248,12 @@ export class RolloutChecker {
     const objectors = votes.flatMap((vote) => vote.objectors)
     const silent = objectors.find((id) => !changed.some(({ member }) => member.start.id === id) && this.#isOriginal(id))
     if (unchecked !== undefined) fail(`the stored answer of ${unchecked.member.start.id} covers the change`)
-    else if (this.#voterCount === 1) this.#adopt('soleVoter')
-    else if (this.#isMajority(established.filter(({ member }) => !member.hasForeignChange))) this.#adopt('lateChange')
-    else if (this.#isMajority(established)) this.#adopt('copiedVote')
+    else if (this.#voterCount === 1) this.adopt('soleVoter')
+    else if (this.#isMajority(established.filter(({ member }) => !member.hasForeignChange))) this.adopt('lateChange')
+    else if (this.#isMajority(established)) this.adopt('copiedVote')
     else if (witness !== undefined) fail(`${witness} is an established voter with the acknowledged state`)
     else if (silent !== undefined) fail(`${silent} has not withdrawn its objection`)
-    else this.#adopt(objectors.length > 0 ? 'objectorUpgraded' : 'noWitness')
+    else this.adopt(objectors.length > 0 ? 'objectorUpgraded' : 'noWitness')
   }
 
   /** Returns an established voter with the acknowledged state that has answered, or that the leader had to wait for. */
@@ -256,11 +273,6 @@ export class RolloutChecker {
 
   #isMajority(votes: readonly Vote[]): boolean {
     return 2 * votes.length > this.#voterCount
-  }
-
-  #adopt(excuse: Excuse): void {
-    this.isChangeAdopted = true
-    this.excuse(excuse)
   }
 
   #fail(check: Check, problem: string): void {

@@ -1,6 +1,6 @@
 // The processes of one run of the `rollouts` profile. It starts each with the release that is installed on its machine,
 // makes calls on them, and shows the checker what happens. It makes no decisions itself.
-import { isRaftError } from '../../../../dist/base/errors.js'
+import { isRaftError, type RaftError } from '../../../../dist/base/errors.js'
 import { decodeMessage, encodeMessage } from '../../../../dist/codec/message-codec.js'
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { SnapshotContext } from '../../../../dist/interfaces/state-machine.js'
@@ -8,27 +8,44 @@ import { parseStoredAnswer, type StoredAnswer } from '../../../../dist/node/dige
 import { AGREED_STATE_MARKER } from '../../../../dist/node/failures/markers.js'
 import type { RaftNode } from '../../../../dist/node/raft-node.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
+import type { Check } from '../../../../dist/testing/checkers/checks.js'
 import { Cluster } from '../../../../dist/testing/cluster/cluster.js'
 import type { MachineProcess } from '../../../../dist/testing/cluster/process-options.js'
 import type { SimulatedProcess } from '../../../../dist/testing/cluster/simulated-process.js'
 import type { VirtualDisk } from '../../../../dist/testing/disk/virtual-disk.js'
+import type { MachineHost } from '../../../../dist/testing/world/machine-host.js'
 import type { LayerRunOptions } from '../cluster-profile/run-layer.js'
 import { MemberRecord } from './member-record.js'
-import { createLedger, type Deposit, type Ledger, type LedgerMachine, type Release } from './releases.js'
+import { checkPromotions } from './promotion-checker.js'
+import { BROKEN_APPLY, createLedger, type Deposit, type Ledger, type LedgerMachine, type Release } from './releases.js'
 import { RolloutChecker, type RolloutCluster } from './rollout-checker.js'
 import { type RolloutSettings, UNIT_MS } from './rollout-settings.js'
 
 export type Process = SimulatedProcess<Deposit, Ledger, LedgerMachine>
-type Node = RaftNode<Deposit, Ledger>
+export type Node = RaftNode<Deposit, Ledger>
 
 /** The time limit of a client's call. It is longer than a starting member waits for its first verdict. */
 const CALL = { timeoutMs: 10 * UNIT_MS }
+/** The time within which a repeated call must succeed once the faults have ended, in election timeouts. */
+const RECOVERY = 40
+
+/** The longest `apply` of a slow machine, which must still count as making progress. */
+const MAX_APPLY_MS = UNIT_MS / 2
+
+interface Repetition {
+  readonly random: SimulationRandom
+  /** The mean time between two calls. */
+  readonly intervalMs: number
+  readonly isOver: () => boolean
+}
 
 export class RolloutFleet {
   readonly cluster: RolloutCluster
   readonly checker: RolloutChecker
-  /** The machines on which the changed release is installed. */
-  readonly upgraded: Set<NodeId> = new Set()
+  /** The release on each machine that has had another than the original. */
+  readonly releases: Map<NodeId, Release> = new Map()
+  /** The time that each slow machine takes to apply the entries that were committed before its start, in ms. */
+  readonly replayMs: Map<NodeId, number> = new Map()
   readonly #settings: RolloutSettings
   readonly #records = new WeakMap<Ledger, MemberRecord>()
   /** The node that has answered last, and the index of that answer. */
@@ -42,7 +59,7 @@ export class RolloutFleet {
       random,
       internals,
       wrappers,
-      stateMachine: (_, process) => this.#createMachine(process),
+      stateMachine: (host, process) => this.#createMachine(host, process),
       onCommand: (command, { index }) => this.checker.onCommand(command, index),
       carry: (message) => decodeMessage(encodeMessage(message)),
       onIncarnation: ({ node, stateMachine }) => {
@@ -55,10 +72,15 @@ export class RolloutFleet {
       traceWriter: writerOf(settings.shape),
     })
     this.checker = new RolloutChecker(this.cluster, settings)
+    checkPromotions(this.cluster, (id) => {
+      // No affected command preceded its addition, so nothing could reveal its release.
+      if (this.releases.get(id) !== 'original') this.checker.adopt('changeAfterAddition')
+    })
     const { invariants } = this.cluster
-    // States differ on purpose. All other checks of a simulated cluster apply.
+    // States differ, and the broken release stops, on purpose. All other checks of a simulated cluster apply.
     const fail = invariants.fail.bind(invariants)
     invariants.fail = (check, problem) => {
+      if (check === 'unexpected-end' && problem.includes(BROKEN_APPLY)) return
       if (check !== 'same-results' && check !== 'same-states') fail(check, problem)
     }
     const stored = invariants.snapshots.stored.bind(invariants.snapshots)
@@ -104,13 +126,18 @@ export class RolloutFleet {
   }
 
   /** Resolves with whether the call has succeeded. It never settles if the process crashes meanwhile. */
-  call({ current, isUp }: Process, call: (node: Node) => Promise<unknown>): Promise<boolean> {
+  call(
+    { current, isUp }: Process,
+    call: (node: Node) => Promise<unknown>,
+    onError?: (error: RaftError) => void,
+  ): Promise<boolean> {
     if (current === null || !isUp) return Promise.resolve(false)
     return call(current.node).then(
       () => true,
       (error: unknown) => {
         if (!isRaftError(error)) this.cluster.invariants.fail('call-error', `a call failed with ${String(error)}`)
-        else if (error.code === 'RAFT_DIVERGED') this.checker.witness('refused')
+        else onError?.(error)
+        if (isRaftError(error, 'RAFT_DIVERGED')) this.checker.witness('refused')
         return false
       },
     )
@@ -132,10 +159,48 @@ export class RolloutFleet {
     return outcome === true
   }
 
-  #createMachine({ id, disk, gate }: MachineProcess): LedgerMachine {
+  /** Repeats a call until it succeeds, and fails the check if that takes too long. */
+  async expect(check: Check, problem: string, call: () => Promise<boolean>): Promise<void> {
+    const { cluster } = this
+    const endsAtMs = cluster.nowMs + RECOVERY * UNIT_MS
+    while (!this.hasEnded && !(await this.succeeds(RECOVERY, call()))) {
+      if (cluster.nowMs >= endsAtMs) cluster.invariants.fail(check, problem)
+      await this.run(0.5)
+    }
+  }
+
+  /** Calls `act` at random intervals until `isOver` holds. */
+  repeat({ random, intervalMs, isOver }: Repetition, act: (random: SimulationRandom) => void): void {
+    this.cluster.timeline.after(random.between(0, 2 * intervalMs), () => {
+      if (isOver()) return
+      act(random)
+      this.repeat({ random, intervalMs, isOver }, act)
+    })
+  }
+
+  /** Crashes one of these processes, or partitions them, for a while. */
+  injectFault(random: SimulationRandom, ids: readonly NodeId[], mayRestart: (id: NodeId) => boolean): void {
+    const { cluster, checker } = this
+    const [first, ...rest] = random.shuffle(ids) as [NodeId, ...NodeId[]]
+    const forMs = random.between(0.2, 6) * UNIT_MS
+    if (random.chance(0.5)) {
+      cluster.inject({ type: 'crash', node: first })
+      cluster.timeline.after(forMs, () => {
+        if (mayRestart(first)) cluster.process(first)?.start()
+      })
+      return
+    }
+    const minority = [first, ...rest.splice(0, random.integer(0, Math.floor(rest.length / 3)))]
+    cluster.inject({ type: 'partition', groups: [minority, rest] })
+    checker.disturbedAtMs = Math.max(checker.disturbedAtMs, cluster.nowMs + forMs)
+    cluster.timeline.after(forMs, () => cluster.inject({ type: 'heal' }))
+  }
+
+  #createMachine(host: MachineHost, { id, disk, gate }: MachineProcess): LedgerMachine {
     const { hasDigest, shape } = this.#settings
-    const release: Release = this.upgraded.has(id) ? 'changed' : 'original'
-    const machine = createLedger(release, hasDigest)
+    const machine = createLedger(this.releases.get(id) ?? 'original', hasDigest)
+    const replayMs = this.replayMs.get(id) ?? 0
+    const replayedIndex = this.cluster.invariants.committed.lastIndex
     const record = new MemberRecord({
       id,
       isVoter: this.cluster.ids.indexOf(id) < shape.voters,
@@ -148,6 +213,11 @@ export class RolloutFleet {
     this.checker.onStart(record)
     return {
       ...machine,
+      apply: (command, context) => {
+        if (replayMs === 0 || context.index > replayedIndex) return machine.apply(command, context)
+        const delayMs = Math.min(replayMs / replayedIndex, MAX_APPLY_MS)
+        return host.wait(delayMs).then(() => machine.apply(command, context))
+      },
       snapshot: (context: SnapshotContext) => {
         if (!gate.isDead) this.checker.onSnapshot(record, context.index)
         return machine.snapshot(context)

@@ -1,7 +1,10 @@
-// Draws the cluster, the release and the manner of deployment for one run of the `rollouts` profile.
+// Draws the cluster, the release and the manner of deployment for one run of the `rollouts` profile, and the members
+// that it adds.
+import type { NodeId } from '../../../../dist/core/types.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { ClusterShape } from '../../../../dist/testing/cluster/fault-plan.js'
 import { HEALTHY_LINKS, type LinkFaults } from '../../../../dist/testing/world/link-faults.js'
+import type { Release } from './releases.js'
 
 /** The election timeout, in which the profile measures all durations. */
 export const UNIT_MS = 200
@@ -47,6 +50,45 @@ export function drawRolloutSettings(random: SimulationRandom): RolloutSettings {
     killRatio: random.pick([0, 0.3, 1]),
     faultIntervalMs: random.pick([null, 3 * UNIT_MS, 8 * UNIT_MS]),
     callIntervalMs: UNIT_MS / random.pick([1, 3, 6]),
+  }
+}
+
+interface NewMember {
+  readonly id: NodeId
+  readonly release: Release
+  /** The time that it takes to apply the log, in ms. */
+  readonly replayMs: number
+}
+
+export interface AdditionSettings {
+  readonly newMembers: readonly NewMember[]
+  /** The call that asks for the vote. Before `promote`, the member is added as a learner. */
+  readonly call: 'addMember' | 'promote' | 'changeMembership'
+  /** The faults during that call; null if there are none. */
+  readonly faults: { readonly links: LinkFaults; readonly intervalMs: number } | null
+  /** Whether a new member that stops is restarted. */
+  readonly isSupervised: boolean
+  /** Fraction of the commands that the other releases apply differently. */
+  readonly affectedRatio: number
+}
+
+export function drawAdditionSettings(random: SimulationRandom): AdditionSettings {
+  const call = random.pick(['addMember', 'promote', 'changeMembership'] as const)
+  // These ids sort after those of the initial members, whose position tells whether they are voters.
+  const ids = call === 'changeMembership' ? ['x1', 'x2'] : ['x1']
+  const newMembers = ids.map((id) => ({
+    id,
+    release: random.pick(['original', 'changed', 'broken'] as const),
+    // The longest exceeds the time after which a leader gives up on a silent learner.
+    replayMs: random.pick([0, 0, 3, 15]) * UNIT_MS,
+  }))
+  const links = random.chance(0.5) ? HEALTHY_LINKS : drawLossyLinks(random)
+  return {
+    newMembers,
+    call,
+    faults: random.chance(0.5) ? null : { links, intervalMs: random.pick([2, 6]) * UNIT_MS },
+    isSupervised: random.chance(0.3),
+    affectedRatio: random.pick([1, 1, 0.3]),
   }
 }
 

@@ -1,25 +1,27 @@
 // One run of the `rollouts` profile: a release that changes `apply` without a new version is rolled out and back, among
 // crashes and partitions, while clients use every member. Then the faults end, and the rollback must have ended the
-// outage. `rollout-checker.ts` has the checks that apply all along.
+// outage. Last, `additions.ts` adds members. `rollout-checker.ts` has the checks that apply all along.
 import type { NodeId } from '../../../../dist/core/types.js'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { HEALTHY_LINKS } from '../../../../dist/testing/world/link-faults.js'
 import type { LayerRunOptions } from '../cluster-profile/run-layer.js'
+import { addMembers } from './additions.js'
 import type { Release } from './releases.js'
 import type { RolloutCluster } from './rollout-checker.js'
 import { type Process, RolloutFleet } from './rollout-fleet.js'
 import { drawRolloutSettings, type Manner, type RolloutSettings, UNIT_MS } from './rollout-settings.js'
 
-/** Time limits, in election timeouts: of a clean stop, of `ready()` in a rollout, and of the recovery at the end. */
+/** Time limits, in election timeouts: of a clean stop, and of `ready()` in a rollout. */
 const STOP = 6
 const READY = 15
-const RECOVERY = 40
 
 /** Runs one seed, and returns the cluster with the checkers' findings. */
 export async function runRollouts(seed: bigint, options: LayerRunOptions): Promise<RolloutCluster> {
-  const run = new RolloutRun(new SimulationRandom(seed), options)
+  const random = new SimulationRandom(seed)
+  const run = new RolloutRun(random, options)
   await run.rollOutAndBack()
-  await run.expectRecovery()
+  const members = await run.expectRecovery()
+  if (members.length > 0) await addMembers(run.fleet, members, random.fork('additions'))
   return run.fleet.cluster
 }
 
@@ -54,23 +56,26 @@ class RolloutRun {
     if (rollout !== 'waiting') this.#repeat('supervisor', 2 * UNIT_MS, () => this.#restartFailed())
     await this.#deploy('changed', rollout, cluster.processes)
     await fleet.run(random.pick([1, 8, 25]))
-    const upgraded = cluster.processes.filter(({ id }) => fleet.upgraded.has(id))
+    const upgraded = cluster.processes.filter(({ id }) => fleet.releases.get(id) === 'changed')
     await this.#deploy('original', rollback, upgraded)
     this.#isOver = true
   }
 
-  /** Ends the faults. Every member that can rebuild the acknowledged state must then serve it. */
-  async expectRecovery(): Promise<void> {
+  /**
+   * Ends the faults. Every member that can rebuild the acknowledged state must then serve it. Returns those members, or
+   * none if the run is over.
+   */
+  async expectRecovery(): Promise<readonly Process[]> {
     const { fleet } = this
     const { cluster, checker } = fleet
-    if (fleet.hasEnded) return
+    if (fleet.hasEnded) return []
     cluster.inject({ type: 'heal' })
     cluster.setLinks(HEALTHY_LINKS)
     const holders = cluster.processes.filter(({ id }) => checker.holders.includes(id))
     const lost = cluster.processes.filter((process) => !holders.includes(process))
     const voters = cluster.processes.slice(0, this.#settings.shape.voters)
     if (lost.length > 0) checker.excuse('changedSnapshot')
-    if (2 * voters.filter((process) => holders.includes(process)).length <= voters.length) return
+    if (2 * voters.filter((process) => holders.includes(process)).length <= voters.length) return []
     for (const process of lost) process.crash()
     // This starts only those that have crashed or stopped.
     for (const { id } of holders) cluster.inject({ type: 'restart', node: id })
@@ -78,23 +83,17 @@ class RolloutRun {
     for (const process of holders) {
       await this.#expect(`${process.id} takes no write`, () => fleet.use(process, { cents: 1, isAffected: true }))
       await this.#expect(`${process.id} serves no read`, () => fleet.use(process, 'linearizable'))
-      if (fleet.hasEnded) return
+      if (fleet.hasEnded) return []
       if (process.current?.stateMachine.state.changedAt !== 0) {
         cluster.invariants.fail('rollback-repairs', `${process.id} lacks the acknowledged state after the rollback`)
       }
     }
     checker.witness('recovered')
+    return holders
   }
 
-  /** Repeats a call until it succeeds. */
-  async #expect(problem: string, call: () => Promise<boolean>): Promise<void> {
-    const { fleet } = this
-    const { cluster } = fleet
-    const endsAtMs = cluster.nowMs + RECOVERY * UNIT_MS
-    while (!fleet.hasEnded && !(await fleet.succeeds(RECOVERY, call()))) {
-      if (cluster.nowMs >= endsAtMs) cluster.invariants.fail('rollback-repairs', `after the rollback, ${problem}`)
-      await fleet.run(0.5)
-    }
+  #expect(problem: string, call: () => Promise<boolean>): Promise<void> {
+    return this.fleet.expect('rollback-repairs', `after the rollback, ${problem}`, call)
   }
 
   #remove(id: NodeId): Promise<boolean> {
@@ -127,9 +126,7 @@ class RolloutRun {
   }
 
   #start(process: Process, release: Release): void {
-    const { upgraded } = this.fleet
-    if (release === 'changed') upgraded.add(process.id)
-    else upgraded.delete(process.id)
+    this.fleet.releases.set(process.id, release)
     this.#held.delete(process.id)
     process.start()
   }
@@ -146,15 +143,7 @@ class RolloutRun {
 
   /** Calls `act` at random intervals until the rollback is complete. */
   #repeat(name: string, intervalMs: number, act: (random: SimulationRandom) => void): void {
-    const random = this.#random.fork(name)
-    const schedule = (): void => {
-      this.fleet.cluster.timeline.after(random.between(0, 2 * intervalMs), () => {
-        if (this.#isOver) return
-        act(random)
-        schedule()
-      })
-    }
-    schedule()
+    this.fleet.repeat({ random: this.#random.fork(name), intervalMs, isOver: () => this.#isOver }, act)
   }
 
   #use(random: SimulationRandom): void {
@@ -173,20 +162,7 @@ class RolloutRun {
   }
 
   #injectFault(random: SimulationRandom): void {
-    const { cluster, checker } = this.fleet
-    const [first, ...rest] = random.shuffle(cluster.ids) as [NodeId, ...NodeId[]]
-    const forMs = random.between(0.2, 6) * UNIT_MS
-    if (random.chance(0.5)) {
-      cluster.inject({ type: 'crash', node: first })
-      cluster.timeline.after(forMs, () => {
-        if (!this.#isOver && !this.#held.has(first)) cluster.process(first)?.start()
-      })
-      return
-    }
-    const minority = [first, ...rest.splice(0, random.integer(0, Math.floor(rest.length / 3)))]
-    cluster.inject({ type: 'partition', groups: [minority, rest] })
-    checker.disturbedAtMs = Math.max(checker.disturbedAtMs, cluster.nowMs + forMs)
-    cluster.timeline.after(forMs, () => cluster.inject({ type: 'heal' }))
+    this.fleet.injectFault(random, this.fleet.cluster.ids, (id) => !this.#isOver && !this.#held.has(id))
   }
 }
 
