@@ -1,5 +1,5 @@
-// Three processes, each on either release, and clients that write through all of them. Each client retries a sequence
-// number on any node until it is acknowledged, so the final counts must equal the acknowledged writes.
+// Three or more processes, each on either release, and clients that write through all of them. Each client retries a
+// sequence number on any node until it is acknowledged, so the final counts must equal the acknowledged writes.
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { ForkedCluster } from '../support/forked-cluster.mjs'
@@ -23,6 +23,7 @@ export class Cluster extends ForkedCluster {
   /** Writes that got another write's result. */
   wrongResults = 0
   longestGapMs = 0
+  #createProcess
   #clients
   #work
   #isOver = false
@@ -34,8 +35,10 @@ export class Cluster extends ForkedCluster {
    * @param program - runs instead of node.mjs, and answers the same calls
    */
   constructor({ directory, release, settings = {}, program = PROGRAM }) {
-    const processes = IDS.map((id) => new NodeProcess({ id, directory, program, args: [release] }))
+    const createProcess = (member) => new NodeProcess({ id: member.id, directory, program, args: [member.release] })
+    const processes = IDS.map((id) => createProcess({ id, release }))
     super(processes, { settings, polling: { timeoutMs: PATIENCE_MS, intervalMs: 5, pause: (ms) => this.pause(ms) } })
+    this.#createProcess = createProcess
     const options = {
       ...CLIENT_TIMINGS,
       processes,
@@ -58,6 +61,19 @@ export class Cluster extends ForkedCluster {
     await process.stop()
     process.args = [release]
     await this.start(process)
+  }
+
+  /** Starts a process with an empty disk, and has `caller` add it. The clients then use it too. */
+  async add({ id, release, caller }) {
+    const process = this.#createProcess({ id, release })
+    this.processes.push(process)
+    await process.listen()
+    // It is ready only once it has been added.
+    const [suffrage] = await Promise.all([
+      caller.ask('addMember', { id, address: process.address, timeoutMs: PATIENCE_MS }),
+      this.run(process, { bootstrap: undefined }),
+    ])
+    return { process, suffrage }
   }
 
   /** Rejects as soon as a client fails. */

@@ -57,6 +57,11 @@ const handlers = {
   async transfer({ to }) {
     await node.transferLeadership(to)
   },
+  /** Returns the new member's suffrage. */
+  async addMember({ id, address, timeoutMs }) {
+    const { members } = await node.addMember({ id, address }, { timeoutMs })
+    return members.find((member) => member.id === id)?.suffrage
+  },
   async read({ id, timeoutMs }) {
     const { value } = await node.read(() => stateMachine.all[id] ?? 0, { timeoutMs })
     return value

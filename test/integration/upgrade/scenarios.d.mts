@@ -21,6 +21,7 @@ export type ScenarioName =
   | 'rolling'
   | 'new-cluster'
   | 'repair'
+  | 'added-members'
   | 'leader-first'
   | 'leader-last'
   | 'queues'
