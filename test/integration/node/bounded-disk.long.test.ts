@@ -6,9 +6,18 @@ import { bytesCodec, MemoryNetwork, RaftNode } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
 import { expect, it, onTestFinished } from 'vitest'
+import { poll } from '../../support/poll.mjs'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 const MIB = 1024 * 1024
+/** Twice the most that the default snapshot policy keeps in the log: `trailingBytes` and `everyBytes`, 64 MiB each. */
+const RETAINED_BYTES = 256 * MIB
+/**
+ * What docs/reference/disk-space.md allows for `levelStorage`. LevelDB deletes in the background, so its peak depends on
+ * how far its compaction thread falls behind. It stops writes at 12 flushed buffers, and a compaction then holds those,
+ * two levels of earlier entries, and its own copy of the log.
+ */
+const LEVEL_PEAK_BYTES = 512_000_000 + 240 * MIB
 const KEYS = 20
 /** Random, because LevelDB compresses. */
 const VALUE = randomBytes(200_000)
@@ -37,8 +46,8 @@ async function bytesIn(directory: string): Promise<number> {
 }
 
 it.each([
-  ['walStorage', walStorage, 256 * MIB],
-  ['levelStorage', levelStorage, 448 * MIB],
+  ['walStorage', walStorage, RETAINED_BYTES],
+  ['levelStorage', levelStorage, LEVEL_PEAK_BYTES],
 ])(
   'disk usage with %s stays bounded while twenty large values are overwritten repeatedly',
   { timeout: 300_000 },
@@ -53,5 +62,10 @@ it.each([
       await Promise.all(Array.from({ length: KEYS }, () => node.propose(VALUE, { timeoutMs: 60_000 })))
       expect(await bytesIn(directory)).toBeLessThan(boundBytes)
     }
+    // However far the compactions had fallen behind, they must catch up without another write.
+    await poll(async () => (await bytesIn(directory)) < RETAINED_BYTES, {
+      timeoutMs: 60_000,
+      description: 'the space of the compacted entries to be reclaimed',
+    })
   },
 )
