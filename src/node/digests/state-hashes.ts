@@ -7,7 +7,8 @@
 import { LIBRARY_PART } from '../../base/library-part.js'
 import { ORIGIN, type Subtree } from '../application/machine-tree.js'
 import { sizeOf } from '../application/plain-data.js'
-import { fieldOf, hashOfText, isInstance, MAX_COST, StructuralHash } from './structural-hash.js'
+import { graphHashOf } from './graph-hash.js'
+import { fieldOf, hashOfText, isInstance, MAX_COST, mix, StructuralHash } from './structural-hash.js'
 import { type HashWindow, idOfWindow, isCollection, isContainer, WindowHasher } from './window-hash.js'
 
 /** Below this election timeout, the limit shrinks in proportion, or the pause would cause elections. */
@@ -47,6 +48,14 @@ export const LAST_RESERVED_KEY: number = WINDOW.largeKey
 /** Returns the key of a field's size. */
 export function sizeKeyOf(key: number): number {
   return ~key >>> 0
+}
+
+/**
+ * Returns the key of a field whose objects form cycles, which has a hash of another formula. Members of 0.2 send one that
+ * depends on the order of keys under the field's own key, and stored answers contain it.
+ */
+export function graphKeyOf(key: number): number {
+  return mix(key, 1) >>> 0
 }
 
 /** One member's hashes at one index, by key. */
@@ -105,9 +114,9 @@ export class StateHashes {
     let largest = { key: 0, cost: 0 }
     for (const field of fields) {
       const { key, name, value, state } = field
-      this.names.set(sizeKeyOf(key), name).set(key, name)
+      this.names.set(sizeKeyOf(key), name).set(key, name).set(graphKeyOf(key), name)
       const hasher = new StructuralHash(state, maxCost)
-      const isWanted = !this.#skippedKeys.has(key) && keys?.has(key) !== false
+      const isWanted = !this.#skippedKeys.has(key) && (keys === undefined || hasWholeHash(keys, key))
       // The fields after the limit wait for the next comparison.
       this.isPartial ||= isWanted && totalCost > maxCost
       try {
@@ -144,13 +153,16 @@ export class StateHashes {
   }
 
   /** @throws RangeError past a limit */
-  #addField(all: Hashes, { key, name, value }: Field, hasher: StructuralHash): void {
+  #addField(all: Hashes, field: Field, hasher: StructuralHash): void {
+    const { key, name, value } = field
     const hash = hasher.of(value) >>> 0
-    // The fix for such a state replaces the instance with plain data, node by node.
-    if (!hasher.hasInstance) return void all.set(key, hash)
-    this.#report(name, INSTANCE_REASON)
-    // An object with a getter may become a collection too.
-    if (!isCollection(value)) all.delete(sizeKeyOf(key))
+    if (hasher.hasInstance) {
+      // The fix for such a state replaces the instance with plain data, node by node.
+      this.#report(name, INSTANCE_REASON)
+      // An object with a getter may become a collection too.
+      if (!isCollection(value)) all.delete(sizeKeyOf(key))
+    } else if (hasher.dependsOnOrder) all.set(graphKeyOf(key), graphHashOf(field) >>> 0)
+    else all.set(key, hash)
   }
 
   #addWindow(all: Hashes, field: Field, window: HashWindow, maxCost: number): void {
@@ -201,6 +213,10 @@ export class StateHashes {
     }
     return fields
   }
+}
+
+function hasWholeHash(keys: Pick<ReadonlySet<number>, 'has'>, key: number): boolean {
+  return keys.has(key) || keys.has(graphKeyOf(key))
 }
 
 /** Leaves out the parts that are newly added, as the digest of a combined state machine does. */

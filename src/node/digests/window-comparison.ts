@@ -8,7 +8,7 @@
 import type { LogIndex, NodeId } from '../../core/types.js'
 import { BoundedMap } from '../../base/bounded-map.js'
 import { type Divergence, groupsOf, type UncomparedField } from './divergence.js'
-import { type Hashes, MAX_FIELDS, sizeKeyOf, WINDOW, WINDOW_VALUES } from './state-hashes.js'
+import { graphKeyOf, type Hashes, MAX_FIELDS, sizeKeyOf, WINDOW, WINDOW_VALUES } from './state-hashes.js'
 import { hashOfText } from './structural-hash.js'
 import { type HashWindow, idOfWindow } from './window-hash.js'
 
@@ -154,14 +154,12 @@ export class WindowComparison {
     }
   }
 
-  /** Keeps a next window for exactly those fields with records that some member hasn't hashed whole. */
+  /** Keeps a next window for exactly those fields with records that the members haven't all hashed whole in the same way. */
   #updateFields({ index, members: [leader = ''], hashes, names, containerKeys }: Round): void {
     const own = hashes.get(leader)
     if (own === undefined) return
     for (const key of new Set([...names.keys(), ...this.#nextWindows.keys()])) {
-      const isSkipped =
-        containerKeys.has(key) && [...hashes.values()].some((each) => each.has(sizeKeyOf(key)) && !each.has(key))
-      if (!isSkipped) {
+      if (!containerKeys.has(key) || isComparedWhole(key, hashes)) {
         for (const byField of [this.#nextWindows, this.#valueDifferences, this.#keyDifferences]) byField.delete(key)
       } else if (!this.#nextWindows.has(key)) {
         // A cluster that often restarts as a whole would never get far from a fixed start.
@@ -170,6 +168,11 @@ export class WindowComparison {
       }
     }
   }
+}
+
+function isComparedWhole(key: number, hashes: Round['hashes']): boolean {
+  const holders = [...hashes.values()].filter((each) => each.has(sizeKeyOf(key)))
+  return [key, graphKeyOf(key)].some((wholeKey) => holders.every((each) => each.has(wholeKey)))
 }
 
 function hasHashed([, hashes]: Answer): boolean {

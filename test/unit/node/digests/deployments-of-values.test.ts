@@ -1,7 +1,7 @@
 // The hashes of equal states that were built in different ways: kept in memory, restored, or by another release.
 import { combine, createStateMachine } from 'helios-raft'
 import { expect, it } from 'vitest'
-import { digestScopeOf, StateHashes, WINDOW } from '../../../../src/node/digests/state-hashes.js'
+import { digestScopeOf, graphKeyOf, StateHashes, WINDOW } from '../../../../src/node/digests/state-hashes.js'
 import { hashOfText } from '../../../../src/node/digests/structural-hash.js'
 import { randomState } from '../../../support/random-state.js'
 
@@ -32,7 +32,8 @@ it.each([false, true])(
       const original = machineOf(data.set('shared', shared).set(shared, new Date(Number.NaN)), isConcurrent)
       Object.assign(original.state, { shared, self: Object.freeze({ root: original.state }) })
       const before = hashesOf(original)
-      expect([before.has(keyOf('data')), before.has(WINDOW.records)], `seed ${seed}`).toEqual([true, true])
+      const isHashedWhole = before.has(keyOf('data')) || before.has(graphKeyOf(keyOf('data')))
+      expect([isHashedWhole, before.has(WINDOW.records)], `seed ${seed}`).toEqual([true, true])
 
       const chunks = await original.snapshot({} as never)
       const during = hashesOf(original)

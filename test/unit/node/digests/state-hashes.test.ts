@@ -4,7 +4,7 @@ import * as fc from 'fast-check'
 import { combine, createStateMachine, encodeMessage } from 'helios-raft'
 import { expect, it, vi } from 'vitest'
 import { groupByKeys } from '../../../../src/node/digests/divergence.js'
-import { digestScopeOf, StateHashes, WINDOW } from '../../../../src/node/digests/state-hashes.js'
+import { digestScopeOf, graphKeyOf, StateHashes, WINDOW } from '../../../../src/node/digests/state-hashes.js'
 import { hashOfText, MAX_COST, StructuralHash } from '../../../../src/node/digests/structural-hash.js'
 import { MAX_OBJECT_KEYS, WindowHasher } from '../../../../src/node/digests/window-hash.js'
 import { behindProxy } from '../../../support/map-proxy.js'
@@ -22,7 +22,8 @@ function watch(given: object, electionTimeoutMs = 500) {
   const hashes = new StateHashes({ given, diskStates: new Map() }, (field) => skipped.push(field))
   const hashedFields = () => {
     const computed = hashes.compute(electionTimeoutMs)
-    return [...new Set(hashes.names.values())].filter((name) => computed.has(hashOfText(name) >>> 0))
+    const isHashed = (key: number) => computed.has(key) || computed.has(graphKeyOf(key))
+    return [...new Set(hashes.names.values())].filter((name) => isHashed(hashOfText(name) >>> 0))
   }
   return { skipped, hashedFields, compute: () => hashes.compute(electionTimeoutMs) }
 }
