@@ -7,6 +7,7 @@
 import { LIBRARY_PART } from '../../base/library-part.js'
 import { ORIGIN, type Subtree } from '../application/machine-tree.js'
 import { sizeOf } from '../application/plain-data.js'
+import { addedKeyHashesOf } from './added-keys.js'
 import { graphHashOf } from './graph-hash.js'
 import { fieldOf, hashOfText, isInstance, MAX_COST, mix, StructuralHash } from './structural-hash.js'
 import { type HashWindow, idOfWindow, isCollection, isContainer, WindowHasher } from './window-hash.js'
@@ -87,6 +88,7 @@ export class StateHashes {
   isPartial = false
   readonly #tree: Subtree
   readonly #onSkipped: (field: string, reason: string) => void
+  readonly #hasSnapshot: () => boolean
   /** The fields that aren't hashed whole. */
   readonly #skippedKeys = new Set<number>()
   /** The fields that hold a plain object which can't have windows. */
@@ -95,7 +97,9 @@ export class StateHashes {
   /** The fields that are compared in a state with too many, which would take too long to list again. */
   readonly #firstNames = new Map<object, readonly string[]>()
 
-  constructor(tree: Subtree, onSkipped: (field: string, reason: string) => void) {
+  /** @param hasSnapshot - false only while the state can't have come from a snapshot */
+  constructor(tree: Subtree, onSkipped: (field: string, reason: string) => void, hasSnapshot = (): boolean => true) {
+    this.#hasSnapshot = hasSnapshot
     this.#tree = tree
     this.#onSkipped = onSkipped
   }
@@ -198,8 +202,12 @@ export class StateHashes {
   /** Appends the fields of a state machine and of its parts to `fields`, and returns that list. */
   #listFields({ given }: Subtree, path: string, fields: Field[]): readonly Field[] {
     for (const [name, part] of usedPartsOf(given)) this.#listFields(part, `${path}${name}/`, fields)
-    const { state, initialFields } = given[ORIGIN] ?? {}
+    const { state, initialFields = [] } = given[ORIGIN] ?? {}
     if (state === undefined || given.digest !== undefined) return fields
+    const added = addedKeyHashesOf({ path, state, initialFields, hasSnapshot: this.#hasSnapshot() })
+    for (const [key, value] of added.slice(0, MAX_FIELDS - fields.length)) {
+      fields.push({ key, name: `${path}…`, value, state })
+    }
     const allNames = this.#firstNames.get(state) ?? Object.keys(state)
     const names = allNames.slice(0, MAX_FIELDS - fields.length)
     if (names.length < allNames.length && !this.#firstNames.has(state)) {
@@ -208,7 +216,7 @@ export class StateHashes {
     }
     for (const name of names.filter((each) => Object.hasOwn(state, each))) {
       // The name of a field that `apply` has added may be user data (H110).
-      const shownName = initialFields?.includes(name) ? name : '…'
+      const shownName = initialFields.includes(name) ? name : '…'
       fields.push({ key: hashOfText(path + name) >>> 0, name: path + shownName, value: fieldOf(state, name), state })
     }
     return fields
