@@ -36,7 +36,8 @@ export class StateSummaries {
     this.#runtime = runtime
     this.#throttle = new LogThrottle(runtime.clock)
     const { tree } = runtime.options.stateMachine
-    this.#hashes = new StateHashes(tree, (field, reason) => this.warnOnce({ field, reason }))
+    const hasSnapshot = (): boolean => runtime.state.snapshotIndex > 0
+    this.#hashes = new StateHashes(tree, (field, reason) => this.warnOnce({ field, reason }), hasSnapshot)
   }
 
   /** The field that each key of the latest summary belongs to. */
