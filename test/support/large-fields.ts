@@ -5,6 +5,8 @@ import { ComparedCluster } from './compared-cluster.js'
 /** Each record costs about 1,000 units, so a window holds about 460, and a pass takes five or six. */
 export const RECORD_COUNT = 2_000
 export const PASS_ROUNDS = 6
+/** A position near the end that only a window reaches: the hash of the newest records has work for about 77. */
+export const BEFORE_NEWEST = RECORD_COUNT - 100
 const TEXT = 'x'.repeat(8_000)
 
 export interface Order {
@@ -80,6 +82,39 @@ export function createShapedShop(shape: string, build: Pick<typeof raft, 'create
         else group.set(state.nextId, order)
         group.values().next().value!.cents += 1
         state.nextId += 1
+      }
+    },
+  })
+}
+
+/** Ways to keep a trail of records: the empty field, and how a record is added. */
+export const TRAILS: Record<string, { create(): any; add(field: any, id: number, order: Order): unknown }> = {
+  'an array': { create: () => [], add: (field, _, order) => field.push(order) },
+  'a Map': { create: () => new Map(), add: (field, id, order) => field.set(id, order) },
+  'an object': { create: () => ({}), add: (field, id, order) => (field[`id-${id}`] = order) },
+  'one level down': { create: () => ({ records: new Map() }), add: (field, id, order) => field.records.set(id, order) },
+  'two levels down': {
+    create: () => new Map(),
+    add: (field, id, order) => tenantOf(field, id, { records: [] as Order[] }).records.push(order),
+  },
+}
+
+/** A command appends that many records. `isReversed` changes only the order of keys, and `cents` each new record. */
+export function createTrail(
+  shape: string,
+  { cents = 0, isReversed = false } = {},
+  build: Pick<typeof raft, 'createStateMachine'> = raft,
+) {
+  const { create, add } = TRAILS[shape]!
+  return build.createStateMachine({
+    initialState: { audit: create(), nextId: 0 },
+    apply(state, count: number) {
+      const ids = Array.from({ length: count }, () => state.nextId++)
+      // The order of an array is part of the state.
+      const isKeyed = !Array.isArray(state.audit) && shape !== 'two levels down'
+      for (const id of isReversed && isKeyed ? ids.toReversed() : ids) {
+        const total = id + cents
+        add(state.audit, id, isReversed ? { text: TEXT, cents: total } : { cents: total, text: TEXT })
       }
     },
   })

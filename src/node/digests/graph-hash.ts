@@ -5,6 +5,8 @@
 import { isMap, isObject, isPlainObject, isSet, unguardedMethodsOf } from '../../base/values.js'
 import { mix, StructuralHash } from './structural-hash.js'
 
+/** How many times the work of a structural hash this one takes. */
+export const GRAPH_COST_FACTOR = 2
 /** An object's hash covers the objects within this many references. Those beyond count too, but not where they are. */
 const ROUND_COUNT = 8
 /** The seed for each type of container. */
@@ -28,8 +30,7 @@ interface Edge {
 }
 
 /**
- * Hashes a field that a `StructuralHash` has found to be plain data. It reads each object once, so the limit of that hash
- * bounds its work too.
+ * Hashes a field that a `StructuralHash` has found to be plain data, and within the limit.
  * @param state - a reference to it isn't followed
  */
 export function graphHashOf(field: { readonly state: object; readonly value: unknown }): number {

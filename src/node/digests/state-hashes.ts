@@ -1,6 +1,7 @@
 // Hashes each top-level field of the states from `createStateMachine` that have no `digest`, and limits the work of one
 // comparison. A hash is sent under a key that is derived from its field's name, so members compare only the fields that
-// both have hashed. Of a field that is too large, the leader asks for one window at a time.
+// both have hashed. Of a field that is too large, each comparison covers the newest records, and the leader asks for
+// one window at a time.
 //
 // The work is limited by counts, because a time limit would make a busy machine skip fields. Windows go by position,
 // because choosing records by their keys would mean reading every key each time.
@@ -8,7 +9,8 @@ import { LIBRARY_PART } from '../../base/library-part.js'
 import { ORIGIN, type Subtree } from '../application/machine-tree.js'
 import { sizeOf } from '../application/plain-data.js'
 import { addedKeyHashesOf } from './added-keys.js'
-import { graphHashOf } from './graph-hash.js'
+import { GRAPH_COST_FACTOR, graphHashOf } from './graph-hash.js'
+import { newestHashOf } from './newest-records.js'
 import { fieldOf, hashOfText, isInstance, MAX_COST, mix, StructuralHash } from './structural-hash.js'
 import { type HashWindow, idOfWindow, isCollection, isContainer, WindowHasher } from './window-hash.js'
 
@@ -21,6 +23,7 @@ export const MAX_FIELDS = 200
 
 const LARGE_REASON = 'it is too large or too deeply nested'
 const INSTANCE_REASON = 'it holds a value that is not plain data, such as a class instance'
+const NEWEST_REASON = 'reaching its newest records in each comparison would take too long'
 
 /** The key of the hash that identifies the parts which a member's digest covers. A member that abstains omits it. */
 export const DIGEST_SCOPE = 0
@@ -65,7 +68,7 @@ export type Hashes = Map<number, number>
 /** What a comparison asks for, beyond or instead of all fields. */
 export interface HashSelection {
   readonly window?: HashWindow | undefined
-  /** If set, only the fields with these keys are hashed whole. */
+  /** If set, only the fields with these keys are hashed whole. Of the others with a size here, the newest records are. */
   readonly keys?: ReadonlySet<number> | undefined
 }
 
@@ -82,6 +85,8 @@ export class StateHashes {
   readonly names: Map<number, string> = new Map()
   /** The keys of the fields that have records for windows, as of the latest hashes. */
   readonly containerKeys: Set<number> = new Set()
+  /** The keys of the latest hashes that cover only the newest records of their field. */
+  readonly newestKeys: Set<number> = new Set()
   /** Why a field, or some of it, isn't compared, by the field's name. */
   readonly uncompared: Map<string, string> = new Map()
   /** Whether the latest hashes lack a field or their window only because another field has used up the limit. */
@@ -140,6 +145,7 @@ export class StateHashes {
     }
     // Skipping the largest field, rather than the last, keeps most fields compared.
     if (totalCost > maxCost) this.#skippedKeys.add(largest.key)
+    this.#addNewest(hashes, fields, { maxCost, keys })
     const hasWindows = (key: number): boolean => collectionKeys.has(key) || containerKeys.has(key)
     for (const { key, name } of fields) {
       if (this.#skippedKeys.has(key) && !hasWindows(key)) this.#report(name, LARGE_REASON)
@@ -165,8 +171,36 @@ export class StateHashes {
       this.#report(name, INSTANCE_REASON)
       // An object with a getter may become a collection too.
       if (!isCollection(value)) all.delete(sizeKeyOf(key))
-    } else if (hasher.dependsOnOrder) all.set(graphKeyOf(key), graphHashOf(field) >>> 0)
-    else all.set(key, hash)
+    } else if (hasher.dependsOnOrder) {
+      hasher.chargeAgain(GRAPH_COST_FACTOR)
+      all.set(graphKeyOf(key), graphHashOf(field) >>> 0)
+    } else all.set(key, hash)
+  }
+
+  /** The hash of a field's newest records takes the place of its whole hash, so a field never has more than two. */
+  #addNewest(all: Hashes, fields: readonly Field[], { maxCost, keys }: HashSelection & { maxCost: number }): void {
+    this.newestKeys.clear()
+    let totalCost = 0
+    for (const field of fields) {
+      const { key, name } = field
+      // A process that has just started hasn't skipped a field yet, but its stored answer shows which were.
+      const isSkipped = keys ? keys.has(sizeKeyOf(key)) && !hasWholeHash(keys, key) : this.#skippedKeys.has(key)
+      const hasRecords = this.containerKeys.has(key) || this.#unfitKeys.has(key)
+      if (!isSkipped || !hasRecords || hasWholeHash(all, key)) continue
+      // A replay check may take longer, because it can't tell which of these fields have a stored hash.
+      if (totalCost > maxCost && keys === undefined) {
+        this.#report(name, NEWEST_REASON)
+        continue
+      }
+      const { keyed, cost, isIncomplete } = newestHashOf(field, maxCost)
+      totalCost += cost
+      if (isIncomplete) this.#report(name, NEWEST_REASON)
+      if (keyed === null) continue
+      const [newestKey, hash] = keyed
+      all.set(newestKey, hash)
+      this.names.set(newestKey, name)
+      this.newestKeys.add(newestKey)
+    }
   }
 
   #addWindow(all: Hashes, field: Field, window: HashWindow, maxCost: number): void {

@@ -70,8 +70,13 @@ export class StructuralHash {
   }
 
   /** Charges for having listed an object's keys. @throws RangeError past `maxCost` */
-  chargeKeys({ length }: readonly string[]): void {
-    if (length > MAX_FAST_KEYS) this.#charge(length * DICTIONARY_KEY_COST)
+  chargeKeys(keys: readonly string[]): void {
+    this.#charge(listingCostOf(keys))
+  }
+
+  /** Charges in advance for work that costs this many times what was done so far. @throws RangeError past `maxCost` */
+  chargeAgain(factor: number): void {
+    this.#charge(factor * this.cost)
   }
 
   /** @throws RangeError past `maxCost` or `MAX_DEPTH` */
@@ -175,6 +180,11 @@ export class StructuralHash {
   #giveUp(): never {
     throw new RangeError('the value is too large to hash')
   }
+}
+
+/** The cost of having listed an object's keys, beyond that of hashing them. */
+export function listingCostOf({ length }: readonly string[]): number {
+  return length > MAX_FAST_KEYS ? length * DICTIONARY_KEY_COST : 0
 }
 
 /** Lists an object's keys; null if they have ever been too many to hash. */

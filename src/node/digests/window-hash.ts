@@ -10,7 +10,7 @@ import { fieldOf, isInstance, keysOf, mix, StructuralHash } from './structural-h
 
 export type HashWindow = NonNullable<DigestRequest['pathWindow']>
 type Collection = Map<unknown, unknown> | Set<unknown> | unknown[]
-type Entry = readonly [key: unknown, value: unknown]
+export type Entry = readonly [key: unknown, value: unknown]
 
 /** The share of the limit that a window is sized for, because the next records may cost more than these. */
 const PLANNED_SHARE = 0.75
@@ -206,7 +206,10 @@ function recordOf(collection: Collection, key: unknown): unknown {
 }
 
 /** An array's keys are its indexes, and a `Set` has only keys. */
-function* entriesOf(collection: Collection, { start, count }: Pick<HashWindow, 'start' | 'count'>): Generator<Entry> {
+export function* entriesOf(
+  collection: Collection,
+  { start, count }: Pick<HashWindow, 'start' | 'count'>,
+): Generator<Entry> {
   if (Array.isArray(collection)) {
     for (let at = start; at < Math.min(start + count, collection.length); at++) yield [at, collection[at]]
     return

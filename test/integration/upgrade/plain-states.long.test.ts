@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { describe, expect, test } from 'vitest'
 import { ComparedCluster, IDS, THIS_BUILD } from '../../support/compared-cluster.js'
+import { createPeople } from '../../support/cyclic-state.js'
 import { has } from '../../support/facilities.js'
 import { createShapedShop, createShop, PASS_ROUNDS, RECORD_COUNT, SHAPES } from '../../support/large-fields.js'
 import { FILL, recordMachine } from '../../support/record-state.js'
@@ -54,6 +55,23 @@ describe.runIf(has('gitHistory'))('a plain state in the previous release and thi
       expect([cluster.lines, cluster.alarms]).toEqual([[], []])
     },
   )
+
+  test('records that form cycles raise no alarm in an upgrade that changes the order of their keys, or its rollback', async () => {
+    const previous = loadPrevious()
+    const create = (build: typeof THIS_BUILD) => ({ main: createPeople({ isSorted: build === THIS_BUILD }, build) })
+    const cluster = await new ComparedCluster('alone').start(() => create(previous), previous)
+    for (const build of [THIS_BUILD, previous]) {
+      for (const id of IDS) {
+        await cluster.restart(id, create(build), build)
+        for (const leader of ['c', 'a']) {
+          await cluster.lead(leader)
+          await cluster.propose(`${id}-${leader}`)
+          await cluster.compare()
+        }
+      }
+    }
+    expect([cluster.alarms, cluster.node('a').status().divergence]).toEqual([[], null])
+  })
 
   test('each release restores a snapshot that the other took while it applied commands', async () => {
     const previous = loadPrevious()

@@ -3,7 +3,7 @@ import * as fc from 'fast-check'
 import { createStateMachine, diagnose } from 'helios-raft'
 import { expect, it } from 'vitest'
 import { graphKeyOf, StateHashes } from '../../../../src/node/digests/state-hashes.js'
-import { hashOfText } from '../../../../src/node/digests/structural-hash.js'
+import { hashOfText, MAX_COST } from '../../../../src/node/digests/structural-hash.js'
 import { ComparedCluster, IDS } from '../../../support/compared-cluster.js'
 import { createPeople } from '../../../support/cyclic-state.js'
 
@@ -32,13 +32,22 @@ function peopleOf(lists: number[][], isReversed = false) {
   return new Map(inOrder([...people.entries()]))
 }
 
-it('records that form cycles have the same hash in any order of keys, and none under the key of 0.2', () => {
+it('records that form cycles have the same hash in any order of keys, and none under the key of 0.2', async () => {
   const property = fc.property(friendships, (lists) => {
     const hashes = hashesOf(peopleOf(lists))
     expect([hashes.has(graphKeyOf(KEY)), hashes.has(KEY)]).toEqual([true, false])
     expect(hashesOf(peopleOf(lists, true))).toEqual(hashes)
   })
-  fc.assert(property, { numRuns: 100, seed: 1 })
+  await fc.assert(property, { numRuns: 100, seed: 1 })
+})
+
+it('the hash of sample records that form cycles stays the same between releases', () => {
+  expect([graphKeyOf(KEY), hashesOf(peopleOf([[1, 2], [0], [0]])).get(graphKeyOf(KEY))]).toMatchInlineSnapshot(`
+    [
+      482088666,
+      2641133477,
+    ]
+  `)
 })
 
 it.each<[string, (person: any, people: Map<unknown, unknown>) => unknown]>([
@@ -48,14 +57,14 @@ it.each<[string, (person: any, people: Map<unknown, unknown>) => unknown]>([
   ['a reference', (person) => (person.friends[0] = person)],
   ['a Set', (person) => person.circle.add('x')],
   ['a key', (person, people) => people.set('x', person).delete(person.id)],
-])('changing %s in records that form cycles changes their hash', (_, change) => {
+])('changing %s in records that form cycles changes their hash', async (_, change) => {
   const property = fc.property(friendships, fc.nat(), (lists, at) => {
     const people = peopleOf(lists)
     const before = hashesOf(people).get(graphKeyOf(KEY))
     change(people.get(at % lists.length), people)
     expect([before, undefined]).not.toContain(hashesOf(people).get(graphKeyOf(KEY)))
   })
-  fc.assert(property, { numRuns: 30, seed: 1 })
+  await fc.assert(property, { numRuns: 30, seed: 1 })
 })
 
 it('beside cycles, a shared constant hashes like copies of it, and a reference to the state is not followed', () => {
@@ -67,6 +76,11 @@ it('beside cycles, a shared constant hashes like copies of it, and a reference t
     { added: 1 },
   )
   expect(copied.get(graphKeyOf(KEY))).toBe(shared.get(graphKeyOf(KEY)) ?? 'no hash')
+})
+
+it.each([0.3, 0.4])('a field with cycles that costs %f of the limit is hashed whole only within a third', (share) => {
+  const hashes = hashesOf([peopleOf([[1], [0]]), 'x'.repeat(8 * share * MAX_COST)])
+  expect([hashes.has(graphKeyOf(KEY)), hashes.has(KEY)]).toEqual([share < 1 / 3, false])
 })
 
 it('deploying another order of keys in records that form cycles raises no alarm, and needs no window', async () => {

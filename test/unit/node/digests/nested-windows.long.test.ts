@@ -4,7 +4,14 @@ import { describe, expect, it } from 'vitest'
 import { hashOfText, MAX_COST, StructuralHash } from '../../../../src/node/digests/structural-hash.js'
 import { MAX_KEY_PATHS, MAX_PATH_LENGTH, WindowHasher } from '../../../../src/node/digests/window-hash.js'
 import { ComparedCluster, IDS } from '../../../support/compared-cluster.js'
-import { createShapedShop, holding, ordersOf, RECORD_COUNT, SHAPES } from '../../../support/large-fields.js'
+import {
+  BEFORE_NEWEST,
+  createShapedShop,
+  holding,
+  ordersOf,
+  RECORD_COUNT,
+  SHAPES,
+} from '../../../support/large-fields.js'
 
 /** A pass over the slowest shape: three tenants, each with two levels to enter and leave. */
 const PASS_ROUNDS = 16
@@ -124,13 +131,13 @@ describe('the path of a window', () => {
 
   it('a wrong record in a nested Map stays reported through a pass, and until it is repaired', async () => {
     const { cluster, stateOf, divergence } = await holding(() => ({ orders: { a: large(), b: large(), c: 1 } }))
-    stateOf('c').orders.a.get(699)!.cents += 1
+    stateOf('c').orders.a.get(600)!.cents += 1
     await cluster.rounds(PASS_ROUNDS / 2)
     for (let round = 0; round < PASS_ROUNDS / 2; round++) {
       expect(divergence()).toMatchObject(C_DIFFERS)
       await cluster.rounds(1)
     }
-    stateOf('c').orders.a.get(699)!.cents -= 1
+    stateOf('c').orders.a.get(600)!.cents -= 1
     await cluster.rounds(PASS_ROUNDS / 2)
     expect([divergence(), cluster.lines.length]).toEqual([null, 1])
   })
@@ -147,11 +154,11 @@ describe('the path of a window', () => {
       (tenants, round) => tenants.delete(round),
     ],
   ])(
-    'a wrong last record is found although its container moves before each comparison: %s',
+    'a wrong record near the end is found although its container moves before each comparison: %s',
     async (_, create, move) => {
       const { cluster, stateOf, divergence } = await holding(() => ({ orders: create() }))
       const { orders } = stateOf('c')
-      const wrong = (orders.z ?? orders.get('z')).get(RECORD_COUNT - 1)
+      const wrong = (orders.z ?? orders.get('z')).get(BEFORE_NEWEST)
       wrong.cents += 1
       for (let round = 0; round < PASS_ROUNDS; round++) {
         for (const id of IDS) move(stateOf(id).orders, round)

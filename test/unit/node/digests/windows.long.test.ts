@@ -4,7 +4,14 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { WINDOW } from '../../../../src/node/digests/state-hashes.js'
 import { MAX_OBJECT_KEYS } from '../../../../src/node/digests/window-hash.js'
 import { ComparedCluster, IDS, PLACEMENTS } from '../../../support/compared-cluster.js'
-import { createShop, holding, ordersOf, PASS_ROUNDS, RECORD_COUNT } from '../../../support/large-fields.js'
+import {
+  BEFORE_NEWEST,
+  createShop,
+  holding,
+  ordersOf,
+  PASS_ROUNDS,
+  RECORD_COUNT,
+} from '../../../support/large-fields.js'
 
 /** Returns the positions of `orders` that each member hashes from now on. */
 function watchHashed(cluster: ComparedCluster): Map<string, Set<number>> {
@@ -44,7 +51,7 @@ describe('a wrong record in a large field', () => {
     expect(cluster.node('a').status().divergence).toMatchObject(C_DIFFERS)
   })
 
-  it.each([0, 1_234, RECORD_COUNT - 1])(
+  it.each([0, 1_234, BEFORE_NEWEST])(
     'a wrong record at position %i of a Map stays reported until it is repaired',
     async (position) => {
       const { cluster, stateOf, divergence } = await holding(() => ({ orders: new Map(ordersOf()) }))
@@ -170,7 +177,7 @@ describe('the choice of windows', () => {
 
   it('a record that is past the limit by itself is passed over and reported, and the others are compared', async () => {
     const { cluster, stateOf, divergence } = await holding(() => ({
-      orders: new Map(ordersOf(3)).set(1, { cents: 0, text: 'x'.repeat(6_000_000) }),
+      orders: new Map(ordersOf(100)).set(1, { cents: 0, text: 'x'.repeat(6_000_000) }),
     }))
     await cluster.rounds(5)
     stateOf('c').orders.get(2)!.cents += 1
