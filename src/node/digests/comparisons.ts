@@ -370,9 +370,9 @@ export class Comparisons {
       this.#own.summaries.names.get(window && isOfWindow(key) ? window.key : key) ?? '…'
     const fields = [...new Set(keys.map(nameOf))]
     // Other records of the field may have differed when the members last agreed.
-    return window && differingKeys.every(isOfWindow)
-      ? { ...dispute, agreedIndex: 0, fields, window }
-      : { ...dispute, fields }
+    if (window && differingKeys.every(isOfWindow)) return { ...dispute, agreedIndex: 0, fields, window }
+    const isOfSomeRecords = differingKeys.every((key) => isOfWindow(key) || this.#own.summaries.newestKeys.has(key))
+    return isOfSomeRecords ? { ...dispute, agreedIndex: 0, fields } : { ...dispute, fields }
   }
 
   #sendVerdicts({ term, index, told }: Comparison, { outcomes, majority }: Evaluation): void {

@@ -50,6 +50,11 @@ export class StateSummaries {
     return this.#hashes.containerKeys
   }
 
+  /** The keys of the latest summary that cover only the newest records of their field. */
+  get newestKeys(): ReadonlySet<number> {
+    return this.#hashes.newestKeys
+  }
+
   /** The fields that this node doesn't hash completely. */
   get uncomparedFields(): readonly UncomparedField[] {
     return [...this.#hashes.uncompared].map(([field, reason]) => ({ field, reason }))
