@@ -70,6 +70,12 @@ export function announceAwaitedCommit(core: Core, peer: NodeId, progress: Progre
   } else if (hasUnsentCommit(state, progress)) sendCommitNotice(core, peer, progress)
 }
 
+/** Leader only: announces the commit of the entries so far without a delay, as if their burst had ended. */
+export function announceCommitEagerly(core: Core): void {
+  core.state.indexBeforeBurst = core.state.log.lastIndex
+  announceCommit(core)
+}
+
 /** Leader only, on each tick: sends the commit announcements that no append carried before their deadline. */
 export function announceOverdueCommit(core: Core): void {
   if (core.state.now < core.state.commitBroadcastDeadline) return

@@ -1,6 +1,7 @@
 // Holds back the promotion of learners that have the log, until the driver has checked their states. A voter whose state
 // is wrong, or whose state machine fails during the replay, stops, and may take the majority with it. The core knows
 // nothing of states, so it only records what the driver reports.
+import { announceCommitEagerly } from './commit-broadcast.js'
 import type { Core } from './core.js'
 import type { LearnerCheckedEvent } from './event.js'
 import { votersOf } from './membership-change.js'
@@ -12,12 +13,15 @@ import type { NodeId } from './types.js'
  * Begins the check, and returns whether the change needed one. Called once the future voters have confirmed the change,
  * so that a hopeless one fails soon. The change that creates a cluster needs none, because it precedes every command.
  */
-export function beginLearnerCheck({ state, options }: Core, change: Change): boolean {
+export function beginLearnerCheck(core: Core, change: Change): boolean {
+  const { state, options } = core
   const isNeeded = options.checksLearners === true && state.founding === null
   if (!isNeeded || change.learnerCheck !== undefined || change.catchUps.length === 0) return false
   const awaited = change.catchUps.map(({ id }) => ({ id, lastApplied: 0 }))
   // The voters must confirm again afterwards, because they may die during a long replay.
   state.change = { ...change, confirmation: undefined, learnerCheck: { index: state.log.lastIndex, awaited } }
+  // The check waits until the members have applied that index.
+  announceCommitEagerly(core)
   return true
 }
 

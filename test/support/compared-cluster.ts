@@ -26,6 +26,8 @@ export class ComparedCluster {
   readonly lines: Record<string, unknown>[] = []
   /** Each `diverged` and `fatal` event, and each message that its receiver couldn't decode. */
   readonly alarms: unknown[] = []
+  /** The errors among the alarms. */
+  readonly errors: unknown[] = []
   /** Changes each message on its way. */
   rewrite: (message: raft.Message, from: string) => raft.Message = (message) => message
   readonly network = new raft.MemoryNetwork()
@@ -98,6 +100,11 @@ export class ComparedCluster {
     return this.clock.settled(promise, { stepMs: 10, withinMs: 60_000 })
   }
 
+  #onError(error: unknown): void {
+    this.alarms.push(error)
+    this.errors.push(error)
+  }
+
   async #open(id: string, machines: Machines, build: typeof THIS_BUILD): Promise<void> {
     this.#builds.set(id, build)
     const record = (fields: object, message: string) => {
@@ -129,7 +136,7 @@ export class ComparedCluster {
       await node.start()
     }
     this.node(id).on('diverged', (divergence) => void this.alarms.push(divergence))
-    this.node(id).on('fatal', (error) => void this.alarms.push(error))
+    this.node(id).on('fatal', (error) => this.#onError(error))
     await this.node(id).ready()
   }
 
@@ -140,7 +147,7 @@ export class ComparedCluster {
       try {
         send(to, (this.#builds.get(to.id) ?? build).decodeMessage(build.encodeMessage(this.rewrite(message, id))))
       } catch (error) {
-        this.alarms.push(error)
+        this.#onError(error)
       }
     }
     return transport

@@ -126,6 +126,12 @@ export class DeployedCluster {
     this.acknowledged += cents
   }
 
+  /** Writes so many entries that no further one causes a comparison under this leader. */
+  async passEarlyComparisons(): Promise<void> {
+    await this.settled(Promise.all(Array.from({ length: 256 }, () => this.#members.get('a')!.add(0))))
+    await this.clock.run(100)
+  }
+
   /** Reads linearizably on each running member, and returns the total or the code of the error. */
   async totals(): Promise<Record<string, number | string>> {
     const read = async ({ node, program }: Member) => (await node.read(() => program.total())).value

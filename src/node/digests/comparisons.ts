@@ -13,7 +13,6 @@ import { heardAt } from '../../core/progress.js'
 import { hasQuorum, isVoter } from '../../core/quorum.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import { isCompared } from '../application/machine-tree.js'
-import type { NodeRuntime } from '../runtime/runtime.js'
 import { answerOf, type KeyedAnswer } from './answers.js'
 import { ComparisonSchedule, type UncomparedVoter } from './comparison-schedule.js'
 import { type Divergence, groupByKeys, type UncomparedField } from './divergence.js'
@@ -25,7 +24,7 @@ import {
   type Evaluation,
   isConclusive,
 } from './divergence-rules.js'
-import { PromotionCheck } from './promotion-check.js'
+import { PromotionCheck, type PromotionRuntime } from './promotion-check.js'
 import type { Hashes } from './state-hashes.js'
 import type { StateSummaries } from './state-summary.js'
 import { WindowComparison } from './window-comparison.js'
@@ -36,10 +35,9 @@ const MAX_SENT_FIELDS = 8
 const MAX_SENT_NAME_LENGTH = 100
 
 /** The node runtime, plus what the comparison needs from the components above it. */
-export interface DigestCheckRuntime extends NodeRuntime {
-  readonly peers: {
+export interface DigestCheckRuntime extends PromotionRuntime {
+  readonly peers: PromotionRuntime['peers'] & {
     isConnected(peer: NodeId): boolean
-    hasNewProtocol(peer: NodeId): boolean
     maxMessageBytesOf(peer: NodeId): number
   }
   onDiverged(divergence: Divergence): void

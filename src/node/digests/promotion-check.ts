@@ -16,9 +16,14 @@ const REPEAT_TIMEOUTS = 2
 const STALL_TIMEOUTS = 20
 /** The same for a learner of helios-raft 0.2, whose replay looks like a stall, because it can't report progress. */
 const UNREPORTED_TIMEOUTS = 120
+/** A learner that restarts this often during one change is in a crash loop, in which it is neither silent nor stalled. */
+const MAX_RESTARTS = 3
 
-interface PromotionRuntime extends NodeRuntime {
-  readonly peers: { hasNewProtocol(peer: NodeId): boolean }
+export interface PromotionRuntime extends NodeRuntime {
+  readonly peers: {
+    hasNewProtocol(peer: NodeId): boolean
+    runOf(peer: NodeId): string | null
+  }
 }
 
 /** A comparison, as far as the check needs it. */
@@ -47,7 +52,9 @@ export class PromotionCheck {
   readonly #runtime: PromotionRuntime
   readonly #isReporting: boolean
   readonly #learners = new Map<NodeId, Learner>()
-  /** Identifies the change that they belong to. */
+  /** The runs of each future voter's process that have connected, also before its check has begun. */
+  readonly #runs = new Map<NodeId, Set<string>>()
+  /** Identifies the change that both belong to. */
   #changeKey = ''
 
   constructor(runtime: PromotionRuntime) {
@@ -78,8 +85,9 @@ export class PromotionCheck {
    */
   advance(current: Compared | null): void {
     const { change } = this.#runtime.state
-    if (change === null && this.#learners.size === 0) return
+    if (change === null && this.#changeKey === '') return
     this.#follow(change)
+    for (const { id } of change?.catchUps ?? []) this.#countRestarts(id)
     for (const [id, learner] of this.#learners) {
       // It has done its part, and the voters are still working through their backlog.
       const awaitsVoters = current?.isOpen === true && current.answers.has(id)
@@ -134,15 +142,29 @@ export class PromotionCheck {
   }
 
   #follow(change: Change | null): void {
-    const key = JSON.stringify([change?.origin, change?.boot, change?.id, change?.learnerCheck?.index])
-    if (key === this.#changeKey) return
-    this.#changeKey = key
-    this.#learners.clear()
-    const { index = 0, awaited = [] } = change?.learnerCheck ?? {}
+    const key = change === null ? '' : JSON.stringify([change.origin, change.boot, change.id])
+    if (key !== this.#changeKey) {
+      this.#changeKey = key
+      this.#learners.clear()
+      this.#runs.clear()
+    }
+    if (change?.learnerCheck === undefined || this.#learners.size > 0) return
+    const { index, awaited } = change.learnerCheck
     const { now: activeAt } = this.#runtime.state
     for (const { id } of awaited) {
       this.#learners.set(id, { index, lastApplied: 0, activeAt, askedAt: null, answeredAt: null, isDecided: false })
     }
+  }
+
+  #countRestarts(id: NodeId): void {
+    const { peers, state } = this.#runtime
+    const run = peers.runOf(id)
+    const runs = this.#runs.getOrInsert(id, new Set())
+    if (run === null || runs.has(run)) return
+    runs.add(run)
+    if (runs.size <= MAX_RESTARTS || !mayRefusePromotion(state, id)) return
+    const problem = uncheckedLearnerText(id, { cause: 'restarting', index: 0, lastApplied: 0 })
+    this.#tellCore({ member: id, outcome: 'unchecked', index: 0, problem })
   }
 
   /** Returns the learner if a comparison at this index can decide its check; otherwise null. */

@@ -6,10 +6,11 @@ const MAX_FIELDS = 3
 const MAX_FIELD_LENGTH = 60
 
 /** Why the state of a learner couldn't be checked. */
-export type UncheckedCause = 'silent' | 'stalled' | 'unreported' | 'partial' | 'voters'
+export type UncheckedCause = 'silent' | 'restarting' | 'stalled' | 'unreported' | 'partial' | 'voters'
 
 const CAUSES: Readonly<Record<UncheckedCause, string>> = {
   silent: 'has stopped answering. See its log: its apply may have thrown during the replay',
+  restarting: 'keeps restarting. See its log: its apply may throw during the replay',
   stalled: 'applies no more entries. See its log: its apply may hang',
   unreported:
     "hasn't applied the log in time, and its release of helios-raft can't report how far it is. See its log, and pause the writes if it lags",

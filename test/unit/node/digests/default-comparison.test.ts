@@ -37,7 +37,7 @@ describe.each(PLACEMENTS)('a plain state (%s)', { tags: 'slow' }, (placement) =>
       { kind: 'diverged', cause: expect.stringMatching(`in '${field}' .*: a, b \\| c`), fix: advice, members: IDS },
     ])
     expect(await register.metrics()).toContain('raft_diverged{node="a"} 1')
-    expect(cluster.alarms).toEqual([])
+    expect(cluster.alarms).toMatchObject([{ groups: [['a', 'b'], ['c']], fields: [field] }])
     expect(cluster.statuses).toMatchObject(IDS.map(() => ({ ready: true, explanation: null })))
 
     await cluster.restart('c', { main: counter() })
@@ -50,7 +50,7 @@ describe.each(PLACEMENTS)('a plain state (%s)', { tags: 'slow' }, (placement) =>
     const cluster = await new ComparedCluster(placement).start(wrongOnC())
     await cluster.propose(1)
     await cluster.compare()
-    expect(cluster.alarms).toMatchObject([
+    expect(cluster.errors).toMatchObject([
       { code: 'RAFT_DIVERGED', message: expect.stringMatching(`^'c' .*'${field}'`) },
     ])
     await cluster.propose(1)
@@ -67,7 +67,8 @@ describe.each(PLACEMENTS)('a plain state (%s)', { tags: 'slow' }, (placement) =>
     const cluster = await new ComparedCluster(placement).start(wrongOnC({ digest }))
     await cluster.propose(1)
     await cluster.compare()
-    expect(cluster.alarms).toMatchObject([{ groups: [['a', 'b'], ['c']] }, { code: 'RAFT_DIVERGED' }])
+    expect(cluster.alarms).toContainEqual(expect.objectContaining({ groups: [['a', 'b'], ['c']] }))
+    expect(cluster.errors).toMatchObject([{ code: 'RAFT_DIVERGED' }])
     expect(cluster.lines).toHaveLength(1)
   })
 
@@ -116,7 +117,7 @@ it("a difference in a nested part is named by its path, although another part's 
   for (const part of ['inner', 'broken']) await cluster.propose({ part, command: 1 })
   await cluster.compare()
   expect(cluster.node('a').status().divergence?.fields).toEqual(['main/inner/count'])
-  expect(cluster.alarms).toMatchObject([{ code: 'RAFT_DIVERGED' }, { fields: ['main/inner/count'] }])
+  expect(cluster.errors).toMatchObject([{ code: 'RAFT_DIVERGED' }])
 })
 
 it('a field that only some members skip as too large raises no alarm, and its size is still compared', {
@@ -186,7 +187,8 @@ it('the status prefers different digests to different hashes, and a former leade
   }))
   for (const part of ['hashed', 'digested']) await cluster.propose({ part, command: 1 })
   await cluster.compare()
-  expect([cluster.node('a').status().divergence]).toEqual(cluster.alarms)
+  expect(cluster.node('a').status().divergence).toEqual(cluster.alarms.at(-1))
+  expect(cluster.node('a').status().divergence?.fields).toBeUndefined()
   await cluster.lead('b')
   await cluster.compare()
   expect(cluster.node('a').status().divergence).toBeNull()

@@ -35,7 +35,7 @@ it('a new member with a wrong state answers no read because its digest throws on
   await cluster.propose(1_000)
   const { main, digest } = createBank(0.9)
   digest.mockImplementationOnce(fail)
-  await expect(cluster.replace('c', { main })).rejects.toThrow("differs from the majority's")
+  await expect(cluster.replace('c', { main })).rejects.toThrow("differs from the voters'")
 })
 
 it('a cluster whose digests always throw starts and serves, and asks for few comparisons', async () => {

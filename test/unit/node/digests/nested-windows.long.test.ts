@@ -37,7 +37,7 @@ describe.each(Object.keys(SHAPES))('records that are grouped as: %s', (shape) =>
     wrong.cents += 1
     await cluster.rounds(PASS_ROUNDS)
     expect(cluster.node('a').status().divergence).toMatchObject(C_DIFFERS)
-    expect(cluster.alarms).toMatchObject([{ code: 'RAFT_DIVERGED' }])
+    expect(cluster.errors).toMatchObject([{ code: 'RAFT_DIVERGED' }])
   })
 
   it("a missing first record stops its member, although it shifts all its container's windows", async () => {

@@ -129,6 +129,25 @@ describe('a learner that has not applied the log', () => {
     expect((await cluster.settled(cluster.nodes['a']!.propose(1))).result).toBe(1_011)
   })
 
+  it('stays a learner if it is restarted after each failed replay', async () => {
+    const cluster = await new Cluster().startAll()
+    await writeMany(cluster, 10)
+    const optionsOf = () => ({ stateMachine: slowBank(cluster.clock, 100, { throwsAt: 1_008 }) })
+    await cluster.startNew('d', optionsOf())
+    let error: unknown
+    cluster.nodes['a']!.addMember(member('d')).catch((thrown) => (error = thrown))
+
+    for (let left = 4; left > 0; left--) {
+      await cluster.clock.runUntil(() => cluster.nodes['d']!.status().role === 'failed', {
+        stepMs: 50,
+        withinMs: 5_000,
+      })
+      await cluster.startNew('d', optionsOf())
+    }
+
+    expect(error).toMatchObject({ code: 'RAFT_TIMEOUT', message: expect.stringContaining('keeps restarting') })
+  })
+
   it('stays a learner if its apply hangs, even in a state that is not compared', async () => {
     const cluster = await new Cluster(['a']).startAll(() => ({ stateMachine: new Counter() }))
     await cluster.startNew('b', { stateMachine: Object.assign(new Counter(), { apply: () => new Promise(() => {}) }) })
@@ -169,13 +188,18 @@ describe('a correct learner', () => {
     expect(cluster.clock.now() - askedAt).toBeLessThan(TIMEOUT_MS)
   })
 
-  it('is promoted although a test no longer advances its clock', async () => {
+  it('is promoted right after a burst of writes, although no time passes', async () => {
     const cluster = await new Cluster().startAll()
     await cluster.startNew('d')
+    const settle = async (promise: Promise<unknown>) => {
+      let isSettled = false
+      void promise.then(() => (isSettled = true))
+      for (let left = 100; left > 0 && !isSettled; left--) await cluster.clock.run(0)
+      return isSettled
+    }
+    for (let left = 10; left > 0; left--) await settle(cluster.nodes['a']!.propose(1))
 
-    await cluster.nodes['a']!.addMember(member('d'))
-
-    expect(suffrageOf(cluster, 'd')).toBe('voter')
+    expect(await settle(cluster.nodes['a']!.addMember(member('d')))).toBe(true)
   })
 
   it('is promoted if its state is not compared, and no member stores an answer', async () => {

@@ -84,6 +84,7 @@ describe('a changed rule that first matters after the first member was compared'
   async function withBadMember(): Promise<DeployedCluster> {
     const cluster = await new DeployedCluster().begin(good)
     expect(await cluster.restart(['c'], bad, 'crash')).toEqual(['ready'])
+    await cluster.passEarlyComparisons()
     await cluster.add('a', 1_000)
     await cluster.clock.run(200)
     return cluster
@@ -135,6 +136,7 @@ it('a member that is rolled back after the leader has compacted its log is ready
 describe('while one member is down, and another starts with a bad release', () => {
   async function withOneDown(ending: 'stop' | 'crash'): Promise<DeployedCluster> {
     const cluster = await new DeployedCluster().begin(good)
+    await cluster.passEarlyComparisons()
     await cluster.add('a', 1_000)
     await cluster.clock.run(300)
     await cluster.stop(['b'], ending)
@@ -166,8 +168,7 @@ describe('while one member is down, and another starts with a bad release', () =
 describe.each([[ABC], [['a']]])('a write just before %j restart together with a bad release', (ids) => {
   async function justWritten(): Promise<DeployedCluster> {
     const cluster = await new DeployedCluster({ ids }).begin(good)
-    // A new leader's first entries are compared early.
-    await Promise.all(Array.from({ length: 256 }, () => cluster.add('a', 0)))
+    await cluster.passEarlyComparisons()
     await cluster.add('a', 1_000)
     return cluster
   }

@@ -64,7 +64,7 @@ describe('a wrong record in a large field', () => {
       expect(diagnose(cluster.statuses)).toMatchObject([{ kind: 'diverged', severity: 'error' }])
       stateOf('c').orders.get(position)!.cents -= 1
       await cluster.rounds(PASS_ROUNDS)
-      expect([divergence(), cluster.alarms, cluster.lines.length]).toEqual([null, [], 1])
+      expect([divergence(), cluster.errors, cluster.lines.length]).toEqual([null, [], 1])
     },
   )
 
@@ -128,7 +128,7 @@ describe("a difference in a window, under onDivergence: 'stop'", () => {
     const { cluster, stateOf, divergence } = await holdingOrders()
     stateOf('c').orders.get(1_234)!.cents += 1
     await cluster.rounds(PASS_ROUNDS + 1)
-    expect(cluster.alarms).toMatchObject([{ code: 'RAFT_DIVERGED', message: expect.stringContaining("'orders'") }])
+    expect(cluster.errors).toMatchObject([{ code: 'RAFT_DIVERGED', message: expect.stringContaining("'orders'") }])
     await expect(cluster.restart('c', { main: createShop() })).rejects.toThrow(/'c' stays off.*'orders'/)
     await cluster.rounds(PASS_ROUNDS)
     expect(divergence()).toMatchObject(C_DIFFERS)
@@ -148,7 +148,7 @@ describe("a difference in a window, under onDivergence: 'stop'", () => {
     stateOf('b').orders.get(1_234)!.cents -= 1
     stateOf('c').orders.get(1_234)!.cents -= 2
     await cluster.rounds(1 / 4)
-    expect([comparisons(), cluster.alarms]).toEqual([IDS.map(() => undefined), []])
+    expect([comparisons(), cluster.errors]).toEqual([IDS.map(() => undefined), []])
   })
 })
 
