@@ -334,10 +334,12 @@ export class Comparisons {
     const before = this.dispute
     const dispute = this.#disputeOf(comparison, evaluation)
     this.dispute = dispute
-    if (dispute === null && ballot.answers.size === ballot.members.length)
+    if (dispute === null && ballot.answers.size === ballot.members.length) {
       this.#agreedIndex = Math.max(this.#agreedIndex, comparison.index)
-    if (this.#hasRunningSuspect(dispute))
+    }
+    if (this.#hasRunningSuspect(dispute)) {
       this.#schedule.hurry(state.now + DISPUTE_TIMEOUTS * settings.electionTimeoutMs)
+    }
     if (dispute !== null && evaluation.differingKeys.length > 0) {
       // Under 'report', `windows` logs its own differences, because it remembers them from one pass to the next.
       const isLogged = describes(before, dispute) || (this.#isReporting && dispute.window !== undefined)

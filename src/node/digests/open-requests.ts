@@ -59,8 +59,8 @@ export class OpenRequests {
     this.#reportedIndex = lastApplied
     this.#reportAt = state.now + settings.heartbeatIntervalMs
     const { term, index } = oldest.request
-    if (term === state.currentTerm)
-      this.#context.send(oldest.leader, { type: 'digestProgress', term, index, lastApplied })
+    if (term !== state.currentTerm) return
+    this.#context.send(oldest.leader, { type: 'digestProgress', term, index, lastApplied })
   }
 
   #add(opened: OpenRequest): void {

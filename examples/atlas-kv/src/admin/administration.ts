@@ -108,8 +108,8 @@ export class Administration {
    * because a rejection would imply that nothing changed.
    */
   async #throwPartialAdd(error: unknown, added: string | null): Promise<never> {
-    if (added === null || !isRaftError(error, 'RAFT_TIMEOUT', 'RAFT_DIVERGED') || error.outcome === 'unknown')
-      throw error
+    const isRefusedVote = isRaftError(error, 'RAFT_TIMEOUT', 'RAFT_DIVERGED') && error.outcome !== 'unknown'
+    if (added === null || !isRefusedVote) throw error
     const isIn = await this.#confirmQuorum()
       .then(() => this.#find(added) !== null)
       .catch(() => true)
