@@ -85,6 +85,8 @@ export class Comparisons {
   #ledTerm: Term | null = null
   /** The last index at which this leader saw all members agree. */
   #agreedIndex: LogIndex = 0
+  /** The last index at which it saw a majority agree. */
+  #majorityIndex: LogIndex = 0
   #verdictCount = 0
 
   constructor(runtime: DigestCheckRuntime, own: OwnMember) {
@@ -141,7 +143,7 @@ export class Comparisons {
     const ledTerm = state.role === 'leader' ? state.currentTerm : null
     if (ledTerm !== this.#ledTerm) this.#onLeadership(ledTerm)
     const comparison = this.#comparison
-    this.#promotions.advance(comparison)
+    this.#promotions.advance()
     if (comparison?.isOpen === true && this.#isOver(comparison)) this.#close(comparison)
     if (this.#comparison?.isOpen === true) return
     const isDue = this.#isCompared && this.#schedule.takeInterval()
@@ -165,8 +167,9 @@ export class Comparisons {
     if (pending !== null) this.#pending.set(from, pending)
     const comparison = this.#comparison
     if (comparison?.isOpen !== true || !isVoter(state.quorum, from) || comparison.answers.has(from)) return
-    // A member that has started since can form a majority with this leader only in a new comparison.
-    const isSuperseded = this.#requests.size > 0 && comparison.answers.has(options.id)
+    // A voter that has started since can form a majority with this leader only in a new comparison.
+    const isSuperseded =
+      comparison.answers.has(options.id) && this.#requests.keys().some((id) => isVoter(state.quorum, id))
     if (isSuperseded || this.#hasQuorum(comparison)) return
     comparison.endsAt = state.now + ANSWER_TIMEOUTS * settings.electionTimeoutMs
   }
@@ -179,6 +182,7 @@ export class Comparisons {
     const comparison = this.#comparisonAt(from, response.index)
     this.#pending.delete(from)
     if (comparison === null) return
+    const hadQuorum = this.#hasQuorum(comparison)
     comparison.answers.set(from, answer)
     comparison.hashes.set(from, new Map(response.hashes))
     if (answer.standing !== 'partial') this.#schedule.onCompared(from)
@@ -189,7 +193,7 @@ export class Comparisons {
     if (dispute !== undefined && dispute.index > knownIndex) comparison.earlier = dispute
     // An established learner waits for nothing, and a hundred of them would each cost an evaluation.
     const isWaiting = isVoter(state.quorum, from) || answer.standing !== 'established' || this.#promotions.awaits(from)
-    if (!comparison.isOpen) this.#evaluateLateAnswer(comparison)
+    if (!comparison.isOpen) this.#evaluateLateAnswer(comparison, hadQuorum)
     else if (this.#isOver(comparison)) this.#close(comparison)
     else if (isWaiting) this.#evaluateIfConclusive(comparison)
     this.#runtime.wake()
@@ -215,6 +219,7 @@ export class Comparisons {
     this.#ledTerm = ledTerm
     this.#comparison = null
     this.#agreedIndex = 0
+    this.#majorityIndex = 0
     this.#pending.clear()
     this.#schedule.reset()
     this.windows.reset()
@@ -313,7 +318,11 @@ export class Comparisons {
     if (isConclusive(this.#ballotOf(comparison), this.#awaited)) this.#evaluate(comparison)
   }
 
-  #evaluateLateAnswer(comparison: Comparison): void {
+  /** @param hadQuorum - whether a majority of the voters had answered before */
+  #evaluateLateAnswer(comparison: Comparison, hadQuorum: boolean): void {
+    // It may lack the voter that breaks a tie, and must not contradict members that have had a majority since.
+    const mayLackVoter = !hadQuorum && comparison.index < this.#majorityIndex
+    if (mayLackVoter && [...evaluate(this.#ballotOf(comparison)).outcomes.values()].includes('contradicted')) return
     this.#evaluate(comparison)
     const latest = this.#comparison
     if (latest === null || latest === comparison) return
@@ -337,6 +346,7 @@ export class Comparisons {
     if (dispute === null && ballot.answers.size === ballot.members.length) {
       this.#agreedIndex = Math.max(this.#agreedIndex, comparison.index)
     }
+    if (evaluation.majority.size > 0) this.#majorityIndex = Math.max(this.#majorityIndex, comparison.index)
     if (this.#hasRunningSuspect(dispute)) {
       this.#schedule.hurry(state.now + DISPUTE_TIMEOUTS * settings.electionTimeoutMs)
     }

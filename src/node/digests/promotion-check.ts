@@ -4,6 +4,7 @@ import type { LearnerCheckedEvent } from '../../core/event.js'
 import { mayRefusePromotion } from '../../core/learner-check.js'
 import { SILENT_TIMEOUTS } from '../../core/membership.js'
 import { heardAt } from '../../core/progress.js'
+import { hasQuorum, isVoter } from '../../core/quorum.js'
 import type { Change } from '../../core/state.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
 import { type UncheckedCause, uncheckedLearnerText, wrongLearnerText } from '../failures/promotion-text.js'
@@ -12,10 +13,12 @@ import { type Answer, type Ballot, type Evaluation, hasNothingToCompare, promoti
 
 /** How long the leader waits for a sign of a learner before it asks again, in election timeouts. */
 const REPEAT_TIMEOUTS = 2
-/** How long a learner may apply nothing, or give answers that prove nothing, in election timeouts. */
+/** How long the members that a check waits for may apply nothing, in election timeouts. */
 const STALL_TIMEOUTS = 20
 /** The same for a learner of helios-raft 0.2, whose replay looks like a stall, because it can't report progress. */
 const UNREPORTED_TIMEOUTS = 120
+/** A large state takes several answers to cover. A learner with this many partial ones probably has a failing digest. */
+const MAX_PARTIAL_ANSWERS = 10
 /** A learner that restarts this often during one change is in a crash loop, in which it is neither silent nor stalled. */
 const MAX_RESTARTS = 3
 
@@ -26,24 +29,21 @@ export interface PromotionRuntime extends NodeRuntime {
   }
 }
 
-/** A comparison, as far as the check needs it. */
-interface Compared {
-  readonly isOpen: boolean
-  readonly answers: ReadonlyMap<NodeId, Answer>
-}
+type Report = Omit<LearnerCheckedEvent, 'type' | 'now'>
 
 interface Learner {
   /** The index that it must apply. */
   readonly index: LogIndex
+  readonly beganAt: number
   lastApplied: LogIndex
-  /** When it last advanced or answered, or when its check began. */
-  activeAt: number
   /** When the latest comparison since then began; null if none has. */
   askedAt: number | null
-  /** When it first answered; null if it hasn't. */
-  answeredAt: number | null
-  /** Whether its latest answer lacked a part of its state. */
-  isPartial?: boolean
+  /** When the members that it waits for last advanced: itself until it has given a whole answer, and then the voters. */
+  activeAt: number
+  partialCount: number
+  hasAnswered: boolean
+  /** How it compares with the leader. That decides only if too few voters answer; null if it isn't known. */
+  fallback: Report | null
   /** Whether the core has been told the result. */
   isDecided: boolean
 }
@@ -79,43 +79,49 @@ export class PromotionCheck {
     return this.#learners.size > 0 && this.#learners.keys().some((id) => this.needsComparison(id))
   }
 
-  /**
-   * Follows the core's change, and gives up on a learner that has stalled. Called in each turn.
-   * @param current - the latest comparison
-   */
-  advance(current: Compared | null): void {
+  /** Follows the core's change, and ends a check that has stalled. Called in each turn. */
+  advance(): void {
     const { change } = this.#runtime.state
     if (change === null && this.#changeKey === '') return
     this.#follow(change)
     for (const { id } of change?.catchUps ?? []) this.#countRestarts(id)
     for (const [id, learner] of this.#learners) {
-      // It has done its part, and the voters are still working through their backlog.
-      const awaitsVoters = current?.isOpen === true && current.answers.has(id)
-      const cause = learner.isDecided || awaitsVoters ? null : this.#stallOf(id, learner)
-      if (cause !== null) this.#giveUp(id, learner, cause)
+      const cause = learner.isDecided ? null : this.#stallOf(id, learner)
+      if (cause === null) continue
+      const { index, lastApplied, fallback } = learner
+      const problem = uncheckedLearnerText(id, { cause, index, lastApplied })
+      // Voters that have stalled must be replaceable.
+      const hasFallback = fallback !== null && (cause === 'voters' || cause === 'partial')
+      this.#decide(learner, hasFallback ? fallback : { member: id, outcome: 'unchecked', index: lastApplied, problem })
     }
   }
 
   /** Called when a comparison begins. */
   onAsked(): void {
-    for (const learner of this.#learners.values()) learner.askedAt = this.#runtime.state.now
+    const { now } = this.#runtime.state
+    for (const learner of this.#learners.values()) {
+      if (learner.askedAt === null) learner.activeAt = now
+      learner.askedAt = now
+    }
   }
 
   onProgress(id: NodeId, lastApplied: LogIndex): void {
-    const learner = this.#learners.get(id)
-    if (learner === undefined || learner.isDecided || lastApplied === learner.lastApplied) return
-    learner.lastApplied = lastApplied
-    learner.activeAt = this.#runtime.state.now
-    this.#tellCore({ member: id, outcome: 'applying', index: lastApplied })
+    const { now, quorum } = this.#runtime.state
+    for (const [each, learner] of this.#learners) {
+      if (learner.hasAnswered ? isVoter(quorum, id) : each === id) learner.activeAt = now
+      if (each === id) this.#onApplied(id, learner, lastApplied)
+    }
   }
 
   onAnswer(id: NodeId, index: LogIndex, answer: Answer): void {
     const learner = this.#undecided(id, index)
     if (learner === null) return
-    this.onProgress(id, index)
-    learner.answeredAt ??= this.#runtime.state.now
-    learner.isPartial = answer.standing === 'partial'
-    if (this.#isReporting || hasNothingToCompare(answer)) this.#pass(id, learner, index)
+    this.#onApplied(id, learner, index)
+    if (!learner.hasAnswered) learner.activeAt = this.#runtime.state.now
+    if (answer.standing === 'partial') learner.partialCount += 1
+    else learner.hasAnswered = true
+    if (this.#isReporting || hasNothingToCompare(answer))
+      this.#decide(learner, { member: id, outcome: 'passed', index })
   }
 
   /** @param fields - the fields in which the members differ, as in `Divergence` */
@@ -125,19 +131,21 @@ export class PromotionCheck {
   ): void {
     const { state, options } = this.#runtime
     if (state.change === null || this.#isReporting) return
+    const hasEnoughVoters = hasQuorum(ballot.quorum, new Set(ballot.answers.keys()))
     for (const id of ballot.answers.keys()) {
       const learner = this.#undecided(id, index)
       // A learner that is outvoted stops, even before its check has begun.
       const isOutvoted = evaluation.outcomes.get(id) === 'outvoted' && mayRefusePromotion(state, id)
       if (learner === null && !isOutvoted) continue
       const promotion = promotionOf(id, { ballot, evaluation, leader: options.id })
-      if (promotion === 'differs') {
-        const problem = wrongLearnerText(id, { index, fields, isOutvoted })
-        this.#tellCore({ member: id, outcome: 'diverged', index, problem })
-      }
-      if (learner === null) continue
-      if (promotion === 'differs') learner.isDecided = true
-      else if (promotion === 'agrees') this.#pass(id, learner, index)
+      if (promotion === null) continue
+      const report: Report =
+        promotion === 'agrees'
+          ? { member: id, outcome: 'passed', index }
+          : { member: id, outcome: 'diverged', index, problem: wrongLearnerText(id, { index, fields, isOutvoted }) }
+      if (learner === null) this.#tellCore(report)
+      else if (hasEnoughVoters) this.#decide(learner, report)
+      else learner.fallback = report
     }
   }
 
@@ -150,10 +158,10 @@ export class PromotionCheck {
     }
     if (change?.learnerCheck === undefined || this.#learners.size > 0) return
     const { index, awaited } = change.learnerCheck
-    const { now: activeAt } = this.#runtime.state
-    for (const { id } of awaited) {
-      this.#learners.set(id, { index, lastApplied: 0, activeAt, askedAt: null, answeredAt: null, isDecided: false })
-    }
+    const { now } = this.#runtime.state
+    const times = { beganAt: now, activeAt: now, askedAt: null }
+    const answers = { lastApplied: 0, partialCount: 0, hasAnswered: false, fallback: null, isDecided: false }
+    for (const { id } of awaited) this.#learners.set(id, { index, ...times, ...answers })
   }
 
   #countRestarts(id: NodeId): void {
@@ -173,32 +181,31 @@ export class PromotionCheck {
     return learner !== undefined && !learner.isDecided && index >= learner.index ? learner : null
   }
 
-  #stallOf(id: NodeId, { activeAt, answeredAt, isPartial }: Learner): UncheckedCause | null {
+  #stallOf(id: NodeId, { beganAt, askedAt, activeAt, partialCount, hasAnswered }: Learner): UncheckedCause | null {
     const { state, settings, peers } = this.#runtime
     const timeoutsSince = (at: number): number =>
       (state.now - Math.max(at, state.quorumCheckSince)) / settings.electionTimeoutMs
     if (timeoutsSince(heardAt(state, state.progress.get(id))) >= SILENT_TIMEOUTS) return 'silent'
-    if (answeredAt !== null) {
-      const cause = isPartial === true ? 'partial' : 'voters'
-      return timeoutsSince(answeredAt) >= STALL_TIMEOUTS ? cause : null
-    }
+    // An earlier comparison is still waiting for the voters' backlog.
+    if (askedAt === null) return null
+    if (hasAnswered) return timeoutsSince(activeAt) >= STALL_TIMEOUTS ? 'voters' : null
+    if (partialCount >= MAX_PARTIAL_ANSWERS && timeoutsSince(beganAt) >= STALL_TIMEOUTS) return 'partial'
     if (peers.hasNewProtocol(id)) return timeoutsSince(activeAt) >= STALL_TIMEOUTS ? 'stalled' : null
     return timeoutsSince(activeAt) >= UNREPORTED_TIMEOUTS ? 'unreported' : null
   }
 
-  #pass(id: NodeId, learner: Learner, index: LogIndex): void {
-    learner.isDecided = true
-    this.#tellCore({ member: id, outcome: 'passed', index })
+  #onApplied(id: NodeId, learner: Learner, lastApplied: LogIndex): void {
+    if (learner.isDecided || lastApplied <= learner.lastApplied) return
+    learner.lastApplied = lastApplied
+    this.#tellCore({ member: id, outcome: 'applying', index: lastApplied })
   }
 
-  #giveUp(id: NodeId, learner: Learner, cause: UncheckedCause): void {
+  #decide(learner: Learner, report: Report): void {
     learner.isDecided = true
-    const { index, lastApplied } = learner
-    const problem = uncheckedLearnerText(id, { cause, index, lastApplied })
-    this.#tellCore({ member: id, outcome: 'unchecked', index: lastApplied, problem })
+    this.#tellCore(report)
   }
 
-  #tellCore(report: Omit<LearnerCheckedEvent, 'type' | 'now'>): void {
+  #tellCore(report: Report): void {
     this.#runtime.push({ type: 'learnerChecked', ...report })
   }
 }

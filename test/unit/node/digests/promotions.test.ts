@@ -80,6 +80,21 @@ describe('a learner whose state differs', () => {
     await expect(cluster.settled(cluster.nodes['a']!.promote('d'))).rejects.toMatchObject(DIVERGED)
   })
 
+  it("is compared with the voters despite their backlog, although it has the leader's wrong state", async () => {
+    const cluster = new Cluster()
+    await cluster.startAll((id) => (id === 'a' ? {} : { stateMachine: slowBank(cluster.clock, 30) }))
+    await cluster.passEarlyComparisons()
+    await cluster.compare()
+    await cluster.settled(cluster.nodes['a']!.proposeMany(Array.from({ length: 500 }, () => 0)))
+    cluster.states['a']!.cents *= 2
+    await cluster.startNew('d', { stateMachine: bank(2) })
+
+    await expect(cluster.settled(cluster.nodes['a']!.addMember(member('d')))).rejects.toThrow()
+
+    await cluster.compare()
+    expect(await cluster.settled(cluster.read('b'))).toBe(1_000)
+  })
+
   it('is promoted with force', async () => {
     const cluster = await new Cluster().startAll()
     await cluster.startNew('d', { stateMachine: bank(2), onDivergence: 'report' })
@@ -200,6 +215,50 @@ describe('a correct learner', () => {
     for (let left = 10; left > 0; left--) await settle(cluster.nodes['a']!.propose(1))
 
     expect(await settle(cluster.nodes['a']!.addMember(member('d')))).toBe(true)
+  })
+
+  it("is promoted after the voters' long backlog", async () => {
+    const cluster = new Cluster()
+    await cluster.startAll(() => ({ stateMachine: slowBank(cluster.clock, 100) }))
+    void cluster.nodes['a']!.proposeMany(
+      Array.from({ length: 300 }, () => 1),
+      { timeoutMs: 60_000 },
+    )
+    await cluster.clock.run(2 * TIMEOUT_MS)
+    await cluster.startNew('d', { stateMachine: slowBank(cluster.clock, 100) })
+
+    await cluster.settled(cluster.nodes['a']!.addMember(member('d')))
+
+    expect(cluster.states['d']!.cents).toBe(1_300)
+  })
+
+  it('is promoted if its first answer is partial, and its next one follows after a long backlog', async () => {
+    const cluster = await new Cluster().startAll()
+    await writeMany(cluster, 100)
+    await cluster.startNew('d', { stateMachine: slowBank(cluster.clock, 200) })
+    let answerCount = 0
+    cluster.rewrite = (message, _, from) =>
+      from === 'd' && message.type === 'digestResponse' && answerCount++ === 0
+        ? { ...message, standing: 'partial' }
+        : message
+    const adding = cluster.nodes['a']!.addMember(member('d'))
+    await cluster.clock.run(2 * TIMEOUT_MS)
+    await writeMany(cluster, 100)
+
+    await cluster.settled(adding)
+
+    expect(cluster.states['d']!.cents).toBe(1_200)
+  })
+
+  it("replaces a voter that answers no comparison, once it has the leader's state", async () => {
+    const cluster = new Cluster(['a', 'b'])
+    await cluster.startAll()
+    cluster.rewrite = (message, _, from) => (from === 'b' && message.type === 'digestResponse' ? null : message)
+    await cluster.startNew('d')
+
+    await cluster.settled(cluster.nodes['a']!.changeMembership(['a', 'd'].map(member)))
+
+    expect(suffrageOf(cluster, 'd')).toBe('voter')
   })
 
   it('is promoted if its state is not compared, and no member stores an answer', async () => {

@@ -85,6 +85,22 @@ describe('with a backlog', () => {
     expect(cluster.nodes['a']!.status().divergence?.groups).toEqual([['a', 'b'], ['c']])
   })
 
+  it('on one member, its late answer does not contradict a majority that has agreed since', async () => {
+    const cluster = new Cluster()
+    await cluster.startAll((id) => (id === 'c' ? { stateMachine: slowBank(cluster.clock, 100) } : {}))
+    await cluster.crash('b')
+    const write = () => cluster.settled(cluster.nodes['a']!.proposeMany(Array.from({ length: 300 }, () => 1)))
+    await write()
+    cluster.states['c']!.cents += 1
+    await cluster.compare()
+    await write()
+    await cluster.settled((await cluster.start('b')).ready())
+
+    await cluster.clock.runUntil(() => hasStopped(cluster, 'c'), { stepMs: 500, withinMs: 8 * INTERVAL_MS })
+
+    expect(cluster.lines.filter((line) => line.includes('Refusing calls'))).toEqual([])
+  })
+
   it('on one member, the others are still compared in each interval', async () => {
     const cluster = await withLaggingVoter()
     const indexes = recordComparisons(cluster)
