@@ -29,6 +29,19 @@ export function awaitsLearnerCheck({ learnerCheck }: Change): boolean {
   return learnerCheck !== undefined && learnerCheck.awaited.length > 0
 }
 
+/**
+ * Whether a new request takes the place of the change in progress. A node that joins by itself asks again, so its replay
+ * needn't block other changes. It doesn't yield to another learner that joins, or the two would interrupt each other.
+ */
+export function yieldsToRequest({ change, progress }: CoreView, request: Pick<Change, 'origin' | 'asked'>): boolean {
+  if (change === null || !awaitsLearnerCheck(change) || !isJoin(change)) return false
+  return !isJoin(request) || !progress.has(request.origin ?? '')
+}
+
+function isJoin({ origin, asked }: Pick<Change, 'origin' | 'asked'>): boolean {
+  return asked.type === 'add' && asked.members.every(({ id }) => id === origin)
+}
+
 /** Whether the change in progress would give this learner a vote, and may still be refused because of its state. */
 export function mayRefusePromotion({ change, quorum, founding }: CoreView, id: NodeId): boolean {
   if (change === null || change.force || change.phase === 'voting' || founding !== null) return false

@@ -270,9 +270,9 @@ export class Comparisons {
       ...(window && { pathWindow: window }),
     } as const
     for (const peer of state.progress.keys()) this.#runtime.send(peer, request)
-    this.#requests.clear()
     this.#schedule.onAsked(this.#awaited)
-    this.#promotions.onAsked()
+    this.#promotions.onAsked(this.#requests)
+    this.#requests.clear()
     for (const id of this.#pending.keys()) if (!this.#leads(id, term)) this.#pending.delete(id)
     this.#comparison = {
       term,

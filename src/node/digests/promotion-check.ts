@@ -13,12 +13,18 @@ import { type Answer, type Ballot, type Evaluation, hasNothingToCompare, promoti
 
 /** How long the leader waits for a sign of a learner before it asks again, in election timeouts. */
 const REPEAT_TIMEOUTS = 2
-/** How long the members that a check waits for may apply nothing, in election timeouts. */
-const STALL_TIMEOUTS = 20
-/** The same for a learner of helios-raft 0.2, whose replay looks like a stall, because it can't report progress. */
-const UNREPORTED_TIMEOUTS = 120
-/** A large state takes several answers to cover. A learner with this many partial ones probably has a failing digest. */
-const MAX_PARTIAL_ANSWERS = 10
+/**
+ * How long a learner may apply nothing, in election timeouts. A migration or a snapshot may take long, and the whole
+ * replay of a learner of helios-raft 0.2 looks like a stall, because it can't report progress.
+ */
+const LEARNER_STALL_TIMEOUTS = 120
+/** How long the voters may apply nothing while a learner that has answered waits for them, in election timeouts. */
+const VOTER_STALL_TIMEOUTS = 20
+/**
+ * How often the leader asks again after a partial answer. That doesn't count the comparisons that a learner asks for
+ * itself, as it does until its answers have covered a large state.
+ */
+const MAX_PARTIAL_REPEATS = 10
 /** A learner that restarts this often during one change is in a crash loop, in which it is neither silent nor stalled. */
 const MAX_RESTARTS = 3
 
@@ -34,14 +40,14 @@ type Report = Omit<LearnerCheckedEvent, 'type' | 'now'>
 interface Learner {
   /** The index that it must apply. */
   readonly index: LogIndex
-  readonly beganAt: number
   lastApplied: LogIndex
   /** When the latest comparison since then began; null if none has. */
   askedAt: number | null
   /** When the members that it waits for last advanced: itself until it has given a whole answer, and then the voters. */
   activeAt: number
-  partialCount: number
-  hasAnswered: boolean
+  /** Its best answer so far. */
+  answer: 'none' | 'partial' | 'whole'
+  partialRepeats: number
   /** How it compares with the leader. That decides only if too few voters answer; null if it isn't known. */
   fallback: Report | null
   /** Whether the core has been told the result. */
@@ -96,10 +102,14 @@ export class PromotionCheck {
     }
   }
 
-  /** Called when a comparison begins. */
-  onAsked(): void {
+  /**
+   * Called when a comparison begins.
+   * @param requests - the members that have asked for it
+   */
+  onAsked(requests: { has(id: NodeId): boolean }): void {
     const { now } = this.#runtime.state
-    for (const learner of this.#learners.values()) {
+    for (const [id, learner] of this.#learners) {
+      if (learner.answer === 'partial' && this.needsComparison(id) && !requests.has(id)) learner.partialRepeats += 1
       if (learner.askedAt === null) learner.activeAt = now
       learner.askedAt = now
     }
@@ -108,7 +118,7 @@ export class PromotionCheck {
   onProgress(id: NodeId, lastApplied: LogIndex): void {
     const { now, quorum } = this.#runtime.state
     for (const [each, learner] of this.#learners) {
-      if (learner.hasAnswered ? isVoter(quorum, id) : each === id) learner.activeAt = now
+      if (learner.answer === 'whole' ? isVoter(quorum, id) : each === id) learner.activeAt = now
       if (each === id) this.#onApplied(id, learner, lastApplied)
     }
   }
@@ -117,9 +127,10 @@ export class PromotionCheck {
     const learner = this.#undecided(id, index)
     if (learner === null) return
     this.#onApplied(id, learner, index)
-    if (!learner.hasAnswered) learner.activeAt = this.#runtime.state.now
-    if (answer.standing === 'partial') learner.partialCount += 1
-    else learner.hasAnswered = true
+    if (learner.answer !== 'whole') {
+      learner.activeAt = this.#runtime.state.now
+      learner.answer = answer.standing === 'partial' ? 'partial' : 'whole'
+    }
     if (this.#isReporting || hasNothingToCompare(answer))
       this.#decide(learner, { member: id, outcome: 'passed', index })
   }
@@ -158,10 +169,18 @@ export class PromotionCheck {
     }
     if (change?.learnerCheck === undefined || this.#learners.size > 0) return
     const { index, awaited } = change.learnerCheck
-    const { now } = this.#runtime.state
-    const times = { beganAt: now, activeAt: now, askedAt: null }
-    const answers = { lastApplied: 0, partialCount: 0, hasAnswered: false, fallback: null, isDecided: false }
-    for (const { id } of awaited) this.#learners.set(id, { index, ...times, ...answers })
+    for (const { id } of awaited) {
+      this.#learners.set(id, {
+        index,
+        lastApplied: 0,
+        askedAt: null,
+        activeAt: this.#runtime.state.now,
+        answer: 'none',
+        partialRepeats: 0,
+        fallback: null,
+        isDecided: false,
+      })
+    }
   }
 
   #countRestarts(id: NodeId): void {
@@ -181,17 +200,17 @@ export class PromotionCheck {
     return learner !== undefined && !learner.isDecided && index >= learner.index ? learner : null
   }
 
-  #stallOf(id: NodeId, { beganAt, askedAt, activeAt, partialCount, hasAnswered }: Learner): UncheckedCause | null {
+  #stallOf(id: NodeId, { askedAt, activeAt, answer, partialRepeats }: Learner): UncheckedCause | null {
     const { state, settings, peers } = this.#runtime
     const timeoutsSince = (at: number): number =>
       (state.now - Math.max(at, state.quorumCheckSince)) / settings.electionTimeoutMs
     if (timeoutsSince(heardAt(state, state.progress.get(id))) >= SILENT_TIMEOUTS) return 'silent'
     // An earlier comparison is still waiting for the voters' backlog.
     if (askedAt === null) return null
-    if (hasAnswered) return timeoutsSince(activeAt) >= STALL_TIMEOUTS ? 'voters' : null
-    if (partialCount >= MAX_PARTIAL_ANSWERS && timeoutsSince(beganAt) >= STALL_TIMEOUTS) return 'partial'
-    if (peers.hasNewProtocol(id)) return timeoutsSince(activeAt) >= STALL_TIMEOUTS ? 'stalled' : null
-    return timeoutsSince(activeAt) >= UNREPORTED_TIMEOUTS ? 'unreported' : null
+    if (answer === 'whole') return timeoutsSince(activeAt) >= VOTER_STALL_TIMEOUTS ? 'voters' : null
+    if (partialRepeats >= MAX_PARTIAL_REPEATS) return 'partial'
+    if (timeoutsSince(activeAt) < LEARNER_STALL_TIMEOUTS) return null
+    return peers.hasNewProtocol(id) ? 'stalled' : 'unreported'
   }
 
   #onApplied(id: NodeId, learner: Learner, lastApplied: LogIndex): void {

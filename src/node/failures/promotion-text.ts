@@ -11,7 +11,7 @@ export type UncheckedCause = 'silent' | 'restarting' | 'stalled' | 'unreported' 
 const CAUSES: Readonly<Record<UncheckedCause, string>> = {
   silent: 'has stopped answering. See its log: its apply may have thrown during the replay',
   restarting: 'keeps restarting. See its log: its apply may throw during the replay',
-  stalled: 'applies no more entries. See its log: its apply may hang',
+  stalled: 'applies no more entries. See its log: its apply, a query or a snapshot may hang',
   unreported:
     "hasn't applied the log in time, and its release of helios-raft can't report how far it is. See its log, and pause the writes if it lags",
   partial: "can't summarize all of its state. See its log: its digest may fail",

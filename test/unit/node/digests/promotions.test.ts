@@ -167,10 +167,29 @@ describe('a learner that has not applied the log', () => {
     const cluster = await new Cluster(['a']).startAll(() => ({ stateMachine: new Counter() }))
     await cluster.startNew('b', { stateMachine: Object.assign(new Counter(), { apply: () => new Promise(() => {}) }) })
 
-    await expect(cluster.settled(cluster.nodes['a']!.addMember(member('b')))).rejects.toMatchObject({
+    const adding = cluster.nodes['a']!.addMember(member('b'))
+
+    await expect(cluster.clock.settled(adding, { stepMs: 500, withinMs: 70_000 })).rejects.toMatchObject({
       code: 'RAFT_TIMEOUT',
-      message: expect.stringContaining('its apply may hang'),
+      message: expect.stringContaining('applies no more entries'),
     })
+  })
+
+  it('blocks neither an operator nor another new node, if it has asked to join by itself', async () => {
+    const cluster = await new Cluster().startAll()
+    await writeMany(cluster, 40)
+    const join = (id: string) => cluster.startNew(id, { stateMachine: slowBank(cluster.clock, TIMEOUT_MS), join: 'a' })
+    await join('d')
+    await cluster.clock.run(4 * TIMEOUT_MS)
+
+    await cluster.settled(cluster.nodes['b']!.removeMember('c'))
+    await cluster.clock.run(4 * TIMEOUT_MS)
+    await join('e')
+    await cluster.clock.run(4 * TIMEOUT_MS)
+    expect(['d', 'e'].map((id) => suffrageOf(cluster, id))).toEqual(['learner', 'learner'])
+
+    await cluster.clock.run(55 * TIMEOUT_MS)
+    expect(['d', 'e'].map((id) => suffrageOf(cluster, id))).toEqual(['voter', 'voter'])
   })
 
   it.each([
@@ -259,6 +278,20 @@ describe('a correct learner', () => {
     await cluster.settled(cluster.nodes['a']!.changeMembership(['a', 'd'].map(member)))
 
     expect(suffrageOf(cluster, 'd')).toBe('voter')
+  })
+
+  it("is promoted soon with many large fields, even if it serves under 'report'", { tags: 'slow' }, async () => {
+    const create = () => {
+      const files = Array.from({ length: 14 }, (_, at) => [`file${at}`, new Uint8Array(6_000_000)])
+      return raft.createStateMachine({ initialState: Object.fromEntries(files), apply() {} })
+    }
+    const cluster = await new Cluster(['a']).startAll(() => ({ stateMachine: create() }))
+    await cluster.startNew('b', { stateMachine: create(), onDivergence: 'report' })
+    const askedAt = cluster.clock.now()
+
+    await cluster.settled(cluster.nodes['a']!.addMember(member('b')))
+
+    expect(cluster.clock.now() - askedAt).toBeLessThan(TIMEOUT_MS)
   })
 
   it('is promoted if its state is not compared, and no member stores an answer', async () => {
@@ -353,7 +386,7 @@ describe('with a member of the previous protocol version', () => {
     expect(refused).toEqual([])
   })
 
-  it('a learner gets more time, because it cannot report progress', async () => {
+  it('a learner is promoted after a long replay, although it cannot report progress', async () => {
     const cluster = await new Cluster().startAll()
     watchMessagesTo(cluster, 'd')
     await writeMany(cluster, 60)
