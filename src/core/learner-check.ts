@@ -35,7 +35,12 @@ export function awaitsLearnerCheck({ learnerCheck }: Change): boolean {
  */
 export function yieldsToRequest({ change, progress }: CoreView, request: Pick<Change, 'origin' | 'asked'>): boolean {
   if (change === null || !awaitsLearnerCheck(change) || !isJoin(change)) return false
-  return !isJoin(request) || !progress.has(request.origin ?? '')
+  if (isJoin(request)) return !progress.has(request.origin ?? '')
+  // The joining node's next request would undo a change that takes its vote.
+  const { type, members } = request.asked
+  const named = members.find(({ id }) => id === change.origin)
+  if (named === undefined) return type !== 'set'
+  return type === 'promote' || (type === 'add' && named.suffrage === 'voter')
 }
 
 function isJoin({ origin, asked }: Pick<Change, 'origin' | 'asked'>): boolean {

@@ -253,6 +253,14 @@ export class Joining {
     )
   }
 
+  /** Stops asking if the leader has removed this node itself, and not an earlier member with its id. */
+  #endIfRemoved(): void {
+    const { configuration, options } = this.#runtime
+    if (findMember(configuration, options.id)?.storeId !== this.#identity.storeId) return
+    options.logger.warn({ node: options.id }, 'Removed before it got its vote, so this node no longer asks to join')
+    this.#isActive = false
+  }
+
   /** Whether this node has a bootstrap list and no peer has reported belonging to a cluster. */
   get #isInitialMember(): boolean {
     return this.#runtime.options.bootstrap !== null && !this.#earlier.isKnown && this.#redirect === null
@@ -355,6 +363,7 @@ export class Joining {
       // Adding an existing member succeeds, even if that member is this id's previous store.
       const storeId = findMember(answer.configuration, this.#runtime.options.id)?.storeId
       if (answer.outcome === 'done' && (storeId === undefined || storeId === this.#identity.storeId)) return null
+      if (answer.outcome === 'cancelled' && answer.member === this.#runtime.options.id) this.#endIfRemoved()
       // An id is a valid address only for a transport that routes by id.
       if (answer.outcome === 'unreachable' && own === this.#runtime.options.id && first.address !== first.id) {
         return failure('leader', NO_ADDRESS_TEXT)

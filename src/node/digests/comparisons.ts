@@ -182,7 +182,6 @@ export class Comparisons {
     const comparison = this.#comparisonAt(from, response.index)
     this.#pending.delete(from)
     if (comparison === null) return
-    const hadQuorum = this.#hasQuorum(comparison)
     comparison.answers.set(from, answer)
     comparison.hashes.set(from, new Map(response.hashes))
     if (answer.standing !== 'partial') this.#schedule.onCompared(from)
@@ -193,7 +192,7 @@ export class Comparisons {
     if (dispute !== undefined && dispute.index > knownIndex) comparison.earlier = dispute
     // An established learner waits for nothing, and a hundred of them would each cost an evaluation.
     const isWaiting = isVoter(state.quorum, from) || answer.standing !== 'established' || this.#promotions.awaits(from)
-    if (!comparison.isOpen) this.#evaluateLateAnswer(comparison, hadQuorum)
+    if (!comparison.isOpen) this.#evaluateLateAnswer(comparison)
     else if (this.#isOver(comparison)) this.#close(comparison)
     else if (isWaiting) this.#evaluateIfConclusive(comparison)
     this.#runtime.wake()
@@ -318,11 +317,10 @@ export class Comparisons {
     if (isConclusive(this.#ballotOf(comparison), this.#awaited)) this.#evaluate(comparison)
   }
 
-  /** @param hadQuorum - whether a majority of the voters had answered before */
-  #evaluateLateAnswer(comparison: Comparison, hadQuorum: boolean): void {
+  #evaluateLateAnswer(comparison: Comparison): void {
     // It may lack the voter that breaks a tie, and must not contradict members that have had a majority since.
-    const mayLackVoter = !hadQuorum && comparison.index < this.#majorityIndex
-    if (mayLackVoter && [...evaluate(this.#ballotOf(comparison)).outcomes.values()].includes('contradicted')) return
+    const isOvertaken = comparison.index < this.#majorityIndex
+    if (isOvertaken && [...evaluate(this.#ballotOf(comparison)).outcomes.values()].includes('contradicted')) return
     this.#evaluate(comparison)
     const latest = this.#comparison
     if (latest === null || latest === comparison) return
@@ -338,15 +336,16 @@ export class Comparisons {
       this.#schedule.hurry(state.now)
       return
     }
+    const { index } = comparison
     const ballot = this.#ballotOf(comparison)
     const evaluation = evaluate(ballot)
     const before = this.dispute
     const dispute = this.#disputeOf(comparison, evaluation)
     this.dispute = dispute
     if (dispute === null && ballot.answers.size === ballot.members.length) {
-      this.#agreedIndex = Math.max(this.#agreedIndex, comparison.index)
+      this.#agreedIndex = Math.max(this.#agreedIndex, index)
     }
-    if (evaluation.majority.size > 0) this.#majorityIndex = Math.max(this.#majorityIndex, comparison.index)
+    if (evaluation.majority.size > 0) this.#majorityIndex = Math.max(this.#majorityIndex, index)
     if (this.#hasRunningSuspect(dispute)) {
       this.#schedule.hurry(state.now + DISPUTE_TIMEOUTS * settings.electionTimeoutMs)
     }
@@ -355,7 +354,7 @@ export class Comparisons {
       const isLogged = describes(before, dispute) || (this.#isReporting && dispute.window !== undefined)
       if (!isLogged) this.#runtime.onDiverged(divergenceOf(dispute))
     }
-    this.#promotions.onEvaluated(comparison.index, { ballot, evaluation, fields: dispute?.fields })
+    this.#promotions.onEvaluated({ index, ballot, evaluation, running: this.#awaited, fields: dispute?.fields })
     this.#sendVerdicts(comparison, evaluation)
   }
 

@@ -37,6 +37,16 @@ export interface PromotionRuntime extends NodeRuntime {
 
 type Report = Omit<LearnerCheckedEvent, 'type' | 'now'>
 
+interface Evaluated {
+  readonly index: LogIndex
+  readonly ballot: Ballot
+  readonly evaluation: Evaluation
+  /** The members that are up. */
+  readonly running: readonly NodeId[]
+  /** The fields in which the members differ, as in `Divergence`. */
+  readonly fields: readonly string[] | undefined
+}
+
 interface Learner {
   /** The index that it must apply. */
   readonly index: LogIndex
@@ -47,8 +57,12 @@ interface Learner {
   activeAt: number
   /** Its best answer so far. */
   answer: 'none' | 'partial' | 'whole'
+  /** Whether the leader has begun the latest comparison because of that answer, and how often that hasn't helped. */
+  isRepeat: boolean
   partialRepeats: number
-  /** How it compares with the leader. That decides only if too few voters answer; null if it isn't known. */
+  /** The members that have answered a comparison together with it. */
+  readonly comparedWith: Set<NodeId>
+  /** How it compares with the leader. That decides only if a running voter never answers; null if it isn't known. */
   fallback: Report | null
   /** Whether the core has been told the result. */
   isDecided: boolean
@@ -109,7 +123,7 @@ export class PromotionCheck {
   onAsked(requests: { has(id: NodeId): boolean }): void {
     const { now } = this.#runtime.state
     for (const [id, learner] of this.#learners) {
-      if (learner.answer === 'partial' && this.needsComparison(id) && !requests.has(id)) learner.partialRepeats += 1
+      learner.isRepeat = learner.answer === 'partial' && this.needsComparison(id) && !requests.has(id)
       if (learner.askedAt === null) learner.activeAt = now
       learner.askedAt = now
     }
@@ -118,7 +132,8 @@ export class PromotionCheck {
   onProgress(id: NodeId, lastApplied: LogIndex): void {
     const { now, quorum } = this.#runtime.state
     for (const [each, learner] of this.#learners) {
-      if (learner.answer === 'whole' ? isVoter(quorum, id) : each === id) learner.activeAt = now
+      const isAwaited = learner.answer === 'whole' ? isVoter(quorum, id) && !learner.comparedWith.has(id) : each === id
+      if (isAwaited) learner.activeAt = now
       if (each === id) this.#onApplied(id, learner, lastApplied)
     }
   }
@@ -130,24 +145,26 @@ export class PromotionCheck {
     if (learner.answer !== 'whole') {
       learner.activeAt = this.#runtime.state.now
       learner.answer = answer.standing === 'partial' ? 'partial' : 'whole'
+      if (learner.isRepeat) learner.partialRepeats += 1
     }
     if (this.#isReporting || hasNothingToCompare(answer))
       this.#decide(learner, { member: id, outcome: 'passed', index })
   }
 
-  /** @param fields - the fields in which the members differ, as in `Divergence` */
-  onEvaluated(
-    index: LogIndex,
-    { ballot, evaluation, fields }: { ballot: Ballot; evaluation: Evaluation; fields: readonly string[] | undefined },
-  ): void {
+  onEvaluated({ index, ballot, evaluation, running, fields }: Evaluated): void {
     const { state, options } = this.#runtime
     if (state.change === null || this.#isReporting) return
-    const hasEnoughVoters = hasQuorum(ballot.quorum, new Set(ballot.answers.keys()))
-    for (const id of ballot.answers.keys()) {
+    const { answers, quorum } = ballot
+    // A voter with a backlog may yet give a state its majority.
+    const hasAllVoters =
+      hasQuorum(quorum, new Set(answers.keys())) && running.every((id) => answers.has(id) || !isVoter(quorum, id))
+    for (const id of answers.keys()) {
       const learner = this.#undecided(id, index)
       // A learner that is outvoted stops, even before its check has begun.
-      const isOutvoted = evaluation.outcomes.get(id) === 'outvoted' && mayRefusePromotion(state, id)
+      const outcome = evaluation.outcomes.get(id)
+      const isOutvoted = outcome === 'outvoted' && mayRefusePromotion(state, id)
       if (learner === null && !isOutvoted) continue
+      for (const each of answers.keys()) learner?.comparedWith.add(each)
       const promotion = promotionOf(id, { ballot, evaluation, leader: options.id })
       if (promotion === null) continue
       const report: Report =
@@ -155,7 +172,7 @@ export class PromotionCheck {
           ? { member: id, outcome: 'passed', index }
           : { member: id, outcome: 'diverged', index, problem: wrongLearnerText(id, { index, fields, isOutvoted }) }
       if (learner === null) this.#tellCore(report)
-      else if (hasEnoughVoters) this.#decide(learner, report)
+      else if (hasAllVoters || isOutvoted || outcome === 'agreed') this.#decide(learner, report)
       else learner.fallback = report
     }
   }
@@ -176,7 +193,9 @@ export class PromotionCheck {
         askedAt: null,
         activeAt: this.#runtime.state.now,
         answer: 'none',
+        isRepeat: false,
         partialRepeats: 0,
+        comparedWith: new Set(),
         fallback: null,
         isDecided: false,
       })

@@ -80,9 +80,9 @@ describe('a learner whose state differs', () => {
     await expect(cluster.settled(cluster.nodes['a']!.promote('d'))).rejects.toMatchObject(DIVERGED)
   })
 
-  it("is compared with the voters despite their backlog, although it has the leader's wrong state", async () => {
+  it.each(['bc', 'c'])("gets no vote for the leader's wrong state while the voters %s have a backlog", async (slow) => {
     const cluster = new Cluster()
-    await cluster.startAll((id) => (id === 'a' ? {} : { stateMachine: slowBank(cluster.clock, 30) }))
+    await cluster.startAll((id) => (slow.includes(id) ? { stateMachine: slowBank(cluster.clock, 30) } : {}))
     await cluster.passEarlyComparisons()
     await cluster.compare()
     await cluster.settled(cluster.nodes['a']!.proposeMany(Array.from({ length: 500 }, () => 0)))
@@ -192,6 +192,33 @@ describe('a learner that has not applied the log', () => {
     expect(['d', 'e'].map((id) => suffrageOf(cluster, id))).toEqual(['voter', 'voter'])
   })
 
+  it('stays out if it is removed while it joins, and cannot be demoted meanwhile', async () => {
+    const cluster = await new Cluster().startAll()
+    await writeMany(cluster, 10)
+    await cluster.startNew('d', { stateMachine: slowBank(cluster.clock, TIMEOUT_MS), join: 'a' })
+    await cluster.clock.run(4 * TIMEOUT_MS)
+    const leader = cluster.nodes['a']!
+    const pending = { code: 'RAFT_CONFIGURATION_PENDING' }
+    await expect(cluster.settled(leader.demote('d'))).rejects.toMatchObject(pending)
+    await expect(cluster.settled(leader.changeMembership(['a', 'b'].map(member)))).rejects.toMatchObject(pending)
+
+    await cluster.settled(leader.removeMember('d'))
+    await cluster.compare()
+
+    expect(suffrageOf(cluster, 'd')).toBeUndefined()
+  })
+
+  it('is awaited by addMember after it has asked to join', async () => {
+    const cluster = await new Cluster().startAll()
+    await writeMany(cluster, 10)
+    await cluster.startNew('d', { stateMachine: slowBank(cluster.clock, TIMEOUT_MS), join: 'a' })
+    await cluster.clock.run(4 * TIMEOUT_MS)
+
+    await cluster.settled(cluster.nodes['a']!.addMember(member('d')))
+
+    expect([suffrageOf(cluster, 'd'), cluster.states['d']!.cents]).toEqual(['voter', 1_010])
+  })
+
   it.each([
     ['a', 'a'],
     ['b', 'b'],
@@ -271,8 +298,11 @@ describe('a correct learner', () => {
 
   it("replaces a voter that answers no comparison, once it has the leader's state", async () => {
     const cluster = new Cluster(['a', 'b'])
-    await cluster.startAll()
+    await cluster.startAll((id) => (id === 'a' ? { stateMachine: slowBank(cluster.clock, 100) } : {}))
     cluster.rewrite = (message, _, from) => (from === 'b' && message.type === 'digestResponse' ? null : message)
+    // The leader's own backlog must not count as that voter's progress.
+    const call = (): unknown => cluster.nodes['a']!.propose(1).then(call, () => {})
+    for (let left = 5; left > 0; left--) call()
     await cluster.startNew('d')
 
     await cluster.settled(cluster.nodes['a']!.changeMembership(['a', 'd'].map(member)))

@@ -88,6 +88,8 @@ describe('with a backlog', () => {
   it('on one member, its late answer does not contradict a majority that has agreed since', async () => {
     const cluster = new Cluster()
     await cluster.startAll((id) => (id === 'c' ? { stateMachine: slowBank(cluster.clock, 100) } : {}))
+    await cluster.startNew('d', { stateMachine: slowBank(cluster.clock, 105) })
+    await cluster.settled(cluster.nodes['a']!.addMember({ id: 'd', address: 'd', suffrage: 'learner' }))
     await cluster.crash('b')
     const write = () => cluster.settled(cluster.nodes['a']!.proposeMany(Array.from({ length: 300 }, () => 1)))
     await write()
