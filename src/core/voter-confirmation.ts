@@ -53,6 +53,16 @@ export function confirmVoters(core: Core, change: Change): Verdict {
   return 'waiting'
 }
 
+/** Names a future voter that is still a learner and hasn't confirmed the latest round; undefined if there is none. */
+export function unconfirmedLearnerText({ state }: Core, { catchUps, confirmation }: Change): string | undefined {
+  const round = confirmation?.round ?? 0
+  const learner = catchUps.find(({ id }) => (state.progress.get(id)?.confirmedRound ?? 0) < round)
+  return (
+    learner &&
+    `'${learner.id}' stays a learner, because it has stopped answering. See its log: its apply may have thrown`
+  )
+}
+
 /**
  * After a long wait, the voters must also store the entries that were committed meanwhile, or all writes would stall
  * until they have them (H46). That backlog shrinks each time, unless writes outrun a voter or keep it at a steady lag.

@@ -281,9 +281,10 @@ export class Membership {
             ? `fewer than a majority of the remaining voters were heard from within ${electionTimeoutMs} ms: first bring them back, or remove those that don't answer; a voter that lags and isn't catching up doesn't count either`
             : `the disk of '${member}' is full, and too few of the other future voters confirmed the change: first free space on that disk, or remove '${member}'`
         const wait = awaitedVoter === null ? '' : `the change waited in vain for '${awaitedVoter}' to catch up: `
+        const learner = cause === '' ? '' : `${cause}. Without it, `
         return new RaftError(
           'RAFT_INVALID_CONFIGURATION',
-          `${wait}${problem}; with force the change is made anyway, and nothing may commit until they are back`,
+          `${learner}${wait}${problem}; with force the change is made anyway, and nothing may commit until they are back`,
         )
       }
       case 'cancelled': {

@@ -140,6 +140,10 @@ class Addition {
     const causes: Readonly<Record<string, boolean>> = {
       RAFT_DIVERGED: has('changed'),
       RAFT_STATE_MACHINE: has('broken'),
+      // The future voters have no majority without a learner that has stopped. The error must name it.
+      RAFT_INVALID_CONFIGURATION: newMembers.some(
+        ({ id, release }) => release === 'broken' && error?.message.startsWith(`'${id}' stays a learner`),
+      ),
       // A learner that was outvoted before the call has stopped.
       RAFT_TIMEOUT: has('broken') || (has('changed') && call === 'promote'),
     }

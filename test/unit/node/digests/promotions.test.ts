@@ -144,6 +144,19 @@ describe('a learner that has not applied the log', () => {
     expect((await cluster.settled(cluster.nodes['a']!.propose(1))).result).toBe(1_011)
   })
 
+  it('is named as the cause if it has stopped before the voters could confirm the change', async () => {
+    const cluster = await new Cluster(['a']).startAll()
+    await cluster.startNew('b')
+    await cluster.settled(cluster.nodes['a']!.addMember({ ...member('b'), suffrage: 'learner' }))
+    await cluster.compare()
+    await cluster.crash('b')
+
+    await expect(cluster.settled(cluster.nodes['a']!.promote('b'))).rejects.toMatchObject({
+      code: 'RAFT_INVALID_CONFIGURATION',
+      message: expect.stringMatching(/^'b' stays a learner, because it has stopped answering/),
+    })
+  })
+
   it('stays a learner if it is restarted after each failed replay', async () => {
     const cluster = await new Cluster().startAll()
     await writeMany(cluster, 10)
