@@ -147,8 +147,9 @@ export class PromotionCheck {
       learner.answer = answer.standing === 'partial' ? 'partial' : 'whole'
       if (learner.isRepeat) learner.partialRepeats += 1
     }
-    if (this.#isReporting || hasNothingToCompare(answer))
+    if (this.#isReporting || hasNothingToCompare(answer)) {
       this.#decide(learner, { member: id, outcome: 'passed', index })
+    }
   }
 
   onEvaluated({ index, ballot, evaluation, running, fields }: Evaluated): void {
