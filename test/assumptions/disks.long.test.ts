@@ -276,8 +276,8 @@ describe('valid-checksum', () => {
   it('comparing state machine digests exposes a member whose corrupt log entry has a valid checksum, and replacing the member restores the data', async () => {
     const cluster = await WalCluster.ofThree({ list: () => new ListWithDigest() })
     await damage(cluster, { isSealed: true })
-    await cluster.until(() => cluster.at('a').node.status().divergence !== null, 30_000)
-    expect(cluster.at('a').node.status().divergence?.groups).toEqual([['a', 'c'], ['b']])
+    await cluster.until(() => cluster.at('b').fatal !== null, 30_000)
+    expect(cluster.at('b').fatal).toMatchObject({ code: 'RAFT_DIVERGED' })
     await cluster.replace('b', 'a')
     expect(await cluster.read('b')).toEqual(['pay 100'])
   })

@@ -89,7 +89,7 @@ describe('a cluster lock', () => {
   it('a cluster lock has one holder at a time and increasing fencing tokens, despite faults', async () => {
     let granted = 0
     // In some runs over 30 calls overlap during the failover, which is more than the checker can order.
-    for (const seed of [1, 2, 3]) {
+    for (const seed of [1, 2, 3, 4, 5, 6]) {
       const { history } = await simulate({
         stateMachine: () => new ClusterState(),
         workload: [...hellos, ...attempts],
@@ -102,6 +102,6 @@ describe('a cluster lock', () => {
       expect(new Set(tokens).size).toBe(tokens.length)
       granted += tokens.length
     }
-    expect(granted).toBeGreaterThan(2 * ATTEMPTS)
+    expect(granted).toBeGreaterThan(4 * ATTEMPTS)
   })
 })

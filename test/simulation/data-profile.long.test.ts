@@ -20,7 +20,7 @@ describe('the data profile', () => {
     ['once-keys-never-freed', 'liveness', 7n],
     ['map-versions-restart', 'version-increases', 7n],
     ['cron-without-reserve', 'no-starvation', 7n],
-    ['queue-without-reserve', 'no-starvation', 110n],
+    ['queue-without-reserve', 'no-starvation', 55n],
   ] as const)(
     'the simulation of queues and budgets detects the injected bug %s with the check %s',
     async (bug, due, firstSeed) => {

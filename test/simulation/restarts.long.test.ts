@@ -6,7 +6,7 @@ import { runSeed } from '../tools/src/sim/run-seed.js'
 describe('a restarting node', () => {
   it.each([
     ['lease', 62n, 'promise-forgotten-at-restart', 'lease-exclusivity', 'point.boundByEarlierLife'],
-    ['snapshots', 46n, 'log-time-not-taken-from-snapshot', 'log-time', 'point.leadsBehindInstalled'],
+    ['snapshots', 4n, 'log-time-not-taken-from-snapshot', 'log-time', 'point.leadsBehindInstalled'],
     ['snapshots', 4n, 'log-kept-before-snapshot', 'written-as-logged', 'point.logResetAtStart'],
     ['membership', 4n, 'founding-forgotten-at-restart', 'liveness', 'restore.whileFounding'],
   ] as const)(

@@ -66,11 +66,14 @@ describe('during a split', () => {
   })
 
   it.each(['running', 'restarted'])('each call of a %s process fails at once, and works afterwards', async (kind) => {
-    await bootstrap()
+    const storage = memoryStorage()
+    await bootstrap((id) => (id === 'b' ? { storage } : {}))
     await split()
     if (kind === 'restarted') {
       await sim.close('b')
-      await sim.open('b', optionsOf('b'))
+      // Otherwise its replay check would stop it.
+      await storage.logStore.markers!.write('agreed-state', null)
+      await sim.open('b', { ...optionsOf('b'), storage })
       await split()
     }
     const cluster = sim.of('b')

@@ -156,9 +156,10 @@ describe('health', () => {
     await sim.kill(killed)
     // Prevents the membership change from being committed.
     const change = leader.node.changeMembership.bind(leader.node)
-    leader.node.changeMembership = (...call) => {
+    leader.node.changeMembership = (members, options) => {
       sim.network.cut(sim.followers[0] ?? '', leader.node.id)
-      return change(...call)
+      // The spare's check would wait for the voter that is cut off.
+      return change(members, { ...options, force: true })
     }
     await sim.until(() => leader.node.status().configuration.votersOutgoing.length > 0)
     const text = `2 of 3 voters answer: none may fail. Missing: '${killed}'`

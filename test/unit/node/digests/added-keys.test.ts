@@ -38,7 +38,7 @@ describe('a key that differs', () => {
     expect(cluster.node('a').status().divergence?.groups).toEqual(excess > 0 ? [['a', 'b'], ['c']] : undefined)
   })
 
-  it('fails the replay check from a snapshot, also in a state with more keys than are compared as fields', async () => {
+  it('a differing key fails the replay check from a snapshot, also in a state with more keys than are compared as fields', async () => {
     const cluster = await new ComparedCluster('alone').start(() => createOrders())
     await cluster.propose(idsOf(2 * MAX_FIELDS))
     await cluster.settled(cluster.node('c').takeSnapshot())

@@ -106,7 +106,10 @@ it.each([
   await cluster.restart('b', { main: counter({ ...options, excess: 2 }) })
   await cluster.compare()
   expect(cluster.node('a').status().divergence?.groups).toHaveLength(3)
-  expect(print.mock.calls).toEqual([[expect.stringMatching(/Members have different states.*keep a copy/)]])
+  expect(print.mock.calls).toEqual([
+    [expect.stringMatching(/Members have different states.*keep a copy/)],
+    [expect.stringMatching(/Replaying the log gave another state.*node=b/)],
+  ])
   expect(process.exitCode).toBe(exitCode)
 })
 

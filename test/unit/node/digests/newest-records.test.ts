@@ -56,7 +56,7 @@ describe('the hash of the newest records', () => {
     expect(compareChanged(create, (days: any) => (days.get('today').at(-1).id = -1))).toBe('different')
   })
 
-  it('stays the same between releases', () => {
+  it('the hash stays the same between releases', () => {
     const sample = { list: recordsOf(300), byId: new Map(entriesOf(300)), seen: new Set(recordsOf(300)) }
     expect(newestOf(sample).keyed).toMatchInlineSnapshot(`
       [
@@ -77,7 +77,7 @@ describe('the hash of the newest records', () => {
     expect(others.map((items) => compare(create(recordsOf(1_000)), create(items)))).toEqual(['different', 'equal'])
   })
 
-  it('ends before a class instance, which the next release may replace', () => {
+  it('the hash ends before a class instance, which the next release may replace', () => {
     const create = (value: unknown) => [...recordsOf(1_000), { value }, { id: 0 }]
     expect(compare(create(new URL('file:a')), create('file:a'))).toBe('uncompared')
   })
@@ -92,13 +92,13 @@ describe('the hash of the newest records', () => {
     expect(hashOf({}, 1)).not.toBe(hashOf({}, 0))
   })
 
-  it("keeps what it has found before a value that can't be read", () => {
+  it("the hash keeps what it has found before a value that can't be read", () => {
     const { proxy, revoke } = Proxy.revocable({}, {})
     revoke()
     expect(compare({ proxy, all: recordsOf(1_000) }, { proxy, all: recordsOf(1_001) })).toBe('different')
   })
 
-  it.each([-1, 0, 1])('leaves out a Map with %i records more than it may pass over', (excess) => {
+  it.each([-1, 0, 1])('the hash leaves out a Map with %i records more than it may pass over', (excess) => {
     const length = NEWEST_COUNT + 8_000 + excess
     const { keyed, isIncomplete } = newestOf(new Map(Array.from({ length }, (_, at) => [at, 0])), 1_000)
     expect([keyed === null, isIncomplete]).toEqual([excess > 0, excess > 0])
@@ -161,7 +161,7 @@ describe.each(Object.keys(TRAILS))('a large trail that is %s', { tags: 'slow' },
     return cluster
   }
 
-  it('fails the replay check of a release that changes its newest record, and passes that of the rollback', async () => {
+  it('a large trail fails the replay check of a release that changes its newest record, and passes that of the rollback', async () => {
     const cluster = await startTrail()
     const changed = createTrail(shape, { cents: 1 })
     await expect(cluster.restart('c', { main: changed })).rejects.toThrow(/replay.*'audit'/is)

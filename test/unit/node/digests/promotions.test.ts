@@ -23,20 +23,23 @@ async function writeMany(cluster: Cluster, count: number) {
 }
 
 describe('a learner whose state differs', () => {
-  it.each(['a', 'b'])('stays a learner, and the voters keep serving, if %s is asked to add it', async (asked) => {
-    const cluster = await new Cluster().startAll()
-    await cluster.startNew('d', { stateMachine: bank(2) })
+  it.each(['a', 'b'])(
+    'a wrong learner stays a learner, and the voters keep serving, if %s is asked to add it',
+    async (asked) => {
+      const cluster = await new Cluster().startAll()
+      await cluster.startNew('d', { stateMachine: bank(2) })
 
-    await expect(cluster.settled(cluster.nodes[asked]!.addMember(member('d')))).rejects.toMatchObject({
-      ...DIVERGED,
-      message: expect.stringMatching(/^'d' stays a learner, because its state differs from the voters' in 'cents'/),
-    })
+      await expect(cluster.settled(cluster.nodes[asked]!.addMember(member('d')))).rejects.toMatchObject({
+        ...DIVERGED,
+        message: expect.stringMatching(/^'d' stays a learner, because its state differs from the voters' in 'cents'/),
+      })
 
-    expect(suffrageOf(cluster, 'd')).toBe('learner')
-    expect((await cluster.settled(cluster.nodes['a']!.propose(1))).result).toBe(1_001)
-  })
+      expect(suffrageOf(cluster, 'd')).toBe('learner')
+      expect((await cluster.settled(cluster.nodes['a']!.propose(1))).result).toBe(1_001)
+    },
+  )
 
-  it('does not take the majority of a lone voter', async () => {
+  it('a wrong learner does not take the majority of a lone voter', async () => {
     const cluster = await new Cluster(['a']).startAll()
     await cluster.startNew('b', { stateMachine: bank(2) })
 
@@ -45,7 +48,7 @@ describe('a learner whose state differs', () => {
     expect((await cluster.settled(cluster.nodes['a']!.propose(1))).result).toBe(1_001)
   })
 
-  it('keeps the other learners of its change from voting too', async () => {
+  it('a wrong learner keeps the other learners of its change from voting too', async () => {
     const cluster = await new Cluster().startAll()
     for (const id of ['d', 'e', 'f']) await cluster.startNew(id, { stateMachine: bank(id === 'f' ? 2 : 1) })
 
@@ -60,7 +63,7 @@ describe('a learner whose state differs', () => {
     ])
   })
 
-  it('gets no vote by joining, and logs why', async () => {
+  it('a wrong learner gets no vote by joining, and logs why', async () => {
     const cluster = await new Cluster().startAll()
 
     const node = await cluster.startNew('d', { stateMachine: bank(2), join: 'a', onDivergence: 'report' })
@@ -70,7 +73,7 @@ describe('a learner whose state differs', () => {
     expect(cluster.lines).toContain('d: Not added to the cluster yet')
   })
 
-  it('is compared again when it is promoted, although it has agreed before', async () => {
+  it('a wrong learner is compared again when it is promoted, although it has agreed before', async () => {
     const cluster = await new Cluster().startAll()
     await cluster.startNew('d')
     await cluster.settled(cluster.nodes['a']!.addMember({ ...member('d'), suffrage: 'learner' }))
@@ -80,22 +83,25 @@ describe('a learner whose state differs', () => {
     await expect(cluster.settled(cluster.nodes['a']!.promote('d'))).rejects.toMatchObject(DIVERGED)
   })
 
-  it.each(['bc', 'c'])("gets no vote for the leader's wrong state while the voters %s have a backlog", async (slow) => {
-    const cluster = new Cluster()
-    await cluster.startAll((id) => (slow.includes(id) ? { stateMachine: slowBank(cluster.clock, 30) } : {}))
-    await cluster.passEarlyComparisons()
-    await cluster.compare()
-    await cluster.settled(cluster.nodes['a']!.proposeMany(Array.from({ length: 500 }, () => 0)))
-    cluster.states['a']!.cents *= 2
-    await cluster.startNew('d', { stateMachine: bank(2) })
+  it.each(['bc', 'c'])(
+    "a wrong learner gets no vote for the leader's wrong state while the voters %s have a backlog",
+    async (slow) => {
+      const cluster = new Cluster()
+      await cluster.startAll((id) => (slow.includes(id) ? { stateMachine: slowBank(cluster.clock, 30) } : {}))
+      await cluster.passEarlyComparisons()
+      await cluster.compare()
+      await cluster.settled(cluster.nodes['a']!.proposeMany(Array.from({ length: 500 }, () => 0)))
+      cluster.states['a']!.cents *= 2
+      await cluster.startNew('d', { stateMachine: bank(2) })
 
-    await expect(cluster.settled(cluster.nodes['a']!.addMember(member('d')))).rejects.toThrow()
+      await expect(cluster.settled(cluster.nodes['a']!.addMember(member('d')))).rejects.toThrow()
 
-    await cluster.compare()
-    expect(await cluster.settled(cluster.read('b'))).toBe(1_000)
-  })
+      await cluster.compare()
+      expect(await cluster.settled(cluster.read('b'))).toBe(1_000)
+    },
+  )
 
-  it('is promoted with force', async () => {
+  it('a wrong learner is promoted with force', async () => {
     const cluster = await new Cluster().startAll()
     await cluster.startNew('d', { stateMachine: bank(2), onDivergence: 'report' })
     await expect(cluster.settled(cluster.nodes['a']!.addMember(member('d')))).rejects.toMatchObject(DIVERGED)
@@ -105,7 +111,7 @@ describe('a learner whose state differs', () => {
     expect(suffrageOf(cluster, 'd')).toBe('voter')
   })
 
-  it("is promoted under onDivergence: 'report'", async () => {
+  it("a wrong learner is promoted under onDivergence: 'report'", async () => {
     const cluster = await new Cluster().startAll(() => ({ onDivergence: 'report' }))
     await cluster.startNew('d', { stateMachine: bank(2), onDivergence: 'report' })
 
@@ -116,7 +122,7 @@ describe('a learner whose state differs', () => {
 })
 
 describe('a learner that has not applied the log', () => {
-  it.each(['a', 'b'])('is awaited through a long replay, whose progress %s reports', async (asked) => {
+  it.each(['a', 'b'])('a new member is awaited through a long replay, whose progress %s reports', async (asked) => {
     const cluster = await new Cluster().startAll()
     await writeMany(cluster, 100)
     await cluster.startNew('d', { stateMachine: slowBank(cluster.clock, TIMEOUT_MS) })
@@ -129,7 +135,7 @@ describe('a learner that has not applied the log', () => {
     expect(positions.size).toBeGreaterThan(90)
   })
 
-  it('stays a learner if its apply throws late in the replay', async () => {
+  it('a new member stays a learner if its apply throws late in the replay', async () => {
     const cluster = await new Cluster(['a']).startAll()
     await writeMany(cluster, 10)
     await cluster.startNew('b', { stateMachine: slowBank(cluster.clock, 100, { throwsAt: 1_008 }) })
@@ -144,7 +150,7 @@ describe('a learner that has not applied the log', () => {
     expect((await cluster.settled(cluster.nodes['a']!.propose(1))).result).toBe(1_011)
   })
 
-  it('is named as the cause if it has stopped before the voters could confirm the change', async () => {
+  it('a new member is named as the cause if it has stopped before the voters could confirm the change', async () => {
     const cluster = await new Cluster(['a']).startAll()
     await cluster.startNew('b')
     await cluster.settled(cluster.nodes['a']!.addMember({ ...member('b'), suffrage: 'learner' }))
@@ -157,7 +163,7 @@ describe('a learner that has not applied the log', () => {
     })
   })
 
-  it('stays a learner if it is restarted after each failed replay', async () => {
+  it('a new member stays a learner if it is restarted after each failed replay', async () => {
     const cluster = await new Cluster().startAll()
     await writeMany(cluster, 10)
     const optionsOf = () => ({ stateMachine: slowBank(cluster.clock, 100, { throwsAt: 1_008 }) })
@@ -176,7 +182,7 @@ describe('a learner that has not applied the log', () => {
     expect(error).toMatchObject({ code: 'RAFT_TIMEOUT', message: expect.stringContaining('keeps restarting') })
   })
 
-  it('stays a learner if its apply hangs, even in a state that is not compared', async () => {
+  it('a new member stays a learner if its apply hangs, even in a state that is not compared', async () => {
     const cluster = await new Cluster(['a']).startAll(() => ({ stateMachine: new Counter() }))
     await cluster.startNew('b', { stateMachine: Object.assign(new Counter(), { apply: () => new Promise(() => {}) }) })
 
@@ -188,7 +194,7 @@ describe('a learner that has not applied the log', () => {
     })
   })
 
-  it('blocks neither an operator nor another new node, if it has asked to join by itself', async () => {
+  it('a new member blocks neither an operator nor another new node, if it has asked to join by itself', async () => {
     const cluster = await new Cluster().startAll()
     await writeMany(cluster, 40)
     const join = (id: string) => cluster.startNew(id, { stateMachine: slowBank(cluster.clock, TIMEOUT_MS), join: 'a' })
@@ -205,7 +211,7 @@ describe('a learner that has not applied the log', () => {
     expect(['d', 'e'].map((id) => suffrageOf(cluster, id))).toEqual(['voter', 'voter'])
   })
 
-  it('stays out if it is removed while it joins, and cannot be demoted meanwhile', async () => {
+  it('a new member stays out if it is removed while it joins, and cannot be demoted meanwhile', async () => {
     const cluster = await new Cluster().startAll()
     await writeMany(cluster, 10)
     await cluster.startNew('d', { stateMachine: slowBank(cluster.clock, TIMEOUT_MS), join: 'a' })
@@ -221,7 +227,7 @@ describe('a learner that has not applied the log', () => {
     expect(suffrageOf(cluster, 'd')).toBeUndefined()
   })
 
-  it('is awaited by addMember after it has asked to join', async () => {
+  it('a new member is awaited by addMember after it has asked to join', async () => {
     const cluster = await new Cluster().startAll()
     await writeMany(cluster, 10)
     await cluster.startNew('d', { stateMachine: slowBank(cluster.clock, TIMEOUT_MS), join: 'a' })
@@ -236,7 +242,7 @@ describe('a learner that has not applied the log', () => {
     ['a', 'a'],
     ['b', 'b'],
     ['b', 'c'],
-  ])('is promoted by force while a call on %s waits for it, if %s is asked', async (first, second) => {
+  ])('a new member is promoted by force while a call on %s waits for it, if %s is asked', async (first, second) => {
     const cluster = await new Cluster().startAll()
     await writeMany(cluster, 100)
     await cluster.startNew('d', { stateMachine: slowBank(cluster.clock, TIMEOUT_MS) })
@@ -252,7 +258,7 @@ describe('a learner that has not applied the log', () => {
 })
 
 describe('a correct learner', () => {
-  it('is promoted within an election timeout', async () => {
+  it('a correct learner is promoted within an election timeout', async () => {
     const cluster = await new Cluster().startAll()
     await cluster.startNew('d')
     const askedAt = cluster.clock.now()
@@ -262,7 +268,7 @@ describe('a correct learner', () => {
     expect(cluster.clock.now() - askedAt).toBeLessThan(TIMEOUT_MS)
   })
 
-  it('is promoted right after a burst of writes, although no time passes', async () => {
+  it('a correct learner is promoted right after a burst of writes, although no time passes', async () => {
     const cluster = await new Cluster().startAll()
     await cluster.startNew('d')
     const settle = async (promise: Promise<unknown>) => {
@@ -276,7 +282,7 @@ describe('a correct learner', () => {
     expect(await settle(cluster.nodes['a']!.addMember(member('d')))).toBe(true)
   })
 
-  it("is promoted after the voters' long backlog", async () => {
+  it("a correct learner is promoted after the voters' long backlog", async () => {
     const cluster = new Cluster()
     await cluster.startAll(() => ({ stateMachine: slowBank(cluster.clock, 100) }))
     void cluster.nodes['a']!.proposeMany(
@@ -291,7 +297,7 @@ describe('a correct learner', () => {
     expect(cluster.states['d']!.cents).toBe(1_300)
   })
 
-  it('is promoted if its first answer is partial, and its next one follows after a long backlog', async () => {
+  it('a correct learner is promoted if its first answer is partial, and its next one follows after a long backlog', async () => {
     const cluster = await new Cluster().startAll()
     await writeMany(cluster, 100)
     await cluster.startNew('d', { stateMachine: slowBank(cluster.clock, 200) })
@@ -309,7 +315,7 @@ describe('a correct learner', () => {
     expect(cluster.states['d']!.cents).toBe(1_200)
   })
 
-  it("replaces a voter that answers no comparison, once it has the leader's state", async () => {
+  it("a correct learner replaces a voter that answers no comparison, once it has the leader's state", async () => {
     const cluster = new Cluster(['a', 'b'])
     await cluster.startAll((id) => (id === 'a' ? { stateMachine: slowBank(cluster.clock, 100) } : {}))
     cluster.rewrite = (message, _, from) => (from === 'b' && message.type === 'digestResponse' ? null : message)
@@ -323,7 +329,9 @@ describe('a correct learner', () => {
     expect(suffrageOf(cluster, 'd')).toBe('voter')
   })
 
-  it("is promoted soon with many large fields, even if it serves under 'report'", { tags: 'slow' }, async () => {
+  it("a correct learner is promoted soon with many large fields, even if it serves under 'report'", {
+    tags: 'slow',
+  }, async () => {
     const create = () => {
       const files = Array.from({ length: 14 }, (_, at) => [`file${at}`, new Uint8Array(6_000_000)])
       return raft.createStateMachine({ initialState: Object.fromEntries(files), apply() {} })
@@ -337,7 +345,7 @@ describe('a correct learner', () => {
     expect(cluster.clock.now() - askedAt).toBeLessThan(TIMEOUT_MS)
   })
 
-  it('is promoted if its state is not compared, and no member stores an answer', async () => {
+  it('a correct learner is promoted if its state is not compared, and no member stores an answer', async () => {
     const cluster = await new Cluster().startAll(() => ({ stateMachine: new Counter() }))
     await cluster.startNew('d', { stateMachine: new Counter() })
 
@@ -349,7 +357,7 @@ describe('a correct learner', () => {
   it.each([
     ['throw', failingDigest],
     ['hang', () => withDigest(() => new Promise(() => {}))],
-  ])("is promoted while the voters' digests %s too", async (_, create) => {
+  ])("a correct learner is promoted while the voters' digests %s too", async (_, create) => {
     const cluster = await new Cluster().startAll(() => ({ stateMachine: create() }))
     await cluster.startNew('d', { stateMachine: create() })
 
@@ -358,7 +366,7 @@ describe('a correct learner', () => {
     expect(suffrageOf(cluster, 'd')).toBe('voter')
   })
 
-  it('stays a learner if only its own digest fails', async () => {
+  it('a correct learner stays a learner if only its own digest fails', async () => {
     const cluster = await new Cluster().startAll(() => ({ stateMachine: withDigest(({ cents }) => String(cents)) }))
     await cluster.startNew('d', { stateMachine: failingDigest() })
 

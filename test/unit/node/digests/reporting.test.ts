@@ -27,21 +27,24 @@ describe("the replay check under onDivergence: 'report'", () => {
   it.each([
     ['stop', {}],
     ['report', REPORT],
-  ])("reports a change since a run under '%s' until the next restart, and the node serves", async (_, before) => {
-    const cluster = await new Cluster(['a']).startAll(() => before)
+  ])(
+    "the replay check reports a change since a run under '%s' until the next restart, and the node serves",
+    async (_, before) => {
+      const cluster = await new Cluster(['a']).startAll(() => before)
 
-    const node = await restart(cluster, { ...REPORT, stateMachine: bank(2) })
-    await cluster.compare()
+      const node = await restart(cluster, { ...REPORT, stateMachine: bank(2) })
+      await cluster.compare()
 
-    expect(node.status()).toMatchObject({ ready: true, divergence: { groups: [['a']], fields: ['cents'] } })
-    expect(cluster.lines).toEqual(['a: Replaying the log gave another state than the majority had'])
-    expect(raft.diagnose([node.status()]).filter(({ severity }) => severity === 'error')).toMatchObject([
-      { kind: 'diverged', members: ['a'], cause: expect.stringMatching(/^Replaying the log of 'a'/) },
-    ])
-    expect((await restart(cluster, { ...REPORT, stateMachine: bank(2) })).status().divergence).toBeNull()
-  })
+      expect(node.status()).toMatchObject({ ready: true, divergence: { groups: [['a']], fields: ['cents'] } })
+      expect(cluster.lines).toEqual(['a: Replaying the log gave another state than the majority had'])
+      expect(raft.diagnose([node.status()]).filter(({ severity }) => severity === 'error')).toMatchObject([
+        { kind: 'diverged', members: ['a'], cause: expect.stringMatching(/^Replaying the log of 'a'/) },
+      ])
+      expect((await restart(cluster, { ...REPORT, stateMachine: bank(2) })).status().divergence).toBeNull()
+    },
+  )
 
-  it('covers the writes just before a graceful stop', async () => {
+  it('the replay check covers the writes just before a graceful stop', async () => {
     const cluster = await new Cluster(['a']).startAll(() => REPORT)
     await cluster.passEarlyComparisons()
     await cluster.settled(cluster.nodes['a']!.propose(-5))
@@ -53,7 +56,7 @@ describe("the replay check under onDivergence: 'report'", () => {
     expect(node.status().divergence).not.toBeNull()
   })
 
-  it('reports nothing if the program is unchanged', async () => {
+  it('the replay check reports nothing if the program is unchanged', async () => {
     const cluster = await new Cluster(['a']).startAll()
 
     const node = await restart(cluster, REPORT)
@@ -62,7 +65,7 @@ describe("the replay check under onDivergence: 'report'", () => {
     expect(cluster.lines).toEqual([])
   })
 
-  it("leaves no answer that could stop the node once 'report' is removed", async () => {
+  it("the replay check leaves no answer that could stop the node once 'report' is removed", async () => {
     const cluster = await new Cluster(['a']).startAll()
     await restart(cluster, { ...REPORT, stateMachine: bank(2) })
     await cluster.compare()

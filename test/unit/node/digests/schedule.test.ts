@@ -29,13 +29,13 @@ async function earlyComparisons(cluster: Cluster, entryCount: number) {
 }
 
 describe('a new leader', () => {
-  it('compares after 1, 2, 4 and up to 256 entries', async () => {
+  it('a new leader compares after 1, 2, 4 and up to 256 entries', async () => {
     const cluster = await new Cluster().startAll()
 
     expect(await earlyComparisons(cluster, 520)).toEqual([1, 2, 4, 8, 16, 32, 64, 128, 256])
   })
 
-  it('leaves those comparisons out if they are slow', async () => {
+  it('a new leader leaves those comparisons out if they are slow', async () => {
     const cluster = new Cluster()
     const digest = () => (cluster.clock.jump(6), 'same')
     await cluster.startAll(() => ({ stateMachine: raft.createStateMachine({ initialState: {}, apply() {}, digest }) }))
@@ -118,7 +118,7 @@ describe('a voter that is not compared', () => {
   const findingsOf = (cluster: Cluster) =>
     raft.diagnose([cluster.nodes['a']!.status()]).filter(({ kind }) => kind === 'uncomparedVoter')
 
-  it('is a finding after three intervals, until it is compared', async () => {
+  it('a voter that is not compared is a finding after three intervals, until it is compared', async () => {
     const cluster = await new Cluster().startAll()
     cluster.rewrite = (message, to) => (message.type === 'digestRequest' && to === 'c' ? null : message)
 
@@ -132,7 +132,7 @@ describe('a voter that is not compared', () => {
     expect(findingsOf(cluster)).toEqual([])
   })
 
-  it('is no such finding for the time that it was down', async () => {
+  it('a voter that is not compared is no such finding for the time that it was down', async () => {
     const cluster = await new Cluster().startAll()
     await cluster.crash('c')
     await cluster.clock.run(4 * INTERVAL_MS)
