@@ -55,11 +55,14 @@ export function confirmVoters(core: Core, change: Change): Verdict {
 
 /** Names a future voter that is still a learner and hasn't confirmed the latest round; undefined if there is none. */
 export function unconfirmedLearnerText({ state }: Core, { catchUps, confirmation }: Change): string | undefined {
-  const round = confirmation?.round ?? 0
-  const learner = catchUps.find(({ id }) => (state.progress.get(id)?.confirmedRound ?? 0) < round)
+  const { round = 0, index = 0 } = confirmation ?? {}
+  const learner = catchUps.find(({ id }) => {
+    const { confirmedRound = 0, matchIndex = 0 } = state.progress.get(id) ?? {}
+    return confirmedRound < round || matchIndex < index
+  })
   return (
     learner &&
-    `'${learner.id}' stays a learner, because it has stopped answering. See its log: its apply may have thrown`
+    `'${learner.id}' stays a learner, because it has stopped answering or storing entries. See its log: its apply may have thrown`
   )
 }
 
