@@ -135,7 +135,7 @@ describe('a learner that has not applied the log', () => {
     expect(positions.size).toBeGreaterThan(90)
   })
 
-  it('a new member stays a learner if its apply throws late in the replay', async () => {
+  it('H46: a new member stays a learner if its apply throws late in the replay', async () => {
     const cluster = await new Cluster(['a']).startAll()
     await writeMany(cluster, 10)
     await cluster.startNew('b', { stateMachine: slowBank(cluster.clock, 100, { throwsAt: 1_008 }) })
