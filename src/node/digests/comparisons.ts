@@ -22,6 +22,7 @@ import {
   DISPUTE_TIMEOUTS,
   evaluate,
   type Evaluation,
+  hasMajorityAnswered,
   isConclusive,
 } from './divergence-rules.js'
 import { PromotionCheck, type PromotionRuntime } from './promotion-check.js'
@@ -288,7 +289,7 @@ export class Comparisons {
   }
 
   #hasQuorum({ answers }: Comparison): boolean {
-    return hasQuorum(this.#runtime.state.quorum, new Set(answers.keys()))
+    return hasMajorityAnswered({ answers, quorum: this.#runtime.state.quorum })
   }
 
   #isOver(comparison: Comparison): boolean {

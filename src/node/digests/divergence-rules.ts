@@ -51,13 +51,23 @@ export interface Evaluation {
 
 type Group = readonly NodeId[]
 
+export function hasMajorityAnswered({ answers, quorum }: Pick<Ballot, 'answers' | 'quorum'>): boolean {
+  return hasQuorum(quorum, new Set(answers.keys()))
+}
+
+/** Whether all voters among these members have answered. */
+export function haveVotersAnswered({ answers, quorum }: Ballot, ids: readonly NodeId[]): boolean {
+  return ids.every((id) => answers.has(id) || !isVoter(quorum, id))
+}
+
 /**
  * Whether a comparison may be evaluated before its deadline. A majority that needs starting members isn't enough,
  * because an established voter that answers a moment later may contradict it.
  * @param awaited - the members that are up, and so will probably answer
  */
-export function isConclusive({ answers, quorum }: Ballot, awaited: readonly NodeId[]): boolean {
-  if (awaited.every((id) => answers.has(id) || !isVoter(quorum, id))) return true
+export function isConclusive(ballot: Ballot, awaited: readonly NodeId[]): boolean {
+  if (haveVotersAnswered(ballot, awaited)) return true
+  const { answers, quorum } = ballot
   const established = [...answers].filter(([, { standing }]) => standing === 'established').map(([id]) => id)
   return hasQuorum(quorum, new Set(established)) && differencesOf(answers).size === 0
 }

@@ -4,12 +4,20 @@ import type { LearnerCheckedEvent } from '../../core/event.js'
 import { mayRefusePromotion } from '../../core/learner-check.js'
 import { SILENT_TIMEOUTS } from '../../core/membership.js'
 import { heardAt } from '../../core/progress.js'
-import { hasQuorum, isVoter } from '../../core/quorum.js'
+import { isVoter } from '../../core/quorum.js'
 import type { Change } from '../../core/state.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
 import { type UncheckedCause, uncheckedLearnerText, wrongLearnerText } from '../failures/promotion-text.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
-import { type Answer, type Ballot, type Evaluation, hasNothingToCompare, promotionOf } from './divergence-rules.js'
+import {
+  type Answer,
+  type Ballot,
+  type Evaluation,
+  hasMajorityAnswered,
+  hasNothingToCompare,
+  haveVotersAnswered,
+  promotionOf,
+} from './divergence-rules.js'
 
 /** How long the leader waits for a sign of a learner before it asks again, in election timeouts. */
 const REPEAT_TIMEOUTS = 2
@@ -155,10 +163,9 @@ export class PromotionCheck {
   onEvaluated({ index, ballot, evaluation, running, fields }: Evaluated): void {
     const { state, options } = this.#runtime
     if (state.change === null || this.#isReporting) return
-    const { answers, quorum } = ballot
+    const { answers } = ballot
     // A voter with a backlog may yet give a state its majority.
-    const hasAllVoters =
-      hasQuorum(quorum, new Set(answers.keys())) && running.every((id) => answers.has(id) || !isVoter(quorum, id))
+    const hasAllVoters = hasMajorityAnswered(ballot) && haveVotersAnswered(ballot, running)
     for (const id of answers.keys()) {
       const learner = this.#undecided(id, index)
       // A learner that is outvoted stops, even before its check has begun.

@@ -42,16 +42,16 @@ export async function answerToReproduce(
 ): Promise<StoredAnswer | null> {
   if (markers === undefined) return null
   const isReporting = onDivergence === 'report'
-  const texts = new Map<string, string>()
+  let found: { readonly name: string; readonly text: string } | undefined
   for (const name of isReporting ? [AGREED_STATE_MARKER, REPORTED_STATE_MARKER] : [AGREED_STATE_MARKER]) {
     const text = await markers.read(name)
-    if (text !== null) texts.set(name, text)
+    if (text === null) continue
+    found ??= { name, text }
     // It would go stale, and stop the node after a repair, or report a change that has been accepted.
-    if (text !== null && isReporting) await markers.write(name, null)
+    if (isReporting) await markers.write(name, null)
   }
-  const [found] = texts
   if (found === undefined) return null
-  const [name, text] = found
+  const { name, text } = found
   const stored = parseStoredAnswer(text)
   if (stored === null) {
     logger.warn({ node: id, marker: markers.describe(name) }, 'Stored answer damaged, so the replay is not checked')

@@ -1,6 +1,6 @@
 // The wording for a learner that is refused a vote. The leader sends it to the node that asked, so it must stay short.
 import type { LogIndex, NodeId } from '../../core/types.js'
-import { DIVERGENCE_GUIDE } from './divergence-text.js'
+import { type Difference, DIVERGENCE_GUIDE, whereText } from './divergence-text.js'
 
 const MAX_FIELDS = 3
 const MAX_FIELD_LENGTH = 60
@@ -30,17 +30,16 @@ export function uncheckedLearnerText(
   return `'${id}' stays a learner, because it ${CAUSES[cause]}.${position} Ask again when that is fixed; with force it gets a vote unchecked`
 }
 
-interface Difference {
-  readonly index: LogIndex
-  /** Undefined if digests differ. */
-  readonly fields: readonly string[] | undefined
+interface LearnerDifference extends Difference {
   /** False if no state has a majority, so that it was compared with the leader. */
   readonly isOutvoted: boolean
 }
 
-export function wrongLearnerText(id: NodeId, { index, fields, isOutvoted }: Difference): string {
-  const names = fields?.slice(0, MAX_FIELDS).map((name) => `'${name.slice(0, MAX_FIELD_LENGTH)}'`)
-  const where = `in ${names?.join(', ') ?? 'its digest'} at index ${index}`
+export function wrongLearnerText(id: NodeId, { index, fields, isOutvoted }: LearnerDifference): string {
+  const where = whereText({
+    index,
+    fields: fields?.slice(0, MAX_FIELDS).map((name) => name.slice(0, MAX_FIELD_LENGTH)),
+  })
   return (
     `'${id}' stays a learner, because its state differs from the ${isOutvoted ? "voters'" : "leader's"} ${where}. ` +
     `Probably its release has another apply, or apply is not deterministic. Start it with the voters' program, and ask again. If it still differs, follow ${DIVERGENCE_GUIDE}`
