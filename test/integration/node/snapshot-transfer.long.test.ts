@@ -122,9 +122,15 @@ describe('snapshot transfer', () => {
       const members = await Promise.all(IDS.map((_, at) => start(at)))
       await Promise.all(members.map(({ node }) => node.ready()))
       await members[2]?.node.stop()
-      const [one, other] = members
+      const [one] = members
       for (let value = 0; value < 119; value++) await one?.node.propose(`${value} ${'x'.repeat(10_000)}`)
-      await other?.node.waitFor(({ firstIndex }) => firstIndex > 20)
+      for (const { node } of members.slice(0, 2)) {
+        // A snapshot that ends later would replace the one in transfer.
+        await node.read(() => null)
+        await node.takeSnapshot()
+        // The leader keeps the entries of a stopped follower for an election timeout, and would send those instead.
+        await node.waitFor(({ firstIndex }) => firstIndex > 20)
+      }
 
       // Before its restart, the node receives only 20 chunks.
       const deaf = new ChunkDroppingTransport(addresses[2] ?? '', 20)
