@@ -6,7 +6,7 @@
 // deferred to a later turn, because deferring `applied` would make a leader's state look stale.
 import { inCurrentContext } from '../../base/async-context.js'
 import type { CoreEvent } from '../../core/event.js'
-import type { Message } from '../../core/messages.js'
+import type { Message, ProposeRequest } from '../../core/messages.js'
 import { Output } from '../../core/output.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
 import { SOON } from '../../base/timers.js'
@@ -263,8 +263,8 @@ export class EventLoop implements Component {
       case 'proposals': {
         const { proposals } = this.#context
         for (let batch = proposals.next(); batch !== null; batch = proposals.next()) {
-          const { id, entryType, commands } = batch
-          this.#step({ type: 'propose', now, wallTime, id, entryType, commands })
+          const { id, entryType, commands, timeoutMs } = batch
+          this.#step({ type: 'propose', now, wallTime, id, entryType, commands, timeoutMs })
         }
         return
       }
@@ -295,31 +295,33 @@ export class EventLoop implements Component {
   }
 
   #receive(from: NodeId, message: Message): void {
-    const budgetBytes = this.#budgetFor(message)
+    if (message.type === 'proposeRequest') return this.#receiveForward(from, message)
+    const hasEntries = message.type === 'appendEntries'
+    const budgetBytes =
+      hasEntries && this.#hasDiskSpace ? this.#context.budget.receivableBytes(this.#unaccountedBytes) : 0
     this.#step({ type: 'receive', now: this.#now, wallTime: this.#wallTime, from, message, budgetBytes })
-    if (message.type === 'appendEntries') {
-      for (const entry of message.entries) this.#unaccountedBytes += entry.data.length
-    }
-    if (message.type === 'proposeRequest') {
-      let bytes = 0
-      for (const command of message.commands) bytes += command.length
-      this.#unaccountedBytes += bytes
-      if (bytes > budgetBytes) this.#context.proposals.overload.refused()
-    }
+    if (hasEntries) for (const entry of message.entries) this.#unaccountedBytes += entry.data.length
   }
 
-  /** Returns how much payload this node can accept from a message, in bytes. */
-  #budgetFor({ type }: Message): number {
-    if (type !== 'appendEntries' && type !== 'proposeRequest') return 0
-    const { budget, core } = this.#context
-    // A write that fails would stop the node. Without space it answers that it is busy, and keeps running.
-    if (this.#runtime.diskSpace.acceptableBytes <= this.#unaccountedBytes) return 0
-    if (type === 'appendEntries') return budget.receivableBytes(this.#unaccountedBytes)
-    const isLeader = core.state.role === 'leader'
-    return Math.min(
-      budget.proposableBytes(isLeader, this.#unaccountedBytes),
-      budget.overloadCapacityBytes(isLeader, this.#unaccountedBytes),
-    )
+  #receiveForward(from: NodeId, message: ProposeRequest): void {
+    const { budget, core, proposals } = this.#context
+    const { timeoutMs } = message
+    const freeBytes = budget.proposableBytes(core.state.role === 'leader', this.#unaccountedBytes)
+    const admittedBytes = Math.min(freeBytes, proposals.overload.capacityBytes(timeoutMs, this.#unaccountedBytes))
+    const budgetBytes = this.#hasDiskSpace ? admittedBytes : 0
+    const { lastIndex } = core.state.log
+    this.#step({ type: 'receive', now: this.#now, wallTime: this.#wallTime, from, message, budgetBytes })
+    let bytes = 0
+    for (const command of message.commands) bytes += command.length
+    this.#unaccountedBytes += bytes
+    if (bytes > admittedBytes) proposals.overload.refused(bytes > freeBytes)
+    else if (timeoutMs !== undefined && core.state.log.lastIndex > lastIndex)
+      proposals.overload.forwards.appended(timeoutMs)
+  }
+
+  /** A write that fails would stop the node. Without space it answers that it is busy, and keeps running. */
+  get #hasDiskSpace(): boolean {
+    return this.#runtime.diskSpace.acceptableBytes > this.#unaccountedBytes
   }
 
   #step(event: CoreEvent): void {

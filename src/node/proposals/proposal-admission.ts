@@ -51,10 +51,10 @@ export class Admission {
     const fits = sizeBytes <= budget.proposableBytes(isLeader) && pendingCount < MAX_PENDING_PROPOSALS
     // Every write passes here, so spare it the call while there is no overload limit.
     const isLimited = budget.overloadLimitBytes !== null
-    if (fits && (!isLimited || this.#overload.admits(sizeBytes, timeoutMs))) return
-    this.#overload.refused()
+    if (fits && (!isLimited || sizeBytes <= this.#overload.capacityBytes(timeoutMs))) return
+    this.#overload.refused(!fits)
     const limit = isLimited
-      ? `, and at the current speed only ${budget.overloadLimitBytes} are admitted with the default timeout`
+      ? `, and at the current speed only ${budget.overloadLimitBytes} are admitted with a timeout of ${Math.round(this.#overload.limitTimeoutMs)} ms`
       : ''
     const stall = this.#runtime.applyDelay
     throw new RaftError(

@@ -2,6 +2,7 @@
 // report if it fails, which is `rejected` only while none of its commands can ever be applied (H36).
 import type { LogIndex, ProposedType, Term } from '../../core/types.js'
 import { RaftError } from '../../base/errors.js'
+import type { OverloadLimit } from './overload-limit.js'
 import type { ProposalMeter } from './proposal-meter.js'
 import { ProposalTrace } from './proposal-trace.js'
 import type { ProposalTraces } from './proposal-traces.js'
@@ -14,6 +15,7 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 export interface ProposalOwner {
   readonly runtime: NodeRuntime
   readonly calls: PendingCalls
+  readonly overload: Pick<OverloadLimit, 'timedOut'>
   /** Records proposal metrics; null if metrics are off. */
   readonly meter: Pick<ProposalMeter, 'failed' | 'ended'> | null
   /** Null if tracing is off. */
@@ -37,6 +39,8 @@ export interface Proposal {
   readonly isProbe?: boolean
   /** Set if the call must wait until this node is first ready, and `commands` are provisional until then. */
   readonly choice?: Choice
+  /** Set for a session's proposal, which has no timeout of its own: the longest one of the calls that it carries. */
+  readonly callerTimeoutMs?: number
 }
 
 /** The possible encodings of a call's commands. */
@@ -59,6 +63,8 @@ export class ProposalCall extends PendingCall<unknown> {
   /** Called each time the call is forwarded to a leader. */
   onForwarded: (() => void) | null = null
   readonly sizeBytes: number
+  /** How long a caller waits for these commands, in ms. */
+  readonly callerTimeoutMs: number
   /** The tracing spans of the call's stages; null if the call isn't being traced. */
   readonly trace: ProposalTrace | null
   readonly #owner: ProposalOwner
@@ -81,6 +87,7 @@ export class ProposalCall extends PendingCall<unknown> {
     this.choice = proposal.choice
     this.commandCount = proposal.commands.length
     this.sizeBytes = sizeBytes
+    this.callerTimeoutMs = proposal.callerTimeoutMs ?? options.timeoutMs
     this.#results = proposal.isMany ? [] : null
   }
 
@@ -167,6 +174,11 @@ export class ProposalCall extends PendingCall<unknown> {
     return new RaftError(code, endText(text, reason, cause), { outcome, cause })
   }
 
+  override end(reason: EndReason, cause: unknown): void {
+    if (reason === 'timeout') this.#owner.overload.timedOut(this.options.timeoutMs)
+    super.end(reason, cause)
+  }
+
   override reject(error: unknown): void {
     if (!this.isSettled) this.#owner.meter?.failed(error, this)
     super.reject(error)
@@ -219,4 +231,11 @@ export function commandsOf(calls: readonly ProposalCall[]): readonly Uint8Array[
   const commands: Uint8Array[] = []
   for (const call of calls) for (const command of call.commands) commands.push(command)
   return commands
+}
+
+/** The longest timeout of the calls' callers. It is finite, because a transport may encode messages as JSON. */
+export function longestTimeoutOf(calls: readonly Pick<ProposalCall, 'callerTimeoutMs'>[]): number {
+  let longestMs = 0
+  for (const { callerTimeoutMs } of calls) longestMs = Math.max(longestMs, callerTimeoutMs)
+  return Math.min(longestMs, Number.MAX_SAFE_INTEGER)
 }

@@ -74,6 +74,7 @@ export class Batcher {
 
 class BatchedCall extends PendingCall<unknown> {
   readonly command: Uint8Array
+  readonly timeoutMs: number
   batch: SessionBatch
 
   constructor(batch: SessionBatch, command: Uint8Array, options: ResolvedCallOptions) {
@@ -81,6 +82,7 @@ class BatchedCall extends PendingCall<unknown> {
     super(calls, options, spans?.begin('raft.session', { 'raft.commands': 1 }) ?? null)
     this.batch = batch
     this.command = command
+    this.timeoutMs = options.timeoutMs
   }
 
   override endError(reason: EndReason, cause: unknown): RaftError {
@@ -89,6 +91,7 @@ class BatchedCall extends PendingCall<unknown> {
 
   override end(reason: EndReason, cause: unknown): void {
     if (this.isSettled) return
+    if (reason === 'timeout') this.batch.owner.queue.timedOut(this.timeoutMs)
     const error = this.endError(reason, cause)
     this.reject(error)
     this.batch.onCallEnded(error)
@@ -107,6 +110,7 @@ class SessionBatch implements SessionStepPlan {
   readonly isForgotten = true
   readonly count = 1
   sizeBytes: number
+  timeoutMs = 0
   readonly #batcher: Batcher
   readonly #calls: BatchedCall[] = []
   /** The calls in the most recently encoded entry; null until the batch is first encoded. */
@@ -144,6 +148,7 @@ class SessionBatch implements SessionStepPlan {
   add(call: BatchedCall): void {
     this.#calls.push(call)
     this.sizeBytes += bytesInBatch(call.command)
+    this.timeoutMs = Math.max(this.timeoutMs, call.timeoutMs)
   }
 
   /**

@@ -9,7 +9,7 @@ import type { Span, Spans } from '../options/spans.js'
 import type { PendingCalls } from '../calls/pending-call.js'
 import { ignore } from '../../base/promises.js'
 import { turnScheduler } from '../platform/system-clock.js'
-import type { ProposalCall } from '../proposals/proposal-call.js'
+import { longestTimeoutOf, type ProposalCall } from '../proposals/proposal-call.js'
 import type { Proposals } from '../proposals/proposals.js'
 import { PROBE } from '../replicated/session-entry.js'
 import type { LogThrottle } from '../platform/logger.js'
@@ -83,6 +83,10 @@ export class SessionQueue implements SessionStepOwner {
   logRefusal(reason: string): void {
     const { id, logger } = this.#runtime.options
     if (this.#throttle.allows(reason)) logger.warn({ node: id, reason }, 'Writes through sessions are refused')
+  }
+
+  timedOut(timeoutMs: number): void {
+    this.#proposals.overload.timedOut(timeoutMs)
   }
 
   countRefusal(code: RaftErrorCode, callCount: number): void {
@@ -189,7 +193,11 @@ export class SessionQueue implements SessionStepOwner {
     const options = { timeoutMs: Number.POSITIVE_INFINITY, signal: undefined, ifTerm, span }
     try {
       const commands = entriesOf(steps)
-      const attempt = this.#proposals.propose({ entryType: 'session', commands, isMany: true }, options)
+      const callerTimeoutMs = longestTimeoutOf(steps)
+      const attempt = this.#proposals.propose(
+        { entryType: 'session', commands, isMany: true, callerTimeoutMs },
+        options,
+      )
       this.#attempt = attempt
       for (const step of steps) step.sent(attempt)
       attempt.onForwarded = () => this.#watch(attempt)

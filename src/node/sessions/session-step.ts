@@ -25,6 +25,8 @@ export interface SessionStepOwner {
   /** Null if tracing is off. */
   readonly spans: Spans | null
   released(step: SessionStep): void
+  /** Reports a call that wasn't answered within its timeout. */
+  timedOut(timeoutMs: number): void
   /** Logs a refusal that affects every session of the cluster. */
   logRefusal(reason: string): void
   /** Counts calls that the session table refused. Their proposal succeeded, so nothing else counts them. */
@@ -45,6 +47,8 @@ export interface SessionStepPlan {
   readonly count: number
   /** Number of calls that are batched in this step. @defaultValue 1 */
   readonly callCount?: number
+  /** For a batch, the longest timeout of its calls, because the batch has none of its own. */
+  readonly timeoutMs?: number
   readonly sizeBytes: number
   readonly ifTerm?: Term | undefined
   /** Whether the result isn't kept for a retry, in which case errors don't suggest one. @defaultValue false */
@@ -86,6 +90,7 @@ export class SessionStep extends PendingCall<unknown> {
   /** Whether this session call is queued and has reserved its share of the node's proposal limits. */
   isReserved = false
   readonly #owner: SessionStepOwner
+  readonly #timeoutMs: number
   /** The earlier attempts that may have been applied; null if there is none. */
   #earlier: EarlierAttempts | null = null
   #attempt: ProposalCall | null = null
@@ -97,6 +102,12 @@ export class SessionStep extends PendingCall<unknown> {
     super(owner.calls, options, spans?.begin('raft.session', { 'raft.commands': plan.count }) ?? null)
     this.#owner = owner
     this.plan = plan
+    this.#timeoutMs = options.timeoutMs
+  }
+
+  /** How long a caller waits for this step, in ms. */
+  get callerTimeoutMs(): number {
+    return this.plan.timeoutMs ?? this.#timeoutMs
   }
 
   /** Returns the log entries for a new attempt. Every attempt has the same sequence numbers (H114). */
@@ -191,6 +202,11 @@ export class SessionStep extends PendingCall<unknown> {
     const { code, how } = earlyEnd(reason, !isInDoubt && isRaftError(failure, 'RAFT_NO_LEADER'))
     const text = endText(`${how} before ${this.plan.what} was answered: ${why}`, reason, cause)
     return this.#errorOf(code, text, { isInDoubt, cause })
+  }
+
+  override end(reason: EndReason, cause: unknown): void {
+    if (reason === 'timeout') this.#owner.timedOut(this.#timeoutMs)
+    super.end(reason, cause)
   }
 
   protected override onSettled(): void {

@@ -9,6 +9,16 @@ import { append, entriesOf } from '../../support/solo-core.js'
 
 const probe: AppendEntries = append({ term: 2, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 2) })
 
+const forward: Message = {
+  type: 'proposeRequest',
+  term: 1,
+  boot: 2,
+  number: 3,
+  entryType: 'command',
+  commands: [Uint8Array.of(4)],
+  timeoutMs: 0.5,
+}
+
 function snapshotWith(termCount: number): InstallSnapshot {
   const termHistory = Array.from({ length: termCount }, (_, at) => ({ first: at + 1, term: at + 1, timestamp: 0.5 }))
   const position = { lastIncludedIndex: 500, lastIncludedTerm: termCount, lastIncludedTimestamp: 1 }
@@ -18,7 +28,7 @@ function snapshotWith(termCount: number): InstallSnapshot {
 }
 
 describe('message extensions', () => {
-  it.each([{ ...probe, prevTermTimestamp: 0 }, snapshotWith(1), snapshotWith(MAX_TERM_HISTORY)])(
+  it.each([{ ...probe, prevTermTimestamp: 0 }, snapshotWith(1), snapshotWith(MAX_TERM_HISTORY), forward])(
     'an $type message with an optional extension field round-trips',
     (message) => {
       const bytes = encodeMessage(message)

@@ -109,6 +109,7 @@ describe('unapplied entries on a leader', () => {
     const owner: ProposalOwner = {
       runtime: new FakeRuntime(),
       calls,
+      overload: { timedOut: () => undefined },
       placed: () => undefined,
       meter: null,
       traces: null,

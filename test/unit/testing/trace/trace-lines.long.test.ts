@@ -27,7 +27,7 @@ const MESSAGE_FIELDS: { readonly [Type in Message['type']]: readonly (keyof Extr
     ...(['sentMs', 'echoMs', 'echoBoot', 'quorumAgeMs', 'leaseMs'] as const),
   ],
   heartbeatResponse: ['type', 'term', 'addedAt', 'round', 'index', 'sentMs', 'boot', 'echoMs', 'leaseMs'],
-  proposeRequest: ['type', 'term', 'boot', 'number', 'entryType', 'commands'],
+  proposeRequest: ['type', 'term', 'boot', 'number', 'entryType', 'commands', 'timeoutMs'],
   proposeResponse: ['type', 'term', 'boot', 'number', 'refusal', 'firstIndex', 'entryTerm'],
   replicasRequest: ['type', 'term', 'boot', 'number', 'index'],
   replicasResponse: ['type', 'term', 'boot', 'number', 'count'],
