@@ -13,4 +13,9 @@ export const EXCLUSIONS = [
     file: 'test/integration/node/snapshots.test.ts',
     titles: ['snapshots keep the log bounded, and every node restores its state from them after a restart'],
   },
+  {
+    step: 'Expect findings of the comparison sooner',
+    file: 'test/unit/node/snapshots/failure-reports.test.ts',
+    titles: ['failing snapshots are printed once, and appear in the status, diagnose and a metric until one succeeds'],
+  },
 ]

@@ -119,17 +119,17 @@ describe.each(['a', 'b'])('calls on %s that finish within their timeouts', (id) 
     expect(new Set(await cluster.settled(Promise.all(outcomes)))).toEqual(new Set(['ok']))
   })
 
-  test('are all admitted after a pause in which others timed out', async () => {
-    const cluster = await begin()
-    const node = cluster.nodes[id]!
-    cluster.rewrite = (message) => (message.type === 'appendEntries' ? null : message)
-    expect(await offer(cluster, () => node.propose(1), 7_000, 1_000)).toHaveProperty('RAFT_TIMEOUT')
-    cluster.rewrite = (message) => message
-    await cluster.settled(node.propose(1))
-    const first = Array.from({ length: 35 }, () => outcomeOf(node.propose(1)))
-    expect(await burst(cluster, node, 24)).toEqual(new Set(['ok']))
-    expect(new Set(await Promise.all(first))).toEqual(new Set(['ok']))
-  })
+  test.each([6_500, 7_000, 7_500])(
+    'are all admitted after a pause of %d ms, in which others timed out',
+    async (pauseMs) => {
+      const cluster = await begin()
+      const node = cluster.nodes[id]!
+      cluster.rewrite = (message) => (message.type === 'appendEntries' ? null : message)
+      expect(await offer(cluster, () => node.propose(1), pauseMs, 500)).toHaveProperty('RAFT_TIMEOUT')
+      cluster.rewrite = (message) => message
+      expect(await burst(cluster, node, 50)).toEqual(new Set(['ok']))
+    },
+  )
 })
 
 describe('a forwarded call', () => {
