@@ -6,7 +6,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { syncDirectory } from '../../../src/stores/files/directory.js'
 import { needDescriptors } from '../../../src/stores/files/exhaustion.js'
 import { JournalWriter, type JournalWriterOptions } from '../../../src/stores/level/journal-writer.js'
-import { readHighWaterMark } from '../../../src/stores/level/high-water-mark.js'
+import { HighWaterMarkFile, readHighWaterMark } from '../../../src/stores/level/high-water-mark.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
 vi.mock('../../../src/stores/files/directory.js', { spy: true })
@@ -27,6 +27,44 @@ test('retrying JournalWriter.close() after LevelDB has started a new journal fil
   await writeFile(join(folder, '000009.log'), '')
   await journal.close()
   expect(await readHighWaterMark(folder)).toBeNull()
+})
+
+test('JournalWriter starts no update of the high-water mark during a slow one, which would lose a file handle', async () => {
+  const folder = tempDirectory('helios-journal-')
+  await writeFile(join(folder, '000005.log'), '')
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const started = Promise.withResolvers<void>()
+  const opened = Promise.withResolvers<void>()
+  const update = vi.spyOn(HighWaterMarkFile.prototype, 'update').mockImplementationOnce(() => {
+    started.resolve()
+    return opened.promise
+  })
+  onTestFinished(() => update.mockRestore())
+  const journal = new JournalWriter(folder, 5, { lock: { guard: (write) => write() } })
+  const write = () => appendFile(join(folder, '000005.log'), 'record')
+  await journal.commit(write)
+  vi.runOnlyPendingTimers()
+  await started.promise
+  await journal.commit(write)
+  vi.runOnlyPendingTimers()
+  // An update takes two turns in the queue of writes before it reaches the file.
+  for (let turn = 0; turn < 3; turn++) await journal.run(write)
+  expect(update).toHaveBeenCalledTimes(1)
+  opened.resolve()
+  await journal.close()
+  expect(await readHighWaterMark(folder)).toEqual({ journal: 5, write: 2 })
+})
+
+test('a write that ends while JournalWriter closes schedules no update of the high-water mark', async () => {
+  const folder = tempDirectory('helios-journal-')
+  await writeFile(join(folder, '000005.log'), '')
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const journal = new JournalWriter(folder, 5, { lock: { guard: (write) => write() } })
+  await Promise.all([journal.commit(() => appendFile(join(folder, '000005.log'), 'record')), journal.close()])
+  expect(vi.getTimerCount()).toBe(0)
+  expect(await readHighWaterMark(folder)).toEqual({ journal: 5, write: 1 })
 })
 
 /** Makes one write to journal 5 during a compaction that starts journal 9 right after the write. */
