@@ -1,5 +1,6 @@
 // This node's script cache for EVALSHA, keyed by hash. Every script that is run or loaded goes through the log, so all
 // nodes cache it. Correctness doesn't depend on the cache: on a miss, the client sends the source.
+import { copyBytes } from './bytes.js'
 
 /** Maximum total size of the cached scripts, in bytes. The least recently used are evicted first. */
 const MAX_CACHE_BYTES: number = 16 * 1024 * 1024
@@ -17,8 +18,8 @@ export class ScriptCache {
   add(sha: string, text: Uint8Array): void {
     const known = this.#texts.get(sha)
     this.#texts.delete(sha)
-    // Copy the source, because it may be a view of a much larger buffer.
-    this.#texts.set(sha, known ?? Buffer.from(text))
+    // Copy the source, because it may be a view of a much larger buffer. So would a copy from Node's buffer pool be.
+    this.#texts.set(sha, known ?? Buffer.from(copyBytes(text).buffer))
     if (known !== undefined) return
     this.#bytes += SCRIPT_BYTES + text.length
     for (const [oldest, { length }] of this.#texts) {
