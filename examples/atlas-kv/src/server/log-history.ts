@@ -61,7 +61,9 @@ async function historyOf({ logStore, snapshotStore, store }: NodeStorage, nodeId
   const known = configurations.map(({ data }) => decodeConfiguration(data))
   if (snapshot !== null) known.push(snapshot.meta.configuration)
   if (known.length === 0 || !known.every((each) => each !== null && hasOnlyCreator(each, nodeId))) return 'other'
-  const compacted = await compactedHistory(logStore, firstIndex - 1)
+  // Without a summary, the entry that bootstrapped the cluster proves that the node was alone if it is still in force.
+  const hasNeverChanged = snapshot?.meta.configurationIndex === BOOTSTRAP_INDEX
+  const compacted = (await compactedHistory(logStore, firstIndex - 1)) ?? (hasNeverChanged ? 'written' : 'other')
   if (compacted !== 'unused') return compacted
   for (let next = firstIndex; next <= lastIndex;) {
     const page = await logStore.read(next, lastIndex, PAGE_BYTES)
@@ -72,12 +74,12 @@ async function historyOf({ logStore, snapshotStore, store }: NodeStorage, nodeId
   return 'unused'
 }
 
-/** Returns the history of the entries up to `compactedIndex`, which the log no longer has. */
-async function compactedHistory(logStore: LogStore, compactedIndex: LogIndex): Promise<LogHistory> {
+/** Returns the history of the entries up to `compactedIndex`, which the log no longer has; null without a summary. */
+async function compactedHistory(logStore: LogStore, compactedIndex: LogIndex): Promise<LogHistory | null> {
   if (compactedIndex === 0) return 'unused'
   const summary = /^(unused|written) through (\d+)\n$/.exec((await logStore.markers?.read(MARKER)) ?? '')
   // The summary stays behind once another member has joined, and while a release runs that doesn't write it.
-  if (summary === null || Number(summary[2]) < compactedIndex) return 'other'
+  if (summary === null || Number(summary[2]) < compactedIndex) return null
   return summary[1] === 'unused' ? 'unused' : 'written'
 }
 

@@ -161,6 +161,8 @@ describe('SingleNodeGuard', () => {
     ['no bootstrap record', () => run(SINGLE, write).then(() => rmSync(join(directory, 'founding.json')))],
     ['a log that was compacted in two runs', () => run(SINGLE, write, compact).then(() => run(NAMED, compact))],
     ['a log that was compacted after an upgrade', () => run('unguarded', write).then(() => run(NAMED, compact))],
+    ['a log that was compacted without a summary', () => run('unguarded', write, compact)],
+    ['an outdated summary', () => run(NAMED, compact).then(() => run('unguarded', write, compact))],
     ['a write after its last snapshot', () => run(NAMED, compact).then(() => run(SINGLE, write))],
   ])('a written node with %s serves alone, and refuses to start with other nodes', async (_what, history) => {
     await history()
@@ -175,6 +177,7 @@ describe('SingleNodeGuard', () => {
     ['shrank between two snapshots', () => run(SINGLE, write, compact, growAndShrink, compact)],
     ['shrank, restarted and compacted its log', () => run(NAMED, growAndShrink).then(() => run(NAMED, compact))],
     ['shrank during a rollback', () => run(NAMED, compact).then(() => run('unguarded', growAndShrink, compact))],
+    ['shrank without a summary', () => run('unguarded', write, growAndShrink, compact)],
     ['was restored', restore],
     ['was restored and has run alone', () => restore().then(() => run(NAMED, write, compact))],
     ['was recovered', () => recover(write)],
