@@ -80,7 +80,7 @@ async function fastifySite(options: RateLimitPluginOptions) {
     )
     return serveFastify(app)
   })
-  return { visitor: new Visitor(await Promise.all(urls)) }
+  return { visitor: new Visitor(await Promise.all(urls)), name }
 }
 
 describe.each([
@@ -169,6 +169,26 @@ describe('@fastify/rate-limit', () => {
     const { visitor } = await fastifySite({ max: 1 })
     expect(await visitor.statuses('/own', '/own', '/own', '/other', '/', '/')).toEqual([200, 200, 429, 200, 200, 429])
     expect(await visitor.statuses('/send', '/resend', '/send')).toEqual([200, 200, 429])
+  })
+
+  it.each([
+    ['a short key', 'ada'],
+    ['a key that is stored as a hash', 'ada'.repeat(30)],
+  ])("with @fastify/rate-limit, resetKey ends every route's window of %s, and no other key's", async (_, key) => {
+    let client = key
+    const { visitor, name } = await fastifySite({ max: 2, keyGenerator: () => client })
+    const paths = ['/', '/own', '/send']
+    const other = `${key}codes`
+    for (client of [other, key]) {
+      await visitor.statuses(...paths, ...paths, '/manual/count')
+      expect(await visitor.statuses(...paths)).toEqual([429, 429, 429])
+    }
+    await rateLimitStore(members[1]!, name, { waitMs: 20_000 }).resetKey(key)
+    await Promise.all(members.map((cluster) => cluster.sync()))
+    expect(await visitor.statuses(...paths)).toEqual([200, 200, 200])
+    expect(await visitor.read('/manual/read')).toEqual(['3'])
+    client = other
+    expect(await visitor.statuses(...paths)).toEqual([429, 429, 429])
   })
 
   it("with @fastify/rate-limit's createRateLimit, checking the remaining quota does not use any, and refunds never raise it above the limit", async () => {
