@@ -58,3 +58,6 @@ export const LEVEL_LIMITS: LevelLimits = {
 
 /** Approximate memory overhead of one write, besides its key and value, in bytes. */
 export const WRITE_OVERHEAD_BYTES = 256
+
+/** The longest time to live: over 3,000 years, as for the keys of a replicated map. */
+export const MAX_TTL_MS = 1e14

@@ -47,7 +47,7 @@ export interface LevelStateStats {
   readonly feedGaps: number
   /**
    * The storage format of the `LevelState`. It moves from 1 to 2 once a `ReplicatedLevel` or `openCluster` can
-   * propose to it.
+   * propose to it, and to 3 once `execute` uses `ttlMs`.
    */
   readonly format: number
   /** Number of large writes, from any process, that are being sent, merged or discarded. */
@@ -77,8 +77,11 @@ export interface LevelTransaction {
 export interface TransactionDatabase<K, V> {
   /** Returns a key's value, or undefined. Blocks the event loop if the value has to come from the disk. */
   get(key: K): V | undefined
-  /** Sets a key's value. */
-  put(key: K, value: V): void
+  /**
+   * Sets a key's value, and removes its expiry. With `ttlMs`, the key expires that long after the command's log time, but
+   * at least 1 ms. Its first use moves the state to format 3, which `maxVersion` postpones.
+   */
+  put(key: K, value: V, options?: { readonly ttlMs?: number | undefined }): void
   /** Deletes a key, if it exists. */
   del(key: K): void
   /**

@@ -4,6 +4,7 @@
 //   batch: condition count (4), write count (4), then that many pairs
 //   pair: key length (4), key, value length (4; -1 for none), value
 // In format 2, a value's length may be preceded by -2 (4), expiry (binary64), size (4) and offset (4).
+// Format 3 has the layout of format 2, and only the actions `mark` and `expire`.
 import { createHash } from 'node:crypto'
 import { RaftError } from '../base/errors.js'
 import { isBytes } from '../base/values.js'
@@ -60,9 +61,13 @@ export type Action =
    * space, so only a tick with `merges` does that.
    */
   | { readonly type: 'tick'; readonly merges?: boolean }
+  /** Marks the keys of the writes for `expire`, and returns the entry's index. See `late-expiry.ts`. */
+  | { readonly type: 'mark' }
+  /** Gives each key the expiry of its write, if it still has the mark of that index. */
+  | { readonly type: 'expire'; readonly markedAt: number }
 
 export interface DecodedCommand {
-  readonly format: 1 | 2
+  readonly format: 1 | 2 | 3
   readonly action: Action
   readonly batches: readonly Batch[]
 }
@@ -81,7 +86,17 @@ export interface WriteCommand {
 export type Conflicts = readonly (readonly [batch: number, condition: number])[]
 
 export const WRITE: Action = { type: 'write' }
-const ACTIONS: readonly Action['type'][] = ['write', 'stage', 'commit', 'abort', 'retain', 'backfill', 'tick']
+const FORMAT_OF: Readonly<Record<Action['type'], 2 | 3>> = {
+  write: 2,
+  stage: 2,
+  commit: 2,
+  abort: 2,
+  retain: 2,
+  backfill: 2,
+  tick: 2,
+  mark: 3,
+  expire: 3,
+}
 
 export function isWriteCommand(command: unknown): command is WriteCommand {
   return isBytes((command as Partial<WriteCommand> | null | undefined)?.$level)
@@ -131,11 +146,11 @@ export function encodeBatch(batch: Batch, allocate: (bytes: number) => Buffer = 
   return bytes
 }
 
-/** @param action - if given, the command is in format 2, and moves the state to that format */
+/** @param action - if given, the command is in format 2 or 3, and moves the state to that format */
 export function writeCommand(encodedBatches: readonly Buffer[], action?: Action): WriteCommand {
   if (action === undefined) return { $level: Buffer.concat([Uint8Array.of(1), ...encodedBatches]) }
   const json = Buffer.from(JSON.stringify(action))
-  const header = Buffer.of(2, 0, 0, 0, 0)
+  const header = Buffer.of(FORMAT_OF[action.type], 0, 0, 0, 0)
   header.writeUInt32BE(json.length, 1)
   return { $level: Buffer.concat([header, json, ...encodedBatches]) }
 }
@@ -146,14 +161,15 @@ export function writeCommand(encodedBatches: readonly Buffer[], action?: Action)
  */
 export function decodeCommand({ $level }: WriteCommand): DecodedCommand {
   const bytes = Buffer.from($level.buffer, $level.byteOffset, $level.length)
-  if (bytes[0] === 1) return { format: 1, action: WRITE, batches: decodeEncodedBatches(bytes.subarray(1)) }
-  if (bytes[0] !== 2) {
-    throw new RaftError('RAFT_VERSION', `a write has format ${bytes[0]}, not 1 or 2: start the release that wrote it`)
+  const format = bytes[0]
+  if (format === 1) return { format: 1, action: WRITE, batches: decodeEncodedBatches(bytes.subarray(1)) }
+  if (format !== 2 && format !== 3) {
+    throw new RaftError('RAFT_VERSION', `a write has format ${format}, not 1 to 3: start the release that wrote it`)
   }
   const end = 5 + bytes.readUInt32BE(1)
   const action = JSON.parse(bytes.toString('utf8', 5, end)) as Action
-  if (!ACTIONS.includes(action.type)) throw new RangeError('a write to a LevelState is malformed: unknown action')
-  return { format: 2, action, batches: decodeEncodedBatches(bytes.subarray(end)) }
+  if (FORMAT_OF[action.type] !== format) throw new RangeError('a write to a LevelState is malformed: unknown action')
+  return { format, action, batches: decodeEncodedBatches(bytes.subarray(end)) }
 }
 
 /** Decodes one or more concatenated results of `encodeBatch`. @throws RangeError */

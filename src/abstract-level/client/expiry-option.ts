@@ -1,9 +1,7 @@
 // The option `ttlMs` of a put.
 import { refuse, show } from '../../base/option-checks.js'
+import { MAX_TTL_MS } from '../limits.js'
 import type { Pair } from '../write-command.js'
-
-/** The longest time to live: over 3,000 years, as for the keys of a replicated map. */
-const MAX_TTL_MS = 1e14
 
 /**
  * Returns the write for a put.

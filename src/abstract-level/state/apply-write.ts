@@ -5,6 +5,7 @@ import type { Draft } from './draft.js'
 import { expireKeys } from './expiry.js'
 import { find, fingerprintOf } from './extended-values.js'
 import { backfill, retain, trim } from './history.js'
+import { markKeys, setDeadlines } from './late-expiry.js'
 import type { Summary } from './records.js'
 import {
   abortMismatched,
@@ -22,6 +23,7 @@ const EMPTY: Batch = { conditions: [], writes: [] }
 /** Returns the result that `Action` describes. @param position - the state's summary before the entry */
 export function applyWrite({ format, action, batches }: DecodedCommand, draft: Draft, position: Summary): unknown {
   if (format === 2 && draft.catalog.header === null) draft.updateHeader({})
+  if (format === 3 && draft.catalog.format !== 3) draft.updateHeader({ format })
   const [batch = EMPTY] = batches
   switch (action.type) {
     case 'write':
@@ -46,6 +48,11 @@ export function applyWrite({ format, action, batches }: DecodedCommand, draft: D
       return null
     case 'tick':
       return tick(draft, action.merges === true)
+    case 'mark':
+      return markKeys(draft, batch.writes)
+    case 'expire':
+      setDeadlines(draft, action.markedAt, batch.writes)
+      return null
   }
 }
 

@@ -28,6 +28,8 @@ export interface Upload {
 }
 
 export interface Header {
+  /** Absent in format 2. */
+  readonly format?: 3
   /** The log time up to which keys have expired, whether or not they are deleted yet. */
   readonly now: number
   /** The log time of the last tick. */
@@ -103,7 +105,7 @@ export class Catalog {
   }
 
   get format(): StateFormat {
-    return this.header === null ? 1 : 2
+    return this.header === null ? 1 : (this.header.format ?? 2)
   }
 
   /** Whether no database has an overlay or a history. */

@@ -19,6 +19,7 @@ export function checkWrite(command: DecodedCommand): void {
 
 function hasValidAction({ action, batches }: DecodedCommand): boolean {
   if (action.type === 'retain') return isDatabase(action.database) && isCount(action.sizeBytes)
+  if (action.type === 'expire') return isCount(action.markedAt)
   if (action.type !== 'backfill') return true
   const { database, positions } = action
   if (!isDatabase(database) || !Array.isArray(positions) || positions.length !== batches.length + 1) return false

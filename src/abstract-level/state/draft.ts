@@ -46,8 +46,12 @@ export class Draft {
   readonly changes: Map<string, Buffer | null> = new Map()
   /** The records to store. The same map as `changes`, for as long as the two have the same content. */
   records: Map<string, Buffer | null> = this.changes
+  /** Whether `changes` only repeats values, to mark their keys for an expiry. */
+  isMarking = false
   /** The upload that the entry has committed. */
   upload: Upload | null = null
+  /** The log time at which each key should expire that was last written with `ttlMs` before format 3; null for none. */
+  lateDeadlines: Map<string, number> | null = null
   readonly #base: DraftBase
   /** `records` in sorted form; null until the first range read needs them. */
   #buffer: WriteBuffer | null = null
@@ -122,6 +126,17 @@ export class Draft {
       this.replace(key, () => this.recordOf(pair, this.index))
     }
     this.changes.set(key, sealed)
+    this.lateDeadlines?.delete(key)
+  }
+
+  /** Applies a put of `execute` that expires. Before format 3, the key is stored without the expiry. @throws LevelError */
+  writeExpiring(key: string, value: Buffer, ttlMs: number): void {
+    if (this.catalog.format === 3) {
+      return this.write([key, value, { expiry: ttlMs, sizeBytes: value.length, offset: 0 }])
+    }
+    this.write([key, value])
+    this.lateDeadlines ??= new Map()
+    this.lateDeadlines.set(key, -absoluteExpiry(ttlMs, this.timestamp))
   }
 
   /** Stores or deletes a record that feeds don't report. */

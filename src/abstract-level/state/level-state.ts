@@ -4,6 +4,7 @@ import type { StateDisk } from '../../interfaces/state-disk.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
 import {
   hostListeners,
+  layerAccess,
   memoized,
   type NodeOpenContext,
   type ReserveOptions,
@@ -28,6 +29,7 @@ import { decodeCommand, hasPuts, isWriteCommand } from '../write-command.js'
 import { applyWrite } from './apply-write.js'
 import { checkWrite } from './check-write.js'
 import { Draft } from './draft.js'
+import { ExpiryUpgrade } from './expiry-upgrade.js'
 import { LevelDatabases } from './level-databases.js'
 import { LevelStore } from './level-store.js'
 import { Maintenance, passesWrites } from './maintenance.js'
@@ -37,6 +39,7 @@ import { type NamedEncodings, TypedDatabase } from './typed-database.js'
 
 const MIB = 1024 * 1024
 const DEFAULTS = { cacheBytes: 16 * MIB, feedBytes: 16 * MIB, verifiedBytes: 64 * MIB }
+const NO_NODE = "A command's put with ttlMs doesn't expire here, because that needs a node: test it with `simulate`"
 
 /** The store of each LevelState. It is kept outside the class, so that it isn't part of the public API. */
 export const storeOfState: WeakMap<object, LevelStore> = buildWide('level-stores', () => new WeakMap())
@@ -74,6 +77,10 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
    */
   #checkMembers: (() => void) | undefined
   #hasWarnedOfName = false
+  /** The warnings that were logged. An evicted one may be repeated. */
+  readonly #warnings = new BoundedMap<string, true>(64)
+  /** Exists while a node has the state open, if it has commands. */
+  #expiryUpgrade: ExpiryUpgrade | undefined
   readonly #validateOnce = memoized((command, context) => this.#validate(command as Command, context))
 
   /** Creates the state without I/O; the node opens it at startup. @throws RaftError RAFT_INVALID_OPTION */
@@ -106,7 +113,13 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
       open: (context: NodeOpenContext) => {
         this.#checkMembers = context.declareCommands?.(this.execute !== undefined)
         reportApply = context.reportApply
+        if (this.execute !== undefined) this.#followExpiry(context)
         return disk.open(context)
+      },
+      close: () => {
+        this.#expiryUpgrade?.stop()
+        this.#expiryUpgrade = undefined
+        return disk.close()
       },
     }
     this.apply = (command, context) => {
@@ -151,8 +164,9 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
   ): Pick<TransactionDatabase<K, V>, 'get'> {
     const database = new TypedDatabase(new OutsideReads(this.#store), name, encodings, {
       named: new Map(this.#encodings),
+      warn: this.#warn,
     })
-    return { get: (key) => database.get(key) }
+    return { get: (key, options?: unknown) => database.get(key, options) }
   }
 
   /**
@@ -200,7 +214,15 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
 
   /** Replaces all keys and values. The node calls this to restore a Raft snapshot. */
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    this.#expiryUpgrade?.reset()
     return this.#store.restore(chunks)
+  }
+
+  #followExpiry({ declareFormat }: NodeOpenContext): void {
+    const consent = declareFormat?.(() => this.#expiryUpgrade?.need ?? 'unneeded')
+    const clock = consent && layerAccess.get(consent.node)?.clock
+    const parts = { store: this.#store, machine: this, warn: this.#warn }
+    this.#expiryUpgrade = consent && clock && new ExpiryUpgrade(parts, consent, clock)
   }
 
   /** Waiting for a promise would reorder commands, and deadlock a `validate` that calls the node. */
@@ -237,6 +259,8 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
       // Discard the writes if the state was closed while `execute` ran, because the restarted node applies the entry
       // again.
       if (this.#store.opening !== opening) throw notOpenError()
+      if (this.#expiryUpgrade !== undefined) this.#expiryUpgrade.observe(draft)
+      else if (draft.lateDeadlines !== null) this.#warn(NO_NODE)
       this.#store.write(draft)
       return result
     }
@@ -258,7 +282,7 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
       throw new RaftError('RAFT_VERSION', text)
     }
     this.#checkMembers = undefined
-    const scope = { named: this.#encodings, index: context.index, onEarlierName: this.#warnOfName }
+    const scope = { named: this.#encodings, index: context.index, onEarlierName: this.#warnOfName, warn: this.#warn }
     return this.execute(
       command,
       { database: (name, encodings = {}) => new TypedDatabase(transaction, name, encodings, scope) },
@@ -270,7 +294,14 @@ export class LevelState<Command = unknown, Result = unknown> implements StateMac
   readonly #warnOfName = (name: unknown): void => {
     if (this.#hasWarnedOfName) return
     this.#hasWarnedOfName = true
-    const text = `A command names the encoding ${show(name)}, which is unknown after a restart, so that such a command then stops the node: give the encoding object in every command`
+    this.#warn(
+      `A command names the encoding ${show(name)}, which is unknown after a restart, so that such a command then stops the node: give the encoding object in every command`,
+    )
+  }
+
+  readonly #warn = (text: string): void => {
+    if (this.#warnings.has(text)) return
+    this.#warnings.set(text, true)
     // No node knows of a state behind a wrapper, or in a test tool.
     const warn = warnerOf.get(this)
     if (warn) warn(text)

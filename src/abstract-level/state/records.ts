@@ -32,8 +32,11 @@ export const FENCED_KEY = '\x08'
 /** Sorts after every key. Compacting it only flushes the memtable, and deletes the files that no iterator needs. */
 export const NO_KEY = '\x09'
 
-/** The storage format of a `LevelState`. Format 2 also has system keys (see `system-keys.ts`). */
-export type StateFormat = 1 | 2
+/**
+ * The storage format of a `LevelState`. Format 2 also has system keys (see `system-keys.ts`). In format 3, `ttlMs` takes
+ * effect in `execute`.
+ */
+export type StateFormat = 1 | 2 | 3
 
 const CHECKSUM_BYTES = 4
 /** Size of a binary checksum record: the checksum (4 bytes), and the size of the value with it (4 bytes). */
@@ -222,8 +225,8 @@ export function encodeSummary({ hash, index }: Summary, format: StateFormat = 1)
 export function decodeSummary(sealed: Buffer): Summary {
   if (!isIntact(SUMMARY_KEY, sealed)) throw corruptionError()
   const bytes = valueOf(sealed)
-  if (bytes[0] !== 1 && bytes[0] !== 2) {
-    const text = `the LevelState has format ${bytes[0]}, not 1 or 2: start the release that wrote it`
+  if (bytes[0] !== 1 && bytes[0] !== 2 && bytes[0] !== 3) {
+    const text = `the LevelState has format ${bytes[0]}, not 1 to 3: start the release that wrote it`
     throw new RaftError('RAFT_VERSION', text)
   }
   return { hash: bytes.readUInt32BE(1), index: bytes.readDoubleBE(5) }

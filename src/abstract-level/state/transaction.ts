@@ -50,11 +50,16 @@ export class Transaction {
     }
   }
 
-  /** Records a write in the transaction. @param value - null deletes the key */
-  set(key: string, value: Buffer | null): void {
+  /**
+   * Records a write in the transaction.
+   * @param value - null deletes the key
+   * @param ttlMs - 0 for no expiry
+   */
+  set(key: string, value: Buffer | null, ttlMs = 0): void {
     if (!this.#isActive(key, 'wrote to')) return
     try {
-      this.#draft.write([key, value])
+      if (value === null || ttlMs === 0) this.#draft.write([key, value])
+      else this.#draft.writeExpiring(key, value, ttlMs)
     } catch (error) {
       this.#fail(error)
     }

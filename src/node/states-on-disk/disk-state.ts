@@ -18,6 +18,7 @@ import { snapshotChunks } from '../application/snapshot-chunks.js'
 import type { DiskRules } from '../rules/disk-rules.js'
 import { commitError, damagedError, isCorruption, notOpenError, openError, StateCorruption } from './disk-errors.js'
 import type { KeyReader, NodeOpenContext, ProgressLog } from './open-context.js'
+import type { FormatConsents } from './format-consents.js'
 import type { OwnCommands } from './own-commands.js'
 import { decodeReceipt, encodeReceipt, type KeptResult, type Receipt } from './receipt.js'
 import { SiblingReads } from './sibling-reads.js'
@@ -50,6 +51,7 @@ export interface DiskOwner {
   readonly reserveBytes?: number | undefined
   keptBytes?(): number
   readonly ownCommands?: OwnCommands
+  readonly formatConsents?: FormatConsents
   /** Stops the node with a fatal error. */
   fail(error: RaftError): void
 }
@@ -176,6 +178,7 @@ export class DiskState implements Machine {
       reserveBytes: owner.reserveBytes,
       keptBytes: () => owner.keptBytes?.(),
       declareCommands,
+      declareFormat: owner.formatConsents?.declare.bind(owner.formatConsents, name),
       recordReads,
       reportBuffered: (sizeBytes) => void (this.bufferedBytes += sizeBytes),
       reportApply: () => {

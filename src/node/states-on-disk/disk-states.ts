@@ -9,6 +9,7 @@ import { foreignStateError, lostDiskError, misplacedStateError, StateCorruption 
 import type { DiskOwner, DiskState } from './disk-state.js'
 import type { NamedDiskStates } from './find-disks.js'
 import type { ProgressLog } from './open-context.js'
+import { FormatConsents } from './format-consents.js'
 import { OwnCommands } from './own-commands.js'
 import type { KeptResult, Receipt } from './receipt.js'
 
@@ -29,6 +30,7 @@ interface Found {
 export class DiskStates implements DiskOwner {
   readonly rules: DiskRules
   readonly ownCommands: OwnCommands = new OwnCommands()
+  readonly formatConsents: FormatConsents = new FormatConsents()
   /** Id of the log store, which is saved with each commit of a state. Set before the first commit. */
   storeId = ''
   /** The stored commit records (receipts) up to this log index may be deleted. */

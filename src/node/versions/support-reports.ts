@@ -2,7 +2,8 @@
 // its states without commands of their own, or its parts. The leader records the last two in the configuration. Reported
 // versions only explain who holds an upgrade back; the core asks for itself before it raises the version. A report is
 // repeated until the configuration agrees with it, so a lost or outdated one is corrected. A member whose metadata has no
-// space for its states without commands keeps reporting them to every peer.
+// space for its states without commands keeps reporting them to every peer. That list also carries the member's
+// consents to a new format of a state (see `format-consents.ts`).
 import { findMember, MAX_METADATA_LENGTH, peersOf } from '../../core/configuration.js'
 import { withMemberTag } from '../../core/member-tags.js'
 import type { Message, SupportReport } from '../../core/messages.js'
@@ -21,6 +22,10 @@ const EXPIRY_TIMEOUTS = 2
 
 const NO_SPACE_FOR_TAG =
   `A member's metadata has no space for a tag about its program, so a command that its program lacks could stop it: ` +
+  'shorten the metadata, or raise limits.commandBytes'
+
+const NO_SPACE_FOR_CONSENT =
+  "This member's metadata has no space for a tag, without which ttlMs has no effect in the `execute` of a LevelState: " +
   'shorten the metadata, or raise limits.commandBytes'
 
 interface Received {
@@ -55,7 +60,10 @@ export class SupportReports {
     this.#runtime = runtime
     this.#channels = channels
     this.#lists = { ...lists, parts: '' }
-    if (disks !== null) disks.ownCommands.membersWithout = (name) => this.#membersWithout(name)
+    if (disks !== null) {
+      disks.ownCommands.membersWithout = (name) => this.#membersWithout(name)
+      disks.formatConsents.membersWithout = (consent) => this.#membersWithoutConsent(consent)
+    }
     if (memberParts !== undefined) memberParts.ofPeers = () => this.#partsOfPeers()
   }
 
@@ -92,6 +100,7 @@ export class SupportReports {
     if (configuration === null || (isUnchanged && this.#hasReplayed && state.now < this.#nextReportAt)) return
     this.#hasReplayed = state.lastApplied > 0 && state.lastApplied >= state.commitIndex && state.leaderId !== null
     if (this.#lists.parts === '') this.#listPartsIfNeeded(configuration)
+    this.#listConsents(configuration)
     for (const id of this.#overflows.keys()) {
       if (!hasOverflowed(findMember(configuration, id))) this.#overflows.delete(id)
     }
@@ -136,6 +145,25 @@ export class SupportReports {
     const { lists } = options.stateMachine
     if (lists.parts.length > MAX_METADATA_LENGTH) return
     this.#lists = lists
+    this.#compared = null
+  }
+
+  #listConsents(configuration: Configuration): void {
+    const { options, settings } = this.#runtime
+    const { disks } = options.stateMachine
+    if (disks === null) return
+    const peers = peersOf(configuration, options.id)
+    const isAsked = (consent: string): boolean => peers.some((id) => hasConsent(configuration, id, consent))
+    const mayConsent = peers.length > 0 && settings.maxVersion === Number.POSITIVE_INFINITY
+    const consents = mayConsent ? disks.formatConsents.list(isAsked) : []
+    const names = disks.ownCommands.names(false)
+    const tag = { id: options.id, key: LIST_TAGS.withoutCommands, value: [...names, ...consents].join() }
+    // The overflow tag would make the other members refuse the states' commands.
+    const fits = consents.length === 0 || withMemberTag(configuration, tag, this.#entryBytes) !== null
+    if (!fits) this.#runtime.report('warn', NO_SPACE_FOR_CONSENT, { tag: tag.key }, 'consent')
+    const withoutCommands = fits ? tag.value : names.join()
+    if (withoutCommands === this.#lists.withoutCommands) return
+    this.#lists = { ...this.#lists, withoutCommands }
     this.#compared = null
   }
 
@@ -209,6 +237,13 @@ export class SupportReports {
     )
   }
 
+  #membersWithoutConsent(consent: string): readonly NodeId[] | null {
+    const { configuration, options, settings } = this.#runtime
+    if (configuration === null) return null
+    const peers = peersOf(configuration, options.id).filter((id) => !hasConsent(configuration, id, consent))
+    return settings.maxVersion === Number.POSITIVE_INFINITY ? peers : [options.id, ...peers].sort()
+  }
+
   #partsOfPeers(): readonly (readonly string[])[] {
     const { configuration, options } = this.#runtime
     if (configuration === null) return [[]]
@@ -221,6 +256,10 @@ export class SupportReports {
     const isFresh = received !== undefined && clock.now() - received.at < EXPIRY_TIMEOUTS * settings.electionTimeoutMs
     return isFresh ? received : undefined
   }
+}
+
+function hasConsent(configuration: Configuration, id: NodeId, consent: string): boolean {
+  return listOf(configuration, id, LIST_TAGS.withoutCommands).includes(consent)
 }
 
 function listOf(configuration: Configuration, id: NodeId, key: string): readonly string[] {

@@ -209,7 +209,7 @@ describe('a command of a LevelState', () => {
     expect(propose(new LevelState(), { $level: Uint8Array.of(1, 0, 0) })).toThrow(/malformed/)
     const summaryKey = Buffer.from('0100000000000000010000000101ffffffff', 'hex')
     expect(propose(new LevelState(), { $level: summaryKey })).toThrow(/a key has no database/)
-    expect(propose(new LevelState(), { $level: Uint8Array.of(3) })).toThrow(/format 3/)
+    expect(propose(new LevelState(), { $level: Uint8Array.of(4) })).toThrow(/format 4/)
     expect(propose(new Validated(), { $level: [1] })).toThrow('not valid')
     expect(propose(new Validated(), { $level: Uint8Array.of(1) })).not.toThrow()
   })

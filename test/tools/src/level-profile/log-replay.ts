@@ -144,6 +144,9 @@ export class LogReplay {
         )
         this.#world.coverage.count('level.feed.backfill')
         break
+      case 'mark':
+      case 'expire':
+        throw new Error(`entry ${entry.index} has the action '${type}', but no command of this profile uses ttlMs`)
       case 'tick':
         this.#abort('abandoned', ({ at }) => at + this.#uploadIdleMs <= entry.timestamp)
     }
